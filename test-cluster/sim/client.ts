@@ -1,6 +1,5 @@
-// A client of a simulation: it does what its seed says, one thing after the other, through the
-// services of the nodes, and writes down what it was told.
-// Owns: the order of its turns.  Does not: know the calls (work/), judge the answers (checkers/).
+// A simulated client. It makes one random API call after another, as drawn from the seed, and
+// records the responses. The calls themselves are in workload/.
 
 import type { Prng } from '#base/prng'
 import { pickWork, type WorkKind } from './plan-work.ts'
@@ -15,7 +14,7 @@ import { TaskWrites } from './workload/task-writes.ts'
 
 export type { ClientContext } from './workload/recording-client.ts'
 
-/** Of its own tasks it reads so many at its end. */
+/** When a client finishes, it reads back up to this many of its tasks. */
 const lastLooksMax = 30
 
 export class Client {

@@ -1,6 +1,5 @@
-// Virtual time: what happens when, one thing at a time.
-// Owns: the order of events (time, then order of the calls) and the present moment.  Does not: know
-// what an event does.
+// The simulation's virtual time. Events run one at a time, ordered by their time and then by the
+// order in which they were scheduled.
 
 import type { Timer } from '#base/clock'
 
@@ -13,12 +12,12 @@ interface QueuedEvent {
 export class EventQueue {
   /** True time of the simulation, in milliseconds since it began; no node knows it. */
   nowMs = 0
-  /** Events that happened. */
+  /** The number of events that have run. */
   count = 0
   private readonly heap: QueuedEvent[] = []
   private sequence = 0
 
-  /** Happens at `atMs`, or now if that has passed. */
+  /** Schedules `act` for `atMs`, or for now if that time has passed. */
   at(atMs: number, act: () => void): Timer {
     this.sequence += 1
     const event: QueuedEvent = { atMs: Math.max(atMs, this.nowMs), sequence: this.sequence, act }
@@ -34,7 +33,7 @@ export class EventQueue {
     return this.at(this.nowMs + delayMs, act)
   }
 
-  /** Lets the next event happen; false: there is none any more. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     for (;;) {
       const event = this.take()

@@ -1,5 +1,5 @@
-// The faults of a simulation: which, when, where, for how long.
-// Owns: the choice, within the atlas (plan.ts), and healing.  Does not: know what is right.
+// Injects random faults into a simulation and heals them again. It chooses their time, target and
+// duration, within the kinds and limits that the plan allows (plan.ts).
 
 import type { NodeId } from '#base/brand'
 import type { Prng } from '#base/prng'
@@ -26,13 +26,13 @@ export interface FaultContext {
   readonly network: VirtualNetwork
   readonly machines: readonly VirtualMachine[]
   readonly onWipe: (machine: VirtualMachine) => void
-  /** It holds and votes for all that it is to hold. */
+  /** Returns true if the machine has all its replicas again, caught up and in their roles. */
   readonly isRebuilt: (machine: VirtualMachine) => boolean
-  /** Ends all snapshots that are on their way; says how many. */
+  /** Aborts all snapshot transfers and returns their number. */
   readonly breakStreams: () => number
 }
 
-/** Between two pauses, cuts and the like of one machine it is well for a while now and then. */
+/** The typical durations of a fault. The short ones leave a machine healthy between two faults. */
 const spellsMs = [50, 300, 1_000, 3_000, 8_000] as const
 
 const moveTimeoutMs = 3_000
@@ -51,11 +51,11 @@ export class FaultInjector {
   private isOver = false
   private maskNumber: number
   faultCount = 0
-  /** Faults that had something to act on, by kind. */
+  /** Counts the faults that had an effect, by kind. */
   readonly took = new Map<string, number>()
-  /** Machines that have lost something and do not have it back, as far as was looked. */
+  /** The machines that have lost data and were not rebuilt at the last check. */
   private readonly victims = new Set<VirtualMachine>()
-  /** Times that a log has rotted. */
+  /** The number of times that a log was corrupted. */
   private rotCount = 0
 
   constructor(sim: FaultContext, prng: Prng) {
@@ -133,7 +133,7 @@ export class FaultInjector {
     this.sim.trace.say('injector', what)
   }
 
-  /** Does it now, and undoes it after a spell unless everything is healed by then. */
+  /** Calls `undo` after a random duration, unless all faults have been healed by then. */
   private forASpell(undo: () => void): void {
     this.sim.queue.after(this.spellMs, () => {
       if (!this.isOver) undo()
@@ -190,7 +190,7 @@ export class FaultInjector {
     return true
   }
 
-  /** Others use the machines too, or one of them: a process that runs late has everything late. */
+  /** Simulates CPU starvation on one machine or on all, which delays both timers and messages. */
   private starve(machine: VirtualMachine): boolean {
     const { machines } = this.sim
     const starved = this.prng.range(0, 2) === 0 ? [machine] : machines
@@ -223,7 +223,7 @@ export class FaultInjector {
     return true
   }
 
-  /** The next of all ways in which three nodes' six links can be cut. */
+  /** Applies the next of the 64 ways to cut the six directed links between three nodes. */
   private mask(): boolean {
     const number = this.maskNumber
     this.maskNumber = (number + 1) % maskCount
@@ -311,7 +311,7 @@ export class FaultInjector {
     return isMoved
   }
 
-  /** An operator moves a replica, or gives a shard one more, or takes that again. */
+  /** Acts as an operator who moves a replica, adds an extra one, or removes the extra one again. */
   private moveReplica(machine: VirtualMachine): boolean {
     const { process } = machine
     const { node } = process ?? {}
@@ -340,12 +340,12 @@ export class FaultInjector {
     return true
   }
 
-  // -------------------------------------------------------------------------- what a disk loses
+  // The following faults make a disk lose data.
 
-  /** At rest, between two lives of its process. */
+  /** Corrupts a node's log while its process is down. */
   private rot(): boolean {
     return this.damageAtRest((machine) => {
-      // Dealt, not drawn: some hundred simulations have all kinds.
+      // Rotate through the kinds instead of drawing one, so that a few hundred runs cover them all.
       const kind = logRots[(this.sim.plan.seed + this.rotCount) % logRots.length]
       if (kind === undefined || !machine.disk.rotLog(kind)) return undefined
       this.rotCount += 1
@@ -374,7 +374,7 @@ export class FaultInjector {
     return machine !== undefined && this.damaged(machine, machine.disk.rotState())
   }
 
-  /** The disk says that it has done what it has not, or elsewhere; a restart finds out. */
+  /** Makes a disk acknowledge a lost, torn or misdirected write. A later restart exposes it. */
   private lie(): boolean {
     const machine = this.victim()
     if (machine?.process === undefined) return false
@@ -404,14 +404,14 @@ export class FaultInjector {
 
   private damaged(machine: VirtualMachine, what: string | undefined): boolean {
     if (what === undefined) return false
-    // What comes next is done in steps, and may end between any two of them.
+    // Recovery takes several steps, so sometimes crash the node again in the middle of them.
     machine.stumbles = this.prng.pick([0, 0, 1, 3])
     this.victims.add(machine)
     this.say(`${machine.name}: ${what}`)
     return true
   }
 
-  /** Nodes that lost data before have it back or have rejoined, or few enough have not. */
+  /** Picks a machine to lose data. If too many are still being rebuilt, it picks one of those. */
   private victim(): VirtualMachine | undefined {
     const { machines, plan, isRebuilt } = this.sim
     for (const victim of this.victims) if (isRebuilt(victim)) this.victims.delete(victim)
@@ -436,7 +436,7 @@ export class FaultInjector {
     if (this.sim.plan.lossesAtOnce > 0) machine.disk.remember()
   }
 
-  /** The faults are over; what was lost has to be made anew from what others have. */
+  /** Ends all faults. The cluster must then rebuild lost data from the other replicas. */
   end(): void {
     this.isOver = true
     this.stalls.next = undefined
@@ -452,7 +452,7 @@ export class FaultInjector {
       const { plan } = this.sim
       if (plan.misledClocks.includes(machine.id)) machine.clock.set(0, 1)
       machine.resume()
-      // Somebody looks at all disks, and whose is not well has to start anew.
+      // Restart nodes with undetected damage, so that the check at startup finds it.
       if (machine.disk.hidesDamage) {
         machine.disk.rows.isSuspect = true
         machine.end('killed')

@@ -1,8 +1,8 @@
-// What the clients of a simulation know of their tasks: every write with its outcome, every
-// reading.
-// Owns: the record.  Does not: judge it (checkers/).
-// Each task has one client that changes it, one write at a time; after a write whose outcome nobody
-// knows it changes the task no more, since that write may still come true.
+// Records what the clients of a simulation observed: every write with its outcome, and every read.
+// The record of one task or queue is called its story. The checkers in checkers/ examine it.
+//
+// Only one client changes a task, one write at a time. After a write with an unknown outcome it
+// leaves the task alone, because that write may still take effect.
 
 import type { ScheduleStory } from './schedule-story.ts'
 
@@ -11,9 +11,9 @@ export type WriteOutcome = 'pending' | 'done' | 'refused' | 'unknown'
 export interface Definition {
   /** What the receiver will see in the body. */
   readonly body: string
-  /** No attempt begins before. */
+  /** No attempt may start before this time. */
   readonly dueMs: number
-  /** It was asked to run when it was asked: its time is that moment, or what it was before. */
+  /** Set by a "run now" request. The task's time is then that of the request, or is unchanged. */
   readonly isNow?: boolean
 }
 
@@ -24,31 +24,31 @@ export type WriteType =
   | 'run'
   | 'cancel'
   | 'delete'
-  /** A dead letter is started anew. */
+  /** Restarts a dead letter. */
   | 'redrive'
-  /** Another creation met its dedupe key. */
+  /** Another creation with the same dedupe key replaces the task's definition. */
   | 'replace'
   | 'relabel'
-  /** Cancels what waits in a queue: not what runs. */
+  /** Cancels a queue's waiting tasks, but not its running ones. */
   | 'purge'
 
 export interface TaskWrite {
   readonly type: WriteType
-  /** What it is after it; undefined: as before. */
+  /** The task's definition after the write, or undefined if it is unchanged. */
   readonly definition: Definition | undefined
   readonly invokedMs: number
-  /** The version that any answer had shown when it was asked for. */
+  /** The highest version that any response had shown when the write was sent. */
   readonly seenBefore: number
-  /** An operation by filter: it names no attempt under way, and may find nothing to do here. */
+  /** True for a bulk operation, which reports no running attempt and may not affect this task. */
   readonly isBulk?: boolean
-  /** Of a cancellation: what the answer would be if the task had ended. */
+  /** True for a cancellation that may change nothing, because the task may have ended already. */
   readonly mayBeIdle?: boolean
   /** True time of the answer. */
   answeredMs: number
   outcome: WriteOutcome
-  /** Of a refusal. */
+  /** The error code, if the write was refused. */
   code: string
-  /** The attempt that the answer names as under way; 0: none. */
+  /** The running attempt that the response reported, or 0 for none. */
   inFlightAttempt: number
 }
 
@@ -56,21 +56,22 @@ export interface TaskWrite {
 export interface TaskReading {
   readonly invokedMs: number
   readonly answeredMs: number
-  /** As the payload says; undefined: there was no such task. */
+  /** The payload, or undefined if the task was not found. */
   readonly body: string | undefined
   readonly isOver: boolean
 }
 
 export interface TaskStory {
-  /** Known when its creation was answered, if the server made it up. */
+  /** If the server generates the id, the key is empty until the client learns it. */
   key: string
   taskId: string
   readonly owner: number
   readonly queue: string
   readonly concurrencyKey: string
-  /** A label: what operations by filter choose by. */
+  /** The value of the label by which bulk operations select tasks. */
   readonly group: string
   readonly atMostOnce: boolean
+  /** True if the task has callbacks. */
   readonly tells: boolean
   readonly dedupeKey: string
   readonly writes: TaskWrite[]
@@ -80,20 +81,20 @@ export interface TaskStory {
   stateSeen: string
   /** What each version showed. */
   readonly versions: Map<number, string>
-  /** Ends as they were first read, by how often it had been redriven before. */
+  /** The first observation of each final state, keyed by the task's redrive count. */
   readonly ends: Map<number, { readonly text: string; readonly version: number }>
 }
 
-/** A queue, or a concurrency key of one: what holds tasks back for a while. */
+/** The pauses of a queue or of one of its concurrency keys. */
 export interface HoldStory {
   readonly name: string
-  /** True times between which nothing of it may start. */
+  /** The periods of true time in which none of its tasks may start. */
   readonly spans: { readonly fromMs: number; untilMs: number }[]
-  /** A pause of which nobody knows whether, or when, it came. */
+  /** True after a pause request with an unknown outcome. */
   mayBeHeld?: boolean
 }
 
-/** One operation by filter. */
+/** One bulk operation. */
 export interface OperationStory {
   readonly kind: string
   readonly invokedMs: number
@@ -103,7 +104,7 @@ export interface OperationStory {
 
 export class History {
   readonly tasks = new Map<string, TaskStory>()
-  /** Creations without an id of their own that nobody answered, by the body of the task. */
+  /** Unanswered creations with a server-generated id, keyed by payload. */
   readonly unnamed = new Map<string, TaskStory>()
   readonly schedules = new Map<string, ScheduleStory>()
   readonly queues = new Map<string, HoldStory>()
@@ -114,7 +115,7 @@ export class History {
   refusals = new Map<string, number>()
   /** Writes that were acknowledged, by kind. */
   readonly done = new Map<string, number>()
-  /** What checkers had to look at, by name. */
+  /** Counts the situations that checkers have examined, for the coverage test. */
   readonly looked = new Map<string, number>()
 
   wasDone(kind: string): void {
@@ -125,7 +126,7 @@ export class History {
     count(this.refusals, code)
   }
 
-  /** A checker had something to check. */
+  /** Counts a situation that a checker has examined. */
   saw(what: string): void {
     count(this.looked, what)
   }
@@ -135,7 +136,7 @@ export class History {
     return [...this.tasks.values()].filter((story) => story.writes[0]?.outcome === 'done')
   }
 
-  /** The story of a task that came up under a name which no answer had told. */
+  /** Finds a task's story by key. If no response has revealed the key yet, finds it by payload. */
   storyOf(key: string, body: string): TaskStory | undefined {
     const known = this.tasks.get(key)
     if (known !== undefined) return known
@@ -153,7 +154,9 @@ function count(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1)
 }
 
-/** Nothing is under way or in doubt: its client may change it. */
+/**
+ * Returns true if all writes have a known outcome, so that the client may change the task again.
+ */
 export function isKnown(story: TaskStory): boolean {
   return story.writes.every(({ outcome }) => outcome === 'done' || outcome === 'refused')
 }
@@ -168,7 +171,7 @@ export function wasDone(story: TaskStory, types: readonly WriteType[]): boolean 
   )
 }
 
-/** What it is if every write that was not refused has happened. */
+/** Returns the task's definition, assuming that every write that was not refused took effect. */
 export function definitionNow(story: TaskStory): Definition {
   const defined = story.writes.filter(
     ({ definition, outcome }) => definition !== undefined && outcome !== 'refused',
@@ -176,13 +179,13 @@ export function definitionNow(story: TaskStory): Definition {
   return defined.at(-1)?.definition ?? { body: '', dueMs: 0 }
 }
 
-/** What a task may look like to a receiver of a request that was sent at `sentMs`. */
+/** Returns the definitions that an attempt which was sent at `sentMs` may carry. */
 export function definitionsAt(story: TaskStory, sentMs: number, attempt: number): Definition[] {
   const allowed: Definition[] = []
   for (const write of story.writes) {
     const { definition, outcome, isBulk } = write
     if (definition === undefined || outcome === 'refused' || write.invokedMs > sentMs) continue
-    // Acknowledged before it was sent: what was before it counts only for the attempt it named.
+    // After an acknowledged write, only the attempt that it reported may use an older definition.
     const replaces = outcome === 'done' && isBulk !== true && write.answeredMs <= sentMs
     if (replaces && attempt > write.inFlightAttempt) allowed.length = 0
     allowed.push(definition)

@@ -1,5 +1,4 @@
-// One thread of a swarm: runs the simulation of each seed that it is given, one after the other.
-// Owns: nothing. Started by lanes.ts.
+// A worker thread that runs the simulation for each seed that lanes.ts sends it.
 
 import { parentPort } from 'node:worker_threads'
 import { defined } from '#base/assert'
@@ -10,7 +9,7 @@ const port = defined(parentPort ?? undefined, 'this file is run as a thread')
 port.on('message', (seed: number) => {
   runSeed(seed).then(
     (result) => port.postMessage(result),
-    // Outside of a simulation nothing is caught: the thread ends, and with it the swarm.
+    // An error outside the simulation is fatal. It ends this thread and with it the whole batch.
     (error: unknown) =>
       setImmediate(() => {
         throw error

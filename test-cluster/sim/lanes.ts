@@ -1,11 +1,11 @@
-// Runs simulations on several cores: a thread for each, a seed at a time.
-// Owns: the threads, and which seed is whose.  Does not: run a simulation (lane.ts), or judge.
+// Runs simulations on several cores. Each lane is a worker thread (lane.ts) that runs one seed at a
+// time.
 
 import { Worker } from 'node:worker_threads'
 import { defined } from '#base/assert'
 import type { RunResult } from './run.ts'
 
-/** Seeds from `nextSeed` until it gives none any more; results as they come. */
+/** Runs seeds until `nextSeed` returns undefined, and reports each result as it arrives. */
 export async function runLanes(
   count: number,
   nextSeed: () => number | undefined,

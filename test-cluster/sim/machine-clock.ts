@@ -1,13 +1,12 @@
-// The clocks of one simulated machine, and the Clock of a process on it.
-// Owns: how far its wall clock is off and how fast both run.  Does not: choose faults
-// (fault-injector.ts).
+// The wall clock and monotonic clock of one simulated machine, with their offset and drift from the
+// simulation's true time.
 
 import type { Clock, Timer } from '#base/clock'
 
-/** True time 0 of every simulation, on a clock that is right: 2026-03-01T00:00:00Z. */
+/** Every simulation starts at 2026-03-01T00:00:00Z. */
 export const epochMs = 1_772_323_200_000
 
-/** A rate of 1 is right; a machine's clocks outlive its processes. */
+/** A machine's clocks, which survive restarts of its process. A rate of 1 means no drift. */
 export class MachineClock {
   private readonly nowMs: () => number
   private readonly monotonicZeroMs: number
@@ -39,7 +38,7 @@ export class MachineClock {
     return Math.floor(this.exactWallMs())
   }
 
-  /** How far the wall clock is ahead of the truth. */
+  /** How far the wall clock is ahead of the true time. */
   get aheadMs(): number {
     return this.exactWallMs() - epochMs - this.nowMs()
   }
@@ -61,7 +60,7 @@ export class MachineClock {
   }
 }
 
-/** What a process sees. `schedule` runs an act of the process after so much true time. */
+/** Creates the `Clock` of a process. `schedule` runs a callback after a delay in true time. */
 export function processClock(
   machine: MachineClock,
   schedule: (delayMs: number, act: () => void) => Timer,

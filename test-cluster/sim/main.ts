@@ -1,7 +1,8 @@
-// `npm run sim -- SEED`: runs the simulation of one seed and says what happened.
-// `node test-cluster/sim/main.ts --seeds FROM COUNT --fail-fast`: many of them, exit code 1 on a
-// violation; with `--lanes N` on so many cores. `npm run sim:swarm -- --minutes N`: as many as fit
-// on all of them.
+// The command line of the deterministic simulation. It exits with 1 on a violation.
+// - `npm run sim -- SEED` runs one seed and prints what happened.
+// - `node test-cluster/sim/main.ts --seeds FROM COUNT --fail-fast` runs a range of seeds. `--lanes
+//   N` spreads them over N cores.
+// - `npm run sim:swarm -- --minutes N` runs seeds on all cores for N minutes.
 
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -30,13 +31,13 @@ async function main(): Promise<boolean> {
   if (values.minutes !== undefined) {
     const from = first ?? systemClock.wallMs() % 1_000_000_000
     const untilMs = systemClock.monotonicMs() + Number(values.minutes) * 60_000
-    const goesOn = (): boolean => systemClock.monotonicMs() < untilMs
-    return swarm({ from, lanes: availableParallelism(), goesOn, failFast })
+    const shouldContinue = (): boolean => systemClock.monotonicMs() < untilMs
+    return swarm({ from, lanes: availableParallelism(), shouldContinue, failFast })
   }
   if (values.seeds !== undefined) {
     let left = first ?? 1
     const lanes = Number(values.lanes)
-    return swarm({ from: Number(values.seeds), lanes, goesOn: () => left-- > 0, failFast })
+    return swarm({ from: Number(values.seeds), lanes, shouldContinue: () => left-- > 0, failFast })
   }
   if (first === undefined || !Number.isSafeInteger(first)) {
     console.log(usage)
@@ -60,16 +61,16 @@ async function one(seed: number, verbose: boolean): Promise<boolean> {
 interface Swarm {
   readonly from: number
   readonly lanes: number
-  readonly goesOn: () => boolean
+  readonly shouldContinue: () => boolean
   readonly failFast: boolean
 }
 
-async function swarm({ from, lanes, goesOn, failFast }: Swarm): Promise<boolean> {
+async function swarm({ from, lanes, shouldContinue, failFast }: Swarm): Promise<boolean> {
   const results: Pick<RunResult, 'counts' | 'settledMs' | 'virtualMs' | 'realMs' | 'events'>[] = []
   const failed: number[] = []
   let seed = from
   const nextSeed = (): number | undefined => {
-    if ((failFast && failed.length > 0) || !goesOn()) return undefined
+    if ((failFast && failed.length > 0) || !shouldContinue()) return undefined
     return seed++
   }
   const onResult = (result: RunResult): void => {

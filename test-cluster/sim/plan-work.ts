@@ -1,6 +1,5 @@
-// What the clients of a simulation do: a few kinds of work each, drawn from the seed, so that none
-// hides behind another.
-// Owns: the draw of the work.  Does not: do it (work/).
+// Draws the mix of client calls for a simulation from its seed. Each run uses only some kinds of
+// call, so that one kind cannot always mask the bugs of another. workload/ makes the calls.
 
 import type { Prng } from '#base/prng'
 
@@ -33,15 +32,15 @@ export const workKinds = [
 export type WorkKind = (typeof workKinds)[number]
 
 export interface WorkPlan {
-  /** How often each kind is chosen, among those that the simulation knows. */
+  /** The relative frequency of each kind of call that this run uses. */
   readonly weights: readonly (readonly [kind: WorkKind, weight: number])[]
-  /** Attempts that a task has: few of them make dead letters. */
+  /** The choices for a task's maximum attempts. Low values produce dead letters. */
   readonly attempts: readonly number[]
-  /** One task in so many has callbacks; 0: none. */
+  /** One in this many tasks has callbacks. With 0, none has. */
   readonly tellsOneIn: number
-  /** Tasks of all clients together. */
+  /** The limit on the tasks of all clients together. */
   readonly tasksMax: number
-  /** A batch has fewer than this. */
+  /** The exclusive upper bound on a batch's size. */
   readonly batchMax: number
 }
 
@@ -87,7 +86,7 @@ export const workCalls: readonly string[] = [
   ),
 ]
 
-/** What the checkers of the workload have to have looked at. */
+/** The situations that the checkers must have examined for the coverage test to pass. */
 export const workLooks: readonly string[] = [
   'one definition',
   'register yes',
@@ -130,7 +129,6 @@ export const workLooks: readonly string[] = [
   'backfilled run',
 ]
 
-/** One line for people. */
 export function describeWork({ weights, tellsOneIn }: WorkPlan): string {
   const kinds = weights.map(([kind, weight]) => (weight === 1 ? kind : `${kind}×${weight}`))
   return `${kinds.join(', ')}${tellsOneIn > 0 ? `; callbacks for one task in ${tellsOneIn}` : ''}`

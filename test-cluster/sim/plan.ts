@@ -1,11 +1,10 @@
-// What a seed means: the cluster, its clocks and disks, the network faults, the faults, the
-// workload.
-// Owns: the draw.  Does not: carry any of it out.
+// Draws the plan of a simulation from its seed: the cluster, its clocks, disks and network, the
+// faults and the workload.
 //
-// The fault atlas: at most `lossesAtOnce` machines lack what their disks lost, and `misledClocks`
-// may show any time; both are so few that every group keeps a majority without them. A node that
-// was rebuilt may lose everything again. So whatever is lost, early or stuck in a simulation is a
-// bug, never bad luck.
+// The faults are bounded. At most `lossesAtOnce` machines lack data at a time, and only the
+// machines in `misledClocks` may show an arbitrary time. Every Raft group keeps a majority without
+// them, although a rebuilt node may lose its data again. A lost, early or stuck task is therefore
+// always a bug.
 
 import { createPrng, type Prng } from '#base/prng'
 import type { PlacedNode } from '#engine/cluster/metadata/topology'
@@ -60,7 +59,7 @@ export interface SimulationPlan {
   readonly nodesPerHost?: number
   readonly shards: number
   readonly replicationFactor: 1 | 3 | 5
-  /** Nodes that are away for so long are replaced; 0: never. */
+  /** A node that is down for this long is replaced. With 0, nodes are never replaced. */
   readonly replaceAfterMs: number
   readonly timing: {
     readonly tickMs: number
@@ -73,57 +72,59 @@ export interface SimulationPlan {
     readonly growthBytes: number
     readonly sealedSegmentsMax: number
   }
-  /** Of each group's log; little: a replica that was away gets a snapshot. */
+  /** The log bytes that each Raft group retains. With few, a returning replica needs a snapshot. */
   readonly retainedBytes: number
   readonly disk: { readonly writeMs: number; readonly syncMs: number }
   readonly networkFaults: NetworkFaults
   readonly codecEvery: number
-  /** Healthy wall clocks are off by this much at most; 0: all are right. */
+  /** The maximum offset of a healthy wall clock. */
   readonly clockOffsetMsMax: number
   readonly misledClocks: readonly number[]
-  /** Machines whose disks may have lost something that is not rebuilt yet. */
+  /** The number of machines that may have lost data and not be rebuilt yet. */
   readonly lossesAtOnce: number
-  /** Faults begin so long after each other, on average; none: a calm simulation. */
+  /** The average time between faults, or 0 for a calm run, which has none. */
   readonly faultEveryMs: number
   readonly faults: readonly FaultKind[]
-  /** They begin with the first start of the first node: the cluster is not there yet. */
+  /** If true, faults begin before the cluster has formed. */
   readonly bootsUnderFaults: boolean
-  /** The first of the ways to cut links that it tries; then one after the other. */
+  /** The first bit mask of cut links to apply. Later `mask` faults count up from it. */
   readonly firstMask: number
   readonly concurrency: number
   readonly manners: readonly Manner[]
   readonly clients: number
   readonly thinkMs: number
   readonly schedules: number
-  /** Processes that pull tasks; 0: there are none, nor tasks for them. */
+  /** The number of workers that pull tasks. */
   readonly workers: number
-  /** Work of one kind beside that of the clients (workload/extra-workload.ts); '' : none. */
+  /** An additional, specialised workload (workload/extra-workload.ts), or '' for none. */
   readonly extra: ExtraKind | ''
   /** Whether the nodes are in a peak for most of the time (peaks.ts). */
   readonly hasPeaks: boolean
   readonly work: WorkPlan
-  /** The safety phase: faults and new work. */
+  /** The duration of the safety phase, in which faults happen and clients create work. */
   readonly safetyMs: number
 }
 
 /** Ways in which the six directed links of three nodes can be cut. */
 export const maskCount = 64
-/** One simulation of so many goes through them, where the one before it ended. */
+/** One in this many runs cuts links by mask, and continues where the previous such run stopped. */
 const maskRuns = 4
 const masksPerRun = 5
-/** Of simulations with nodes to spare: most lose them to short absences. */
+/** The choices for `replaceAfterMs` with spare nodes. Most runs replace a node quickly. */
 const replaceMs = [3_000, 3_000, 0] as const
-/** In one simulation of so many the processors are busy with something else now and then. */
+/** One in this many runs has CPU starvation. */
 const starvedRuns = 5
-/** One simulation of so many has long stalls beside its other faults. */
+/** One in this many runs has long stalls in addition to its other faults. */
 const stallRuns = 8
-/** One simulation of so many has peaks. They are slow, so the quick tier's seeds have none. */
+/** One in this many runs has peaks. They are slow, so the quick tests' seeds have none. */
 const peakRuns = 5
-/** One simulation of so many has workers: what the others found they go on to find. */
+/**
+ * One in this many runs has workers. The seed's remainder decides, so other seeds are unaffected.
+ */
 const workerRuns = 7
-/** Others of the same seven have one of these each, in turn. */
+/** Another one in seven runs has one of these workloads, in rotation. */
 export const extraKinds = ['lines', 'takeovers', 'tenants'] as const
-/** One simulation of so many has queues with limits, and three have groups or digests. */
+/** Of this many runs, one has queues with limits, and three have groups or digests. */
 const limitRuns = 21
 /** `large groups` is not drawn: it takes thousands of tasks and over a minute. */
 export type ExtraKind =
@@ -152,7 +153,7 @@ export function drawPlan(seed: number): SimulationPlan {
   const replicationFactor = nodes === 5 ? prng.pick([3, 3, 5] as const) : nodes === 1 ? 1 : 3
   const extra = extraOf(seed)
   const isDrawnCalm = prng.range(0, 8) === 0
-  // What is fair shows where nothing else decides.
+  // Fairness and timing can be checked only when no faults interfere.
   const judgesTimes = extra !== '' && extra !== 'groups' && extra !== 'digests'
   const isCalm = isDrawnCalm || extra === 'tenants' || (judgesTimes && seed % 2 === 0)
   const cutsLinks = nodes === 3 && !isCalm && seed % maskRuns === 1
@@ -201,7 +202,9 @@ export function drawPlan(seed: number): SimulationPlan {
   }
 }
 
-/** Attempts that a node has under way: what is fair shows with few, what limits do with many. */
+/**
+ * Returns the choices for a node's concurrency. Fairness tests need few slots, limit tests many.
+ */
 function slotsOf(extra: ExtraKind | ''): readonly number[] {
   if (extra === 'tenants') return [1, 2]
   return extra === 'limits' ? [64] : [1, 4, 64]
@@ -223,7 +226,7 @@ function drawNetworkFaults(prng: Prng): NetworkFaults {
   }
 }
 
-/** Swarm testing: a simulation knows a few kinds of fault, so that none hides behind another. */
+/** Swarm testing: each run has only a few kinds of fault, so that they do not mask each other. */
 function drawFaults(prng: Prng, nodes: number): FaultKind[] {
   const count = prng.pick([1, 2, 4, 8])
   const possible = faultKinds.filter((kind) => {
@@ -246,7 +249,7 @@ function withMasks(faults: FaultKind[], cutsLinks: boolean): FaultKind[] {
   return cutsLinks && !faults.includes('mask') ? [...faults, 'mask'] : faults
 }
 
-/** Where there are nodes without a replica of each shard, operators move replicas to them. */
+/** Replicas are moved only in clusters with more nodes than replicas. */
 function withMoves(faults: FaultKind[], hasSpares: boolean): FaultKind[] {
   const others = faults.filter((kind) => kind !== 'moveReplica')
   return hasSpares ? [...others, 'moveReplica'] : others
@@ -282,7 +285,6 @@ export function shuffled<T>(prng: Prng, items: readonly T[]): T[] {
   return result
 }
 
-/** Five lines for people. */
 export function describePlan(plan: SimulationPlan): string[] {
   const { timing, networkFaults, disk, log } = plan
   const percent = (ratio: { numerator: number; denominator: number }): string =>

@@ -1,5 +1,5 @@
-// Which voters of a group could elect a leader at this moment.
-// Owns: that look from outside.  Does not: know for how long (checkers/leaders.ts).
+// Finds the sets of voters in a simulated Raft group that could elect a leader at this moment.
+// checkers/leaders.ts checks that they do so in time.
 
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { RaftStatus } from '#raft/core'
@@ -12,12 +12,12 @@ import type { VirtualNetwork } from './virtual-network.ts'
 /** Elections need several hops within an election timeout. */
 const hopsPerElection = 12
 
-/** After so much time a group that can have a leader has one: some elections may be split. */
+/** Returns the time limit for electing a leader, which allows for several split votes. */
 export function leaderWaitMsMax({ timing }: SimulationPlan): number {
   return 8 * timing.electionTicks * timing.tickMs + 3_000
 }
 
-/** Where messages are lost or as slow as the timers, nobody promises a leader. */
+/** Returns false if the network is too lossy or slow to guarantee an election. */
 export function canElect({ timing, networkFaults }: SimulationPlan): boolean {
   const hopMs = networkFaults.delayMsMin + networkFaults.delayMsMean
   const isFast = hopMs * hopsPerElection <= timing.electionTicks * timing.tickMs
@@ -34,7 +34,7 @@ export function lookAtRaftGroup(
   for (const machine of machines) {
     const status = isWorking(machine) ? handlesOf(machine)?.get(group)?.status() : undefined
     if (status === undefined) continue
-    // It may lead for long before it meets the damage; until then nobody misses a leader.
+    // A leader with undetected disk damage still counts, because it may work for a long time.
     isLed ||= status.role === 'leader'
     if (!machine.disk.hidesDamage) members.set(status.self, status)
   }

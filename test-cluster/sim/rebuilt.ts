@@ -1,5 +1,5 @@
-// Whether a machine holds all that it is to hold, as the leaders of its groups see it.
-// Owns: that look from outside.  Does not: know what was lost, or when.
+// Determines whether a simulated machine has all the replicas that it should have, and whether
+// their leaders consider them caught up.
 
 import type { RaftGroupId } from '#base/brand'
 import { isLeaving } from '#engine/cluster/metadata/moves'
@@ -7,7 +7,9 @@ import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
 import type { RaftGroupHandle } from '#raft/host'
 import type { VirtualMachine } from './virtual-machine.ts'
 
-/** The replicas of a machine that runs, the directory's included; undefined: it is not up. */
+/**
+ * Returns a machine's replicas, including the metadata group's, or undefined if it is not ready.
+ */
 export function handlesOf({
   process,
 }: VirtualMachine): Map<RaftGroupId, RaftGroupHandle> | undefined {
@@ -18,13 +20,13 @@ export function handlesOf({
   return handles
 }
 
-/** Its log is sound; it has its role in each of its groups, and has all that is committed there. */
+/** Returns true if the disk is intact, and each replica has its role and all committed entries. */
 export function isRebuilt(machine: VirtualMachine, all: readonly VirtualMachine[]): boolean {
   const own = handlesOf(machine)
   const node = machine.process?.node
   if (own === undefined || node === undefined || machine.disk.hidesDamage) return false
   const state = node.topology
-  // What is to go counts until it is gone: a majority may need it, and nobody makes it anew.
+  // A replica that is being removed still counts. A majority may need it, and it is never rebuilt.
   const needed = state.placement.flatMap((nodes, i) => {
     const place = { group: i + 1, node: machine.id }
     return nodes.includes(machine.id) || isLeaving(state, place) ? [place.group as RaftGroupId] : []

@@ -1,6 +1,5 @@
-// The targets of a simulation's tasks: they see every arrival at its true time, and answer as
-// drawn.
-// Owns: the arrivals.  Does not: judge them (checkers/deliveries.ts).
+// The simulated webhook receivers. They record every arrival at its true time, and respond in a
+// randomly chosen manner.
 
 import type { Prng } from '#base/prng'
 import type { Attempt, AttemptReport } from '#engine/delivery/attempt'
@@ -26,11 +25,11 @@ export interface Arrival {
   readonly token: number
   readonly node: number
   readonly body: string
-  /** True times: when the first byte left, when it was read. */
+  /** The true times at which the request was sent and received. */
   readonly sentMs: number
   readonly arrivedMs: number
   readonly manner: Manner
-  /** For the node that takes it over. */
+  /** The token with which a receiver that answered 202 reports the outcome later. */
   readonly reportToken?: string
 }
 
@@ -44,7 +43,7 @@ export class Receivers {
   private readonly succeeded: Attempt[] = []
   private readonly prng: Prng
   private readonly manners: readonly Manner[]
-  /** From the heal on everything is answered. */
+  /** Set when the faults end. Receivers then stop failing at random. */
   isKind = false
 
   constructor(prng: Prng, manners: readonly Manner[]) {
@@ -64,7 +63,7 @@ export class Receivers {
 
   mannerOf(body: string): Manner {
     if (body.startsWith('extra later') && this.prng.range(0, 4) > 0) return 'takesOver'
-    // A retry holds up those behind it.
+    // Tasks with an ordering key retry often, because a retry must block the tasks behind it.
     if (body.startsWith('extra line') && !this.isKind && this.prng.range(0, 4) === 0) {
       return 'asksForRetry'
     }

@@ -1,6 +1,5 @@
-// Runs the simulation of a seed: a phase of safety, with faults; then everything is healed, and in
-// a bounded time all that was acknowledged has to come to its end.
-// Owns: the two phases and the verdict.
+// Runs the simulation of one seed in two phases. In the safety phase, clients work while faults are
+// injected. Then all faults are healed, and all acknowledged work must finish within a time limit.
 
 import type { TaskRecord } from '#machine'
 import { checkEndings, checkRecord, endStates } from './checkers/endings.ts'
@@ -15,10 +14,10 @@ import { callSlackMs, Simulation } from './simulation.ts'
 import { setTrap } from './trap.ts'
 import type { VirtualLocation } from './virtual-location.ts'
 
-/** After the heal everything has to be settled within this much virtual time. */
+/** After the faults are healed, all work must finish within this much virtual time. */
 const settleMsMax = 120_000
 const lookEveryMs = 250
-/** Schedules go on: what they made within the last moments may still be under way. */
+/** Schedules keep running, so occurrences this recent may still be unfinished. */
 const freshMs = 6_000
 
 export interface RunResult {
@@ -28,7 +27,7 @@ export interface RunResult {
   readonly traceHash: string
   /** The last lines of what happened. */
   readonly tail: readonly string[]
-  /** From the heal until nothing was open any more. */
+  /** The time from healing the faults until all work had finished. */
   readonly settledMs: number
   readonly virtualMs: number
   readonly realMs: number
@@ -41,7 +40,7 @@ export interface RunOptions {
   readonly tailLines?: number
   /** Replaces parts of the seed's plan. */
   readonly plan?: Partial<SimulationPlan>
-  /** Absent: the cluster makes no backups. */
+  /** The backup location. Without one, the cluster makes no backups. */
   readonly location?: VirtualLocation
   /** Gets the simulation before anything has started. */
   readonly onBegin?: (sim: Simulation) => void
@@ -83,7 +82,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
   }
 }
 
-/** What happened in all of them together, by name. */
+/** Sums the counters of several runs. */
 export function sumsOf(results: readonly Pick<RunResult, 'counts'>[]): Map<string, number> {
   const sums = new Map<string, number>()
   for (const { counts } of results) {
@@ -135,12 +134,12 @@ async function livePhases(sim: Simulation): Promise<void> {
   else judge(sim)
 }
 
-/** What lives: a simulation, or what there is of one. */
+/** The part of a simulation that the event loop needs. */
 export type Living = Pick<Simulation, 'observe' | 'violations' | 'violated'> & {
   readonly queue: Pick<Simulation['queue'], 'step'>
 }
 
-/** Lets events happen one by one, each with everything that follows from it in its turn. */
+/** Runs events one at a time, and lets all promise callbacks run before the next event. */
 export function live(sim: Living, isOver: () => boolean): Promise<void> {
   return new Promise((resolve) => {
     const turn = (): void => {
@@ -161,7 +160,7 @@ function isReady(sim: Simulation): boolean {
   return sim.machines.every(({ process }) => process?.node?.isReady === true)
 }
 
-/** What still keeps the simulation from being settled, in words; '': nothing. */
+/** Describes something that has not finished or converged yet, or returns '' if all has. */
 function whatIsOpen(sim: Simulation): string {
   if (sim.clients.some((client) => !client.isDone)) return 'a client is not done'
   for (const { name, process } of sim.machines) {
@@ -198,9 +197,9 @@ function openTask(sim: Simulation): string {
 }
 
 /**
- * "Now" is by a node's own clock while it knows no majority (CLOCK-3). One that had been set ahead
- * then took the task in for minutes later: it is late, and not open. By more than a clock is ever
- * set ahead after the last word of a client, nothing is excused.
+ * Returns true if a task is pending only because of a clock fault. A node that knows no majority's
+ * time uses its own clock (CLOCK-3). If that clock was ahead, a task for "now" was scheduled
+ * minutes later. This excuses at most the largest clock jump, counted from the client's last write.
  */
 function waitsForWrongClock(sim: Simulation, story: TaskStory, record: TaskRecord): boolean {
   const { plan, queue } = sim
@@ -214,7 +213,7 @@ function directoryOf(machine: Simulation['machines'][number] | undefined): strin
   return JSON.stringify(machine?.process?.node?.topology)
 }
 
-/** Of schedules that go on: all but what they made within the last moments. */
+/** Describes an unfinished occurrence, ignoring the most recent ones. */
 function openOccurrences(sim: Simulation): string {
   const untilMs = sim.queue.nowMs - freshMs
   for (const story of sim.history.schedules.values()) {
@@ -320,13 +319,15 @@ function countsOf(sim: Simulation): Record<string, number> {
   }
 }
 
-/** Attempts that nodes ran for other leaders, as far as these processes know. */
+/**
+ * Counts the attempts that the running processes have taken from other leaders by work stealing.
+ */
 function takenFromOthers(sim: Simulation): number {
   const takers = sim.machines.map(({ process }) => process?.node?.shards.stealer)
   return takers.reduce((sum, taker) => sum + (taker?.takenCount ?? 0), 0)
 }
 
-/** How the attempts on record ended. */
+/** Counts the recorded attempts by outcome. */
 function attemptCounts(sim: Simulation): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const { key } of sim.history.tasks.values()) {

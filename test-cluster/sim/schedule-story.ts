@@ -1,15 +1,14 @@
-// What a client knows of one of its schedules: the rules of its times, every change with its
-// outcome, every run that it asked for.
-// Owns: the record, and what a rule means, second by second.  Does not: share a line with
-// engine/schedule: it is what that is compared with.
+// Records a simulated client's history (story) of one schedule: every change with its outcome, and
+// every run that it requested. It also evaluates the schedule's rule second by second. It shares no
+// code with engine/schedule, because it is the reference for testing that code.
 
 import type { WriteOutcome } from './history.ts'
 import { epochMs } from './machine-clock.ts'
 
-/** Times of a schedule, as plain as can be. */
+/** A simplified schedule specification. */
 export type Rule =
   | { readonly type: 'interval'; readonly everyS: number; readonly phaseS: number }
-  /** Seconds of each minute; minutes of each hour, none: every one. */
+  /** Fires at these seconds of every minute, or only of even or odd minutes. */
   | {
       readonly type: 'cron'
       readonly seconds: readonly number[]
@@ -32,7 +31,7 @@ interface Asked {
   outcome: WriteOutcome
 }
 
-/** It is as it says from its answer on. */
+/** A creation or update, which is certain to be in force once it has been answered. */
 export interface DefinitionChange extends Asked {
   readonly rule: Rule
   readonly body: string
@@ -40,7 +39,7 @@ export interface DefinitionChange extends Asked {
 
 export interface PauseChange extends Asked {
   readonly type: 'pause' | 'resume'
-  /** Of a resumption: what was passed over is taken as missed. */
+  /** If true, a resume treats the occurrences during the pause as missed. */
   readonly catchUp: boolean
 }
 
@@ -50,7 +49,7 @@ export interface BackfillRun extends Asked {
 }
 
 export interface TriggerRun extends Asked {
-  /** Key of its task; '': nobody told. */
+  /** The key of the run's task, or '' if no response arrived. */
   key: string
 }
 
@@ -59,17 +58,17 @@ export interface ScheduleStory {
   readonly overlap: Overlap
   readonly catchup: Catchup
   readonly graceMs: number
-  /** The creation first. */
+  /** The definitions in order, starting with the creation. */
   readonly definitions: DefinitionChange[]
   readonly pauses: PauseChange[]
   readonly triggers: TriggerRun[]
   readonly backfills: BackfillRun[]
   deletion: Asked | undefined
-  /** Everything up to this was found decided and ended. */
+  /** All occurrences up to this time are known to have ended. */
   checkedMs: number
 }
 
-/** Whether the rule has this second of true time, counted from 1970. */
+/** Returns true if the rule fires at this Unix time. */
 export function hasSecond(rule: Rule, second: number): boolean {
   if (rule.type === 'interval') return (second - rule.phaseS) % rule.everyS === 0
   const minute = Math.floor(second / 60) % 60
@@ -86,7 +85,7 @@ export function specOf(rule: Rule): object {
   return { cron: [`${rule.seconds.join(',')} ${minutes} * * * *`] }
 }
 
-/** A whole second of the simulation, at or after `trueMs`. */
+/** Returns the first whole Unix second at or after the simulation time `trueMs`. */
 export function firstSecond(trueMs: number): number {
   return Math.ceil((epochMs + trueMs) / 1_000)
 }
@@ -95,13 +94,13 @@ export function trueMsOf(second: number): number {
   return second * 1_000 - epochMs
 }
 
-/** `key@20260301T000005.000Z`: written here once more, and not taken from the engine. */
+/** Builds a run's key, such as `key@20260301T000005.000Z`, independently of the engine's code. */
 export function nameOfRun(key: string, trueMs: number): string {
   const text = new Date(epochMs + trueMs).toISOString()
   return `${key}@${text.replaceAll('-', '').replaceAll(':', '')}`
 }
 
-/** Nobody knows whether something was changed. */
+/** Returns true if the outcome of some change is not known. */
 export function isInDoubt(story: ScheduleStory): boolean {
   const { definitions, pauses, deletion } = story
   return [...definitions, ...pauses, ...(deletion === undefined ? [] : [deletion])].some(

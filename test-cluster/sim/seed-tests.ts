@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RunResult, runSeed } from './run.ts'
 
-/** The results are there for the tests that follow. */
+/** Returns an array that fills with results as the tests run, for later tests to examine. */
 export function testSeeds(range: { readonly from: number; readonly count: number }): RunResult[] {
   const results: RunResult[] = []
   for (let seed = range.from; seed < range.from + range.count; seed += 1) {

@@ -1,5 +1,5 @@
-// A whole cluster in one thread: real nodes on virtual machines, with clients, receivers, faults.
-// Owns: the composition of a simulation and its checkers.  Does not: run it (run.ts).
+// Assembles a deterministic simulation of a whole cluster in one thread: real nodes on virtual
+// machines, with clients, receivers, faults and checkers. run.ts runs it.
 
 import { raftGroupId, type RaftGroupId, type NodeId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
@@ -49,17 +49,17 @@ import { Workers } from './workload/workers.ts'
 
 const callTimeoutMs = 5_000
 const hopMsMax = 3
-/** A node whose disk failed has ended after so much time. */
+/** A node must exit within this time after its state store has failed. */
 const failedMsMax = 5_000
-/** A leader that is cut off from the directory hears of a pause when the cuts are over. */
+/** The time allowed for a leader that is cut off from the metadata group to learn of a pause. */
 const cutMsMax = 20_000
 const leaderLookMs = 100
-/** Violations kept; the first says the most. */
+/** Only this many violations are kept, since the first is the most informative. */
 const violationsMax = 20
 
 export class Simulation {
   readonly plan: SimulationPlan
-  /** Absent: the cluster makes no backups. */
+  /** The backup location. Without one, the cluster makes no backups. */
   private readonly location: VirtualLocation | undefined
   readonly queue = new EventQueue()
   readonly trace = new Trace(() => this.queue.nowMs)
@@ -83,17 +83,19 @@ export class Simulation {
   readonly leaders: LeaderChecker
   readonly executorFaults: SampledExecutorFaults = new SampledExecutorFaults(this)
   readonly entryTimes: EntryTimes = new EntryTimes()
-  /** Leaders that were elected. */
+  /** The number of times that a node became a leader. */
   elections = 0
   settledMs = 0
   readonly snapshots = { sent: 0, resumed: 0, broken: 0, staged: 0 }
-  /** Logs that lost their newest rounds and every trace of them. */
+  /** The number of logs that lost their newest writes in a way that no node could detect. */
   unprovable = 0
   private readonly prng: Prng
   private readonly touched = new Set<VirtualMachine>()
-  /** A replica that was moved away and comes again begins anew. */
+  /**
+   * The last applied index of each replica object. A replica that moves away and back starts at 0.
+   */
   private readonly applied = new WeakMap<LocalShard, number>()
-  /** The voters when something was applied there last. */
+  /** Each replica's voters at the time when it last applied an entry. */
   private readonly voters = new WeakMap<LocalShard, readonly NodeId[]>()
 
   constructor(plan: SimulationPlan, location?: VirtualLocation) {
@@ -181,7 +183,7 @@ export class Simulation {
     })
   }
 
-  /** How far the clocks that the plan calls healthy may be ahead of the truth. */
+  /** Returns the most by which a healthy clock is ahead of the true time. */
   private aheadMsMax(): number {
     let most = 0
     for (const machine of this.machines) {
@@ -290,9 +292,9 @@ export class Simulation {
   }
 
   /**
-   * What nothing on a disk can tell: rounds after the last durable-end marker, with nothing valid
-   * behind them. A log that would go on without them is none to start with; the machine gets
-   * another disk.
+   * Replaces a machine's disk if its damage is undetectable. That is the case if writes after the
+   * last durable-end marker are lost and no valid record follows them. The node would start without
+   * them, which is outside the fault model.
    */
   private async examine(machine: VirtualMachine): Promise<void> {
     const { raftLog, trace } = this
@@ -330,7 +332,7 @@ export class Simulation {
     }
   }
 
-  // ----------------------------------------------------------------------------- clients' calls
+  // The following methods carry the clients' calls.
 
   private call(node: NodeId, method: string, request: object): Promise<object> {
     const { queue } = this
@@ -374,7 +376,7 @@ export class Simulation {
     return this.prng.range(100, hopMsMax * 1_000) / 1_000
   }
 
-  // ----------------------------------------------------------------------------------- checks
+  // The following methods feed the checkers.
 
   shardOfKey(key: string): RaftGroupId {
     const slash = key.indexOf('/')
@@ -386,7 +388,7 @@ export class Simulation {
   private checkSend(key: string, token: number): void {
     const group = this.shardOfKey(key)
     for (const machine of this.machines) {
-      // What can not be read there says nothing, and to read it would be to find it.
+      // Skip damaged stores. Reading from one would make the node detect the damage.
       if (machine.disk.hasFailed || machine.disk.rows.hasRot) continue
       const replica = machine.process?.node?.shards.shards.get(group)?.local.replica
       const newest = replica?.machine.readTask(key)?.lease?.token ?? 0
@@ -394,7 +396,7 @@ export class Simulation {
     }
   }
 
-  /** From now on, as long as the simulation lives: each group that can have a leader has one. */
+  /** Starts to check periodically that every Raft group that could elect a leader has one. */
   watchLeaders(): void {
     const { plan, queue, machines, network } = this
     queue.after(leaderLookMs, () => this.watchLeaders())
@@ -405,7 +407,7 @@ export class Simulation {
     }
   }
 
-  /** After each event, when all that followed from it in its turn has happened. */
+  /** Checks the machines that ran code. It is called after each event and its promise callbacks. */
   observe(): void {
     for (const machine of this.touched) {
       const { process } = machine
@@ -416,7 +418,7 @@ export class Simulation {
     this.touched.clear()
   }
 
-  /** A node whose state refuses everything ends, and does not stay as one that can do nothing. */
+  /** Checks that a node whose state store has failed exits, instead of staying up uselessly. */
   private observeFailed(machine: VirtualMachine, process: VirtualProcess): void {
     process.failedSinceMs ??= this.queue.nowMs
     if (this.queue.nowMs < process.failedSinceMs + failedMsMax) return
@@ -444,8 +446,9 @@ export class Simulation {
   }
 
   /**
-   * The entry that begins a joint state, or that adds or removes a single voter, is committed by
-   * the voters before it: a majority of the more is one of the fewer as well.
+   * Returns the voters whose majority must hold the entry that was just applied. An entry that
+   * changes the membership is committed by the previous voters. For a change of one voter the
+   * smaller set is used, since a majority of the larger set includes a majority of it.
    */
   private decidersOf(local: LocalShard): readonly NodeId[] {
     const { voters, votersOutgoing } = local.handle.status().membership
@@ -481,7 +484,7 @@ export class Simulation {
 
 const directoryOf = (node: number): string => `/node-${node}`
 const walOf = (node: number): string => `${directoryOf(node)}/wal`
-/** Faults that let a node know what the clocks of a majority show, all the time (CLOCK-3). */
+/** The faults under which a node always knows the time of a majority (CLOCK-3). */
 const leavesMajorityKnown: readonly FaultKind[] = [
   'clockJump',
   'clockRate',
@@ -489,11 +492,11 @@ const leavesMajorityKnown: readonly FaultKind[] = [
   'leaderChurn',
 ]
 
-/** By how much a node may be wrong about when a call came. */
+/** Returns the maximum error of the time that a node assigns to a call. */
 export function callSlackMs({ clockOffsetMsMax, faults }: SimulationPlan): number {
   const mayLie = faults.includes('clockJump') || faults.includes('clockRate')
   if (!mayLie) return 2 * clockOffsetMsMax + 50
-  // One that has just started, or is cut off, goes by its own clock.
+  // A node that has just started or is cut off uses its own clock.
   const isKept = faults.every((kind) => leavesMajorityKnown.includes(kind))
   return isKept ? 2 * (clockOffsetMsMax + clockErrorMaxMs) : jumpMsMax
 }
@@ -502,7 +505,7 @@ function stackOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }
 
-/** A request as a server sees it: what the client left out has the defaults of the wire. */
+/** Encodes and decodes a request, so that omitted fields get their protobuf defaults. */
 export function onTheWire(method: string, request: object): never {
   const codec = apiCodec(`${method.slice(method.indexOf('/') + 1)}Request` as MessageName)
   return codec.decode(codec.encode(request as never)) as never

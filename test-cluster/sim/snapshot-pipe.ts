@@ -1,11 +1,11 @@
-// A snapshot's chunks on their way from the network into the process that stages them.
-// Owns: the order of one stream, and that a broken one throws at its reader.
+// Carries a snapshot's chunks, in order, from the simulated network to the receiving process. If
+// the stream breaks, the reader gets an error.
 
 export interface SnapshotPipe {
   push(chunk: Uint8Array): void
   end(): void
   breakOff(): void
-  /** `enter` runs an act in the reading process. */
+  /** Returns the chunks. `enter` runs a callback in the reading process. */
   chunks(enter: (act: () => void) => void): AsyncIterable<Uint8Array>
 }
 

@@ -10,7 +10,7 @@ import type { Trace } from './trace.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 import type { VirtualNetwork } from './virtual-network.ts'
 
-/** They lie on both sides of the sessions' TTLs and of the leases' deadlines. */
+/** The durations range from below to above the session TTLs and the lease deadlines. */
 const durationsMs = [1_000, 2_000, 3_000, 4_500, 6_000, 9_000, 15_000, 30_000, 60_000] as const
 /** No further stall begins once a run has had this much of them. */
 const totalMsMax = 60_000

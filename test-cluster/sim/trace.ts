@@ -1,5 +1,5 @@
-// What happened in a simulation: a hash of all of it, and the last lines in words.
-// Owns: both.  Two runs of a seed are the same run if and only if their hashes are equal.
+// The trace of a simulation: a hash of all its events, and the most recent log lines. Comparing
+// hashes shows whether two runs of a seed were identical.
 
 /** Lines kept for a report. */
 const linesKeptMax = 400
@@ -22,7 +22,7 @@ export class Trace {
     this.b = Math.imul(this.b ^ (low >>> 7) ^ this.a, 0x5bd1e995)
   }
 
-  /** For what people want to read; `who` is a node, a client, or the simulation. */
+  /** Logs a line and adds it to the hash. `who` is a node, a client or a part of the simulation. */
   say(who: string, what: string): void {
     this.mix(this.nowMs())
     this.mixText(who)

@@ -22,7 +22,7 @@ function isSimulated(stack: string): boolean {
   return stack.includes('/node_modules/') || simulatedFolders.some((url) => stack.includes(url))
 }
 
-/** Returns what takes the trap away. */
+/** Patches the nondeterministic functions. Returns a function that restores them. */
 export function setTrap(touched: Touched): () => void {
   const undo: (() => void)[] = []
   const patch = (owner: object, name: string, label: string): void => {

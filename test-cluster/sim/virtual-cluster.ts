@@ -27,7 +27,7 @@ const callTimeoutMs = 5_000
 export interface Settings {
   /** Default: every node has every shard. */
   readonly replicationFactor?: number
-  /** That section of the nodes' configuration. */
+  /** The `webhook` section of the nodes' configuration. */
   readonly webhook?: object
   /** The `timing` section of the nodes' configuration. The default is `slowTicks`. */
   readonly timing?: object
@@ -38,7 +38,7 @@ export interface Settings {
 
 export class VirtualCluster {
   readonly machines: VirtualMachine[] = []
-  /** What went wrong in a node: the run ends at the first. */
+  /** The failures that have occurred. The run ends at the first one. */
   readonly violations: string[] = []
   readonly queue = new EventQueue()
   private readonly prng = createPrng(0)
@@ -65,7 +65,7 @@ export class VirtualCluster {
     return this.queue.nowMs / 1_000
   }
 
-  /** Starts the nodes, and lets time pass until the story has ended. */
+  /** Starts the nodes, and advances virtual time until the script `story` has finished. */
   async live(story: () => Promise<void>): Promise<void> {
     let isOver = false
     for (const machine of this.machines) machine.start()
@@ -110,7 +110,7 @@ export class VirtualCluster {
     })
   }
 
-  /** Repeats the call for as long as the cluster is away, as the SDKs do. */
+  /** Retries the call for up to a minute while the cluster is unavailable, as the SDKs do. */
   async insist<M extends MethodName>(
     method: `${string}/${M}`,
     request: object,

@@ -1,7 +1,7 @@
-// The disk of one simulated machine: log files and state rows behind one latency and one fate.
-// Owns: delays, failing and full disks, what a crash leaves, rot, writes that are acknowledged and
-// not done.  Does not: choose any of it (fault-injector.ts); the files are
-// storage/testing/simulated-files.ts, the log on them is the real one.
+// The disk of one simulated machine, which holds the log files and the state store's rows. It
+// models latency, full and failing disks, crashes, corruption (rot), and writes that are
+// acknowledged but not carried out (lies). fault-injector.ts decides when these happen. The real
+// write-ahead log runs on top of storage/testing/simulated-files.ts.
 
 import { basename } from 'node:path'
 import type { Clock } from '#base/clock'
@@ -25,7 +25,7 @@ import { FaultyStateStore, StateRows } from './memory-state.ts'
 
 export type DiskMood = 'well' | 'full' | 'failing'
 
-/** What a write can come to that the disk says is done. */
+/** The ways in which a write can go wrong although the disk reports success. */
 export const lies = ['lostWrite', 'tornWrite', 'misdirectedWrite'] as const
 export type Lie = (typeof lies)[number]
 
@@ -37,14 +37,14 @@ export interface DiskSpeed {
 }
 
 export interface DiskProcess {
-  /** Resolves after so much true time; never if the process is dead by then. */
+  /** Resolves after `ms` of true time, or never if the process has died by then. */
   delay(ms: number): Promise<void>
 }
 
-/** Moments of the log's files that are kept; old sectors come from them. */
+/** The number of earlier disk images that are kept as a source of stale sectors. */
 const momentsMax = 3
 
-/** For a look at a log: nothing comes of what is to happen later. */
+/** A clock whose timers never fire, for inspecting a log without side effects. */
 const standingClock: Clock = {
   monotonicMs: () => 0,
   wallMs: () => 0,
@@ -56,20 +56,20 @@ export class VirtualDisk {
   files = new SimulatedDisk()
   readonly rows = new StateRows()
   mood: DiskMood = 'well'
-  /** Times as slow as its speed says. */
+  /** The factor by which all latencies are multiplied. */
   slowness = 1
   wasUsed = false
-  /** Of the log's files, so far. */
+  /** The totals for the log files. */
   readonly written = { bytes: 0, syncs: 0 }
-  /** Operations that failed as drawn. */
+  /** The number of operations that failed because of an injected fault. */
   troubles = 0
-  /** Times that something was lost or changed on it. */
+  /** The number of times that data was lost or corrupted. */
   damageCount = 0
-  /** Its log may not be what was written, and no start has told yet. */
+  /** True if the log may be damaged and has not been examined at a start yet. */
   isSuspect = false
-  /** Told of a lie when it is told. */
+  /** Called when a faulty write actually happens. */
   onLie: (lie: Lie) => void = () => {}
-  /** Set while the disk stands still. It resolves when the disk goes on. */
+  /** Set while the disk is stalled. It resolves when the stall ends. */
   private stallEnd: Promise<void> | undefined
   private lie: Lie | undefined
   private unreadable: Rot['unreadable']
@@ -83,17 +83,17 @@ export class VirtualDisk {
     this.speed = speed
   }
 
-  /** Something on it is not what was written, and nobody has noticed. */
+  /** True if the disk may have damage that the node has not detected. */
   get hidesDamage(): boolean {
     return this.isSuspect || this.rows.hasRot
   }
 
-  /** The state that is open has failed: from now on it refuses everything (STORAGE-8). */
+  /** True if the open state store has failed, after which it refuses everything (STORAGE-8). */
   get hasFailed(): boolean {
     return this.store?.failure !== undefined
   }
 
-  /** From now on nothing can be read or written there. */
+  /** Makes all further reads and writes of the state store fail. */
   failState(failure: StateDamageError): void {
     if (this.store !== undefined) this.store.failure ??= failure
   }
@@ -113,8 +113,9 @@ export class VirtualDisk {
   }
 
   /**
-   * The files as the process sees them: each write and sync takes its time. `onEndMarkerWrite` is
-   * called as one is written, and what it returns when that is durable.
+   * Returns the file interface for a process, with simulated latency. `onEndMarkerWrite` is called
+   * when a write of the durable-end marker begins, and the function that it returns is called when
+   * that write is durable.
    */
   filesFor(process: DiskProcess, onEndMarkerWrite: () => () => void): FilePort {
     const { files } = this.files
@@ -166,7 +167,7 @@ export class VirtualDisk {
     })
   }
 
-  /** The next write of the log will be one of these. */
+  /** Makes the next write to the log go wrong silently. */
   lieOnce(lie: Lie): void {
     this.lie = lie
   }
@@ -211,13 +212,13 @@ export class VirtualDisk {
     return this.stallEnd?.then(() => process.delay(spanMs)) ?? process.delay(spanMs)
   }
 
-  /** The process ended; what it wrote is in the page cache. */
+  /** Simulates the death of the process. Its unsynced writes survive in the page cache. */
   killed(): void {
     this.closed()
     this.files.kill()
   }
 
-  /** The power went: of what was not synced each sector is there or not, and so are names. */
+  /** Simulates a power loss. Each unsynced sector and directory entry may or may not survive. */
   lostPower(): void {
     this.closed()
     this.files.crash(loseSectors(this.prng))
@@ -230,14 +231,14 @@ export class VirtualDisk {
     this.lie = undefined
   }
 
-  /** What is there now may be found again later, in parts. */
+  /** Saves the current contents, so that a later fault can revert parts of the disk to them. */
   remember(): void {
     this.rows.remember()
     this.moments.push(this.files.image())
     if (this.moments.length > momentsMax) this.moments.shift()
   }
 
-  /** Everything is gone. */
+  /** Erases the whole disk. */
   wipe(): void {
     this.damageCount += 1
     this.isSuspect = false
@@ -249,11 +250,12 @@ export class VirtualDisk {
   }
 
   /**
-   * Damages the log at rest; only while no process has it open. False: there was nothing to damage.
+   * Corrupts the log, which no process may have open. Returns false if there was nothing to
+   * corrupt.
    */
   rotLog(kind: RotKind): boolean {
     const image = this.files.image()
-    // One that is empty has rotted before, and nobody has looked since.
+    // An empty file comes from earlier corruption that no start has dealt with yet.
     if (segmentsIn(image).length === 0 || [...image.values()].some(isEmpty)) return false
     const rot = drawRot(this.prng, { image, earlier: this.moments }, kind)
     this.files = new SimulatedDisk(rot.image)
@@ -263,21 +265,21 @@ export class VirtualDisk {
     return true
   }
 
-  /** A value of the state rots; its reader notices, or the next start. */
+  /** Corrupts one value of the state store. The next read of it, or a later start, detects that. */
   rotState(): string | undefined {
     const what = this.rows.rot(this.prng)
     if (what !== undefined) this.damageCount += 1
     return what
   }
 
-  /** The state is one of an earlier moment; only while no process has it open. */
+  /** Reverts the state store to its saved contents. No process may have it open. */
   loseState(): boolean {
     const isOlder = this.rows.fallBack()
     if (isOlder) this.damageCount += 1
     return isOlder
   }
 
-  /** What a start would make of the log; changes nothing, and takes no time. */
+  /** Recovers a copy of the log to see what a start would find. This takes no virtual time. */
   async lookAtLog(directory: string): Promise<Pick<LogStore, 'recovered' | 'damagedRaftGroups'>> {
     const copy = new SimulatedDisk(this.files.image())
     copy.fault = (request) => (request.operation === 'read' ? this.faultOf(request) : undefined)

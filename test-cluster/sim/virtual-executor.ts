@@ -1,7 +1,6 @@
-// The executor of one process in a simulation: it sends to the virtual receivers, as the real one
-// sends by HTTP, and reports what came of it.
-// Owns: the limit, and one report per attempt (DELIVERY-1, DELIVERY-6).  Does not: decide how a
-// receiver behaves.
+// Replaces a node's HTTP executor in the simulation, and sends attempts to the simulated receivers.
+// Like the real executor, it enforces the concurrency limit and reports each attempt exactly once
+// (DELIVERY-1, DELIVERY-6).
 
 import type { Clock } from '#base/clock'
 import type { ReportedAttempt } from '#engine/catalog/secrets/report-tokens'
@@ -13,9 +12,11 @@ import { type Arrival, keyOf, type Manner, type Receivers, reportOf } from './re
 export interface ExecutorContext {
   readonly receivers: Receivers
   readonly trueMs: () => number
-  /** True time, and not of the process: what was sent arrives though its sender died. */
+  /**
+   * Schedules a callback outside the process, so that a request arrives even if its sender dies.
+   */
   readonly later: (delayMs: number, act: () => void) => void
-  /** Right before the first byte leaves. */
+  /** Called just before a request is sent. */
   readonly onSend: (attempt: Attempt) => void
   readonly onArrival: (arrival: Arrival) => void
 }
@@ -28,10 +29,10 @@ interface Running {
   isDone: boolean
 }
 
-/** Connections take so long now and then: the lease may be gone when one is there. */
+/** Connecting is occasionally slow, so that the lease may expire before the request is sent. */
 const connectMsMax = 30
 const slowConnectMsMax = 900
-/** To the thread that sends, and back: others may end meanwhile. */
+/** The latency of aborting an attempt in the sending thread. Other attempts may end meanwhile. */
 const cutMsMax = 20
 
 export class VirtualExecutor implements Executor {
@@ -51,7 +52,7 @@ export class VirtualExecutor implements Executor {
     readonly node: number
     readonly concurrency: number
     readonly draw: (from: number, until: number) => number
-    /** What its receiver proves with when it reports later. */
+    /** Returns the token that authenticates a receiver's later report. */
     readonly reportTokenOf: (attempt: ReportedAttempt) => string
   }) {
     this.reportTokenOf = options.reportTokenOf
@@ -136,7 +137,7 @@ export class VirtualExecutor implements Executor {
     if (running.isDone) return
     const endedAtMs = this.clock.wallMs()
     const { startedAtMs } = running
-    // Not sent, and out of time: nothing is unknown about it.
+    // An attempt that timed out before it was sent is known not to have run.
     if (manner === 'hangs' && !running.wasSent) this.notSent(running, 'no connection in time')
     else this.tell(running, reportOf(manner, { startedAtMs, endedAtMs }))
   }

@@ -1,11 +1,11 @@
-// The backup location of a simulation: one share in memory, which fails in the ways of real ones.
-// Owns: its files and its faults.  Does not: judge what is in it (checkers/archive.ts).
+// The backup location of a simulation. It is an in-memory network share that can be down, slow or
+// unmounted, or lose its responses.
 
 import type { Prng } from '#base/prng'
 import { type BackupStore, MissingFileError } from '#engine/cluster/backup/backup-store'
 import type { NodeEnvironment } from '#engine/node/environment'
 
-/** By `folder/name`. */
+/** File contents, keyed by `folder/name`. */
 export type Files = Map<string, Buffer>
 
 interface Process {
@@ -26,7 +26,7 @@ export class VirtualLocation {
   readonly files: Files = new Map()
   readonly unarchivedBytesMax: number
   fault: LocationFault = 'none'
-  /** Sees each file that reaches the share. */
+  /** Called for each file that reaches the share. */
   onWrite: (name: string, bytes: Buffer) => void = () => {}
   private readonly prng: Prng
 

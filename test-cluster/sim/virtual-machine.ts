@@ -1,6 +1,5 @@
-// One machine of a simulation: its disk and clocks, and the process on it, which is the real node.
-// Owns: the life of the process: start, stop, death, pause.  Does not: decide when
-// (fault-injector.ts).
+// One machine of a simulation, with its disk, its clocks and a process that runs the real node. The
+// process can start, stop, crash and pause, and fault-injector.ts decides when.
 
 import { AssertionFailure } from '#base/assert'
 import type { NodeId } from '#base/brand'
@@ -28,7 +27,7 @@ import { type ExecutorContext, VirtualExecutor } from './virtual-executor.ts'
 import type { VirtualLocation } from './virtual-location.ts'
 import { type PeerContext, VirtualPeers } from './virtual-peers.ts'
 
-/** What its machine needs of the simulation. */
+/** What a machine needs from the simulation. */
 export interface MachineContext {
   readonly plan: SimulationPlan
   readonly queue: EventQueue
@@ -38,25 +37,25 @@ export interface MachineContext {
   /** The simulation's receivers, or another executor for a process with this clock. */
   readonly executor: ExecutorContext | ((clock: Clock, limits: WebhookLimits) => Executor)
   readonly configOf: (node: NodeId) => NodeConfig
-  /** Code of the process ran: checkers look at it when the turn is over. */
+  /** Called when the process runs code, so that checkers inspect it after the current event. */
   readonly touched: (machine: VirtualMachine) => void
-  /** The log of a process, so that it can be watched. */
+  /** Wraps a process's log store, so that checkers can observe it. */
   readonly watchLog: (machine: VirtualMachine, log: LogStore) => LogStore
-  /** A durable-end marker of its log begins; call what comes back when it is durable. */
+  /** Called when a write of the durable-end marker begins. Call the result once it is durable. */
   readonly endMarkerWriteBegins: (machine: VirtualMachine) => () => void
-  /** Looks at a log that may not be what was written, before the node does. */
+  /** Inspects a possibly damaged log before the node starts. */
   readonly examine: (machine: VirtualMachine) => Promise<void>
   readonly onNodeEvent: (machine: VirtualMachine, event: NodeEvent) => void
   readonly violated: (what: string) => void
 }
 
-/** A turn of the event loop takes some time. */
+/** The minimum duration of one turn of the event loop. */
 const turnMsMin = 0.02
-/** A process that stumbles ends within so much time after its start. */
+/** A stumble is a crash within this time after the start. */
 const stumbleMsMax = 80
-/** Of a machine that others use too, its process has a tenth at a time. */
+/** A starved process runs for this fraction of the time that it waits. */
 const shareOfStarved = 0.1
-/** Nobody starts a process again faster than this. */
+/** The minimum delay before a restart. */
 const operatorMsMin = 200
 
 export class VirtualMachine {
@@ -66,21 +65,21 @@ export class VirtualMachine {
   readonly prng: Prng
   process: VirtualProcess | undefined
   isPaused = false
-  /** It has no power: nobody says there that nobody listens. */
+  /** True without power. Connections then time out instead of being refused. */
   isOff = true
-  /** Its process has the processor once in so many milliseconds; 0: whenever it wants. */
+  /** The interval at which a starved process gets the CPU, or 0 if it is not starved. */
   starvedMs = 0
   private hasProcessor = true
   startCount = 0
   /** The true times at which its processes ended. */
   readonly deathTimes: number[] = []
-  /** So many of the next starts end soon, in the middle of what a start does. */
+  /** The number of upcoming starts that will crash during startup. */
   stumbles = 0
   stumbleCount = 0
-  /** It was a member of the cluster once: its peers know its data. */
+  /** True once the node has started successfully, so that its peers know it. */
   hasTakenPart = false
   private readonly sim: MachineContext
-  /** What it could not do yet: its timers, and what came in. */
+  /** The timers that fell due while the process was stalled. `deferred` holds its other input. */
   private lateTimers: (() => void)[] = []
   private deferred: (() => void)[] = []
   private isExamined = false
@@ -147,7 +146,7 @@ export class VirtualMachine {
     this.sim.queue.after(Math.max(operatorMsMin, delayMs), () => this.start())
   }
 
-  /** The process is gone from one moment to the next. */
+  /** Ends the process abruptly. */
   end(how: 'killed' | 'lost power'): void {
     const { process } = this
     this.isPaused = false
@@ -173,7 +172,7 @@ export class VirtualMachine {
     this.goOn()
   }
 
-  /** As an event loop that stood still: first all timers that are due, then what has come in. */
+  /** Catches up after a stall like a real event loop: due timers first, then pending input. */
   private goOn(): void {
     const { lateTimers, deferred } = this
     this.lateTimers = []
@@ -181,7 +180,7 @@ export class VirtualMachine {
     for (const act of [...lateTimers, ...deferred]) this.sim.queue.after(0, act)
   }
 
-  /** From now on its process stands still most of the time, for about so long at once. */
+  /** Lets the process run only briefly, about every `everyMs`. A value of 0 ends the starvation. */
   starve(everyMs: number): void {
     const wasStarved = this.starvedMs > 0
     this.starvedMs = everyMs
@@ -199,7 +198,9 @@ export class VirtualMachine {
     })
   }
 
-  /** Runs code of a process now, after a pause, or never. */
+  /**
+   * Runs `act` in the process. It is deferred during a stall, and dropped if the process is dead.
+   */
   enter(process: VirtualProcess, act: () => void, isTimer = false): void {
     if (process !== this.process) return
     if (this.isStalled) {
@@ -221,9 +222,9 @@ export class VirtualProcess {
   executorClock: Clock | undefined
   readonly self: NodeId
   node: SchedNode | undefined
-  /** It is about to end: what it holds may be torn, and leaves it no more. */
+  /** True after a fatal error. The node's memory may be inconsistent, so checkers ignore it. */
   hasFailed = false
-  /** Since when its state refuses everything. */
+  /** When the failure of the state store was first observed. */
   failedSinceMs: number | undefined
   handlers: Readonly<Record<string, Handler>> | undefined
   private readonly sim: MachineContext
@@ -285,7 +286,7 @@ export class VirtualProcess {
     })
   }
 
-  /** A graceful stop: hands over, finishes, flushes. */
+  /** Stops gracefully: the node hands over its leaderships, finishes its attempts and flushes. */
   async stop(): Promise<void> {
     if (this.node === undefined || this.isStopping) return
     this.isStopping = true
@@ -293,7 +294,7 @@ export class VirtualProcess {
     try {
       await this.node.stop()
     } finally {
-      // A process ends whether it could put its things in order or not.
+      // The process exits even if the graceful stop failed.
       if (this.machine.process === this) this.machine.end('killed')
     }
   }
@@ -381,7 +382,9 @@ export class VirtualProcess {
     this.leave()
   }
 
-  /** In a turn of its own: the code that failed is still on the stack. */
+  /**
+   * Kills and restarts the process in a later event, since the failed code is still on the stack.
+   */
   private leave(): void {
     this.sim.queue.after(0, () => {
       if (this.machine.process !== this) return
@@ -394,7 +397,7 @@ export class VirtualProcess {
     if (error instanceof AssertionFailure) return false
     const { disk } = this.machine
     if (disk.troubles > this.troublesBefore) return true
-    // What it reads of a disk that was damaged is not what was written: it ends, and starts anew.
+    // A node that finds injected damage is expected to exit and restart.
     const isDamage = error instanceof StateDamageError || error instanceof WalDamageError
     return isDamage && disk.damageCount > 0
   }

@@ -1,7 +1,6 @@
-// The network between the machines of a simulation: what is sent arrives late, twice, out of order
-// or never, as drawn; links are cut one way or both.
-// Owns: links and their faults, and the listeners.  Does not: know what it carries
-// (virtual-peers.ts), or when a fault begins (fault-injector.ts).
+// The network between the machines of a simulation. Messages can be delayed, duplicated, reordered
+// or lost, and each direction of a link can be cut. virtual-peers.ts runs the peer protocol over
+// it.
 
 import type { Prng, Ratio } from '#base/prng'
 import type { EventQueue } from './event-queue.ts'
@@ -10,7 +9,7 @@ export interface NetworkFaults {
   readonly loss: Ratio
   readonly duplicate: Ratio
   readonly delayMsMin: number
-  /** On top of the least delay; most are short, a few are several times this. */
+  /** The mean of an exponentially distributed delay that is added to `delayMsMin`. */
   readonly delayMsMean: number
   /** Messages of a link may overtake each other. */
   readonly reorders: boolean
@@ -24,13 +23,13 @@ export const noNetworkFaults: NetworkFaults = {
   reorders: false,
 }
 
-/** A node's way to itself is not a link. */
+/** One direction between two different nodes. */
 interface Link {
   isCut: boolean
-  /** Nothing arrives before this. */
+  /** No message arrives before this time. */
   cloggedUntilMs: number
   lastArrivalMs: number
-  /** As above, of what is carried on connections. */
+  /** Like `lastArrivalMs`, for the ordered messages of `sendOnce`. */
   streamedMs: number
 }
 
@@ -47,7 +46,7 @@ const nothing = (): void => {}
 
 export class VirtualNetwork {
   networkFaults: NetworkFaults = noNetworkFaults
-  /** Streams break off in the middle, many of them. */
+  /** If true, snapshot streams often break in the middle. */
   breaksStreams = false
   sentCount = 0
   lostCount = 0
@@ -62,8 +61,8 @@ export class VirtualNetwork {
   }
 
   /**
-   * `arrive` is called for each copy that gets through. False: none will, and the sender may find
-   * out after a while.
+   * Sends a message, and calls `arrive` for each copy that is delivered. Returns false if the
+   * message was dropped immediately.
    */
   send(from: number, to: number, arrive: () => void): boolean {
     this.sentCount += 1
@@ -78,8 +77,7 @@ export class VirtualNetwork {
   }
 
   /**
-   * For what is carried once, in order, or not at all, as on a connection. `lost` is called when it
-   * is not.
+   * Sends a message in order and at most once, as on a connection. Calls `lost` if it is dropped.
    */
   sendOnce(from: number, to: number, arrive: () => void, lost: () => void = nothing): void {
     this.sentCount += 1
@@ -111,7 +109,7 @@ export class VirtualNetwork {
     let atMs = Math.max(this.queue.nowMs + this.delayMs(), link.cloggedUntilMs)
     if (!this.networkFaults.reorders) atMs = Math.max(atMs, link.lastArrivalMs)
     link.lastArrivalMs = Math.max(atMs, link.lastArrivalMs)
-    // What was cut meanwhile does not arrive.
+    // A message is lost if its link has been cut in the meantime.
     this.queue.at(atMs, () => {
       if (!link.isCut) arrive()
     })
@@ -129,7 +127,7 @@ export class VirtualNetwork {
     return this.link(from, to).isCut
   }
 
-  /** What is sent now arrives, as far as the network faults lets it. */
+  /** Returns true if the link is neither cut nor clogged. Random loss may still occur. */
   isOpen(from: number, to: number): boolean {
     const { isCut, cloggedUntilMs } = this.link(from, to)
     return !isCut && cloggedUntilMs <= this.queue.nowMs

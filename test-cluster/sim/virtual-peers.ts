@@ -1,6 +1,6 @@
-// The peer network of one process in a simulation: frames, calls, pings and snapshots over the
-// virtual network, through the real codecs for a share of them.
-// Owns: what a lost or late message means to the sender.  Does not: lose anything itself.
+// Replaces a node's peer transport in the simulation. It carries Raft frames, calls, pings and
+// snapshots over the virtual network, and turns lost messages into the timeouts and connection
+// errors that a real sender would see. Some frames pass through the real codecs.
 
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
@@ -43,7 +43,7 @@ import type {
 import { createSnapshotPipe, type SnapshotPipe } from './snapshot-pipe.ts'
 import type { VirtualNetwork } from './virtual-network.ts'
 
-/** What leaves for one node at the end of a round. */
+/** The messages that are sent to one node at the end of a Raft host round. */
 interface Frame {
   readonly beats: NodeBeat[]
   readonly messages: RaftGroupMessage[]
@@ -54,19 +54,19 @@ type Refusal = Exclude<Introduction, 'known' | undefined>
 const pingTimeoutMs = 2_000
 /** A sender learns after this much time that its connection broke. */
 const brokenAfterMs = 300
-/** A dead process answers at once: its machine refuses the connection. */
+/** A machine whose process is dead refuses connections almost immediately. */
 const refusedAfterMs = 1
 /** A connection that was lost is tried again this often. */
 const reconnectMs = 100
-/** The answer to a snapshot is waited for so long. */
+/** The time that a sender waits for the answer to a snapshot. */
 const keepaliveMs = 5_000
 
 /** What the network needs of its process. */
 export interface PeerProcess {
   readonly self: NodeId
-  /** Runs in the process after so much true time, unless it is dead by then. */
+  /** Runs `act` in the process after a delay in true time, unless it has died by then. */
   schedule(delayMs: number, act: () => void): Timer
-  /** Runs in the process now, or when it goes on after a pause. */
+  /** Runs `act` in the process now, or when it resumes after a pause. */
   enter(act: () => void): void
 }
 
@@ -75,13 +75,13 @@ export interface PeerContext {
   readonly prng: Prng
   /** The process that answers on a node's peer port now. */
   readonly listening: Map<NodeId, VirtualPeers>
-  /** Its machine has power, and refuses connections when nobody listens. */
+  /** Returns true if the node's machine has power, so that it can refuse connections. */
   readonly isOn: (node: NodeId) => boolean
-  /** One of so many frames goes through the real codecs. */
+  /** One in this many frames passes through the real codecs. */
   readonly codecEvery: number
-  /** Told of every Raft message that leaves. */
+  /** Called for every Raft message that is sent. */
   readonly onRaft: (from: NodeId, group: RaftGroupId, message: PeerMessage) => void
-  /** What became of snapshots; `resumed` are the rest of one that broke off. */
+  /** Counts snapshot transfers. A `resumed` transfer continues one that was interrupted. */
   readonly snapshots: { sent: number; resumed: number; broken: number; staged: number }
 }
 
@@ -95,7 +95,7 @@ export class VirtualPeers implements PeerNetwork {
   private peers: readonly PeerAddress[]
   /** The peers that did not listen at the last try. */
   private readonly refusing = new Set<NodeId>()
-  /** Snapshots that leave: they break off when the process dies. */
+  /** Functions that abort the outgoing snapshot transfers, for when the process dies. */
   private readonly streams = new Set<() => void>()
 
   constructor(sim: PeerContext, process: PeerProcess, options: PeerTransportOptions) {
@@ -124,7 +124,7 @@ export class VirtualPeers implements PeerNetwork {
       this.sim.listening.delete(this.options.self)
   }
 
-  /** The process died: its connections break, and its machine tells the others, if it is on. */
+  /** Breaks the connections of a dead process. If its machine is on, peers notice immediately. */
   die(): void {
     const { listening, isOn } = this.sim
     const { self } = this.options
@@ -134,7 +134,7 @@ export class VirtualPeers implements PeerNetwork {
     if (isOn(self)) for (const peer of listening.values()) peer.refusedBy(self)
   }
 
-  /** As long as nobody listens there. */
+  /** Keeps reporting `node` as unreachable until it listens again. */
   private refusedBy(node: NodeId): void {
     if (this.refusing.has(node)) return
     this.refusing.add(node)
@@ -152,7 +152,7 @@ export class VirtualPeers implements PeerNetwork {
     this.process.schedule(refusedAfterMs, tryAgain)
   }
 
-  /** Connections break in the middle of a snapshot; says how many. */
+  /** Aborts all outgoing snapshot transfers and returns their number. */
   breakStreams(): number {
     const count = this.streams.size
     for (const breakOff of this.streams) breakOff()
@@ -212,7 +212,7 @@ export class VirtualPeers implements PeerNetwork {
       this.refusedBy(to)
       return
     }
-    // A lost packet is sent again by TCP: only now and then the connection breaks.
+    // TCP would resend a lost packet, so a loss only sometimes breaks the connection.
     if (!isDown && prng.range(0, 4) !== 0) return
     this.process.schedule(brokenAfterMs, () => {
       if (!this.isClosed) this.handler?.onUnreachable(to)
@@ -240,7 +240,7 @@ export class VirtualPeers implements PeerNetwork {
     })
   }
 
-  /** One question, one answer; rejects when either is lost, or late. */
+  /** Sends a request and awaits its response. Rejects if either is lost or too late. */
   private ask<T>(
     to: NodeId,
     timeoutMs: number,
@@ -300,12 +300,12 @@ export class VirtualPeers implements PeerNetwork {
         this.options.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() })
       },
       () => {
-        // A silent peer is a peer without samples.
+        // A failed ping needs no handling. It only yields no clock sample.
       },
     )
   }
 
-  /** A pong, or why the peer refuses us. */
+  /** Pings a peer, and returns its pong or the reason why it refuses this node. */
   private exchange(node: NodeId): Promise<ReturnType<VirtualPeers['pong']> | Refusal> {
     const { self, incarnation } = this.options
     return this.ask(node, pingTimeoutMs, async (peer) => {
@@ -395,11 +395,11 @@ export class VirtualPeers implements PeerNetwork {
         if (isBroken) return await promise
       }
       network.sendOnce(self, to, () => pipe.end(), breakOff)
-      // A receiver that dies, or an answer that is lost: the connection's keepalive notices.
+      // If the receiver dies or its answer is lost, the connection's keepalive ends the wait.
       this.process.schedule(keepaliveMs, () => resolve(undefined))
       return await promise
     } catch (error) {
-      // The sender could not go on reading what it sends.
+      // The sender failed to read its snapshot.
       breakOff()
       throw error
     } finally {
@@ -443,7 +443,7 @@ function carriesReport({ kind, body }: WireCall): boolean {
   return kind === 'write' && isReport((decodeRequest(body).request as WriteRequest).commands)
 }
 
-/** As the other side would decode it. */
+/** Encodes and decodes a frame with the real codec. */
 function throughCodec(from: NodeId, to: NodeId, { beats, messages }: Frame): Frame {
   const codec = peerService.Raft
   const carried = (wire: WireFrame): ReturnType<typeof frameFromWire> =>

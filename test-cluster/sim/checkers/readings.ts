@@ -1,19 +1,18 @@
-// What clients read: never older than what was answered before they asked; an end never changes
-// but by a redrive; what was deleted is gone; lists and counts are complete.
-// Owns: real-time order of versions, one content per version, ends, presence.  Does not: know in
-// which order writes happened (task-register.ts).
+// Checks what clients read in the simulation. A read is never older than an earlier response, each
+// version has one content, a final state changes only through a redrive, deleted tasks stay
+// deleted, and lists and counts are complete. task-register.ts checks the order of writes.
 
 import type { History, TaskStory } from '../history.ts'
 import { isEnd, type WireTask } from '../workload/wire.ts'
 import type { Violated } from './raft-log.ts'
 
 export interface Seen {
-  /** The version that had been seen when the reading began. */
+  /** The highest version that had been seen when the read began. */
   readonly atLeast: number
   readonly isStale: boolean
-  /** Of readings that are asked for; what a write answers is none. */
+  /** When the read began. It is absent for a task that was returned by a write. */
   readonly invokedMs?: number
-  /** The payload is shown. */
+  /** True if the response includes the payload. */
   readonly isFull?: boolean
 }
 
@@ -48,7 +47,7 @@ export class ReadingChecker {
     this.note(story, seen.invokedMs, { body, isOver: isEnd(task.state) })
   }
 
-  /** There is no such task. */
+  /** Checks a read that did not find the task. */
   missing(story: TaskStory, seen: Seen): void {
     this.count += 1
     if (seen.isStale || seen.invokedMs === undefined) return
@@ -71,7 +70,10 @@ export class ReadingChecker {
     story.readings.push({ invokedMs, answeredMs: this.nowMs(), ...shown })
   }
 
-  /** A version says one thing, on every replica. READY comes with the clock, not with a version. */
+  /**
+   * Checks that a version has the same content on every replica. READY counts as waiting, because a
+   * task becomes READY through time alone, without a new version.
+   */
   private checkContent(story: TaskStory, task: WireTask): void {
     const version = Number(task.version)
     const { state, scheduleTime, attemptCount, redriveCount } = task
@@ -117,7 +119,7 @@ export class ReadingChecker {
     else this.history.saw('same end')
   }
 
-  /** Deleted stays deleted; what an operation cancelled is over. */
+  /** Checks that a task is not found after its deletion was acknowledged. */
   private checkPresence({ key, writes }: TaskStory, state: string, seen: Seen): void {
     const { invokedMs } = seen
     if (invokedMs === undefined || seen.isStale) return
@@ -129,9 +131,9 @@ export class ReadingChecker {
     }
   }
 
-  // ------------------------------------------------------------------------------ lists, counts
+  // The following methods check lists and counts.
 
-  /** `owner` 0: of all. */
+  /** Checks a complete list of one client's tasks, or of all tasks if `owner` is 0. */
   listed(
     tasks: readonly WireTask[],
     of: { readonly invokedMs: number; readonly owner: number },
@@ -162,9 +164,9 @@ export class ReadingChecker {
       ({ writes }) => writes[0]?.outcome !== 'refused',
     ).length
     this.history.saw('counted')
-    // Those whose creation nobody answered may be there, too.
+    // Tasks whose creation was never answered may exist too.
     const unnamed = [...this.history.unnamed.values()].filter(({ owner }) => owner === of.owner)
-    // A callback has the labels of its task.
+    // Callbacks inherit their task's labels, so they raise the count.
     const tells = this.ownedBy(of.owner).some((story) => story.tells)
     const isTooMany = !of.isBound && !tells && count > most + unnamed.length
     if (count < least || isTooMany) {
@@ -177,7 +179,7 @@ export class ReadingChecker {
     return owner === 0 ? all : all.filter((story) => story.owner === owner)
   }
 
-  /** Made before it was asked, and not removed while it was answered. */
+  /** Returns the tasks that were created before the request and cannot have been deleted. */
   private surelyThere(of: { readonly invokedMs: number; readonly owner: number }): TaskStory[] {
     return this.ownedBy(of.owner).filter(({ writes }) => {
       const [created] = writes

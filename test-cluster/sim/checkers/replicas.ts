@@ -1,5 +1,5 @@
-// Replicas of a shard at the same applied index are in the same state: their rolling digests agree.
-// Owns: the digests by index; the applied index of a process never falls.
+// Checks that the replicas of a shard have the same state hash at the same applied index, and that
+// a replica's applied index never decreases while its process runs.
 
 import type { RaftGroupId } from '#base/brand'
 import type { Violated } from './raft-log.ts'

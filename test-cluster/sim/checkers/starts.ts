@@ -1,6 +1,5 @@
-// When attempts began: what is held or over begins nothing after that was acknowledged.
-// Owns: holds, and operations that cancel, against grants.
-// Does not: know what a client was told about an attempt that was under way (deliveries.ts).
+// Checks that no attempt is granted while its queue or concurrency key is paused (a hold), or after
+// a bulk cancellation has finished.
 
 import type { History, TaskStory } from '../history.ts'
 import type { Arrival } from '../receivers.ts'
@@ -13,9 +12,9 @@ export interface Span {
 
 export interface StartsOptions {
   readonly history: History
-  /** The entry that gave this token was made between these true times. */
+  /** Returns the range of true times in which the attempt with this token was granted. */
   readonly granted: (key: string, token: number) => Span
-  /** Nodes learn of a pause by the directory, and so late at most. */
+  /** The longest time that a node may take to learn of a pause from the metadata group. */
   readonly holdLagMs: () => number
 }
 
@@ -37,7 +36,7 @@ export class StartChecker {
     }
     for (const { type, isBulk, outcome, answeredMs } of story.writes) {
       if (type !== 'cancel' || isBulk !== true || outcome !== 'done') continue
-      // A dead letter that was started anew afterwards.
+      // A dead letter that was redriven after the operation may run again.
       const isRedriven = story.writes.some(
         (write) => write.type === 'redrive' && write.invokedMs >= answeredMs,
       )

@@ -1,13 +1,12 @@
-// One task as a single copy would hold it: what it carries, whether it is there, whether it is
-// over. Its calls and readings have to fit into one order.
-// Owns: what each call does to that copy.  Does not: search (linearizable.ts), know attempts: a
-// task may end by itself at any moment, and does so no earlier than somebody notices.
+// The sequential model of one task, for the linearizability check (linearizable.ts). Its state is
+// whether the task exists, its payload, and whether it has ended. Attempts are not modelled: a task
+// may end at any moment, and the model assumes that it does when a client first observes that.
 
 import type { TaskStory, TaskWrite } from '../history.ts'
 import { type Call, isLinearizable, type Model, type Verdict } from './linearizable.ts'
 
 interface Copy {
-  /** Undefined: there is none. */
+  /** The payload, or undefined if the task does not exist. */
   readonly body: string | undefined
   readonly isOver: boolean
 }
@@ -16,7 +15,7 @@ type Op = Call &
   (
     | { readonly type: 'read'; readonly body: string | undefined; readonly isOver: boolean }
     | { readonly type: 'write'; readonly write: TaskWrite; readonly isKnown: boolean }
-    /** A refusal that tells of the state. */
+    /** A refused write whose error code reveals the task's state. */
     | { readonly type: 'told'; readonly is: 'over' | 'gone' | 'not over' }
   )
 
@@ -26,7 +25,7 @@ const model: Model<Copy, Op> = {
   nameOf: ({ body, isOver }) => `${body} ${isOver}`,
 }
 
-/** The search knows calls by the bits of a number; longer histories are cut. */
+/** The search keeps a bit for each call, and longer histories are truncated. */
 const opsMax = 120
 
 export function judgeRegister(story: TaskStory): { verdict: Verdict; looked: number } {
@@ -84,10 +83,10 @@ function written(copy: Copy, { type, definition }: TaskWrite): Copy | undefined 
     case 'delete':
       return { body: undefined, isOver: false }
     case 'redrive':
-      // It has failed before.
+      // A successful redrive implies that the task had failed, even if no client saw that.
       return { body: definition?.body, isOver: false }
     case 'cancel':
-      // One that is cancelled already is told so again; another end is refused.
+      // Cancelling a cancelled task succeeds again. Other final states show up as refusals.
       return { ...copy, isOver: true }
     case 'purge':
     case 'relabel':

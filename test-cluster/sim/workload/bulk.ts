@@ -1,6 +1,5 @@
-// Operations by filter over a client's own tasks: cancel, delete, run now, relabel, redrive; and
-// waiting until one has ended.
-// Owns: the requests, and what their numbers must be.  Does not: know queues (holds.ts).
+// Runs bulk operations (cancel, delete, run now, relabel and redrive) on a simulated client's
+// tasks. It waits for each operation, and checks its counters and a sample of its tasks.
 
 import { isKnown, type OperationStory, type TaskStory, type TaskWrite } from '../history.ts'
 import type { RecordingClient } from './recording-client.ts'
@@ -8,13 +7,13 @@ import type { TaskBook } from './task-book.ts'
 import { isEnd, type WireOperation, type WireTask } from './wire.ts'
 
 const lookEveryMs = 250
-/** Until long after everything is healed. */
+/** This many polls last until long after all faults are healed. */
 const looksMax = 400
 
-/** True: it has ended well. */
+/** Waits for the operation in a response. Returns true if it succeeded. */
 export async function waitForOperation(api: RecordingClient, answer: object): Promise<boolean> {
   const { operation } = answer as { readonly operation: WireOperation | null }
-  // There was nothing that takes time.
+  // The call finished immediately and needed no operation.
   if (operation === null) return true
   return (await endOf(api, operation)) !== undefined
 }
@@ -40,13 +39,13 @@ async function endOf(
       checkProgress(api, last, operation)
       last = operation
     } catch {
-      // It is asked again.
+      // The next iteration polls again.
     }
   }
   return undefined
 }
 
-/** What is counted only grows. */
+/** Checks that the operation's counters never decrease. */
 function checkProgress(api: RecordingClient, before: WireOperation, now: WireOperation): void {
   const names = ['succeededCount', 'unchangedCount', 'failedCount'] as const
   for (const name of names) {
@@ -86,7 +85,7 @@ export class Bulk {
     if (stories.length === 0) return
     this.serial += 1
     const mark = `m${this.serial}`
-    // One that is in doubt may change under the operation's hands: that proves nothing.
+    // A task with an unresolved write may change during the operation, so it is not checked.
     const open = new Set(book.open())
     const known = stories.filter((story) => open.has(story))
     const before = new Map(known.map((story) => [story, story.stateSeen]))
@@ -117,7 +116,7 @@ export class Bulk {
     sim.history.wasDone(`bulk ${kind}`)
     const isByOne = term !== undefined && term === sim.directoryTerm?.()
     await this.look({ kind, mark, before, most: stories.length, end, isByOne })
-    // What was seen before is not so any more.
+    // The operation has made the last observed states obsolete.
     for (const story of stories) if (kind !== 'relabel') story.stateSeen = ''
   }
 
@@ -132,14 +131,14 @@ export class Bulk {
     return book.begin(story, kind, definition, { isBulk: true })
   }
 
-  /** A few of its tasks, right after it: is each as the operation says? */
+  /** Checks the counters of a finished operation, and its effect on a few tasks. */
   private async look(of: {
     readonly kind: Kind
     readonly mark: string
     readonly before: ReadonlyMap<TaskStory, string>
     readonly most: number
     readonly end: WireOperation
-    /** One node ran it from its begin to its end. */
+    /** True if a single node ran the whole operation. */
     readonly isByOne: boolean
   }): Promise<void> {
     const { kind, mark, before, most, end, isByOne } = of
@@ -150,7 +149,8 @@ export class Bulk {
     if (changed > most) {
       violated(`an operation changed ${changed} tasks, and its filter fits ${most}`)
     }
-    // The successor of a dead runner finds nothing of what that one deleted last (OPERATION-2).
+    // A node that takes over cannot count the tasks that its predecessor deleted last
+    // (OPERATION-2).
     if (kind === 'delete' && isByOne && changed + Number(end.unchangedCount) < ends) {
       violated(`of ${ends} tasks that had ended an operation deleted ${changed}`)
     }
@@ -161,7 +161,7 @@ export class Bulk {
       history.saw(`after bulk ${kind}`)
       const { state, labels } = task
       const wasOver = isEnd(stateBefore)
-      // Another task may hold its dedupe key by now: then it stays as it is.
+      // A dead letter is not redriven if another task now holds its dedupe key.
       const isRedriven = kind === 'redrive' && story.dedupeKey === ''
       const isWrong =
         (kind === 'cancel' && !isEnd(state)) ||

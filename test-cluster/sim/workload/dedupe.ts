@@ -1,7 +1,5 @@
-// Tasks with dedupe keys: a client makes a second one with a key that may be held, with each of the
-// four answers to that.
-// Owns: the holder of each key as far as this client knows, and what the second one must be told.
-// Does not: share keys between clients.
+// Creates tasks with dedupe keys in the simulation, under each of four conflict policies. It tracks
+// which task holds each key, and checks the responses against that. Clients do not share keys.
 
 import { type TaskStory, type TaskWrite, wasAsked } from '../history.ts'
 import type { Told } from './recording-client.ts'
@@ -13,7 +11,7 @@ type Conflict = (typeof conflicts)[number]
 
 interface Holder {
   readonly story: TaskStory
-  /** 0: until its task has ended. */
+  /** The dedupe window. With 0, the key is held until its task ends. */
   readonly windowMs: number
   heldFromMs: number
 }
@@ -23,7 +21,7 @@ interface Asked {
   readonly conflict: Conflict
   readonly story: TaskStory
   readonly holder: Holder | undefined
-  /** A change of the holder, if that is what the answer says. */
+  /** The write to the holder that takes effect if the response reports a replacement. */
   readonly replace: TaskWrite | undefined
 }
 
@@ -50,7 +48,7 @@ export class Dedupe {
     const key = `d${number}-${prng.range(0, keysPerClient)}`
     if (this.lost.has(key)) return
     const holder = this.holders.get(key)
-    // One of before that was started anew holds the key again.
+    // An earlier task that was redriven may hold the key again, so stop using the key.
     const isBack = book.own.some(
       (story) => story !== holder?.story && story.dedupeKey === key && wasAsked(story, ['redrive']),
     )
@@ -89,7 +87,7 @@ export class Dedupe {
     else this.forget(story)
   }
 
-  /** It was not made: nobody will hear of it. */
+  /** Stops expecting the task under an unknown id. */
   private forget(story: TaskStory): void {
     this.book.api.sim.history.unnamed.delete(story.writes[0]?.definition?.body ?? '')
   }
@@ -105,12 +103,12 @@ export class Dedupe {
     const isNew = made !== undefined && !existing
     const held = holder === undefined ? 'no' : this.isHeld(holder)
     if (isNew) {
-      // What comes too late for a debounced task follows it.
+      // If the debounced task has already started, the request creates a follow-up task.
       const mayFollow = conflict === 'DEBOUNCE' && holder !== undefined && !this.isWaiting(holder)
       if (held === 'yes' && !mayFollow) {
         violated(`${key} is held by ${holder?.story.key}, and a second one made`)
       }
-      // Had a try before changed the holder, this one would be told of it, ended or not.
+      // The holder is unchanged. Had an earlier try replaced it, this retry would have returned it.
       if (replace !== undefined) settled(replace, book.api.nowMs, 'refused')
       const isAdopted = story.key !== ''
       story.taskId = made.task?.taskId ?? story.taskId
@@ -168,14 +166,14 @@ export class Dedupe {
     return this.isWaiting({ story }) ? 'yes' : 'maybe'
   }
 
-  /** Before its time it can not have begun or ended, unless somebody ended it. */
+  /** Returns true if the holder is certainly waiting, because it is unchanged and not due yet. */
   private isWaiting({ story }: Pick<Holder, 'story'>): boolean {
     const { dueMs = 0 } = story.writes.at(-1)?.definition ?? {}
     return story.writes.length === 1 && dueMs > this.book.api.nowMs + dueMarginMs
   }
 }
 
-/** Clocks that are right are off by less. */
+/** This margin exceeds the error of healthy clocks. */
 const dueMarginMs = 100
 
 function settled(write: TaskWrite, answeredMs: number, outcome: TaskWrite['outcome']): void {
