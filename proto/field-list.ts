@@ -1,22 +1,31 @@
-// The fields of a task, a schedule and a queue as flat lists: each row of fields.ts, joined with
-// what the schema says about its field. It loads neither the schema nor a module of Node.
+// The fields of a message as a flat list: each row of fields.ts, joined with what the schema says
+// about its field. It loads neither the schema nor a module of Node, so a browser can use it.
 
 import type { FieldRow } from './field-row.ts'
 import { fieldRows } from './fields.ts'
 import { fieldTypes } from './gen/field-types.ts'
+import { rootMessageNames } from './resources.ts'
 
-export type { FieldRow, Section } from './field-row.ts'
+export type { FieldRow, Section, Syntax } from './field-row.ts'
 export type { Message } from './message-json.ts'
+export { type ResourceName, type ResourceNames, resources } from './resources.ts'
 export { fieldRows }
 
 export type DefinedMessage = keyof typeof fieldTypes
+
+/** The outermost messages of the table. The generator has given each of them its types. */
+export const rootMessages = rootMessageNames as readonly DefinedMessage[]
+
+/** The days of the syntax `weekdays`. Monday is 1 in the API. */
+export const weekdayNames: readonly string[] = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 
 interface FieldType {
   /** A scalar such as `int32`, `map`, `enum`, or the name of a message such as `Duration`. */
   readonly type: string
   readonly isList?: true
-  /** IMMUTABLE or INPUT_ONLY: its option is only for `create`. */
-  readonly isImmutable?: true
+  readonly isInOneof?: true
+  /** Only `create` takes the field. */
+  readonly isImmutable?: boolean
   /** Of an enum: what its names begin with, and the rest of each but UNSPECIFIED. */
   readonly prefix?: string
   readonly values?: readonly string[]
@@ -54,6 +63,8 @@ function fieldsIn(message: string, parent: ListedField | undefined): ListedField
     const field: ListedField = {
       ...type,
       ...row,
+      // A file is INPUT_ONLY because it is never returned, but an update can replace it.
+      ...(row.file !== undefined && { isImmutable: false }),
       ...Object.fromEntries(handedDown),
       ...parent?.parts?.[name],
       ...(parent && { parent }),
@@ -72,11 +83,23 @@ export function fieldAt(message: DefinedMessage, path: string): ListedField {
 /** The fields that have an option of their own. */
 export function offeredFields(message: DefinedMessage): OfferedField[] {
   return listFields(message).flatMap((field) => {
-    const { flag, help = '', parent } = field
-    if (flag === undefined || !isGroup(parent)) return []
+    const { flag, help = '', notOffered, parent } = field
+    if (flag === undefined || notOffered !== undefined || !isGroup(parent)) return []
     const [, option = ''] = /--([\w-]+)(?: [<[].*)?$/.exec(flag) ?? []
     return [{ ...field, flag, help, option }]
   })
+}
+
+/** The parts that users choose among, such as the kinds of a channel, by their field names. */
+export function listChoosableParts(message: DefinedMessage): [name: string, label: string][] {
+  return listFields(message).flatMap<[string, string]>(({ path, label, flag }) =>
+    flag === undefined && label !== undefined ? [[path, label]] : [],
+  )
+}
+
+/** The name of the choosable part that holds the field, if there is one. */
+export function findChoosablePart({ parent }: ListedField): string | undefined {
+  return parent && (parent.label === undefined ? findChoosablePart(parent) : parent.path)
 }
 
 /** Not so the target of a callback: its fields have flags, but for the target of a task. */

@@ -24,10 +24,13 @@ type Excused = Required<Pick<FieldRow, 'byHand'>> | Required<Pick<FieldRow, 'not
 type GroupFor<Type> = Type extends { readonly isList: true }
   ? never
   : Type extends { readonly type: infer M extends keyof Types }
-    ? Pick<FieldRow, 'hint' | 'section'> & Group<keyof Types[M]>
+    ? Pick<FieldRow, 'label' | 'hint' | 'section'> & Group<keyof Types[M]>
     : never
 
-/** The `hint` and `section` of a group replace those of its fields. */
+/**
+ * The `hint` and `section` of a group replace those of its fields. A group has a `label` if users
+ * choose whether it is there at all, as with the kind of a channel or a condition of a rule.
+ */
 export interface Group<Name extends PropertyKey = string> {
   /** What differs in this use of the message. */
   readonly parts?: { readonly [F in Name]?: FieldRow }
@@ -36,15 +39,45 @@ export interface Group<Name extends PropertyKey = string> {
 }
 
 /** A folded part of a form. Each form has its own title for it. */
-export type Section = 'times' | 'request' | 'timing' | 'retries' | 'keys' | 'about' | 'retention'
+export type Section =
+  | 'times'
+  | 'request'
+  | 'timing'
+  | 'retries'
+  | 'keys'
+  | 'about'
+  | 'retention'
+  | 'advanced'
+
+/** How users write a value whose type alone does not say it. */
+export type Syntax =
+  /** A list of strings without spaces, which a form takes on one line. */
+  | 'words'
+  /** Dates, each with an optional name. */
+  | 'days'
+  /** Names such as `sat`, for the numbers 1 to 7. */
+  | 'weekdays'
+  /** A map that an update replaces, whereas it merges labels and headers. */
+  | 'wholeMap'
+  /** For these three, the option names a file that holds the value. */
+  | 'ics'
+  | 'pem'
+  | 'secret'
 
 export interface FieldRow extends Group {
-  /** For a field newer than 0.5.0: the feature level from which the API takes it. */
+  /** The feature level from which the API takes the field. Every new field needs it. */
   readonly since?: number
   /** The option of schedctl. The field's type decides how its value is read. */
   readonly flag?: `--${string}`
   readonly help?: string
-  /** Of an integer. Default: from 0 on. */
+  /** Gives a bool a second option, `--no-…`, with this help. */
+  readonly helpOfNo?: string
+  readonly syntax?: Syntax
+  /** If the option names a file: the name to use in the command that the dashboard shows. */
+  readonly file?: string
+  /** A form always sends a value. If the field is immutable, `create` demands its option too. */
+  readonly isRequired?: boolean
+  /** The bounds of an integer. By default it may be 0 or more. */
   readonly range?: { readonly min: number; readonly max?: number }
   /** 0 means unlimited, which schedctl points out: elsewhere it stops everything. */
   readonly isLimit?: true
@@ -56,6 +89,8 @@ export interface FieldRow extends Group {
   readonly label?: string
   /** Shown while the form's field is empty: the default, or an example. */
   readonly hint?: string
+  /** A sentence below the form's field. */
+  readonly note?: string
   /** Default: the top of the form. */
   readonly section?: Section
   /** The labels of an enum's values, the default first. Without them: the values' names. */

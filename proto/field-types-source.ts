@@ -1,12 +1,11 @@
-// Writes gen/field-types.ts: what the schema says about the fields that a caller can set in a task,
-// a schedule and a queue. It is small enough for the browser and for the start of schedctl.
+// Writes gen/field-types.ts: what the schema says about the fields that a caller can set.
+// It is small enough for the browser and for the start of schedctl.
 
 import protobuf from 'protobufjs'
-
-const resources = ['Task', 'Schedule', 'Queue']
+import { rootMessageNames } from './resources.ts'
 
 export function fieldTypesSource(root: protobuf.Root): string {
-  const messages = new Set(resources.map((name) => root.lookupType(`sched.v1.${name}`)))
+  const messages = new Set(rootMessageNames.map((name) => root.lookupType(`sched.v1.${name}`)))
   const lines: string[] = []
   // The loop also visits the messages that it adds.
   for (const message of messages) {
@@ -30,6 +29,7 @@ function typeOf(field: protobuf.Field): object {
   const type = {
     type: field.map ? 'map' : (resolvedType?.name ?? field.type),
     isList: field.repeated || undefined,
+    isInOneof: (field.partOf?.oneof.length ?? 0) > 1 || undefined,
     isImmutable: has(field, 'IMMUTABLE') || has(field, 'INPUT_ONLY') || undefined,
   }
   if (!(resolvedType instanceof protobuf.Enum)) return type

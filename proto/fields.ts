@@ -1,28 +1,18 @@
-// One row for each field that a caller can set in a task, a schedule and a queue. A row holds only
-// what the schema cannot say (field-row.ts), and a field without one is a compiler error. The
-// options of schedctl and the forms of the dashboard follow the order of the rows.
+// One row for each field that a caller can set in a task, a schedule or one of resources.ts. A row
+// holds only what the schema cannot say (field-row.ts), and a field without one is a compiler
+// error. The options of schedctl and the forms of the dashboard follow the order of the rows.
 
 import type { FieldTable } from './field-row.ts'
+import { notificationRows } from './notification-fields.ts'
+import { secretRows } from './secret-fields.ts'
+import { settingsRows } from './settings-fields.ts'
+import { description, etag, id, labels, namespace } from './standard-fields.ts'
 import { targetRows } from './target-fields.ts'
 
-const namespace = { byHand: '--namespace' }
-const etag = { byHand: '--etag' }
 const inRule = { byHand: '--retry-rule' }
 const inCallback = { byHand: '--on-success and its like' }
 const rare = { notOffered: 'few need it' }
 const ofQueue = 'as in the queue'
-const description = {
-  flag: '--description <text>',
-  help: 'free-form description',
-  empty: 'always',
-  label: 'Description',
-} as const
-const labels = {
-  flag: '--label <key=value>',
-  help: 'label for filtering',
-  label: 'Labels',
-  hint: 'team=billing',
-} as const
 const metadata = {
   flag: '--metadata <key=value>',
   help: 'metadata to store',
@@ -168,7 +158,7 @@ export const fieldRows: FieldTable = {
   },
   Queue: {
     namespace,
-    queueId: { byHand: 'the argument' },
+    queueId: id,
     description,
     labels: { ...labels, section: 'about' },
     rateLimit: { hint: 'no limit', parts: { maxBurstSize: { hint: 'one second of starts' } } },
@@ -214,6 +204,9 @@ export const fieldRows: FieldTable = {
     etag,
   },
   ...targetRows,
+  ...settingsRows,
+  ...notificationRows,
+  ...secretRows,
   RetryPolicy: {
     maxAttempts: {
       flag: '--max-attempts <count>', range: { min: -1 },

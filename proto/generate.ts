@@ -26,7 +26,13 @@ const gen = join(protoFolder, 'gen')
 const buf = join(projectRoot, 'node_modules/.bin/buf')
 const require = createRequire(import.meta.url)
 
-const generators = ['generate.ts', 'describe-sources.ts', 'field-types-source.ts', 'job-options.ts']
+const generators = [
+  'generate.ts',
+  'describe-sources.ts',
+  'field-types-source.ts',
+  'job-options.ts',
+  'resources.ts',
+]
 /** No file imports them, but errors carry their messages. */
 const errorFiles = ['google/rpc/error_details.proto', 'google/rpc/code.proto']
 

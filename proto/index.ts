@@ -12,6 +12,7 @@ export { apiLimits, namePatterns } from './limits.ts'
 export { fromQuery, putAt, valueAt } from './query-json.ts'
 export * from './read/index.ts'
 export { checkJsonBounds, checkWireBounds } from './request-bounds.ts'
+export { type ResourceName, type ResourceNames, resources } from './resources.ts'
 export * from './sched-v1.ts'
 export {
   apiCodec,

@@ -3,17 +3,17 @@
 import type { MessageInputs } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
 import type { ChangeOptions, NamespaceOptions } from './client-types.ts'
-import { answered } from './errors.ts'
 import { calendarOf } from './generated/from-wire.ts'
 import { calendarPaths, calendarToWire } from './generated/to-wire.ts'
 import type { Calendar, CalendarInput, CalendarSettings } from './generated/types.ts'
+import { ResourceCalls } from './resource-calls.ts'
 import { maskOf } from './wire-values.ts'
 
 export class CalendarClient {
-  private readonly calls: Calls
+  private readonly resource: ResourceCalls<'Calendar', Calendar>
 
   constructor(calls: Calls) {
-    this.calls = calls
+    this.resource = new ResourceCalls(calls, 'Calendar', calendarOf)
   }
 
   /** `options.ics` has the same meaning as `input.ics`. */
@@ -21,24 +21,17 @@ export class CalendarClient {
     input: CalendarInput,
     options: NamespaceOptions & { readonly ics?: string } = {},
   ): Promise<Calendar> {
-    const { calendarId, namespace = options.namespace ?? this.calls.namespace, ...settings } = input
-    const calendar = { ...wireCalendarOf(settings).calendar, calendarId, namespace }
-    const request = { calendar, ics: options.ics ?? '' }
-    return calendarOf(await this.calls.fetch('CreateCalendar', 'calendar', request, options))
+    const calendar = toWireCalendar(input, this.resource.calls.scope(options).namespace)
+    return await this.resource.create(calendar, options, { ics: options.ics ?? '' })
   }
 
   async get(calendarId: string, options: NamespaceOptions = {}): Promise<Calendar> {
-    const namespace = options.namespace ?? this.calls.namespace
-    const { calendar } = await this.calls.call('GetCalendar', { namespace, calendarId }, options)
-    return calendarOf(answered(calendar, 'GetCalendar'))
+    return await this.resource.get(calendarId, options)
   }
 
   /** Iterates in id order, fetching pages on demand. */
   async *all(options: NamespaceOptions = {}): AsyncGenerator<Calendar, void, undefined> {
-    const request = this.calls.scope(options)
-    yield* this.calls.list('ListCalendars', request, options, (page) =>
-      page.calendars.map(calendarOf),
-    )
+    yield* this.resource.all(options)
   }
 
   /** Changes only the given fields. Schedules that use the calendar follow the change. */
@@ -47,11 +40,8 @@ export class CalendarClient {
     changes: CalendarSettings,
     options: ChangeOptions = {},
   ): Promise<Calendar> {
-    const { calendar: wire, paths } = wireCalendarOf(changes)
-    const namespace = options.namespace ?? this.calls.namespace
-    const calendar = { ...wire, calendarId, namespace, etag: options.etag ?? '' }
-    const request = { calendar, updateMask: { paths } }
-    return calendarOf(await this.calls.fetch('UpdateCalendar', 'calendar', request, options))
+    const paths = maskOf(changes, calendarPaths)
+    return await this.resource.update(calendarId, paths, calendarToWire(changes), options)
   }
 
   /** Refused while schedules use it. */
@@ -59,16 +49,13 @@ export class CalendarClient {
     calendarId: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<void> {
-    const { namespace = this.calls.namespace, etag = '', allowMissing = false } = options
-    const request = { namespace, calendarId, etag, allowMissing }
-    await this.calls.call('DeleteCalendar', request, options)
+    await this.resource.delete(calendarId, options)
   }
 }
 
-/** The message and its update mask. */
-export function wireCalendarOf(settings: CalendarSettings): {
-  readonly calendar: MessageInputs['Calendar']
-  readonly paths: string[]
-} {
-  return { paths: maskOf(settings, calendarPaths), calendar: calendarToWire(settings) }
+/** Refuses a field that calendars do not have. `home` is the default namespace. */
+export function toWireCalendar(input: CalendarInput, home: string): MessageInputs['Calendar'] {
+  const { calendarId, namespace = home, ...settings } = input
+  maskOf(settings, calendarPaths)
+  return { ...calendarToWire(settings), calendarId, namespace }
 }

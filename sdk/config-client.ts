@@ -1,10 +1,10 @@
 // `client.config`: declarative export, diff and apply of resources. The server computes the diff.
 
 import type { MessageOutputs } from '../proto/index.ts'
-import { wireCalendarOf } from './calendar-client.ts'
+import { toWireCalendar } from './calendar-client.ts'
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions } from './client-types.ts'
-import { wireConnectionOf } from './connection-client.ts'
+import { connectionToWire } from './generated/to-wire.ts'
 import type {
   CalendarInput,
   ConnectionInput,
@@ -14,8 +14,8 @@ import type {
   ScheduleInput,
 } from './generated/types.ts'
 import { joinKeySlices } from './key-slices.ts'
-import { wireNamespaceOf } from './namespace-client.ts'
-import { wireRuleOf } from './notification-client.ts'
+import { toWireNamespace } from './namespace-client.ts'
+import { toWireRule } from './notification-client.ts'
 import { wireQueueOf } from './queue-client.ts'
 import { applyResources } from './resource-apply.ts'
 import type { Resource } from './resource-parts.ts'
@@ -143,21 +143,17 @@ function resourcesOf(declared: Declared, home: string): Resource[] {
   const { namespaces = [], queues = [], calendars = [], schedules = [], resources = [] } = declared
   const { connections = [], rules = [] } = declared
   return [
-    ...namespaces.map(({ namespace, ...settings }) => ({
-      namespace: { ...wireNamespaceOf(settings).namespace, namespace },
-    })),
+    ...namespaces.map((input) => ({ namespace: toWireNamespace(input) })),
     ...queues.map(({ queueId, namespace = home, ...settings }) => ({
       queue: { ...wireQueueOf(settings).queue, queueId, namespace },
     })),
-    ...calendars.map(({ calendarId, namespace = home, ...settings }) => ({
-      calendar: { ...wireCalendarOf(settings).calendar, calendarId, namespace },
-    })),
-    ...connections.map((input) => ({ connection: wireConnectionOf(input, home) })),
+    ...calendars.map((input) => ({ calendar: toWireCalendar(input, home) })),
+    ...connections.map((one) => ({ connection: { ...connectionToWire(one), namespace: home } })),
     ...schedules.map((input) => {
       const schedule = wireScheduleOf(input)
       return { schedule: { ...schedule, namespace: schedule.namespace || home } }
     }),
-    ...rules.map((input) => ({ rule: wireRuleOf(input, home) })),
+    ...rules.map((input) => ({ rule: { ...toWireRule(input), namespace: home } })),
     ...resources,
   ]
 }

@@ -13,6 +13,7 @@ import type {
   NamespaceUsage,
 } from './generated/types.ts'
 import type { CallOptions } from './options.ts'
+import { ResourceCalls } from './resource-calls.ts'
 import { maskOf, unset } from './wire-values.ts'
 
 interface ChangeOptions extends CallOptions {
@@ -21,10 +22,10 @@ interface ChangeOptions extends CallOptions {
 }
 
 export class NamespaceClient {
-  private readonly calls: Calls
+  private readonly resource: ResourceCalls<'Namespace', Namespace>
 
   constructor(calls: Calls) {
-    this.calls = calls
+    this.resource = new ResourceCalls(calls, 'Namespace', namespaceOf)
   }
 
   create(input: NamespaceInput, options?: CallOptions): Promise<Namespace>
@@ -35,25 +36,21 @@ export class NamespaceClient {
     second: NamespaceSettings | CallOptions = {},
     third: CallOptions = {},
   ): Promise<Namespace> {
-    const { namespace: name, ...settings } =
-      typeof first === 'string' ? { ...second, namespace: first } : first
+    const input = typeof first === 'string' ? { ...second, namespace: first } : first
     const options = typeof first === 'string' ? third : (second as CallOptions)
-    if (typeof name !== 'string') {
+    if (typeof input.namespace !== 'string') {
       throw invalidArgument('namespace', "is needed: write create({ namespace: 'acme' })")
     }
-    const request = { namespace: { ...wireNamespaceOf(settings).namespace, namespace: name } }
-    return namespaceOf(await this.calls.fetch('CreateNamespace', 'namespace', request, options))
+    return await this.resource.create(toWireNamespace(input), options)
   }
 
   async get(namespace: string, options: CallOptions = {}): Promise<Namespace> {
-    return namespaceOf(await this.calls.fetch('GetNamespace', 'namespace', { namespace }, options))
+    return await this.resource.get(namespace, options)
   }
 
   /** Iterates in name order, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<Namespace, void, undefined> {
-    yield* this.calls.list('ListNamespaces', {}, options, (page) =>
-      page.namespaces.map(namespaceOf),
-    )
+    yield* this.resource.all(options)
   }
 
   /** Changes only the given fields; `quotas` is replaced as a whole. */
@@ -62,10 +59,8 @@ export class NamespaceClient {
     changes: NamespaceSettings,
     options: ChangeOptions = {},
   ): Promise<Namespace> {
-    const { namespace: wire, paths } = wireNamespaceOf(changes)
-    const namespace = { ...wire, namespace: name, etag: options.etag ?? '' }
-    const request = { namespace, updateMask: { paths } }
-    return namespaceOf(await this.calls.fetch('UpdateNamespace', 'namespace', request, options))
+    const paths = maskOf(changes, namespacePaths)
+    return await this.resource.update(name, paths, namespaceToWire(changes), options)
   }
 
   /** Refused if it is not empty. */
@@ -73,8 +68,7 @@ export class NamespaceClient {
     namespace: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<void> {
-    const { etag = '', allowMissing = false } = options
-    await this.calls.call('DeleteNamespace', { namespace, etag, allowMissing }, options)
+    await this.resource.delete(namespace, options)
   }
 
   /** The current usage, beside the quotas. */
@@ -82,17 +76,16 @@ export class NamespaceClient {
     namespace: string,
     options: CallOptions = {},
   ): Promise<{ readonly usage: NamespaceUsage; readonly quotas: NamespaceQuotas }> {
-    const answer = await this.calls.call('GetNamespaceUsage', { namespace }, options)
+    const answer = await this.resource.calls.call('GetNamespaceUsage', { namespace }, options)
     const usage = answered(answer.usage, 'GetNamespaceUsage')
     const quotas = namespaceQuotasOf(answer.quotas ?? unset('NamespaceQuotas'))
     return { usage: namespaceUsageOf(usage), quotas }
   }
 }
 
-/** The message and its update mask. */
-export function wireNamespaceOf(settings: NamespaceSettings): {
-  readonly namespace: MessageInputs['Namespace']
-  readonly paths: string[]
-} {
-  return { paths: maskOf(settings, namespacePaths), namespace: namespaceToWire(settings) }
+/** Refuses a field that namespaces do not have. */
+export function toWireNamespace(input: NamespaceInput): MessageInputs['Namespace'] {
+  const { namespace, ...settings } = input
+  maskOf(settings, namespacePaths)
+  return { ...namespaceToWire(settings), namespace }
 }

@@ -18,6 +18,7 @@ import type {
   RuleSettings,
 } from './generated/types.ts'
 import type { CallOptions } from './options.ts'
+import { inOwnNamespace, ResourceCalls } from './resource-calls.ts'
 import { maskOf, msOf } from './wire-values.ts'
 
 export interface NotificationChannel extends ChannelFields {
@@ -33,30 +34,23 @@ export interface ChannelTest {
 type UpdateOptions = CallOptions & { readonly etag?: string }
 
 export class ChannelClient {
-  private readonly calls: Calls
+  private readonly resource: ResourceCalls<'NotificationChannel', NotificationChannel>
 
   constructor(calls: Calls) {
-    this.calls = calls
+    this.resource = new ResourceCalls(calls, 'NotificationChannel', channelOf)
   }
 
   async create(input: ChannelInput, options: CallOptions = {}): Promise<NotificationChannel> {
-    const request = { channel: wireChannelOf(input, this.calls.namespace) }
-    return channelOf(
-      await this.calls.fetch('CreateNotificationChannel', 'channel', request, options),
-    )
+    return await this.resource.create(notificationChannelToWire(input), inOwnNamespace(options))
   }
 
   async get(channelId: string, options: CallOptions = {}): Promise<NotificationChannel> {
-    const request = { namespace: this.calls.namespace, channelId }
-    return channelOf(await this.calls.fetch('GetNotificationChannel', 'channel', request, options))
+    return await this.resource.get(channelId, inOwnNamespace(options))
   }
 
   /** Iterates over all channels, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<NotificationChannel, void, undefined> {
-    const request = { namespace: this.calls.namespace }
-    yield* this.calls.list('ListNotificationChannels', request, options, (page) =>
-      page.channels.map(channelOf),
-    )
+    yield* this.resource.all(inOwnNamespace(options))
   }
 
   /** The settings of the channel's kind are replaced as a whole, secrets included. */
@@ -66,54 +60,41 @@ export class ChannelClient {
     options: UpdateOptions = {},
   ): Promise<NotificationChannel> {
     const paths = maskOf(changes, notificationChannelPaths)
-    const wire = wireChannelOf({ ...changes, channelId }, this.calls.namespace)
-    const request = { channel: { ...wire, etag: options.etag ?? '' }, updateMask: { paths } }
-    return channelOf(
-      await this.calls.fetch('UpdateNotificationChannel', 'channel', request, options),
-    )
+    const channel = notificationChannelToWire(changes)
+    return await this.resource.update(channelId, paths, channel, inOwnNamespace(options))
   }
 
   /** Refused while a rule uses it. */
   async delete(channelId: string, options: CallOptions = {}): Promise<void> {
-    const request = { namespace: this.calls.namespace, channelId }
-    await this.calls.call('DeleteNotificationChannel', request, options)
+    await this.resource.deletePlainly(channelId, options)
   }
 
   /** Sends a sample from the node that answers. */
   async test(channelId: string, options: CallOptions = {}): Promise<ChannelTest> {
-    const request = { namespace: this.calls.namespace, channelId }
-    const { error, duration } = await this.calls.call('TestNotificationChannel', request, options)
-    return { error: error?.message, durationMs: msOf(duration) ?? 0 }
+    const request = this.resource.identify(channelId)
+    const answer = await this.resource.calls.call('TestNotificationChannel', request, options)
+    return { error: answer.error?.message, durationMs: msOf(answer.duration) ?? 0 }
   }
 }
 
 export class RuleClient {
-  private readonly calls: Calls
+  private readonly resource: ResourceCalls<'NotificationRule', NotificationRule>
 
   constructor(calls: Calls) {
-    this.calls = calls
+    this.resource = new ResourceCalls(calls, 'NotificationRule', notificationRuleOf)
   }
 
   async create(input: RuleInput, options: CallOptions = {}): Promise<NotificationRule> {
-    const request = { rule: wireRuleOf(input, this.calls.namespace) }
-    return notificationRuleOf(
-      await this.calls.fetch('CreateNotificationRule', 'rule', request, options),
-    )
+    return await this.resource.create(toWireRule(input), inOwnNamespace(options))
   }
 
   async get(ruleId: string, options: CallOptions = {}): Promise<NotificationRule> {
-    const request = { namespace: this.calls.namespace, ruleId }
-    return notificationRuleOf(
-      await this.calls.fetch('GetNotificationRule', 'rule', request, options),
-    )
+    return await this.resource.get(ruleId, inOwnNamespace(options))
   }
 
   /** Iterates over all rules, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<NotificationRule, void, undefined> {
-    const request = { namespace: this.calls.namespace }
-    yield* this.calls.list('ListNotificationRules', request, options, (page) =>
-      page.rules.map(notificationRuleOf),
-    )
+    yield* this.resource.all(inOwnNamespace(options))
   }
 
   /** Changes only the given settings; with `etag`, only if the rule still has that etag. */
@@ -123,37 +104,23 @@ export class RuleClient {
     options: UpdateOptions = {},
   ): Promise<NotificationRule> {
     const paths = maskOf(changes, notificationRulePaths)
-    const wire = wireRuleOf({ ...changes, ruleId }, this.calls.namespace)
-    const request = { rule: { ...wire, etag: options.etag ?? '' }, updateMask: { paths } }
-    return notificationRuleOf(
-      await this.calls.fetch('UpdateNotificationRule', 'rule', request, options),
-    )
+    const rule = notificationRuleToWire(changes)
+    return await this.resource.update(ruleId, paths, rule, inOwnNamespace(options))
   }
 
   /** Its open alerts are closed with a last message. */
   async delete(ruleId: string, options: CallOptions = {}): Promise<void> {
-    const request = { namespace: this.calls.namespace, ruleId }
-    await this.calls.call('DeleteNotificationRule', request, options)
+    await this.resource.deletePlainly(ruleId, options)
   }
-}
-
-function wireChannelOf(
-  input: ChannelInput,
-  namespace: string,
-): MessageInputs['NotificationChannel'] {
-  return { ...notificationChannelToWire(input), namespace }
 }
 
 function channelOf(wire: MessageOutputs['NotificationChannel']): NotificationChannel {
   return { ...notificationChannelOf(wire), kind: wire.kind as NotificationChannel['kind'] }
 }
 
-export function wireRuleOf(
-  input: RuleSettings & { readonly ruleId: string },
-  namespace: string,
-): MessageInputs['NotificationRule'] {
+export function toWireRule(input: RuleInput): MessageInputs['NotificationRule'] {
   const { ruleId, ...settings } = input
   // A misspelt condition would otherwise go unwatched.
   maskOf(settings, notificationRulePaths)
-  return { ...notificationRuleToWire(settings), namespace, ruleId }
+  return { ...notificationRuleToWire(settings), ruleId }
 }

@@ -112,22 +112,6 @@ export function counts<T, K extends keyof T>(wire: T, ...keys: K[]): Record<K, n
 export const unset = <N extends MessageName>(name: N): MessageOutputs[N] =>
   apiCodec(name).decode(new Uint8Array(0))
 
-/** The fields that every configurable resource has. */
-export interface ResourceFields {
-  readonly namespace: string
-  readonly description: string
-  readonly etag: string
-  readonly createTime: Date | undefined
-  readonly updateTime: Date | undefined
-}
-
-export function resourceOf(
-  wire: Pick<MessageOutputs['Queue'], keyof ResourceFields>,
-): ResourceFields {
-  const times = { createTime: dateOf(wire.createTime), updateTime: dateOf(wire.updateTime) }
-  return { ...pick(wire, 'namespace', 'description', 'etag'), ...times }
-}
-
 export function pageOf(options: { readonly pageSize?: number; readonly pageToken?: string }) {
   return { pageSize: options.pageSize ?? 0, pageToken: options.pageToken ?? '' }
 }

@@ -1,60 +1,35 @@
 // `schedctl queue …`: create, update, get, list, stats, pause, resume, purge, drain, delete.
 
-import { offeredFields } from '#proto/fields'
-import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../options/bulk.ts'
-import { clearOption, withCleared } from '../options/clear-option.ts'
-import { command } from '../session/command.ts'
-import { exitCodes } from '../process/exit-codes.ts'
-import { fieldsOf, optionPathsOf } from '../options/field-options.ts'
-import { assertChanges, flags, pauseEndOf } from '../options/request-options.ts'
-import { followOperation } from '../session/operation-wait.ts'
-import { jsonOf } from '../output/output.ts'
-import { queueKind, queueStatsKind } from '../views/resource-kinds.ts'
-import type { Session } from '../session/session.ts'
-import { tableOptions } from '../options/table-options.ts'
-import { liveStates } from '../options/task-filter.ts'
 import { parseDuration } from '../input/times.ts'
+import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../options/bulk.ts'
+import { flags, pauseEndOf } from '../options/request-options.ts'
+import { liveStates } from '../options/task-filter.ts'
+import { jsonOf } from '../output/output.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { command } from '../session/command.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import type { Session } from '../session/session.ts'
+import { queueKind, queueStatsKind } from '../views/resource-kinds.ts'
+import { StandardCommands } from './standard-commands.ts'
 
 const drainPollMs = 1_000
 
-const fields = tableOptions(offeredFields('Queue'))
-
-const definitionOptions = { ...fields, ...flags.requestId, ...flags.validate }
+const standard = new StandardCommands('Queue', queueKind)
 
 const notes =
   'The options for retries, time limits and jitter are defaults for tasks that set none.'
 
-export const clearedOfQueue = { of: 'a queue', paths: optionPathsOf(fields) }
-
 export const queueCommands = [
-  command({
-    usage: 'create <id>',
-    summary: 'create a queue',
-    options: definitionOptions,
+  standard.create({
     examples: ['queue create mail --rate 50 --max-attempts 5'],
     notes,
-    async run({ write, done, out, namespace }, { dryRun = false, ...options }, queueId) {
-      const queue = { namespace, queueId, ...fieldsOf(fields, options, { isNew: true }).message }
-      const response = await write('CreateQueue', { queue, validateOnly: dryRun })
-      if (dryRun) out.note(`queue ${queueId} would be created (dry run)`)
-      else await done(queueKind, response.queue, `queue/${queueId} created`)
-    },
+    hasDryRun: true,
   }),
-  command({
-    usage: 'update <id>',
-    summary: 'change the given fields of a queue',
-    options: { ...definitionOptions, ...clearOption('max-age,retention'), ...flags.etag },
+  standard.update({
+    sampleOption: '--rate 10',
+    sampleClear: 'max-age,retention',
     notes,
-    async run({ write, done, out, namespace }, options, queueId) {
-      const { dryRun: validateOnly = false, etag = '' } = options
-      const { message, paths: set } = fieldsOf(fields, options)
-      const paths = withCleared(set, options.clear, clearedOfQueue)
-      assertChanges(paths, '--rate 10')
-      const queue = { ...message, namespace, queueId, etag }
-      const response = await write('UpdateQueue', { queue, updateMask: { paths }, validateOnly })
-      if (validateOnly) out.note(`queue ${queueId} would be changed (dry run)`)
-      else await done(queueKind, response.queue, `queue/${queueId} changed: ${paths.join(', ')}`)
-    },
+    hasDryRun: true,
   }),
   command({
     usage: 'get <id>',

@@ -1,19 +1,20 @@
 // Option values that can be completed without a cluster. The lists are the ones that the commands
 // validate against.
 
-import { fieldAt, offeredFields } from '#proto/fields'
-import { clearedOfCalendar, weekdayNames } from '../commands/calendar.ts'
-import { smtpSecurities } from '../commands/channel.ts'
+import {
+  type DefinedMessage,
+  fieldAt,
+  offeredFields,
+  type ResourceNames,
+  resources,
+  weekdayNames,
+} from '#proto/fields'
 import { resourceKinds } from '../commands/config-resources.ts'
-import { brokerKinds, clearedOfConnection } from '../commands/connection.ts'
-import { clearedOfCredential } from '../commands/credential.ts'
 import { eventTypes } from '../commands/events.ts'
-import { clearedOfNamespace } from '../commands/namespace.ts'
 import { problemSeverities } from '../commands/problems.ts'
-import { clearedOfQueue } from '../commands/queue.ts'
-import { clearedOfRule, conditionNames, severities } from '../commands/rule.ts'
-import { algorithms } from '../commands/secret.ts'
+import { conditionNames } from '../commands/rule.ts'
 import { channelKinds } from '../views/notification-kinds.ts'
+import { listClearablePaths } from '../options/resource-options.ts'
 import { scheduleStates } from '../options/schedule-filter.ts'
 import { pathsOfOptions } from '../options/schedule-options.ts'
 import { outputFormats } from '../settings/settings.ts'
@@ -23,9 +24,23 @@ import { kebabCase } from '../input/values.ts'
 
 const written = (names: readonly string[]): string[] => names.map(kebabCase)
 
-const enumWords = (['Task', 'Schedule', 'Queue'] as const)
-  .flatMap(offeredFields)
-  .flatMap(({ flag, values, sets }) => (values && !sets ? [[flag, written(values)] as const] : []))
+type Entry = [key: string, words: string[]]
+
+function listEnumWords(message: DefinedMessage, prefix = ''): Entry[] {
+  return offeredFields(message).flatMap<Entry>(({ flag, values, sets }) =>
+    values && !sets ? [[prefix + flag, written(values)]] : [],
+  )
+}
+
+const enumWords = (['Task', 'Schedule'] as const).flatMap((message) => listEnumWords(message))
+
+const resourceWords = Object.entries<ResourceNames>(resources).flatMap(
+  ([name, { command, inputs = [name] }]) =>
+    (inputs as readonly DefinedMessage[]).flatMap((message): Entry[] => [
+      ...listEnumWords(message, `${command} `),
+      [`${command} --clear <options>`, Object.keys(listClearablePaths(message))],
+    ]),
+)
 
 /** Keyed by the option's flags, optionally prefixed with a group or a command. */
 export const knownWords: Readonly<Record<string, readonly string[]>> = {
@@ -36,23 +51,13 @@ export const knownWords: Readonly<Record<string, readonly string[]>> = {
   'schedule occurrences --state <states>': written(taskStates),
   '--failure <kinds>': written(failureKinds),
   '--source <sources>': written(triggerSources),
-  ...Object.fromEntries(enumWords),
+  ...Object.fromEntries([...enumWords, ...resourceWords]),
   '--method <method>': fieldAt('WebhookTarget', 'method').values ?? [],
   'schedule --clear <options>': Object.keys(pathsOfOptions),
-  'queue --clear <options>': Object.keys(clearedOfQueue.paths),
-  'ns --clear <options>': Object.keys(clearedOfNamespace.paths),
-  'rule --clear <options>': Object.keys(clearedOfRule.paths),
-  'calendar --clear <options>': Object.keys(clearedOfCalendar.paths),
-  'connection --clear <options>': Object.keys(clearedOfConnection.paths),
-  'credential --clear <options>': Object.keys(clearedOfCredential.paths),
   '--type <types>': eventTypes,
   '--weekday <name>': weekdayNames,
-  '--algorithm <name>': algorithms,
-  'connection --kind <kind>': written(brokerKinds),
   'channel --kind <kind>': channelKinds,
-  'channel --security <mode>': written(smtpSecurities),
   'rule --on <conditions>': written(conditionNames),
-  'rule --severity <level>': written(severities),
   '--fail-on <severity>': written(problemSeverities),
   'export --kind <kind>': written(resourceKinds),
 }

@@ -1,6 +1,8 @@
 // Completes ids by listing them from the cluster. Errors stay silent, so that they never interrupt
 // typing.
 
+import type { MessageOutputs } from '#proto'
+import { type ResourceName, resources } from '#proto/fields'
 import type { RequestOf, SchedulerClient } from '#sdk'
 import { openClient } from '../session/session.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -64,40 +66,16 @@ const lists = {
     const { queues } = await client.call('ListQueues', request)
     return queues.map(({ queueId, state }) => [queueId, short('QUEUE_STATE_', state)])
   },
-  async calendar({ client, namespace }) {
-    const { calendars } = await client.call('ListCalendars', { namespace, ...few })
-    return calendars.map(({ calendarId, description }) => [calendarId, description])
-  },
-  async connection({ client, namespace }) {
-    const { connections } = await client.call('ListConnections', { namespace, ...few })
-    return connections.map(({ connectionId, kind }) => [
-      connectionId,
-      short('CONNECTION_KIND_', kind),
-    ])
-  },
-  async channel({ client, namespace }) {
-    const { channels } = await client.call('ListNotificationChannels', { namespace, ...few })
-    return channels.map(({ channelId, kind }) => [channelId, kind ?? ''])
-  },
-  async rule({ client, namespace }) {
-    const { rules } = await client.call('ListNotificationRules', { namespace, ...few })
-    return rules.map(({ ruleId, description }) => [ruleId, description])
-  },
-  async secret({ client, namespace }) {
-    const { webhookSecrets } = await client.call('ListWebhookSecrets', { namespace, ...few })
-    return webhookSecrets.map(({ secretId }) => [secretId, ''])
-  },
-  async credential({ client, namespace }) {
-    const { credentials } = await client.call('ListCredentials', { namespace, ...few })
-    return credentials.map(({ credentialId, description }) => [credentialId, description])
-  },
+  calendar: listResources('Calendar', ({ description }) => description),
+  connection: listResources('Connection', ({ kind }) => short('CONNECTION_KIND_', kind)),
+  channel: listResources('NotificationChannel', ({ kind }) => kind ?? ''),
+  rule: listResources('NotificationRule', ({ description }) => description),
+  secret: listResources('WebhookSecret', () => ''),
+  credential: listResources('Credential', ({ description }) => description),
+  ns: listResources('Namespace', ({ description }) => description),
   async op({ client, namespace }) {
     const { operations } = await client.call('ListOperations', { namespace, ...few })
     return operations.map(({ operationId, kind }) => [operationId, short('OPERATION_KIND_', kind)])
-  },
-  async ns({ client }) {
-    const { namespaces } = await client.call('ListNamespaces', few)
-    return namespaces.map(({ namespace, description }) => [namespace, description])
   },
   async key({ client }) {
     const { apiKeys } = await client.call('ListApiKeys', few)
@@ -137,5 +115,17 @@ export async function liveIds(
     return []
   } finally {
     client?.close()
+  }
+}
+
+function listResources<Name extends ResourceName>(
+  name: Name,
+  describe: (resource: MessageOutputs[Name]) => string,
+) {
+  const { listField, idField } = resources[name]
+  return async ({ client, namespace }: Lookup): Promise<Row[]> => {
+    const page = await client.call<`List${ResourceName}s`>(`List${name}s`, { namespace, ...few })
+    const all = Reflect.get(page, listField) as MessageOutputs[Name][]
+    return all.map((one) => [Reflect.get(one, idField) as string, describe(one)])
   }
 }

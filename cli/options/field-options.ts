@@ -2,12 +2,11 @@
 // mask.
 
 import { Option } from 'commander'
-import type { OptionPaths } from './clear-option.ts'
-import { clearable, mayBeEmpty, type OptionSpec, repeatable } from '../session/command.ts'
-import { UsageError } from '../process/failure.ts'
 import { mapOf, namesIn, setOf } from '../input/name-value-pairs.ts'
-import { parseDuration, spanOf } from '../input/times.ts'
-import { camelCase, countOf, numberOf } from '../input/values.ts'
+import { camelCase } from '../input/values.ts'
+import { UsageError } from '../process/failure.ts'
+import type { OptionSpec } from '../session/command.ts'
+import type { OptionPaths } from './clear-option.ts'
 
 export type Read = (value: never, option: string) => unknown
 
@@ -26,22 +25,7 @@ export interface Purpose {
   readonly isNew?: boolean
 }
 
-function fieldType(read: Read, specOf = (help: string): OptionSpec => ({ help })) {
-  return (path: string, help: string): FieldOption => ({ ...specOf(help), path, read })
-}
-
 export const asGiven = (value: unknown): unknown => value
-
-export const field = {
-  text: fieldType(asGiven, mayBeEmpty),
-  name: fieldType(asGiven, clearable),
-  texts: fieldType(asGiven, repeatable),
-  flag: fieldType(asGiven),
-  number: fieldType(numberOf),
-  quota: fieldType(countOf),
-  duration: fieldType((text, option) => spanOf(parseDuration(text, option))),
-  labels: fieldType(setOf, repeatable),
-}
 
 export const needsOption = (option: string, other: string, example: string): UsageError =>
   new UsageError(`${option} needs ${other}`, 'it has no effect alone', `add ${other} ${example}`)

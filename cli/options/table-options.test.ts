@@ -3,15 +3,19 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { fieldAt, type OfferedField, offeredFields } from '#proto/fields'
+import { fieldAt, type OfferedField, offeredFields, rootMessages } from '#proto/fields'
 import { fieldsOf } from './field-options.ts'
 import { tableOptions } from './table-options.ts'
 
 test('no two fields of a resource share an option', () => {
-  for (const message of ['Task', 'Schedule', 'Queue'] as const) {
-    const names = offeredFields(message).map(({ option }) => option)
+  for (const message of rootMessages) {
+    // The kinds of a channel or a credential exclude each other, and all take --secret-file.
+    const fields = offeredFields(message).filter(({ syntax }) => syntax !== 'secret')
+    const names = fields.flatMap(({ option, helpOfNo }) =>
+      helpOfNo ? [option, `no-${option}`] : option,
+    )
     assert.deepEqual(names, [...new Set(names)], message)
-    assert.equal(Object.keys(tableOptions(offeredFields(message))).length, names.length)
+    assert.equal(Object.keys(tableOptions(fields)).length, names.length)
   }
 })
 

@@ -1,13 +1,19 @@
 // The options for the rows of proto/fields.ts. The type of a field decides how its value is read.
 
-import { fieldAt, type ListedField, type OfferedField } from '#proto/fields'
-import { repeatable } from '../session/command.ts'
-import { UsageError } from '../process/failure.ts'
-import { asGiven, type FieldOption, type FieldOptions, type Read } from './field-options.ts'
-import { setOf } from '../input/name-value-pairs.ts'
-import { statusesOf } from './task-filter.ts'
+import {
+  fieldAt,
+  type ListedField,
+  type OfferedField,
+  type Syntax,
+  weekdayNames,
+} from '#proto/fields'
+import { mapOf, setOf } from '../input/name-value-pairs.ts'
 import { parseDuration, parseTime, type Span, spanOf } from '../input/times.ts'
-import { countOf, listOf, numberOf, parseName, snakeCase } from '../input/values.ts'
+import { countOf, fileBytes, listOf, numberOf, parseName, snakeCase } from '../input/values.ts'
+import { UsageError } from '../process/failure.ts'
+import { repeatable } from '../session/command.ts'
+import { asGiven, type FieldOption, type FieldOptions, type Read } from './field-options.ts'
+import { statusesOf } from './task-filter.ts'
 
 /** With `below`, such as `spec.`: only the fields there, by their paths from there on. */
 export function tableOptions(fields: readonly OfferedField[], below = ''): FieldOptions {
@@ -18,15 +24,40 @@ export function tableOptions(fields: readonly OfferedField[], below = ''): Field
     return {
       ...(field.isList || field.type === 'map' ? repeatable(help) : { help }),
       ...(empty && { empty }),
+      ...(field.isRequired && field.isImmutable && { isRequired: true }),
       ...(parent?.whole && {
         whole: { ...parent.whole, path: pathOf(parent), first: first.option },
       }),
       path: pathOf(field),
-      read: field.isList ? listReaderOf(field) : readerOf(field),
+      read: chooseReader(field),
     }
   }
   const own = fields.filter(({ path }) => path.startsWith(below))
-  return Object.fromEntries(own.map((field) => [field.flag, optionOf(field)]))
+  const options: Record<string, FieldOption> = {}
+  for (const field of own) {
+    const { flag, option, helpOfNo } = field
+    options[flag] = optionOf(field)
+    if (helpOfNo !== undefined) options[`--no-${option}`] = { ...optionOf(field), help: helpOfNo }
+  }
+  return options
+}
+
+function chooseReader(field: ListedField): Read {
+  if (field.syntax !== undefined) return syntaxReaders[field.syntax]
+  return field.isList ? listReaderOf(field) : readerOf(field)
+}
+
+const syntaxReaders: Readonly<Record<Syntax, Read>> = {
+  words: asGiven,
+  days: (texts: readonly string[]) => texts.map(parseDay),
+  weekdays: (texts: readonly string[], option) => [
+    ...new Set(texts.flatMap((text) => listOf(text, option)).map(parseWeekday)),
+  ],
+  wholeMap: mapOf,
+  pem: (path: string, option) => path && fileBytes(path, option).toString(),
+  // These two may come from stdin, so resource-options.ts has read them beforehand.
+  ics: asGiven,
+  secret: asGiven,
 }
 
 function listReaderOf(field: ListedField): Read {
@@ -150,4 +181,23 @@ function ruleOf(text: string, option: string): object {
     action: enumOf(fieldAt('RetryRule', 'action'), action, option),
     backoff: backoff === undefined ? null : durationOf(backoff, option),
   }
+}
+
+/** Parses `2027-03-26` or `2027-03-26=Good Friday`. */
+function parseDay(text: string): object {
+  const [date = '', ...name] = text.split('=')
+  return { date, name: name.join('=') }
+}
+
+const weekdays = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday']
+
+function parseWeekday(name: string): number {
+  const wanted = name.toLowerCase()
+  const at = weekdays.findIndex((day) => wanted === day || wanted === day.slice(0, 3))
+  if (at >= 0) return at + 1
+  throw new UsageError(
+    `--weekday: "${name}" is not a day`,
+    `the days are ${weekdayNames.join(', ')}`,
+    'name one of them',
+  )
 }

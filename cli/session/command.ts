@@ -15,14 +15,12 @@ export interface OptionSpec {
 }
 
 /** Maps flags, such as `-l, --selector <labels>`, to a help text or a spec, in --help order. */
-type OptionTable = Readonly<Record<string, string | OptionSpec>>
+export type OptionTable = Readonly<Record<string, string | OptionSpec>>
 
 export const repeatable = (help: string) =>
   ({ help: `${help} (repeatable)`, isRepeatable: true }) as const
 export const required = (help: string) => ({ help, isRequired: true }) as const
 export const mayBeEmpty = (help: string) => ({ help, empty: 'always' }) as const
-/** In an `update`, an empty value clears the field. */
-export const clearable = (help: string) => ({ help, empty: 'in update' }) as const
 
 type CamelCase<Text> = Text extends `${infer Head}-${infer Tail}`
   ? `${Head}${Capitalize<CamelCase<Tail>>}`

@@ -1,19 +1,18 @@
 // Table columns and detail views of notification channels and rules.
 
-import { duration, enumName, list, map, object, text } from './task-kinds.ts'
+import { listChoosableParts } from '#proto/fields'
+import { listClosingDetails, nameView } from './standard-view.ts'
+import { duration, enumName, list, map, newerDetails, object, text } from './task-kinds.ts'
 import type { Json, MessageKind, Show } from '../output/output.ts'
 import { kebabCase } from '../input/values.ts'
 
-export const channelKinds = ['webhook', 'slack', 'email', 'pagerduty'] as const
+export const channelKinds = listChoosableParts('NotificationChannel').map(([name]) => name)
 
 const kindOf = (channel: Json): string => channelKinds.find((kind) => channel[kind]) ?? ''
 const joined = (values: unknown): string => list(values).map(text).join(', ')
 
 export const channelKind: MessageKind = {
-  message: 'NotificationChannel',
-  name: 'channel',
-  plural: 'channels',
-  idField: 'channelId',
+  ...nameView('NotificationChannel'),
   columns: [
     { header: 'CHANNEL', cell: (item) => text(item['channelId']) },
     { header: 'KIND', cell: kindOf },
@@ -37,18 +36,13 @@ export const channelKind: MessageKind = {
       ['username', text(email['username'])],
       ['CA', email['caPem'] ? 'its own' : ''],
       ['events URL', text(object(item['pagerduty'])['url'])],
-      ['created', show.time(item['createTime'])],
-      ['changed', show.time(item['updateTime'])],
-      ['etag', text(item['etag'])],
+      ...listClosingDetails('NotificationChannel', item, show),
     ]
   },
 }
 
 export const ruleKind: MessageKind = {
-  message: 'NotificationRule',
-  name: 'rule',
-  plural: 'rules',
-  idField: 'ruleId',
+  ...nameView('NotificationRule'),
   columns: [
     { header: 'RULE', cell: (rule) => text(rule['ruleId']) },
     { header: 'QUEUE', cell: (rule) => text(rule['queue']) || '(all)' },
@@ -72,6 +66,7 @@ export const ruleKind: MessageKind = {
     ['repeat interval', duration(rule['repeatInterval'])],
     ['description', text(rule['description'])],
     ['labels', map(rule['labels'])],
+    ...newerDetails('NotificationRule', rule),
     ['changed', show.time(rule['updateTime'])],
     ['etag', text(rule['etag'])],
   ],

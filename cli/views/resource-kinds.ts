@@ -2,7 +2,8 @@
 // and events.
 
 import type { Message } from '#proto/fields'
-import { enumName, map, newerDetails, object, text } from './task-kinds.ts'
+import { listClosingDetails, nameView } from './standard-view.ts'
+import { enumName, map, object, text } from './task-kinds.ts'
 import { type Json, type Kind, kindOf, type MessageKind, type Show } from '../output/output.ts'
 
 function pauseOf(item: Pick<Message<'Queue'>, 'pause'>, show: Show): string {
@@ -139,9 +140,7 @@ function hostDelay(delay: Json, show: Show): string {
 }
 
 export const queueKind: MessageKind = kindOf('Queue', {
-  name: 'queue',
-  plural: 'queues',
-  idField: 'queueId',
+  ...nameView('Queue'),
   columns: [
     { header: 'QUEUE', cell: (queue) => text(queue.queueId) },
     { header: 'NAMESPACE', wide: true, cell: (queue) => text(queue.namespace) },
@@ -169,18 +168,12 @@ export const queueKind: MessageKind = kindOf('Queue', {
     ['overdue after', text(queue.overdueAfter)],
     ['retention', text(queue.retention)],
     ['dead letters', text(queue.deadLetterPolicy)],
-    ...newerDetails('Queue', queue),
-    ['created', show.time(queue.createTime)],
-    ['changed', show.time(queue.updateTime)],
-    ['etag', text(queue.etag)],
+    ...listClosingDetails('Queue', queue, show),
   ],
 })
 
 export const namespaceKind: MessageKind = {
-  message: 'Namespace',
-  name: 'namespace',
-  plural: 'namespaces',
-  idField: 'namespace',
+  ...nameView('Namespace'),
   columns: [
     { header: 'NAMESPACE', cell: (item) => text(item['namespace']) },
     { header: 'PAUSED', cell: (item) => (item['paused'] === true ? 'yes' : '') },
@@ -197,9 +190,7 @@ export const namespaceKind: MessageKind = {
     ['quotas', text(item['quotas'])],
     ['retention', text(item['retention'])],
     ['allowed hosts', ((item['allowedHosts'] ?? []) as string[]).join(', ')],
-    ['created', show.time(item['createTime'])],
-    ['changed', show.time(item['updateTime'])],
-    ['etag', text(item['etag'])],
+    ...listClosingDetails('Namespace', item, show),
   ],
 }
 
@@ -212,10 +203,7 @@ function daysOf(calendar: Json): string {
 }
 
 export const calendarKind: MessageKind = {
-  message: 'Calendar',
-  name: 'calendar',
-  plural: 'calendars',
-  idField: 'calendarId',
+  ...nameView('Calendar'),
   columns: [
     { header: 'CALENDAR', cell: (item) => text(item['calendarId']) },
     { header: 'DAYS', cell: daysOf },
@@ -229,17 +217,12 @@ export const calendarKind: MessageKind = {
     ['file', text(item['icsUrl'])],
     ['file read', show.time(item['lastReadTime'])],
     ['file error', text(item['lastError'])],
-    ['created', show.time(item['createTime'])],
-    ['changed', show.time(item['updateTime'])],
-    ['etag', text(item['etag'])],
+    ...listClosingDetails('Calendar', item, show),
   ],
 }
 
 export const connectionKind: MessageKind = {
-  message: 'Connection',
-  name: 'connection',
-  plural: 'connections',
-  idField: 'connectionId',
+  ...nameView('Connection'),
   columns: [
     { header: 'CONNECTION', cell: (item) => text(item['connectionId']) },
     { header: 'KIND', cell: (item) => enumName('CONNECTION_KIND_', item['kind']) },
@@ -256,9 +239,7 @@ export const connectionKind: MessageKind = {
     ['tls', item['tls'] === true ? 'yes' : 'no'],
     ['credential', text(item['credential'])],
     ['options', map(item['options'])],
-    ['created', show.time(item['createTime'])],
-    ['changed', show.time(item['updateTime'])],
-    ['etag', text(item['etag'])],
+    ...listClosingDetails('Connection', item, show),
   ],
 }
 

@@ -1,5 +1,7 @@
 // Table columns and detail views of secrets and credentials. They never show secret material.
 
+import { listChoosableParts } from '#proto/fields'
+import { listClosingDetails, nameView } from './standard-view.ts'
 import { text } from './task-kinds.ts'
 import type { Json, MessageKind } from '../output/output.ts'
 
@@ -7,10 +9,7 @@ const algorithmOf = (secret: Json): string =>
   text(secret['algorithm']).replace('SIGNING_ALGORITHM_', '')
 
 export const secretKind: MessageKind = {
-  message: 'WebhookSecret',
-  name: 'secret',
-  plural: 'secrets',
-  idField: 'secretId',
+  ...nameView('WebhookSecret'),
   columns: [
     { header: 'SECRET', cell: (secret) => text(secret['secretId']) },
     { header: 'ALGORITHM', cell: algorithmOf },
@@ -30,9 +29,9 @@ export const secretKind: MessageKind = {
   ],
 }
 
-const kinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header']
+export const credentialKinds = listChoosableParts('Credential').map(([name]) => name)
 
-const kindOf = (credential: Json): string => kinds.find((kind) => credential[kind]) ?? ''
+const kindOf = (credential: Json): string => credentialKinds.find((kind) => credential[kind]) ?? ''
 
 const hostsOf = (credential: Json): string => {
   const hosts = credential['allowedHosts']
@@ -40,10 +39,7 @@ const hostsOf = (credential: Json): string => {
 }
 
 export const credentialKind: MessageKind = {
-  message: 'Credential',
-  name: 'credential',
-  plural: 'credentials',
-  idField: 'credentialId',
+  ...nameView('Credential'),
   columns: [
     { header: 'CREDENTIAL', cell: (item) => text(item['credentialId']) },
     { header: 'KIND', cell: kindOf },
@@ -58,8 +54,6 @@ export const credentialKind: MessageKind = {
     ['description', text(item['description'])],
     ['allowed hosts', hostsOf(item)],
     ['certificate ends', show.time(item['expireTime'])],
-    ['created', show.time(item['createTime'])],
-    ['changed', show.time(item['updateTime'])],
-    ['etag', text(item['etag'])],
+    ...listClosingDetails('Credential', item, show),
   ],
 }

@@ -5,7 +5,9 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import type { PluginBuild } from 'esbuild'
 import { meantByPath } from '#proto'
+import { fieldRows } from '#proto/fields'
 
 const folder = join(import.meta.dirname, '..', '..', 'web')
 const copied = ['index.html', 'icon.svg']
@@ -32,6 +34,15 @@ export async function sourceStamp(): Promise<number> {
   return Math.max(...stats.map(({ mtimeMs }) => mtimeMs))
 }
 
+/** The field table also holds the help texts of schedctl, which a browser need not download. */
+function omitCommandHelp(build: PluginBuild): void {
+  const rows = JSON.stringify(fieldRows, (key, value: unknown) =>
+    key === 'help' && typeof value === 'string' ? undefined : value,
+  )
+  const contents = `export const fieldRows = ${rows}`
+  build.onLoad({ filter: /proto[\\/]fields\.ts$/ }, () => ({ contents }))
+}
+
 async function compile(): Promise<(readonly [string, Buffer])[]> {
   // esbuild is imported lazily, because it is installed only in a source checkout.
   const esbuild = await import('esbuild')
@@ -40,6 +51,7 @@ async function compile(): Promise<(readonly [string, Buffer])[]> {
       absWorkingDir: folder,
       entryPoints: ['./main', './style.css', './settings/resource-file'],
       define: { meantInResources: JSON.stringify(meantByPath('Resource')) },
+      plugins: [{ name: 'field-table', setup: omitCommandHelp }],
       external: ['/ui/*'],
       outdir: '.',
       bundle: true,

@@ -1,6 +1,7 @@
 // The messages that the SDK has types for, and where its released names and shapes differ from the
 // rules of model.ts and values.ts. A new field needs no entry here, nor does a message inside one.
 
+import { secretViews } from './secret-exceptions.ts'
 import type { Rule, View } from './view.ts'
 
 const required: Rule = { required: true }
@@ -493,5 +494,6 @@ export const views: Readonly<Record<string, View>> = {
   ...queues,
   ...filters,
   ...configuration,
+  ...secretViews,
   ...reports,
 }

@@ -32,6 +32,7 @@ import type {
   ChannelFields,
   CompletionPolicy,
   ConnectionLimit,
+  CredentialFields,
   DayOfCalendar,
   DeadLetter,
   DeadLettersCondition,
@@ -100,6 +101,7 @@ import type {
   TraceContext,
   WebhookChannel,
   WebhookOfTask,
+  WebhookSecret,
   WorkerTarget,
 } from './types.ts'
 
@@ -970,6 +972,32 @@ export function notificationRuleOf(wire: MessageOutputs['NotificationRule']): No
     updateTime: dateOf(wire.updateTime),
     alerts: wire.alerts.map(alertOf),
     warnings: wire.warnings,
+  }
+}
+
+export function webhookSecretOf(wire: MessageOutputs['WebhookSecret']): WebhookSecret {
+  return {
+    namespace: wire.namespace,
+    secretId: wire.secretId,
+    algorithm: optionalName('SIGNING_ALGORITHM_', wire.algorithm) ?? 'HMAC_SHA256',
+    createTime: dateOf(wire.createTime),
+    fingerprint: wire.fingerprint,
+    publicKey: wire.publicKey || undefined,
+    previousFingerprint: wire.previousFingerprint || undefined,
+    previousExpireTime: dateOf(wire.previousExpireTime),
+  }
+}
+
+export function credentialOf(wire: MessageOutputs['Credential']): CredentialFields {
+  return {
+    namespace: wire.namespace,
+    credentialId: wire.credentialId,
+    description: wire.description,
+    allowedHosts: wire.allowedHosts,
+    etag: wire.etag,
+    createTime: dateOf(wire.createTime),
+    updateTime: dateOf(wire.updateTime),
+    expireTime: dateOf(wire.expireTime),
   }
 }
 

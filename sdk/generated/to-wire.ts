@@ -20,6 +20,9 @@ import {
   wireTimes,
 } from '../wire-values.ts'
 import type {
+  AwsCredentialInput,
+  BasicCredentialInput,
+  BearerCredentialInput,
   CalendarDay,
   CalendarInput,
   CalendarSettings,
@@ -31,6 +34,8 @@ import type {
   CompletionPolicyInput,
   ConnectionInput,
   ConnectionSettings,
+  CredentialInput,
+  CredentialSettings,
   DeadLettersConditionInput,
   DeadLetterSettings,
   DedupeInput,
@@ -38,6 +43,7 @@ import type {
   FailingReceiversConditionInput,
   FairnessInput,
   ForecastQuery,
+  HeaderCredentialInput,
   HistoryQuery,
   Interval,
   JitterInput,
@@ -49,6 +55,7 @@ import type {
   NamespaceInput,
   NamespaceSettings,
   NatsDestinationInput,
+  OauthCredentialInput,
   PagerDutyChannelInput,
   PausedSchedulesConditionInput,
   PausePolicyInput,
@@ -69,6 +76,7 @@ import type {
   ScheduleRetentionInput,
   ScheduleSettings,
   ScheduleTimes,
+  SecretRotation,
   SlackChannelInput,
   SqsDestinationInput,
   TargetInput,
@@ -77,9 +85,11 @@ import type {
   TaskInput,
   TemplateInput,
   TimeRange,
+  TlsCredentialInput,
   TraceContextInput,
   Webhook,
   WebhookChannelInput,
+  WebhookSecretInput,
   WhatIf,
   WorkerInput,
 } from './types.ts'
@@ -868,6 +878,104 @@ export const notificationRulePaths: Paths<RuleSettings> = {
   resolveAfterMs: 'resolve_after',
   groupIntervalMs: 'group_interval',
   repeatIntervalMs: 'repeat_interval',
+}
+
+export function secretCreationToWire(
+  input: WebhookSecretInput,
+): MessageInputs['CreateWebhookSecretRequest'] {
+  return {
+    secretId: input.secretId ?? '',
+    algorithm: wireEnum('SIGNING_ALGORITHM_', input.algorithm),
+    secret: input.secret ?? '',
+  }
+}
+
+export function secretRotationToWire(
+  input: SecretRotation,
+): MessageInputs['RotateWebhookSecretRequest'] {
+  return {
+    secret: input.secret ?? '',
+    overlap: wireDuration(input.overlapMs, 'overlapMs'),
+  }
+}
+
+export function bearerCredentialToWire(
+  input: BearerCredentialInput,
+): MessageInputs['BearerCredential'] {
+  return {
+    token: input.token ?? '',
+  }
+}
+
+export function basicCredentialToWire(
+  input: BasicCredentialInput,
+): MessageInputs['BasicCredential'] {
+  return {
+    username: input.username ?? '',
+    password: input.password ?? '',
+  }
+}
+
+export function oauthCredentialToWire(
+  input: OauthCredentialInput,
+): MessageInputs['OauthCredential'] {
+  return {
+    tokenUrl: input.tokenUrl ?? '',
+    clientId: input.clientId ?? '',
+    clientSecret: input.clientSecret ?? '',
+    scopes: [...(input.scopes ?? [])],
+    audience: input.audience ?? '',
+  }
+}
+
+export function tlsCredentialToWire(input: TlsCredentialInput): MessageInputs['TlsCredential'] {
+  return {
+    certificatePem: input.certificatePem ?? '',
+    privateKeyPem: input.privateKeyPem ?? '',
+    caPem: input.caPem ?? '',
+  }
+}
+
+export function awsCredentialToWire(input: AwsCredentialInput): MessageInputs['AwsCredential'] {
+  return {
+    accessKeyId: input.accessKeyId ?? '',
+    secretAccessKey: input.secretAccessKey ?? '',
+    region: input.region ?? '',
+  }
+}
+
+export function headerCredentialToWire(
+  input: HeaderCredentialInput,
+): MessageInputs['HeaderCredential'] {
+  return {
+    name: input.name ?? '',
+    value: input.value ?? '',
+  }
+}
+
+export function credentialToWire(input: Partial<CredentialInput>): MessageInputs['Credential'] {
+  return {
+    credentialId: input.credentialId ?? '',
+    description: input.description ?? '',
+    ...(input.bearer !== undefined && { bearer: bearerCredentialToWire(input.bearer) }),
+    ...(input.basic !== undefined && { basic: basicCredentialToWire(input.basic) }),
+    ...(input.oauth !== undefined && { oauth: oauthCredentialToWire(input.oauth) }),
+    ...(input.tls !== undefined && { tls: tlsCredentialToWire(input.tls) }),
+    ...(input.aws !== undefined && { aws: awsCredentialToWire(input.aws) }),
+    ...(input.header !== undefined && { header: headerCredentialToWire(input.header) }),
+    allowedHosts: [...(input.allowedHosts ?? [])],
+  }
+}
+
+export const credentialPaths: Paths<CredentialSettings> = {
+  description: 'description',
+  bearer: 'bearer',
+  basic: 'basic',
+  oauth: 'oauth',
+  tls: 'tls',
+  aws: 'aws',
+  header: 'header',
+  allowedHosts: 'allowed_hosts',
 }
 
 export function historyQueryToWire(input: HistoryQuery): MessageInputs['GetHistoryRequest'] {

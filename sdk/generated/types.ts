@@ -1200,6 +1200,113 @@ export interface RuleInput extends RuleSettings {
   readonly channels: readonly string[]
 }
 
+/** A new secret. The one named `default` signs all webhooks that name no other. */
+export interface WebhookSecretInput {
+  /**
+   * The name of the secret. 1 to 100 characters of `[A-Za-z0-9_.-]`. The default is `default`.
+   */
+  readonly secretId?: string
+  /** The signature algorithm. The default is HMAC_SHA256. */
+  readonly algorithm?: SigningAlgorithm
+  /** The secret, `whsec_…` or `whsk_…`. Empty means that the server creates one. */
+  readonly secret?: string
+}
+
+/** How a secret is replaced. An overlap of 0 ends the old secret at once. */
+export interface SecretRotation {
+  /**
+   * The new secret, `whsec_…` or `whsk_…`. Empty means that the server creates one of the same
+   * algorithm.
+   */
+  readonly secret?: string
+  /**
+   * How long the old one continues signing. The default is 24 hours. The range is 0 to 90 days.
+   */
+  readonly overlapMs?: number
+}
+
+/** A token that is sent as it is. */
+export interface BearerCredentialInput {
+  /** The token. At most 8 KiB. */
+  readonly token: string
+}
+
+/** User and password. */
+export interface BasicCredentialInput {
+  /** The user name, which must not contain a colon. */
+  readonly username: string
+  /** The password. */
+  readonly password: string
+}
+
+/** The client credentials grant of OAuth 2. */
+export interface OauthCredentialInput {
+  /** The https URL of the token endpoint. */
+  readonly tokenUrl: string
+  /** The OAuth client id. */
+  readonly clientId: string
+  /** The OAuth client secret. */
+  readonly clientSecret: string
+  /** The requested scopes. */
+  readonly scopes?: string[]
+  /** Sent as `audience` if it is not empty. */
+  readonly audience?: string
+}
+
+/** A TLS client certificate. */
+export interface TlsCredentialInput {
+  /** The certificate chain in PEM format. */
+  readonly certificatePem: string
+  /** The private key in PEM format. */
+  readonly privateKeyPem: string
+  /** The CAs to trust, PEM. The default is the system's. */
+  readonly caPem?: string
+}
+
+/** An access key of AWS. */
+export interface AwsCredentialInput {
+  /** The key's id. */
+  readonly accessKeyId: string
+  /** The secret access key. */
+  readonly secretAccessKey: string
+  /** The region. */
+  readonly region: string
+}
+
+/** A header whose value is secret. */
+export interface HeaderCredentialInput {
+  /** The name of the header. */
+  readonly name: string
+  /** Its value. */
+  readonly value: string
+}
+
+/** The fields of {@link CredentialInput} that an update can change. */
+export interface CredentialSettings {
+  /** A human-readable description. At most 1024 characters. */
+  readonly description?: string
+  /** `Authorization: Bearer`. */
+  readonly bearer?: BearerCredentialInput
+  /** `Authorization: Basic`, or user and password of a broker. */
+  readonly basic?: BasicCredentialInput
+  /** A token that is fetched from an OAuth 2 server, and cached while it is valid. */
+  readonly oauth?: OauthCredentialInput
+  /** A TLS client certificate. */
+  readonly tls?: TlsCredentialInput
+  /** An access key of AWS. */
+  readonly aws?: AwsCredentialInput
+  /** A header of any name. */
+  readonly header?: HeaderCredentialInput
+  /** Hosts it may be sent to; `*.example.com` is allowed. Empty means any. At most 64. */
+  readonly allowedHosts?: string[]
+}
+
+/** Authenticates outbound requests. The secret material is write-only. */
+export interface CredentialInput extends CredentialSettings {
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  readonly credentialId: string
+}
+
 /** See ClusterService.GetHistory. */
 export interface HistoryQuery {
   /**
@@ -2883,6 +2990,49 @@ export interface NotificationRule {
   readonly warnings: readonly string[]
 }
 
+/** The metadata of a secret, without the secret itself. */
+export interface WebhookSecret {
+  /** The namespace. */
+  readonly namespace: string
+  /** The id, which is unique in the namespace. */
+  readonly secretId: string
+  /** The signature algorithm. */
+  readonly algorithm: SigningAlgorithm
+  /** When the current key was created. */
+  readonly createTime: Date | undefined
+  /**
+   * Identifies the current key. It is the first 8 hexadecimal digits of the SHA-256 of the decoded
+   * secret or public key that the receiver holds.
+   */
+  readonly fingerprint: string
+  /** The public key, `whpk_…`, for ED25519. It is empty for HMAC_SHA256. */
+  readonly publicKey: string | undefined
+  /** The fingerprint of the previous key, while that still signs after a rotation. */
+  readonly previousFingerprint: string | undefined
+  /** When the previous key stops signing. It is unset if there is none. */
+  readonly previousExpireTime: Date | undefined
+}
+
+/** Authenticates outbound requests. The secret material is write-only. */
+export interface CredentialFields {
+  /** The namespace. The default is `default`. */
+  readonly namespace: string
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  readonly credentialId: string
+  /** A human-readable description. At most 1024 characters. */
+  readonly description: string
+  /** Hosts it may be sent to; `*.example.com` is allowed. Empty means any. At most 64. */
+  readonly allowedHosts: readonly string[]
+  /** A token that changes with every update, for optimistic locking. */
+  readonly etag: string
+  /** When it was created. */
+  readonly createTime: Date | undefined
+  /** When it last changed. */
+  readonly updateTime: Date | undefined
+  /** When the certificate of a TLS credential expires. */
+  readonly expireTime: Date | undefined
+}
+
 /** One resource that an operation could not change. */
 export interface OperationFailure {
   /** Its id. */
@@ -3662,6 +3812,13 @@ export type AlertSeverity =
   | 'ERROR'
   /** Needs attention now. */
   | 'CRITICAL'
+
+/** How a webhook is signed. */
+export type SigningAlgorithm =
+  /** `v1`: HMAC-SHA256 with a shared secret of 24 to 64 bytes. */
+  | 'HMAC_SHA256'
+  /** `v1a`: Ed25519; the receiver needs only the public key. */
+  | 'ED25519'
 
 /** Why a task is in its terminal state. */
 export type EndReason =

@@ -1,8 +1,9 @@
 // The settings of a queue.
 
+import { resources } from '#proto/fields'
 import type { Message } from '../messages.ts'
 import type { Kind } from '../resources/kind.ts'
-import { settingAt, tableSettings } from '../resources/table-settings.ts'
+import { formSettings, settingAt } from '../resources/table-settings.ts'
 
 export type Queue = Message<'Queue'>
 
@@ -12,7 +13,7 @@ const titles = {
   about: 'Labels and pace',
 }
 
-const settings = tableSettings('Queue', { titles }).filter(({ label }) => label)
+const settings = formSettings('Queue', { titles })
 
 /** What the page of a queue offers to change in place. */
 export const limits = {
@@ -24,12 +25,4 @@ export const limits = {
   overdue: settingAt(settings, 'overdueAfter'),
 }
 
-export const queueKind: Kind<Queue> = {
-  noun: 'queue',
-  command: 'queue',
-  field: 'queue',
-  idField: 'queueId',
-  collection: 'queues',
-  changedBy: 'QueueService/UpdateQueue',
-  settings,
-}
+export const queueKind: Kind<Queue> = { ...resources.Queue, settings }

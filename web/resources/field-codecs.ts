@@ -8,10 +8,12 @@ import { toBase64 } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { pairLines, pairsIn, payloadText } from '../form-input.ts'
 import { editableTime, instantOf } from '../zone.ts'
-import { type Codec, codecs, durationText } from './setting.ts'
+import { type Codec, codecs, durationText, fromFile } from './setting.ts'
 
 export function codecOf(field: ListedField): Codec {
-  const { type, isList, empty } = field
+  const { type, isList, empty, file, helpOfNo } = field
+  if (file !== undefined) return fromFile(file)
+  if (helpOfNo !== undefined) return codecs.flag
   const one = type === 'enum' ? enumCodec(field) : (byType[type] ?? plain)
   if (isList) return listOf(one, type === 'Duration')
   return empty === undefined ? one : { ...one, unset: codecs.text.unset }
@@ -48,8 +50,9 @@ export function labelsOf({ values = [], choices = {} }: ListedField): [string, s
   return [...names].map((name) => [wordOf(name), choices[name] ?? wordOf(name)])
 }
 
-/** The default is the empty value. */
+/** The default is the empty value, unless the field is required. */
 export function choicesOf(field: ListedField): [string, string][] {
+  if (field.isRequired) return labelsOf(field)
   if (field.choices === undefined) return [['', 'default'], ...labelsOf(field)]
   return labelsOf(field).map(([word, label], at) => [at === 0 ? '' : word, label])
 }
@@ -60,7 +63,7 @@ function enumCodec(field: ListedField): Codec {
     const show = (name: string): string => (name === prefix + sets ? 'true' : '')
     return { show, read: () => prefix + sets, words: () => true }
   }
-  const [byDefault] = field.isList ? [] : Object.keys(choices)
+  const [byDefault] = field.isList || field.isRequired ? [] : Object.keys(choices)
   return {
     show: (name: string) => (name === prefix + byDefault ? '' : enumWord(field, name)),
     read: (word) => enumName(field, word),

@@ -1,5 +1,6 @@
 // A kind of resource with the standard methods of the API, and the calls and commands for them.
 
+import type { ResourceNames } from '#proto/fields'
 import { get, newRequestId, patch, post, remove } from '../api.ts'
 import type { Values } from '../form.ts'
 import { type CommandOptions, schedctl } from '../schedctl.ts'
@@ -11,21 +12,8 @@ export interface Resource {
   readonly etag?: string
 }
 
-export interface Kind<R extends Resource> {
-  /** As users call it. */
-  readonly noun: string
-  /** Its command of schedctl. */
-  readonly command: string
-  /** The field of requests and responses that holds one. */
-  readonly field: string
+export interface Kind<R extends Resource> extends ResourceNames {
   readonly idField: keyof R & string
-  /** The last part of its path, such as `queues`. */
-  readonly collection: string
-  /** The field of a list's response, if it is not called as the collection is. */
-  readonly listField?: string
-  /** It belongs to no namespace. */
-  readonly isOfCluster?: boolean
-  /** Whoever may call this may create, change and delete. */
   readonly changedBy: Method
   readonly settings: readonly Setting[]
   /** The values of its virtual settings. */

@@ -42,7 +42,7 @@ export function useList<R>(at: string, field: string): Live<readonly R[]> {
 }
 
 export function useResources<R extends Resource>(kind: Kind<R>, namespace: string) {
-  return useList<R>(collectionPath(kind, namespace), kind.listField ?? kind.collection)
+  return useList<R>(collectionPath(kind, namespace), kind.listField)
 }
 
 export const nameField = (idField: string): Field => ({

@@ -2,14 +2,20 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { changedOf, codecs, durationText, messageOf, ofKind, optionsOf } from './setting.ts'
-import { secretSetting, type Setting, valuesOf } from './setting.ts'
+import { changedOf, codecs, durationText, fromFile, messageOf, optionsOf } from './setting.ts'
+import { type Setting, valuesOf } from './setting.ts'
 
 const settings: readonly Setting[] = [
   { name: 'limit.rate', label: 'Rate', option: 'rate', codec: codecs.number },
   { name: 'limit.age', label: 'Age', option: 'age', codec: codecs.duration },
   { name: 'tls', label: 'TLS', option: 'tls', codec: codecs.flag },
-  ...ofKind('basic', [secretSetting('password', 'Password', 'password.txt')]),
+  {
+    name: 'basic.password',
+    label: 'Password',
+    option: 'secret-file',
+    codec: fromFile('password.txt'),
+    isFor: ({ kind }) => kind === 'basic',
+  },
 ]
 const before = valuesOf(settings, { limit: { rate: 5, age: '5400s' }, tls: true })
 

@@ -61,14 +61,6 @@ export function fromFile(name: string): Codec {
   return { ...text, words: () => name, isExact: true }
 }
 
-/** `ALERT_SEVERITY_INFO` is `info`, with the prefix `ALERT_SEVERITY`. */
-export function enumOf(prefix: string): Codec {
-  return {
-    show: (value: string) => value.replace(`${prefix}_`, '').toLowerCase(),
-    read: (word) => `${prefix}_${word.toUpperCase()}`,
-  }
-}
-
 /** Exact, unlike `span`: `5400s` is `1h30m`. */
 export function durationText(duration: string): string {
   const units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 }
@@ -79,18 +71,6 @@ export function durationText(duration: string): string {
     restMs %= unitMs
   }
   return written || '0s'
-}
-
-/** Settings that are shown only while the virtual setting `kind` has this value. */
-export function ofKind(kind: string, settings: readonly Setting[]): Setting[] {
-  const isFor = (values: Values): boolean => values['kind'] === kind
-  return settings.map((setting) => ({ ...setting, name: `${kind}.${setting.name}`, isFor }))
-}
-
-/** A value that the cluster never gives back. */
-export function secretSetting(name: string, label: string, file: string): Setting {
-  const codec = fromFile(file)
-  return { name, label, type: 'password', isRequired: true, codec, option: 'secret-file' }
 }
 
 type Tree = Record<string, unknown>

@@ -1,21 +1,35 @@
 // The settings for the rows of proto/fields.ts. The type of a field decides its control and codec.
 
 import { h } from 'preact'
-import { type DefinedMessage, type OfferedField, offeredFields, type Section } from '#proto/fields'
+import {
+  type DefinedMessage,
+  findChoosablePart,
+  listChoosableParts,
+  type OfferedField,
+  offeredFields,
+  type Section,
+} from '#proto/fields'
 import type { Values } from '../form-fields.ts'
 import { zoneName } from '../zone.ts'
 import { choicesOf, codecOf } from './field-codecs.ts'
 import { type Setting, valuesOf } from './setting.ts'
+import { syntaxes } from './syntaxes.ts'
 
 interface Layout {
   /** In the order of the form. A section that is left out keeps its plain title, and is last. */
-  readonly titles: Readonly<Partial<Record<Section, string>>>
+  readonly titles?: Readonly<Partial<Record<Section, string>>>
   /** What a row cannot say, by the field's path. */
   readonly changes?: Readonly<Record<string, Partial<Setting>>>
+  /**
+   * Whether the user has chosen a part of the message, so that the form shows its fields. By
+   * default, the chosen part is the one that the setting `kind` names.
+   */
+  readonly isChosen?: (part: string, values: Values) => boolean
 }
 
 /** A setting for each field that has an option. One without a label is not for a form. */
-export function tableSettings(message: DefinedMessage, { titles, changes }: Layout): Setting[] {
+export function tableSettings(message: DefinedMessage, layout: Layout): Setting[] {
+  const { titles = {}, changes } = layout
   const fields = offeredFields(message)
   const order = [undefined, ...Object.keys(titles)]
   const rankOf = ({ section }: OfferedField): number =>
@@ -26,8 +40,36 @@ export function tableSettings(message: DefinedMessage, { titles, changes }: Layo
       ...settingOf(field),
       ...(field.section && { section: titles[field.section] ?? `More: ${field.section}` }),
       ...partOfWhole(field, fields),
+      ...showIfChosen(field, layout),
       ...changes?.[field.path],
     }))
+}
+
+/** The settings for the form that creates a resource, and for the one that edits it. */
+export function formSettings(message: DefinedMessage, layout: Layout = {}): Setting[] {
+  const fields = new Map(offeredFields(message).map((field) => [field.path, field]))
+  return tableSettings(message, layout).flatMap((setting) => {
+    const { noForm, isImmutable = false } = fields.get(setting.name) ?? {}
+    return noForm === undefined ? { ...setting, isFixed: isImmutable } : []
+  })
+}
+
+/** The setting that chooses the kind of a channel or a credential. */
+export function kindSetting(message: DefinedMessage): Setting {
+  const choices = listChoosableParts(message)
+  return { name: 'kind', label: 'Kind', choices, isVirtual: true, isFixed: true }
+}
+
+/** The kind that a stored channel or credential has. */
+export function findKind(message: DefinedMessage, resource: object) {
+  const [name = '', label = ''] = listChoosableParts(message).find(([one]) => one in resource) ?? []
+  return { name, label }
+}
+
+function showIfChosen(field: OfferedField, { isChosen }: Layout): Partial<Setting> {
+  const part = findChoosablePart(field)
+  if (part === undefined) return {}
+  return { isFor: (values) => isChosen?.(part, values) ?? values['kind'] === part }
 }
 
 /** Times are typed in the zone of the top bar, which may not be a schedule's. */
@@ -35,8 +77,10 @@ const InZone = (): string => `In ${zoneName()}.`
 
 function settingOf(field: OfferedField): Setting {
   const { path: name, label = '', hint = '', option, type, isList, sets } = field
-  const codec = codecOf(field)
-  const setting = { name, label, hint, option, codec, isHalf: field.empty !== 'always' }
+  const { note: help, isRequired = false, syntax } = field
+  const isHalf = field.empty !== 'always' && help === undefined
+  const setting = { name, label, hint, help, option, codec: codecOf(field), isHalf, isRequired }
+  if (syntax !== undefined) return { ...setting, ...syntaxes[syntax] }
   if (type === 'bool' || sets !== undefined) return { ...setting, type: 'checkbox' }
   if (type === 'enum' && !isList) return { ...setting, choices: choicesOf(field) }
   const isLong = type === 'bytes' || type === 'map' || (isList === true && type !== 'Duration')

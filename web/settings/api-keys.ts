@@ -26,6 +26,7 @@ export const keyKind: Kind<ApiKey> = {
   command: 'key',
   field: 'apiKey',
   idField: 'apiKeyId',
+  listField: 'apiKeys',
   collection: 'apiKeys',
   isOfCluster: true,
   changedBy: 'AccessService/UpdateApiKey',

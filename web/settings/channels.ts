@@ -1,88 +1,22 @@
 // Notification channels: where the messages of rules go.
 
+import { resources } from '#proto/fields'
 import type { Message } from '../messages.ts'
 import type { Kind } from '../resources/kind.ts'
 import { type Listing, testButton } from '../resources/resource-list.ts'
-import { codecs, enumOf, fromFile, ofKind, secretSetting } from '../resources/setting.ts'
+import { findKind, formSettings, kindSetting } from '../resources/table-settings.ts'
 
 type Channel = Message<'NotificationChannel'>
 
-const kinds = [
-  ['slack', 'Slack'],
-  ['email', 'Email'],
-  ['pagerduty', 'PagerDuty'],
-  ['webhook', 'Webhook'],
-] as const
-const kindOf = (one: Channel) => kinds.find(([name]) => one[name] !== undefined) ?? kinds[0]
-
-const securities = [
-  ['starttls', 'STARTTLS'],
-  ['tls', 'TLS'],
-  ['none', 'None'],
-] as const
-const half = { isHalf: true }
-const needed = { isHalf: true, isRequired: true }
-
 export const channelKind: Kind<Channel> = {
-  noun: 'channel',
-  command: 'channel',
-  field: 'channel',
-  idField: 'channelId',
-  collection: 'notificationChannels',
-  listField: 'channels',
-  changedBy: 'NotificationService/UpdateNotificationChannel',
+  ...resources.NotificationChannel,
   virtualValues: (one) => ({
-    kind: kindOf(one)[0],
+    kind: findKind('NotificationChannel', one).name,
     ...(one.email?.security === undefined && { 'email.security': 'starttls' }),
   }),
   settings: [
-    { name: 'kind', label: 'Kind', option: 'kind', choices: kinds, isVirtual: true, isFixed: true },
-    ...ofKind('slack', [secretSetting('url', 'URL of the incoming webhook', 'url.txt')]),
-    ...ofKind('email', [
-      {
-        name: 'relay',
-        label: 'SMTP relay',
-        option: 'relay',
-        hint: 'smtp.example.com:587',
-        ...needed,
-      },
-      {
-        name: 'security',
-        label: 'Encryption',
-        option: 'security',
-        choices: securities,
-        codec: enumOf('SMTP_SECURITY'),
-        ...half,
-      },
-      { name: 'from', label: 'From', option: 'from', ...needed },
-      { name: 'to', label: 'To', option: 'to', codec: codecs.list, ...needed },
-      { name: 'username', label: 'User', option: 'username', ...half },
-      { ...secretSetting('password', 'Password', 'password.txt'), isRequired: false, ...half },
-      {
-        name: 'caPem',
-        label: 'CA to trust (PEM)',
-        option: 'ca',
-        codec: fromFile('ca.pem'),
-        isLong: true,
-        section: 'A private CA',
-      },
-    ]),
-    ...ofKind('pagerduty', [
-      secretSetting('routingKey', 'Integration key', 'key.txt'),
-      { name: 'url', label: 'Events URL', option: 'events-url', hint: "PagerDuty's own" },
-    ]),
-    ...ofKind('webhook', [
-      secretSetting('url', 'URL', 'url.txt'),
-      {
-        name: 'signingSecret',
-        label: 'Signing secret',
-        option: 'signing-secret',
-        hint: 'default',
-        ...half,
-      },
-      { name: 'credential', label: 'Credential', option: 'credential', hint: 'none', ...half },
-    ]),
-    { name: 'description', label: 'Description', option: 'description' },
+    { ...kindSetting('NotificationChannel'), option: 'kind' },
+    ...formSettings('NotificationChannel', { titles: { advanced: 'A private CA' } }),
   ],
 }
 
@@ -92,7 +26,7 @@ export const channels: Listing<Channel> = {
   initial: { kind: 'slack', 'email.security': 'starttls' },
   purpose: 'A channel is where alerts go: Slack, email, PagerDuty or a webhook. Create one first.',
   columns: [
-    { title: 'Kind', cell: (one) => kindOf(one)[1] },
+    { title: 'Kind', cell: (one) => findKind('NotificationChannel', one).label },
     {
       title: 'Sends to',
       isLong: true,

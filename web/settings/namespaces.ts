@@ -1,6 +1,7 @@
 // This namespace with its quotas and their use, and the list of all namespaces.
 
 import { type ComponentChildren, h } from 'preact'
+import { resources } from '#proto/fields'
 import { get } from '../api.ts'
 import { card, details, loaded, meter, pill, sideBySide, table, when } from '../controls.ts'
 import { bytes, count } from '../format.ts'
@@ -9,71 +10,28 @@ import { EditButton } from '../resources/edit.ts'
 import { editing, type Kind, pathOf } from '../resources/kind.ts'
 import { deleteButton, described, newButton } from '../resources/resource-list.ts'
 import { useFresh, useResources } from '../resources/resource-list.ts'
-import { codecs, durationText, type Setting } from '../resources/setting.ts'
+import { durationText } from '../resources/setting.ts'
+import { formSettings, settingAt } from '../resources/table-settings.ts'
 import { linkTo } from '../route.ts'
 import type { PageProps } from '../session.ts'
 
 type Namespace = Message<'Namespace'>
 type Usage = Message<'GetNamespaceUsageResponse'>
 
+/** Each quota, with the figure that counts against it. */
 const quotas = [
-  ['maxLiveTasks', 'liveTasks', 'Unfinished tasks', 'max-tasks'],
-  ['maxSchedules', 'schedules', 'Schedules', 'max-schedules'],
-  ['maxQueues', 'queues', 'Queues', 'max-queues'],
-  ['maxPayloadBytes', 'payloadBytes', 'Bytes of payloads', 'max-payload-bytes'],
-  ['maxWritesPerSecond', 'writesPerSecond', 'Writes per second', 'max-writes'],
-  ['maxDispatchesPerSecond', 'dispatchesPerSecond', 'Starts per second', 'rate'],
-  ['maxConcurrentDispatches', 'concurrentDispatches', 'Tasks at a time', 'concurrency'],
+  ['maxLiveTasks', 'liveTasks'],
+  ['maxSchedules', 'schedules'],
+  ['maxQueues', 'queues'],
+  ['maxPayloadBytes', 'payloadBytes'],
+  ['maxWritesPerSecond', 'writesPerSecond'],
+  ['maxDispatchesPerSecond', 'dispatchesPerSecond'],
+  ['maxConcurrentDispatches', 'concurrentDispatches'],
 ] as const
 /** A quota looks nearly used up from this share on. */
 const warnedShare = 0.8
 
-const flag = (name: string, label: string, option: string): Setting => ({
-  name,
-  label,
-  option,
-  type: 'checkbox',
-  codec: codecs.flag,
-})
-
-const kind: Kind<Namespace> = {
-  noun: 'namespace',
-  command: 'ns',
-  field: 'namespace',
-  idField: 'namespace',
-  collection: 'namespaces',
-  isOfCluster: true,
-  changedBy: 'NamespaceService/UpdateNamespace',
-  settings: [
-    { name: 'description', label: 'Description', option: 'description' },
-    {
-      name: 'allowedHosts',
-      label: 'Webhooks go only to',
-      option: 'allow-host',
-      codec: codecs.list,
-      hint: 'any host',
-      isHalf: true,
-    },
-    {
-      name: 'retention.maxAge',
-      label: 'Delete finished tasks after',
-      option: 'retention',
-      codec: codecs.duration,
-      hint: '7d',
-      isHalf: true,
-    },
-    ...quotas.map(([name, , label, option]) => ({
-      name: `quotas.${name}`,
-      label,
-      option,
-      codec: codecs.number,
-      hint: 'no quota',
-      isHalf: true,
-    })),
-    flag('createQueuesOnUse', 'Create a queue with its first task', 'create-queues-on-use'),
-    flag('paused', 'Paused: no task starts', 'paused'),
-  ],
-}
+const kind: Kind<Namespace> = { ...resources.Namespace, settings: formSettings('Namespace') }
 
 export function ThisNamespace({ route: { namespace }, session }: PageProps): ComponentChildren {
   const at = pathOf(kind, { namespace })
@@ -108,7 +66,8 @@ function aboutOf(one: Namespace): ComponentChildren {
 }
 
 function usageOf({ usage = {}, quotas: limits = {} }: Usage): ComponentChildren {
-  const rows = quotas.map(([quota, use, label]) => {
+  const rows = quotas.map(([quota, use]) => {
+    const { label } = settingAt(kind.settings, `quotas.${quota}`)
     const [used, most] = [Number(usage[use] ?? 0), Number(limits[quota] ?? 0)]
     const format = use === 'payloadBytes' ? bytes : (n: number) => count(Math.round(10 * n) / 10)
     if (most === 0) return [label, format(used)] as const

@@ -1,42 +1,23 @@
 // Notification rules: what is watched, and which channels are told.
 
 import { type ComponentChildren, h } from 'preact'
+import { listChoosableParts, resources } from '#proto/fields'
 import { pill } from '../controls.ts'
 import type { Values } from '../form.ts'
 import type { Message } from '../messages.ts'
 import type { Kind } from '../resources/kind.ts'
 import { described, type Listing, ResourceCard, useResources } from '../resources/resource-list.ts'
-import { codecs, enumOf, optionsOf, type Setting } from '../resources/setting.ts'
+import { codecs, optionsOf, type Setting } from '../resources/setting.ts'
+import { formSettings } from '../resources/table-settings.ts'
 import type { CommandOptions } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { channelKind } from './channels.ts'
 
 type Rule = Message<'NotificationRule'>
 
-const conditions = [
-  ['deadLetters', 'Dead letters'],
-  ['failingReceivers', 'Failing receivers'],
-  ['lateTasks', 'Late tasks'],
-  ['pausedSchedules', 'Paused schedules'],
-  ['missedRuns', 'Missed runs'],
-] as const
-
-type Row = readonly [name: string, label: string, option: string, hint: string]
-
-function threshold([name, label, option, hint]: Row, look: object): Setting {
-  const isFor = (values: Values): boolean => Boolean(values[name.split('.')[0] ?? ''])
-  return { name, label, option, hint, isFor, section: 'Thresholds', ...look }
-}
-
-const number = { codec: codecs.number, isHalf: true }
-const duration = { codec: codecs.duration, isHalf: true }
-const flag = { codec: codecs.flag, type: 'checkbox' } as const
-const timings: readonly Row[] = [
-  ['fireAfter', 'Alert after', 'fire-after', '1m'],
-  ['resolveAfter', 'Resolve after', 'resolve-after', '5m'],
-  ['groupInterval', 'Between updates', 'group-interval', '5m'],
-  ['repeatInterval', 'Remind every', 'repeat-interval', 'never'],
-]
+const conditions = listChoosableParts('NotificationRule')
+const checkbox = { type: 'checkbox', codec: codecs.presence, isHalf: true } as const
+const conditionSettings = conditions.map(([name, label]) => ({ name, label, ...checkbox }))
 
 /** schedctl takes the conditions as one list. */
 function options(changed: readonly Setting[], values: Values): CommandOptions {
@@ -49,73 +30,16 @@ function options(changed: readonly Setting[], values: Values): CommandOptions {
 function kindOf(channels: readonly string[]): Kind<Rule> {
   const known =
     channels.length === 0 ? 'Create a channel first.' : `One or more of: ${channels.join(', ')}.`
-  const settings: Setting[] = [
-    {
-      name: 'channels',
-      label: 'Channels',
-      option: 'channel',
-      codec: codecs.list,
-      isRequired: true,
-      suggestions: channels,
-      help: known,
-    },
-    ...conditions.map(([name, label]) => ({
-      name,
-      label,
-      ...flag,
-      codec: codecs.presence,
-      isHalf: true,
-    })),
-    { name: 'queue', label: 'Queue', option: 'queue', hint: 'every queue', isHalf: true },
-    {
-      name: 'severity',
-      label: 'Severity',
-      option: 'severity',
-      isHalf: true,
-      codec: enumOf('ALERT_SEVERITY'),
-      choices: ['info', 'warning', 'error', 'critical'],
-    },
-    {
-      name: 'description',
-      label: 'Text for every message',
-      option: 'description',
-      hint: 'a link to the runbook',
-    },
-    { name: 'disabled', label: 'Turned off', option: 'disabled', ...flag },
-    threshold(['deadLetters.minCount', 'Dead letters in a queue', 'min-dead-letters', '1'], number),
-    threshold(['lateTasks.lateAfter', 'A task is late after', 'late-after', '5m'], duration),
-    threshold(['failingReceivers.minFailures', 'Failures a minute', 'min-failures', '5'], number),
-    threshold(
-      ['failingReceivers.minPercent', 'Percent of attempts', 'min-failure-percent', '50'],
-      number,
-    ),
-    threshold(
-      ['pausedSchedules.includeManual', 'Also pauses by users', 'include-manual', ''],
-      flag,
-    ),
-    threshold(
-      ['missedRuns.ignoreOverlap', 'Ignore runs skipped for overlap', 'ignore-overlap', ''],
-      flag,
-    ),
-    ...timings.map(([name, label, option, hint]) => ({
-      name,
-      label,
-      option,
-      hint,
-      section: 'Timing',
-      ...duration,
-    })),
-  ]
+  const settings = formSettings('NotificationRule', {
+    titles: { advanced: 'Thresholds', timing: 'Timing' },
+    changes: { channels: { suggestions: channels, help: known, isHalf: false } },
+    isChosen: (condition, values) => Boolean(values[condition]),
+  })
   return {
-    noun: 'rule',
-    command: 'rule',
-    field: 'rule',
-    idField: 'ruleId',
-    settings,
+    ...resources.NotificationRule,
+    // The conditions follow the first setting, which names the channels.
+    settings: settings.toSpliced(1, 0, ...conditionSettings),
     options,
-    collection: 'notificationRules',
-    listField: 'rules',
-    changedBy: 'NotificationService/UpdateNotificationRule',
     virtualValues: ({ severity }) => (severity === undefined ? { severity: 'error' } : {}),
   }
 }
@@ -128,7 +52,7 @@ function stateOf({ disabled, alerts = [], warnings = [] }: Rule): ComponentChild
 }
 
 function watchedBy(rule: Rule): ComponentChildren {
-  const on = conditions.filter(([name]) => rule[name] !== undefined)
+  const on = conditions.filter(([name]) => name in rule)
   const text = on.map(([, label]) => label.toLowerCase()).join(', ')
   return described(text, rule.queue && `in queue ${rule.queue}`)
 }

@@ -1,28 +1,31 @@
 // The secrets that sign webhooks: creating, rotating and deleting them.
 
 import { type ComponentChildren, h } from 'preact'
+import { resources } from '#proto/fields'
 import { post } from '../api.ts'
 import { card, copyButton, empty, loaded, table, when } from '../controls.ts'
 import { FormButton, type FormProps, type Values } from '../form.ts'
 import type { Message } from '../messages.ts'
 import { collectionPath, commandOn, type Kind, pathOf } from '../resources/kind.ts'
 import { deleteButton, described, nameField, useResources } from '../resources/resource-list.ts'
+import { changedOf, messageOf, optionsOf, type Setting } from '../resources/setting.ts'
 import { type ShownOnce, useShownOnce } from '../resources/shown-once.ts'
+import { formSettings } from '../resources/table-settings.ts'
 import type { PageProps } from '../session.ts'
 import { usersText } from './users.ts'
 
 type Secret = Message<'WebhookSecret'>
 type Show = (shown: ShownOnce) => void
 
-const secretKind: Kind<Secret> = {
-  noun: 'secret',
-  command: 'secret',
-  field: 'webhookSecret',
-  idField: 'secretId',
-  collection: 'webhookSecrets',
-  changedBy: 'SecretService/CreateWebhookSecret',
-  settings: [],
-}
+/** A secret cannot be edited. Its creation and its rotation have settings of their own. */
+const secretKind: Kind<Secret> = { ...resources.WebhookSecret, settings: [] }
+const creationSettings = formSettings('CreateWebhookSecretRequest', {
+  changes: { algorithm: { isHalf: false } },
+})
+const rotationSettings = formSettings('RotateWebhookSecretRequest')
+
+const filledOptions = (settings: readonly Setting[], values: Values) =>
+  optionsOf(changedOf(settings, {}, values), values)
 
 export function Secrets({ route: { namespace } }: PageProps): ComponentChildren {
   const live = useResources(secretKind, namespace)
@@ -84,24 +87,16 @@ function reveal(answer: Message<'CreateWebhookSecretResponse'>, show: Show): str
 }
 
 function creation(namespace: string, show: Show): Omit<FormProps, 'close'> {
-  const choices = [
-    ['', 'HMAC-SHA256: receivers share the secret'],
-    ['ed25519', 'Ed25519: receivers get a public key'],
-  ] as const
   const help = 'The secret "default" signs all webhooks that name no other.'
   const secretOf = ({ id = '' }: Values): Secret => ({ namespace, secretId: id.trim() || 'NAME' })
   return {
     title: 'New secret',
     button: 'Create',
-    fields: [
-      { ...nameField('secretId'), help },
-      { name: 'algorithm', label: 'Algorithm', choices },
-    ],
+    fields: [{ ...nameField('secretId'), help }, ...creationSettings],
     command: (values) =>
-      commandOn(secretKind, secretOf(values), 'create', { algorithm: values['algorithm'] }),
+      commandOn(secretKind, secretOf(values), 'create', filledOptions(creationSettings, values)),
     async send(values, requestId) {
-      const algorithm = `SIGNING_ALGORITHM_${values['algorithm'] ? 'ED25519' : 'HMAC_SHA256'}`
-      const request = { ...secretOf(values), algorithm, requestId }
+      const request = { ...secretOf(values), ...messageOf(creationSettings, values), requestId }
       return reveal(
         await post<'CreateWebhookSecretResponse'>(collectionPath(secretKind, namespace), request),
         show,
@@ -111,17 +106,17 @@ function creation(namespace: string, show: Show): Omit<FormProps, 'close'> {
 }
 
 function rotation(secret: Secret, show: Show): Omit<FormProps, 'close'> {
-  const help = 'Both sign meanwhile, so that receivers can change over. 0s ends it at once.'
   return {
     title: `Rotate secret ${secret.secretId}`,
     button: 'Rotate',
     initial: { overlap: '1d' },
-    fields: [{ name: 'overlap', label: 'The old secret ends after', help, isRequired: true }],
-    command: (values) => commandOn(secretKind, secret, 'rotate', values),
+    fields: rotationSettings,
+    command: (values) =>
+      commandOn(secretKind, secret, 'rotate', filledOptions(rotationSettings, values)),
     send: async (values, requestId) =>
       reveal(
         await post<'RotateWebhookSecretResponse'>(`${pathOf(secretKind, secret)}:rotate`, {
-          ...values,
+          ...messageOf(rotationSettings, values),
           requestId,
         }),
         show,

@@ -1,10 +1,13 @@
 // If this fails, a new field is accepted during an upgrade, and an older node drops it.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import protobuf from 'protobufjs'
+import descriptor from 'protobufjs/google/protobuf/descriptor.json' with { type: 'json' }
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
-import { listFields } from '#proto/fields'
+import { type ListedField, listFields, rootMessages } from '#proto/fields'
 import { withFieldLevels } from './field-levels.ts'
 
 const since = new Map([
@@ -13,6 +16,8 @@ const since = new Map([
   ['Task.retryPolicy.jitter', 10],
   ['Schedule.taskTemplate.concurrencyKey', 10],
   ['Queue.maxTasks', 10],
+  ['Connection.tls', 10],
+  ['CreateWebhookSecretRequest.secret', 10],
 ])
 
 /** One node of level `heard` (0: not heard yet), in a cluster that is finalized at `finalized`. */
@@ -52,6 +57,8 @@ test('TOPOLOGY-13: a new field is refused by its path, wherever a request holds 
       'task.retry_policy.jitter',
     ],
     ['QueueService/CreateQueue', { queue: { maxTasks: '5' } }, 'queue.max_tasks'],
+    ['ConnectionService/UpdateConnection', { connection: { tls: true } }, 'connection.tls'],
+    ['SecretService/CreateWebhookSecret', { secret: 'whsec_' }, 'secret'],
     [
       'ConfigService/ApplyResources',
       { resources },
@@ -87,6 +94,37 @@ test('fields that are unset, in force or of another message pass', async () => {
 })
 
 test("no field waits for a level beyond this build's", () => {
-  const fields = (['Task', 'Schedule', 'Queue'] as const).flatMap((one) => listFields(one))
+  const fields = rootMessages.flatMap((one) => listFields(one))
   for (const { path, since = 0 } of fields) assert.ok(since <= commandLevel, path)
+})
+
+interface ReleasedFile {
+  readonly package: string
+  readonly messageType: { name: string; field: { jsonName: string }[] }[]
+}
+
+/** The names of the fields that each public message had in the last release. */
+function readReleasedFields(): Map<string, string[]> {
+  const bytes = readFileSync(new URL('../../../proto/baseline.binpb', import.meta.url))
+  const type = protobuf.Root.fromJSON(descriptor).lookupType('FileDescriptorSet')
+  const { file } = type.decode(bytes) as unknown as { file: ReleasedFile[] }
+  const messages = file.flatMap((one) => (one.package === 'sched.v1' ? one.messageType : []))
+  return new Map(messages.map(({ name, field }) => [name, field.map((one) => one.jsonName)]))
+}
+
+test("every field that the last release lacks has this build's level as `since`", () => {
+  const released = readReleasedFields()
+  assert.ok(released.get('Task')?.includes('taskId'))
+  const isNew = (root: string, { parent, path }: ListedField): boolean => {
+    // The fields of a new message need no level of their own. The field that holds the message has
+    // one, and a new kind of resource has an entry in base/feature-levels.ts.
+    const names = released.get(parent?.type ?? root)
+    return names !== undefined && !names.includes(path.split('.').at(-1) ?? '')
+  }
+  const wrong = rootMessages.flatMap((root) =>
+    listFields(root)
+      .filter((field) => isNew(root, field) && field.since !== commandLevel)
+      .map(({ path }) => `${root}.${path} needs "since: ${commandLevel}" in its row`),
+  )
+  assert.deepEqual(wrong, [])
 })

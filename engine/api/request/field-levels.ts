@@ -11,7 +11,7 @@ import {
 } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { internalRoot, snakeCase } from '#proto'
-import { listFields } from '#proto/fields'
+import { listFields, rootMessages } from '#proto/fields'
 import { isSet } from './field-mask.ts'
 import type { Handler, Handlers } from './methods.ts'
 
@@ -20,10 +20,8 @@ type Message = Readonly<Record<string, unknown>>
 /** Maps a field's path, such as `Schedule.taskTemplate.priority`, to the level that it needs. */
 export type FieldLevels = ReadonlyMap<string, number>
 
-const definedMessages = ['Task', 'Schedule', 'Queue'] as const
-
 const levelsOfRows: FieldLevels = new Map(
-  definedMessages
+  rootMessages
     .flatMap((message) => listFields(message).map((field) => ({ message, ...field })))
     .flatMap(({ message, path, since }) => (since ? [[`${message}.${path}`, since]] : [])),
 )
@@ -89,7 +87,7 @@ interface Paths {
 
 /** Yields the paths of all fields that are set in the message, including nested fields. */
 function* setFields(type: protobuf.Type, message: Message, at: Paths): Generator<Paths> {
-  const parent = definedMessages.find((name) => name === type.name) ?? at.declared
+  const parent = rootMessages.find((name) => name === type.name) ?? at.declared
   for (const { name, partOf, repeated, resolvedType } of type.fieldsArray) {
     const value = message[name]
     // An `optional` field counts as set even if its value is zero.

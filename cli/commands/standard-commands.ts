@@ -1,0 +1,195 @@
+// Builds `create`, `update`, `get`, `list` and `delete` for a resource of proto/resources.ts.
+// The options of `create` and `update` come from the resource's rows in proto/fields.ts.
+
+import type { MessageOutputs } from '#proto'
+import {
+  type DefinedMessage,
+  type OfferedField,
+  offeredFields,
+  type ResourceName,
+  type ResourceNames,
+  resources,
+} from '#proto/fields'
+import type { MethodName } from '#sdk'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { assertChanges, flags } from '../options/request-options.ts'
+import {
+  type Definition,
+  type GivenOptions,
+  listClearablePaths,
+  readDefinition,
+} from '../options/resource-options.ts'
+import { tableOptions } from '../options/table-options.ts'
+import type { Json, MessageKind } from '../output/output.ts'
+import { command, type Options, type OptionTable, type Registration } from '../session/command.ts'
+import type { Session } from '../session/session.ts'
+
+interface Help {
+  readonly summary?: string
+  readonly examples?: readonly string[]
+  readonly notes?: string
+}
+
+interface WriteSpec<Table> extends Help {
+  /** Options that no row declares. */
+  readonly options?: Table
+  readonly hasDryRun?: boolean
+  /** Replaces the usual reading of the options, for rules that involve several of them. */
+  readonly read?: (
+    options: Options<Table> & GivenOptions,
+    session: Session,
+    id: string,
+  ) => Promise<Definition>
+}
+
+interface CreateSpec<Table> extends WriteSpec<Table> {
+  /** Returns a remark for the user, which is printed after a success. */
+  readonly advise?: (options: GivenOptions, namespace: string, id: string) => string | undefined
+  /** Returns changes with which a refused resource is sent once more, or rethrows the error. */
+  readonly recover?: (error: unknown, options: GivenOptions, session: Session) => object
+}
+
+interface UpdateSpec<Table> extends WriteSpec<Table> {
+  /** The option that is suggested to a user who gave none. */
+  readonly sampleOption: string
+  /** The example in the help of `--clear`. Without it, the command has no `--clear`. */
+  readonly sampleClear?: string
+}
+
+/** Prints the outcome of a `create` or an `update`. */
+type Report<Resource> = (session: Session, resource: Resource, summary: string) => Promise<void>
+
+/** A secret has no `create` and `update` here, because its own message has no rows. */
+type Editable = StandardCommands<ResourceName & DefinedMessage>
+
+export class StandardCommands<Name extends ResourceName> {
+  private readonly name: Name
+  private readonly names: ResourceNames
+  private readonly view: MessageKind
+  private readonly report: Report<never>
+
+  constructor(name: Name, view: MessageKind, report?: Report<MessageOutputs[Name] | null>) {
+    this.name = name
+    this.names = resources[name]
+    this.view = view
+    this.report = report ?? (({ done }, resource, summary) => done(view, resource, summary))
+  }
+
+  create<Table extends OptionTable>(this: Editable, spec: CreateSpec<Table>): Registration {
+    const { noun, field } = this.names
+    return command({
+      usage: 'create <id>',
+      summary: `create a ${noun}`,
+      ...spec,
+      options: listWriteOptions(spec, offeredFields(this.name)),
+      run: async (session, options: GivenOptions, id) => {
+        const { message } = await (spec.read?.(options as never, session, id) ??
+          readDefinition(this.name, options, { isNew: true }))
+        const send = (changes?: object) =>
+          this.send(session, 'Create', {
+            [field]: { ...message, ...changes, ...this.identify(session, id) },
+          })
+        const created = await send().catch((error: unknown) => {
+          if (spec.recover === undefined) throw error
+          return send(spec.recover(error, options, session))
+        })
+        if (session.given.dryRun)
+          return session.out.note(`${noun} ${id} would be created (dry run)`)
+        await this.report(session, created as never, `${noun}/${id} created`)
+        const advice = spec.advise?.(options, session.namespace, id)
+        if (advice !== undefined) session.out.note(advice)
+      },
+    })
+  }
+
+  update<Table extends OptionTable>(this: Editable, spec: UpdateSpec<Table>): Registration {
+    const { noun, field } = this.names
+    const mutable = offeredFields(this.name).filter(({ isImmutable }) => !isImmutable)
+    return command({
+      usage: 'update <id>',
+      summary: `change the given fields of a ${noun}`,
+      ...spec,
+      options: {
+        ...listWriteOptions(spec, mutable),
+        ...(spec.sampleClear !== undefined && clearOption(spec.sampleClear)),
+        ...flags.etag,
+      },
+      run: async (session, options, id) => {
+        const given = await (spec.read?.(options as never, session, id) ??
+          readDefinition(this.name, options))
+        const clearable = { of: `a ${noun}`, paths: listClearablePaths(this.name) }
+        const paths = withCleared(given.paths, options.clear, clearable)
+        assertChanges(paths, spec.sampleOption)
+        const resource = {
+          ...given.message,
+          ...this.identify(session, id),
+          etag: options.etag ?? '',
+        }
+        const request = { [field]: resource, updateMask: { paths } }
+        const updated = await this.send(session, 'Update', request)
+        if (session.given.dryRun)
+          return session.out.note(`${noun} ${id} would be changed (dry run)`)
+        await this.report(session, updated as never, `${noun}/${id} changed: ${paths.join(', ')}`)
+      },
+    })
+  }
+
+  get(help: Help = {}): Registration {
+    return command({
+      usage: 'get <id>',
+      summary: `show a ${this.names.noun}`,
+      ...help,
+      run: async (session, _, id) => {
+        await session.show(this.view, await this.send(session, 'Get', this.identify(session, id)))
+      },
+    })
+  }
+
+  list(help: Help = {}): Registration {
+    const { noun, listField, isOfCluster } = this.names
+    const method: `List${ResourceName}s` = `List${this.name}s`
+    return command({
+      usage: 'list',
+      summary: `list ${noun}s`,
+      ...help,
+      run: ({ list, namespace }) =>
+        list(this.view, method, listField as never, isOfCluster ? {} : { namespace }),
+    })
+  }
+
+  delete(spec: Help & { readonly summary: string; readonly hasEtag?: boolean }): Registration {
+    return command({
+      usage: 'delete <id>',
+      ...spec,
+      options: { ...flags.ifExists, ...(spec.hasEtag && flags.etag), ...flags.requestId },
+      run: async (session, { ifExists: allowMissing = false, etag = '' }, id) => {
+        await this.send(session, 'Delete', { ...this.identify(session, id), etag, allowMissing })
+        session.out.line(`${this.names.noun}/${id} deleted`)
+      },
+    })
+  }
+
+  /** The fields by which a request names one resource. */
+  private identify({ namespace }: Session, id: string): object {
+    return { namespace, [this.names.idField]: id }
+  }
+
+  /** Calls a standard method, and returns the resource in its response. */
+  private async send(session: Session, verb: string, request: object): Promise<object | null> {
+    const whole: object = session.given.dryRun ? { ...request, validateOnly: true } : request
+    const response = (await session.write(`${verb}${this.name}` as MethodName, whole)) as Json
+    return response[this.names.field] ?? null
+  }
+}
+
+function listWriteOptions(
+  { options, hasDryRun }: Omit<WriteSpec<OptionTable>, 'read'>,
+  fields: readonly OfferedField[],
+) {
+  return {
+    ...options,
+    ...tableOptions(fields),
+    ...flags.requestId,
+    ...(hasDryRun && flags.validate),
+  }
+}

@@ -1,0 +1,72 @@
+// Turns the options of a resource's command into its message and its update mask.
+
+import {
+  type DefinedMessage,
+  findChoosablePart,
+  type OfferedField,
+  offeredFields,
+} from '#proto/fields'
+import { camelCase, inputBytes, secretFrom } from '../input/values.ts'
+import { UsageError } from '../process/failure.ts'
+import type { OptionPaths } from './clear-option.ts'
+import { fieldsOf, optionPathsOf, type Purpose } from './field-options.ts'
+import { tableOptions } from './table-options.ts'
+
+/** The values that Commander has parsed, by the names of their options in camelCase. */
+export type GivenOptions = Readonly<Record<string, unknown>>
+
+export interface Definition {
+  /** Holds only the fields that were given. */
+  readonly message: Record<string, unknown>
+  readonly paths: string[]
+}
+
+export interface ReadContext extends Purpose {
+  /** The kind of a channel or a credential. The options of other kinds are not read. */
+  readonly kind?: string
+  /** What needs the secret, for the error if there is none. By default this is its option. */
+  readonly secretUser?: string
+}
+
+/** `events-url` is `eventsUrl` among the given options. */
+export const optionKey = ({ option }: OfferedField): string =>
+  camelCase(option.replaceAll('-', '_'))
+
+export async function readDefinition(
+  name: DefinedMessage,
+  options: GivenOptions,
+  context: ReadContext = {},
+): Promise<Definition> {
+  const { kind, secretUser = '--secret-file' } = context
+  const fields = offeredFields(name).filter(
+    (field) => kind === undefined || (findChoosablePart(field) ?? kind) === kind,
+  )
+  const values = { ...options }
+  for (const field of fields) {
+    const key = optionKey(field)
+    const path = options[key]
+    if (typeof path !== 'string') continue
+    if (field.syntax === 'ics') values[key] = await readCalendarFile(path)
+    if (field.syntax === 'secret') values[key] = await secretFrom(path, secretUser)
+  }
+  const { message, paths } = fieldsOf(tableOptions(fields), values, context)
+  return { message: { ...message }, paths }
+}
+
+/**
+ * The options that `--clear` can name. A file is no stored value that could be unset, and the
+ * fields of a oneof are left out because the resource may be of another kind.
+ */
+export function listClearablePaths(name: DefinedMessage): OptionPaths {
+  const fields = offeredFields(name).filter(
+    ({ isImmutable, file, parent }) => !isImmutable && file === undefined && !parent?.isInOneof,
+  )
+  return optionPathsOf(tableOptions(fields))
+}
+
+async function readCalendarFile(path: string): Promise<string> {
+  const { readIcalText } = await import('#proto')
+  const read = readIcalText(await inputBytes(path, '--ics'))
+  if (read.ok) return read.value
+  throw new UsageError(`--ics: ${path} cannot be used`, read.wrong, read.mend)
+}

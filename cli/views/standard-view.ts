@@ -1,0 +1,20 @@
+// The parts that the views of all resources in proto/resources.ts share.
+
+import { type DefinedMessage, type ResourceName, resources } from '#proto/fields'
+import type { Details, Json, MessageKind, Show } from '../output/output.ts'
+import { newerDetails, text } from './task-kinds.ts'
+
+export function nameView(message: ResourceName): Omit<MessageKind, 'columns'> {
+  const { noun, idField } = resources[message]
+  return { message, name: noun, plural: `${noun}s`, idField }
+}
+
+/** The last lines of `get`. They include each field that has `since`, so it needs no line here. */
+export function listClosingDetails(message: DefinedMessage, item: Json, show: Show): Details {
+  return [
+    ...newerDetails(message, item),
+    ['created', show.time(item['createTime'])],
+    ['changed', show.time(item['updateTime'])],
+    ['etag', text(item['etag'])],
+  ]
+}
