@@ -26,13 +26,13 @@ interface FieldType {
   readonly isInOneof?: true
   /** Only `create` takes the field. */
   readonly isImmutable?: boolean
-  /** Of an enum: what its names begin with, and the rest of each but UNSPECIFIED. */
+  /** For an enum, the common prefix of its names. `values` has their rest, without UNSPECIFIED. */
   readonly prefix?: string
   readonly values?: readonly string[]
 }
 
 export interface ListedField extends FieldRow, FieldType {
-  /** From the listed message on, such as `taskTemplate.retryPolicy.maxAge`. */
+  /** The path from the listed message, such as `taskTemplate.retryPolicy.maxAge`. */
   readonly path: string
   /** The field that holds this one. */
   readonly parent?: ListedField
@@ -49,7 +49,7 @@ type ByMessage<T> = Readonly<Record<string, Readonly<Record<string, T>> | undefi
 const types: ByMessage<FieldType> = fieldTypes
 const rows: ByMessage<FieldRow> = { ...fieldRows, TaskTemplate: fieldRows.Task }
 
-/** Every field that a caller can set, in the order of the table; a message before its fields. */
+/** Lists every field that a caller can set, in table order. A message precedes its own fields. */
 export function listFields(message: DefinedMessage): ListedField[] {
   return fieldsIn(message, undefined)
 }
@@ -102,7 +102,10 @@ export function findChoosablePart({ parent }: ListedField): string | undefined {
   return parent && (parent.label === undefined ? findChoosablePart(parent) : parent.path)
 }
 
-/** Not so the target of a callback: its fields have flags, but for the target of a task. */
+/**
+ * Returns whether a nested message's fields get their own options. Those of a callback's target do
+ * not: their rows have flags, but these flags set the task's own target.
+ */
 function isGroup(field: ListedField | undefined): boolean {
   if (field === undefined) return true
   return (field.flag ?? field.byHand ?? field.notOffered) === undefined && isGroup(field.parent)

@@ -1,4 +1,5 @@
-// What a row of fields.ts can say.
+// The types of the field table (fields.ts). A row describes one field of the API: its option in
+// schedctl, and its place in the dashboard's forms.
 
 import type { fieldTypes } from './gen/field-types.ts'
 
@@ -13,14 +14,14 @@ export type FieldTable = {
 
 type RowFor<Type> = Pick<FieldRow, 'since'> & (Offered | Excused | GroupFor<Type>)
 
-/** It has an option, and a place in the forms or a reason for having none. */
+/** A field that has an option, and either a place in the forms or a reason for having none. */
 type Offered = Omit<FieldRow, keyof Group> &
   Required<Pick<FieldRow, 'flag' | 'help'>> &
   ({ readonly label: string } | { readonly noForm: string })
 
 type Excused = Required<Pick<FieldRow, 'byHand'>> | Required<Pick<FieldRow, 'notOffered'>>
 
-/** A single message, whose own fields have the options. */
+/** A field that holds one nested message. The fields of that message have the options. */
 type GroupFor<Type> = Type extends { readonly isList: true }
   ? never
   : Type extends { readonly type: infer M extends keyof Types }
@@ -32,9 +33,9 @@ type GroupFor<Type> = Type extends { readonly isList: true }
  * choose whether it is there at all, as with the kind of a channel or a condition of a rule.
  */
 export interface Group<Name extends PropertyKey = string> {
-  /** What differs in this use of the message. */
+  /** Overrides for the rows of the nested message, which apply only where it is used here. */
   readonly parts?: { readonly [F in Name]?: FieldRow }
-  /** An update replaces the message as a whole, and its other options need the first. */
+  /** If set, an update replaces the whole message, so its other options require its first one. */
   readonly whole?: { readonly example: string }
 }
 
@@ -79,26 +80,26 @@ export interface FieldRow extends Group {
   readonly isRequired?: boolean
   /** The bounds of an integer. By default it may be 0 or more. */
   readonly range?: { readonly min: number; readonly max?: number }
-  /** 0 means unlimited, which schedctl points out: elsewhere it stops everything. */
+  /** Marks a limit for which 0 means unlimited. schedctl says so, as users may expect a stop. */
   readonly isLimit?: true
-  /** When the option takes an empty text. Default: never, since a shell variable may be unset. */
+  /** When the option accepts an empty string. By default never: a shell variable may be unset. */
   readonly empty?: 'always' | 'in update'
-  /** The value of an enum that a flag without a value, and a checkbox, stand for. */
+  /** The enum value that is set by the flag, which then takes no argument, and by a checkbox. */
   readonly sets?: string
-  /** In the dashboard's forms and on its pages. */
+  /** The field's name in the dashboard's forms and pages. */
   readonly label?: string
   /** Shown while the form's field is empty: the default, or an example. */
   readonly hint?: string
   /** A sentence below the form's field. */
   readonly note?: string
-  /** Default: the top of the form. */
+  /** The section of the form that has the field. By default the field is at the top. */
   readonly section?: Section
-  /** The labels of an enum's values, the default first. Without them: the values' names. */
+  /** The labels of an enum's values, the default first. If absent, the values' names are shown. */
   readonly choices?: Readonly<Record<string, string>>
-  /** Why the table gives the forms no field for it. */
+  /** The reason why no form field is generated for this field. */
   readonly noForm?: string
-  /** Which hand-written option sets it. */
+  /** The hand-written option that sets this field, instead of a generated one. */
   readonly byHand?: string
-  /** Why only the API and resource files can set it. */
+  /** The reason why only the API and resource files can set this field. */
   readonly notOffered?: string
 }

@@ -23,7 +23,7 @@ export function fieldTypesSource(root: protobuf.Root): string {
 const has = (field: protobuf.Field, behavior: string): boolean =>
   field.options?.['(google.api.field_behavior)'] === behavior
 
-/** A `FieldType` of field-list.ts. */
+/** Describes a field in the form of `FieldType` in field-list.ts. */
 function typeOf(field: protobuf.Field): object {
   const { resolvedType } = field
   const type = {
