@@ -1,5 +1,5 @@
-// The clients and workers of a run: those of the simulation, on real connections.
-// Owns: how a call of theirs reaches a node.  Does not: know what they do (../sim/workload).
+// Runs the simulation's random clients (../sim/workload) against the real nodes of a chaos test,
+// and records every call.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '#base/brand'
@@ -44,7 +44,10 @@ export class Clients {
     this.clients = Array.from({ length: plan.clients }, (_, i) => new Client(sim, i + 1, prngOf(i)))
   }
 
-  /** Until all are done: some of what they do has to succeed, so that comes after a heal. */
+  /**
+   * Resolves when all clients have finished. Their last calls must succeed, so faults must end
+   * first.
+   */
   async run(isOver: () => boolean): Promise<void> {
     await Promise.all(this.clients.map((client) => client.run(isOver)))
   }
@@ -96,7 +99,7 @@ export class Clients {
       const isBug = answered && (code === 'INTERNAL' || code === 'UNKNOWN')
       if (isBug) violated(`${path} failed unexpectedly: ${message}`)
       if (code in errorTable) throw new SchedulerError(code as ErrorCode, message, { metadata })
-      // Nothing had left, or nothing was to change.
+      // The request was never sent or changes nothing, so report it as safe to retry.
       if (tryAgain === 'yes') throw new SchedulerError('NO_LEADER', message)
       throw new Error(message, { cause: error })
     }

@@ -1,5 +1,5 @@
-// A scenario that nobody thought of: faults of some kinds, as many as fit into the time.
-// Owns: the draw from a seed.  Does not: know what they do (faults.ts).
+// Draws a random chaos scenario from a seed. It picks a few kinds of fault and fills the given time
+// with them.
 
 import { createPrng, type Prng } from '#base/prng'
 import { shuffled } from '../sim/plan.ts'
@@ -66,7 +66,7 @@ export function drawScenario(
   const possible = (Object.keys(draws) as (keyof typeof draws)[]).filter(
     (type) => options.hasNetwork || !needsNetwork.has(type),
   )
-  // Some of them in each run: what is left out hides nothing in it.
+  // Use only some kinds in each run, so that the others cannot mask their bugs.
   const kinds = shuffled(prng, possible).slice(0, prng.range(2, kindsMax + 1))
   const manners = prng.range(0, 2) === 0 ? [] : [prng.pick(rude), prng.pick(rude)]
   return {
@@ -89,7 +89,7 @@ function drawSteps(
     const lastsMs = prng.pick([500, 1_000, 3_000, 6_000])
     if (atMs + lastsMs > of.untilMs) return steps
     steps.push({ atMs, lastsMs, fault: draws[prng.pick(of.kinds)](prng) })
-    // Now and then the next one comes before this one is over.
+    // Sometimes the next fault overlaps with this one.
     atMs += prng.range(0, 4) === 0 ? lastsMs / 2 : lastsMs + prng.range(1_000, 6_000)
   }
 }

@@ -1,5 +1,5 @@
-// What each kind of fault does to a cluster, how it ends, and what shows that it took effect.
-// Owns: the table.  Does not: know when (nemesis.ts).
+// Maps each kind of fault in the chaos tests to the function that injects it. nemesis.ts decides
+// when they run.
 
 import { damage, damageApart, lostDisk } from './faults/files.ts'
 import { churn } from './faults/leaders.ts'
@@ -11,11 +11,11 @@ import type { Rig } from './rig.ts'
 import type { Fault, FaultType } from './scenario.ts'
 
 export interface ActiveFault {
-  /** Ends it. Answers with what shows that it took effect; undefined: nothing does. */
+  /** Ends the fault. Returns evidence that it took effect, or undefined if there is none. */
   readonly heal: () => Promise<string | undefined>
 }
 
-/** Those that are meant now; nothing else is done to them until it is over. */
+/** The nodes that a fault targets. No other fault picks them until it has ended. */
 interface Struck {
   readonly nodes: readonly number[]
 }

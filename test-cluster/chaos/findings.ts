@@ -1,21 +1,21 @@
-// What a run amounts to in numbers, and whether it proved anything.
-// Owns: dispatch delay, the floor under load and faults.  Does not: look for violations (judge.ts).
+// Computes the statistics of a chaos run, and decides whether it had enough load and effective
+// faults to be conclusive. judge.ts looks for violations.
 
 import { epochMs } from '../sim/machine-clock.ts'
 import type { RunResult } from './run.ts'
 
 export interface Late {
-  /** When it was due and its client knew it. */
+  /** The later of the task's due time and the acknowledgement of its creation. */
   readonly dueMs: number
   readonly lateMs: number
 }
 
-/** Below these a run has not tried the cluster. */
+/** A run with less activity than this has not exercised the cluster enough. */
 const callsPerSecondMin = 10
 const tasksPerSecondMin = 3
 const kindsMin = 15
 
-/** Why a run proves nothing; none: its verdict counts. */
+/** Returns the reasons why a run is inconclusive. Its verdict counts only if there are none. */
 export function inconclusiveReasons(result: RunResult): string[] {
   const { recorder, history, scenario, stateHashesCompared } = result
   const reasons = recorder.faults.flatMap(({ what, proof }) =>
@@ -34,7 +34,7 @@ export function inconclusiveReasons(result: RunResult): string[] {
   return reasons
 }
 
-/** First attempts of tasks that nobody changed and that nothing held back. */
+/** Returns the delays of first attempts, for tasks that were never changed or paused. */
 export function dispatchDelayOf({ history, target }: RunResult): Late[] {
   const found: Late[] = []
   for (const { key, attempt, scheduleId, scheduledMs, arrivedMs } of target.arrivals) {
@@ -42,15 +42,15 @@ export function dispatchDelayOf({ history, target }: RunResult): Late[] {
     const [created, ...changes] = story?.writes ?? []
     if (story?.queue !== 'default' || created?.outcome !== 'done' || changes.length > 0) continue
     const dueMs = Math.max(scheduledMs - epochMs, created.answeredMs)
-    // The attempt may overtake the answer that names its task; whether it was early is judged.
+    // An attempt may arrive before the creation's response. The checkers detect truly early ones.
     found.push({ dueMs, lateMs: Math.max(0, arrivedMs - dueMs) })
   }
   return found.sort((a, b) => a.dueMs - b.dueMs)
 }
 
 /**
- * How long shards had no leader, by what nodes said; one that is cut off or stands still leads in
- * its own eyes.
+ * Returns the durations for which shards had no leader, according to the nodes' logs. A leader that
+ * is cut off or paused counts until it logs that it has stepped down.
  */
 export function gapsOf({ recorder, healedMs }: RunResult): number[] {
   const gaps: number[] = []
@@ -70,7 +70,7 @@ export function gapsOf({ recorder, healedMs }: RunResult): number[] {
   return gaps
 }
 
-/** What half, 99 in 100 and all of them are not above, for people. */
+/** Formats the median, the 99th percentile and the maximum. */
 export function spread(values: readonly number[]): string {
   if (values.length === 0) return 'none'
   const [half, most, all] = [0.5, 0.99, 1].map((share) => Math.round(quantile(values, share)))

@@ -1,6 +1,5 @@
-// The verdict over a run: what clients were told, what receivers saw and what the nodes have on
-// disk against each other, by the checkers of the simulation.
-// Owns: how real evidence is put before them.  Does not: gather it (run.ts).
+// Checks a chaos run with the simulation's checkers. It compares the responses that clients got,
+// the deliveries that the receiver saw, and the state on the nodes' disks.
 
 import type { AttemptRecord, TaskRecord } from '#machine'
 import { CallbackChecker } from '../sim/checkers/callbacks.ts'
@@ -24,7 +23,7 @@ export interface StoredNode {
 
 export interface Evidence {
   readonly history: History
-  /** In the order in which they came. */
+  /** The deliveries, in order of arrival. */
   readonly arrivals: readonly Arrival[]
   /** When the receiver answered, for the arrivals that it answered with a success. */
   readonly answeredMs: ReadonlyMap<Arrival, number>
@@ -32,23 +31,23 @@ export interface Evidence {
   readonly sessionTtlMs: number
   readonly stored: readonly StoredNode[]
   readonly beganMs: number
-  /** What was due by then has to be over. */
+  /** Occurrences that were due by this time must have ended. */
   readonly untilMs: number
-  /** A node that serves a call may be off by this much. */
+  /** The maximum clock error of a node that serves a call. */
   readonly slackMs: number
-  /** By how much clocks may be ahead of the one of the run. */
+  /** How far the nodes' clocks may be ahead of the test's clock. */
   readonly aheadMs: number
   readonly holdLagMs: number
-  /** Nothing can explain a repetition. */
+  /** True if there were no faults, so that no attempt may be repeated. */
   readonly isCalm: boolean
-  /** Any moment before this entry of the shard was made; undefined: none is known. */
+  /** Returns a time at which this log entry did not exist yet, if one is known. */
   readonly notYetMs: (shard: number, index: number) => number | undefined
-  /** What the node sent in this time may have been under way for all of it. */
+  /** Returns true if a fault may have delayed the node's requests during this period. */
   readonly mayBeHeldUp: (node: number, fromMs: number, untilMs: number) => boolean
 }
 
 export interface Verdict {
-  /** What is not over yet, in words; '': nothing. */
+  /** Describes work that has not finished yet, or is '' if all has. */
   readonly open: string
   readonly violations: readonly string[]
 }
@@ -98,7 +97,7 @@ export function judge(evidence: Evidence): Verdict {
   for (const story of history.schedules.values()) {
     occurrences.judge(story, evidence.untilMs)
   }
-  // Occurrences, and what tells of ends. Workers are told apart by their own checker.
+  // Check the records of occurrences and callbacks. Worker tasks have their own checker.
   for (const { record } of places.values()) {
     const isJudged = history.tasks.has(record.key) || record.definition.extra?.handler !== undefined
     if (!isJudged && record.endedAtMs > 0) checkRecord(ending, record, violated)
@@ -107,7 +106,7 @@ export function judge(evidence: Evidence): Verdict {
   return { open: '', violations }
 }
 
-/** Each task as the replica has it that has applied most. */
+/** Returns each task's record from the most advanced replica of its shard. */
 function placesOf(stored: readonly StoredNode[]): ReadonlyMap<string, Place> {
   const best = new Map<number, StoredShard>()
   for (const [shard, state] of stored.flatMap(({ shards }) => [...shards])) {
@@ -121,8 +120,8 @@ function placesOf(stored: readonly StoredNode[]): ReadonlyMap<string, Place> {
 }
 
 /**
- * An arrival with what its record knows. What left a process that stood still, or went
- * over a cut link, may have been sent at any time since the attempt began.
+ * Adds the sender from the task's record to an arrival. If that node was paused or cut off, the
+ * request may have been sent at any time since the attempt began, so the earliest time is assumed.
  */
 function asSent(evidence: Evidence, arrival: Arrival, record: TaskRecord | undefined): Arrival {
   const isIt = ({ token }: AttemptRecord): boolean => token === arrival.token
@@ -177,7 +176,7 @@ function whatIsOpen(
   return ''
 }
 
-/** A version of a task is one thing, on whichever disk; and at the same entry all have the same. */
+/** Checks that replicas agree on each version of a task, and on all tasks at the same index. */
 function compareReplicas(stored: readonly StoredNode[], violated: (what: string) => void): void {
   const first = new Map<number, { readonly node: number; readonly state: StoredShard }>()
   const replicas = stored.flatMap(({ node, shards }) =>

@@ -1,10 +1,9 @@
-// What a process believes of its machine: loaded before the C library, it stands between a node and
-// its clock and disk.
+// An LD_PRELOAD library that injects clock and disk faults into a node during chaos tests.
 //
-// MACHINE_CONTROL names a file of 64-bit numbers (struct control) that both sides have mapped: the run
-// writes what is to be wrong, and reads how often it was. MACHINE_UNDO names a folder: what was written
-// to a file and not synced lies there as it was before, in a file per inode and birth, so that a power
-// failure can be played by putting it back (power.ts).
+// MACHINE_CONTROL names a shared file of 64-bit numbers (struct control). The test writes the
+// faults there, and reads how often they occurred. MACHINE_UNDO names a folder of undo journals,
+// one for each inode and birth time. They hold the bytes that unsynced writes have replaced, so
+// that machine.ts can simulate a power failure by restoring them.
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -23,12 +22,12 @@
 #include <unistd.h>
 
 struct control {
-  // The wall clock is ahead by ahead_us, and by rate_ppm more of the time since since_us.
+  // The wall clock is ahead by ahead_us, plus a drift of rate_ppm that starts at since_us.
   int64_t ahead_us, rate_ppm, since_us;
   int64_t sync_delay_us, sync_errno, write_errno;
   // While this is set, no sync returns.
   volatile int64_t is_stalled;
-  // Counted here, read by the run.
+  // This library increments these counters, and the test reads them.
   int64_t clock_lies, syncs_delayed, syncs_failed, writes_failed, writes_undoable;
 };
 
@@ -39,7 +38,7 @@ static const char *undo_folder;
 static void begin(void);
 static pthread_once_t begun = PTHREAD_ONCE_INIT;
 
-// What every function here starts with: not every compiler knows constructors.
+// Finds the real function. It also initializes the library, since some compilers lack constructors.
 #define REAL(name) \
   pthread_once(&begun, begin); \
   static typeof(&name) real; \
@@ -100,14 +99,14 @@ time_t time(time_t *result) {
 
 // ------------------------------------------------------------------------------------------- undo
 
-// Records of a file's journal: this, then the bytes that were there.
+// A journal record is this header, followed by the bytes that the write replaced.
 struct before {
   int64_t offset, length, size;
 };
 
 static pthread_mutex_t journal_lock = PTHREAD_MUTEX_INITIALIZER;
 
-// Where a file's journal is; 0: it is not a file, or nobody wants to know.
+// Builds the path of a file's journal. Returns 0 if journals are off or it is not a regular file.
 static int journal_of(int file, char *path, int64_t *size) {
   struct statx found;
   if (!undo_folder || statx(file, "", AT_EMPTY_PATH, STATX_INO | STATX_SIZE | STATX_BTIME, &found)) return 0;
@@ -147,7 +146,7 @@ static void keep(int file, int64_t offset, int64_t length) {
   count(&control->writes_undoable);
 }
 
-// What is written while a file is synced may be lost: it has a journal of its own.
+// Syncs a file. Writes during the sync may still be lost, so they go into a new journal.
 static int sync_with(int (*sync)(int), int file) {
   char path[4096], synced[4200];
   int64_t size;

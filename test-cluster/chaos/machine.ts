@@ -1,6 +1,6 @@
-// What a node believes of its machine, as the run wants it: clock, disk, and what a power failure
-// takes. The other side of it is machine.c, which is loaded into the node.
-// Owns: the numbers that both share, and putting back what was not synced.  Does not: know faults.
+// Controls the clock and disk that a node sees in a chaos test. The library machine.c is preloaded
+// into the node, and this file communicates with it through a shared control file. It also
+// simulates a power failure by undoing unsynced writes.
 
 import {
   closeSync,
@@ -18,7 +18,7 @@ import {
 import { constants } from 'node:os'
 import { join } from 'node:path'
 
-/** In the order of `struct control`. */
+/** These fields must be in the order of `struct control` in machine.c. */
 const fields = [
   'aheadUs',
   'ratePpm',
@@ -47,7 +47,7 @@ export class Machine {
   constructor(options: {
     readonly folder: string
     readonly library: string
-    /** Power may fail: what is not synced has to be known. */
+    /** If true, unsynced writes are journaled, so that `losePower` can undo them. */
     readonly keepsUndo: boolean
   }) {
     this.folder = options.folder
@@ -63,7 +63,7 @@ export class Machine {
     return join(this.folder, 'undo')
   }
 
-  /** Of the process that is to believe it. */
+  /** The environment variables that load the library into a process. */
   get env(): Readonly<Record<string, string>> {
     return {
       LD_PRELOAD: this.library,
@@ -78,14 +78,14 @@ export class Machine {
     writeSync(this.file, bytes, 0, numberBytes, fields.indexOf(field) * numberBytes)
   }
 
-  /** How often the node met what was wrong. */
+  /** Reads a counter of how often the node encountered an injected fault. */
   count(field: Field): number {
     const bytes = Buffer.alloc(numberBytes)
     readSync(this.file, bytes, 0, numberBytes, fields.indexOf(field) * numberBytes)
     return Number(bytes.readBigInt64LE())
   }
 
-  /** The wall clock is ahead by this from now on, and by so many millionths of the time since. */
+  /** Sets the wall clock's offset, and its drift in parts per million from now on. */
   setClock(clock: { readonly aheadMs: number; readonly ratePpm: number }): void {
     this.put('ratePpm', 0)
     this.put('sinceUs', Date.now() * 1_000)
@@ -109,8 +109,8 @@ export class Machine {
   }
 
   /**
-   * The machine is without power: its files become what they were when they were synced last.
-   * Nothing of it may run. Answers with how many writes were taken back.
+   * Simulates a power failure by reverting every file to its last synced contents. The node must
+   * not be running. Returns the number of undone writes.
    */
   losePower(data: string): number {
     const journals = new Map<string, string[]>()
@@ -125,7 +125,7 @@ export class Machine {
       const { ino, birthtimeNs } = statSync(path, { bigint: true })
       const second = 1_000_000_000n
       const names = journals.get(`${ino}-${birthtimeNs / second}-${birthtimeNs % second}`) ?? []
-      // The newest first: it has no number; then those whose sync had begun, the last one first.
+      // Undo the newest journal first. It has no serial number, and those of unfinished syncs do.
       names.sort((a, b) => serialOf(b) - serialOf(a))
       for (const name of names) undone += undo(path, readFileSync(join(this.undoFolder, name)))
     }
@@ -142,7 +142,7 @@ export class Machine {
 const serialOf = (name: string): number =>
   name.includes('.') ? Number(name.slice(name.indexOf('.') + 1)) : Number.POSITIVE_INFINITY
 
-/** Takes the writes of a journal back, the last one first. */
+/** Undoes the writes in a journal in reverse order, and returns their number. */
 function undo(path: string, journal: Buffer): number {
   const records: { readonly offset: number; readonly size: number; readonly bytes: Buffer }[] = []
   for (let at = 0; at < journal.length; ) {

@@ -1,6 +1,6 @@
-// `npm run chaos -- --scenario NAME`, or `--random SEED --minutes N`: real processes under faults,
-// and the verdict over what they did. Exit code 0: passed; 1: failed; 2: wrong arguments; 3: the
-// run proved nothing; 4: what it needs can not be had here.
+// `npm run chaos -- --scenario NAME`, or `--random SEED --minutes N`, runs real node processes
+// under faults and checks the result. The exit code is 0 for a pass, 1 for a failure, 2 for wrong
+// arguments, 3 for an inconclusive run and 4 for a missing tool.
 
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,7 +18,7 @@ import { runScenario } from './run.ts'
 import type { Scenario } from './scenario.ts'
 import { scenarios } from './scenarios.ts'
 
-/** Set where the run is in its own namespaces: what its network is made with. */
+/** This variable is set inside the run's namespaces. It holds the paths of the network tools. */
 const insideName = 'SCHEDD_CHAOS_NETWORK'
 const exitCodes = { passed: 0, failed: 1, inconclusive: 3, impossible: 4 } as const
 
@@ -35,7 +35,7 @@ const { values } = parseArgs({
   },
 })
 
-/** The least that each may be. */
+/** The minimum value of each numeric option. */
 const numbers = { seed: 0, minutes: 0.1, batch: 3 } as const
 
 process.exitCode = await main().catch((error: unknown) => {
@@ -84,7 +84,7 @@ function outFolder(): string {
   return values.out ?? join(tmpdir(), 'schedd-chaos')
 }
 
-/** The same program again, where its network and its processes are its own. */
+/** Runs this program again in new network and process namespaces. */
 async function goInside([program = '', ...args]: readonly string[]): Promise<number> {
   const folder = outFolder()
   mkdirSync(folder, { recursive: true })
@@ -96,7 +96,7 @@ async function goInside([program = '', ...args]: readonly string[]): Promise<num
     stdio: 'inherit',
     env: { ...process.env, [insideName]: JSON.stringify(parts) },
   })
-  // Whatever was started in there ends with it: a signal needs no more than to be handed on.
+  // All processes in the namespace end with the child, so forwarding the signal is enough.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal))
   const code = await new Promise<number>((resolve) => {
     child.once('exit', (status) => resolve(status ?? 1))
@@ -113,7 +113,7 @@ function chosen(hasNetwork: boolean): { readonly scenario: Scenario; readonly se
 }
 
 async function runHere(network: NetworkParts | undefined): Promise<number> {
-  // The first process of a namespace is spared by signals that it does not ask for.
+  // The first process of a namespace ignores signals for which it has no handler.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
   const { scenario, seed } = chosen(network !== undefined)
   const directory = join(outFolder(), `${scenario.name}-${seed}`)

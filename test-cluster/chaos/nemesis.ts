@@ -1,5 +1,5 @@
-// Does to the cluster what the scenario says, when it says so, and heals it.
-// Owns: the times, the account of what took effect.  Does not: know how (faults.ts).
+// The nemesis (Jepsen's term) injects a chaos scenario's faults at their scheduled times, heals
+// them, and records whether each took effect.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { type ActiveFault, inflict } from './faults.ts'
@@ -24,7 +24,7 @@ export async function play(
     await Promise.all(steps.map((step) => strikeAt(step)))
     return
   }
-  // What takes longer to heal than was thought puts off all that follows.
+  // A fault that takes longer than planned delays all later steps.
   let lateMs = 0
   for (const step of steps) {
     await strikeAt(step, lateMs)
@@ -32,7 +32,7 @@ export async function play(
   }
 }
 
-/** The fault's targets; it waits while other faults occupy all of them. */
+/** Chooses the fault's targets, and waits while other faults occupy all of them. */
 async function victimsOf(rig: Rig, fault: Fault): Promise<readonly number[]> {
   if (fault.type === 'churn' || fault.type === 'moves') return []
   if (fault.type === 'cut') return [...new Set(fault.directions.flat())]
@@ -46,7 +46,7 @@ async function victimsOf(rig: Rig, fault: Fault): Promise<readonly number[]> {
 async function strike(rig: Rig, fault: Fault, lastsMs: number): Promise<void> {
   const { recorder } = rig
   const nodes = await victimsOf(rig, fault)
-  // A cut link is no reason to spare its ends.
+  // The nodes at the ends of a cut link remain available to other faults.
   const reserved = fault.type === 'cut' ? [] : nodes
   for (const node of reserved) rig.faulty.add(node)
   const what = wordsOf(fault)

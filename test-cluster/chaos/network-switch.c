@@ -1,9 +1,9 @@
-// A network switch between TAP devices, whose every direction can be cut, slowed or made to lose.
+// A network switch between TAP devices, which can cut, delay or drop traffic in each direction.
 //
 //   network-switch COUNT      makes the devices sw0 to sw<COUNT-1>, says "ready", and then reads
-//     link FROM TO DELAY_US JITTER_US LOSS_PPM DOUBLE_PPM CUT    how frames go from now on
+//     link FROM TO DELAY_US JITTER_US LOSS_PPM DOUBLE_PPM CUT    configures one direction
 //     count                   answers "FROM TO PASSED LOST ..." for all directions, in one line
-// and ends with its input. The last byte of a device's hardware address is its number.
+// It exits at the end of its input. The last byte of a device's MAC address is its number.
 
 #include <fcntl.h>
 #include <linux/if.h>
@@ -20,7 +20,7 @@
 
 #define DEVICES_MAX 16
 #define FRAME_BYTES_MAX 10000
-// One device does not keep the others waiting.
+// This limit keeps a busy device from starving the others.
 #define FRAMES_PER_TURN 64
 
 struct link {
@@ -38,7 +38,7 @@ static struct link links[DEVICES_MAX][DEVICES_MAX];
 static int devices[DEVICES_MAX];
 static int count;
 
-// Frames on their way, a heap by (due_ns, order).
+// The delayed frames, in a heap ordered by (due_ns, order).
 static struct frame **heap;
 static int heap_length, heap_room;
 static uint64_t orders;
@@ -133,7 +133,7 @@ static void obey(const char *line) {
   }
 }
 
-// Whole lines out of what has come; 0 at the end of the input.
+// Reads standard input and executes each complete line. Returns 0 at the end of the input.
 static int listen_to_input(void) {
   static char text[65536];
   static size_t length;
@@ -186,7 +186,7 @@ int main(int arguments, char **values) {
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &wake, 0);
     poll(watched, count + 2, -1);
     uint64_t expirations;
-    if (watched[count].revents && read(timer, &expirations, 8) < 0) { /* it was set anew */ }
+    if (watched[count].revents && read(timer, &expirations, 8) < 0) { /* The timer was reset. */ }
     for (int i = 0; i < count; i++) if (watched[i].revents) take(i);
     if (watched[count + 1].revents && !listen_to_input()) return 0;
   }

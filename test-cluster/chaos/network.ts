@@ -1,7 +1,8 @@
-// The network of a run: each node in a namespace of its own, on a switch whose every direction can
-// be cut, slowed, or made to lose. Clients and receivers are at place 0, node N at place N.
-// Owns: the switch, the namespaces, the addresses.  Does not: choose what is cut (faults do).
-//   Nothing of it is in the machine's own network: the whole run has left that (programs.ts).
+// The network of a chaos run. Each node has its own network namespace, and is connected to a switch
+// (network-switch.c) that can cut, delay or drop the traffic in each direction. A place is a port
+// of the switch: clients and receivers are at place 0, and node N is at place N.
+//
+// The host's network is untouched, because the whole run is in its own namespace (programs.ts).
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,9 +12,9 @@ import type { Program } from '../servers/debian-packages.ts'
 export interface Way {
   readonly cut?: boolean
   readonly delayMs?: number
-  /** On top of the delay, up to so much; more than the time between two frames reorders them. */
+  /** The maximum random extra delay. It reorders frames that are closer together than this. */
   readonly jitterMs?: number
-  /** Shares of a million. */
+  /** The probabilities of loss and duplication, in parts per million. */
   readonly lossPpm?: number
   readonly doublePpm?: number
 }
@@ -23,7 +24,7 @@ export interface Frames {
   readonly lost: number
 }
 
-/** From one place to another. */
+/** A one-way link between two places. */
 export type Direction = readonly [from: number, to: number]
 
 export interface NetworkParts {
@@ -45,7 +46,6 @@ export class Network {
   private switch: ChildProcess | undefined
   private answers: Interface | undefined
 
-  /** For so many nodes. */
   constructor(parts: NetworkParts, nodes: number) {
     this.parts = parts
     this.places = nodes + 1
@@ -61,7 +61,7 @@ export class Network {
     await once(this.answers, 'line')
     await this.join(0)
     for (let place = 1; place < this.places; place += 1) {
-      // It holds the namespace open while its node is dead, and ends with this process.
+      // This process keeps the namespace alive while its node is down, and exits when we do.
       const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat'], {
         stdio: ['pipe', 'pipe', 'inherit'],
       })
@@ -76,7 +76,7 @@ export class Network {
   private async join(place: number): Promise<void> {
     const neighbours = Array.from({ length: this.places }, (_, other) => other)
       .filter((other) => other !== place)
-      // Known for good: after a cut nobody has to ask for addresses first.
+      // Permanent neighbour entries avoid waiting for ARP after a cut.
       .map((other) => `${addressOf(other)} lladdr ${hardwareOf(other)} dev sw${place}`)
     await this.ip(place, [
       'link set lo up',
@@ -100,7 +100,7 @@ export class Network {
     return addressOf(place)
   }
 
-  /** What a program is started by to be at a place. */
+  /** Returns the command prefix that runs a program in a place's namespace. */
   launcherOf(place: number): readonly string[] {
     return place === 0 ? [] : ['nsenter', `--net=${this.namespaces[place]}`]
   }

@@ -1,5 +1,4 @@
-// The report of a run as one page that needs nothing else.
-// Owns: its text and look.  Does not: draw (timeline.ts).
+// Renders the report of a chaos run as a self-contained HTML page. timeline.ts draws its chart.
 
 import { dispatchDelayOf, gapsOf, inconclusiveReasons, spread } from './findings.ts'
 import { shardCount } from './rig.ts'

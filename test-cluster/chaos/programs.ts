@@ -1,5 +1,4 @@
-// What a run needs of the machine: programs built from C, `ip`, and namespaces.
-// Owns: saying by name which can not be had.  Does not: start them.
+// Provides the system tools that a chaos run needs: a C compiler, `ip`, and Linux namespaces.
 
 import { execFile, spawnSync } from 'node:child_process'
 import { basename, join } from 'node:path'
@@ -14,7 +13,7 @@ export function ipProgram(): Promise<Program> {
   return debianProgram('ip', { package: 'iproute2' })
 }
 
-/** Builds a program, or a library that is loaded before others, of one file of C. */
+/** Compiles one C file into a program or, with suitable options, a shared library. */
 export async function build(
   source: string,
   target: string,
@@ -57,9 +56,10 @@ export async function offlineNamespaces(): Promise<readonly string[]> {
 }
 
 /**
- * What puts a command into namespaces of its own: network, processes, mounts. All that it starts
- * and makes there ends with it, however it ends. Undefined: this is not permitted here, or
- * the probe fails in them. By default it asks for the tap devices that the network switch needs.
+ * Returns the command prefix that runs a program in new network, process and mount namespaces.
+ * Everything that the program starts there ends with it. Returns undefined if namespaces are not
+ * permitted or `probe` fails in them. The default probe checks for the tap devices that the network
+ * switch needs.
  */
 export function ownNamespaces(
   probe: readonly string[] = ['test', '-w', '/dev/net/tun'],

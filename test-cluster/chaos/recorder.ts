@@ -1,6 +1,5 @@
-// What happens in a run, by one clock: calls, arrivals, leaders, faults, in lines that a program
-// can read (history.jsonl) and in memory for the report.
-// Owns: the clock and the lines.  Does not: judge.
+// Records the calls, arrivals, leader changes and faults of a chaos run on a single clock. It
+// writes them to history.jsonl, and keeps in memory what the report needs.
 
 import { createWriteStream, type WriteStream } from 'node:fs'
 import { epochMs } from '../sim/machine-clock.ts'
@@ -28,7 +27,7 @@ export interface FaultRecord {
   readonly nodes: readonly number[]
   readonly fromMs: number
   untilMs: number
-  /** What shows that it took effect; undefined: nothing does. */
+  /** Evidence that the fault took effect, or undefined if there is none. */
   proof: string | undefined
 }
 
@@ -47,12 +46,12 @@ export class Recorder {
     this.beganMs = this.nowMs()
   }
 
-  /** Milliseconds since the epoch of the simulation, and fractions: it never goes back. */
+  /** Returns monotonic, fractional milliseconds since the simulation's epoch. */
   nowMs(): number {
     return performance.timeOrigin + performance.now() - epochMs
   }
 
-  /** How far the machine's clock, which is adjusted, has been seen ahead of this one. */
+  /** Returns the most by which the adjustable system clock has been seen ahead of `nowMs`. */
   aheadMs(): number {
     this.lagMs = Math.max(this.lagMs, Date.now() - epochMs - this.nowMs())
     return this.lagMs

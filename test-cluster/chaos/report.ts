@@ -1,5 +1,4 @@
-// A run in words, for a terminal.
-// Owns: the lines.  Does not: draw (page.ts).
+// Summarises a chaos run for the terminal.
 
 import { dispatchDelayOf, gapsOf, inconclusiveReasons, spread } from './findings.ts'
 import type { RunResult } from './run.ts'

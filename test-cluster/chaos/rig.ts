@@ -1,5 +1,5 @@
-// The cluster of a run and what can be done to it.
-// Owns: processes, network, current leaders.  Does not: decide what happens (nemesis.ts).
+// The rig is the cluster under test in a chaos run: its processes, their network, clocks and disks,
+// and the current leaders. Faults act on the cluster through it.
 
 import { dirname, join } from 'node:path'
 import type { Prng } from '#base/prng'
@@ -13,7 +13,7 @@ import type { Scenario, Version, Who } from './scenario.ts'
 
 export const sessionTtlMs = 4_000
 export const shardCount = 6
-/** On a machine that has other work as well. */
+/** This timeout allows for a busy machine. */
 const readyMsMax = 120_000
 const ownFolder = dirname(dirname(import.meta.dirname))
 
@@ -22,17 +22,17 @@ export interface RigOptions {
   readonly prng: Prng
   readonly recorder: Recorder
   readonly directory: string
-  /** Undefined: everything is on loopback. */
+  /** The tools for a separate network. Without them, all nodes use loopback. */
   readonly network: NetworkParts | undefined
-  /** The folder of another version of schedd; undefined: there is none. */
+  /** The source folder of an older version of schedd, if the scenario needs one. */
   readonly old: string | undefined
-  /** What is loaded into nodes so that clocks and disks can be wrong (machine.c). */
+  /** The compiled machine.c, which is preloaded into nodes to inject clock and disk faults. */
   readonly machineLibrary: string
-  /** Power may fail: what is not synced has to be known, which costs a little. */
+  /** If true, unsynced writes are journaled for power failures, which slows them a little. */
   readonly mayLosePower: boolean
 }
 
-/** By shard. */
+/** The leader of each shard. */
 type Leaders = Map<number, { readonly node: number; readonly term: number }>
 
 interface RigParts {
@@ -49,14 +49,14 @@ export class Rig {
   readonly network: Network | undefined
   readonly recorder: Recorder
   readonly prng: Prng
-  /** Nodes that something is done to now. */
+  /** The nodes that a fault currently targets. */
   readonly faulty = new Set<number>()
   /** Nodes that say that their disks are slow. */
   private readonly slow: ReadonlySet<number>
-  /** What the cluster did not do that it should have, as the faults report it. */
+  /** A fault calls this to report a violation when the cluster does not react as it should. */
   disappointed: (what: string) => void = () => {}
   private readonly machines: ReadonlyMap<number, Machine>
-  /** What each node is from its next start on; this version when it is not here. */
+  /** The version that each node runs from its next start. The default is the current code. */
   readonly versions: Map<number, Version>
   private readonly leaders: Leaders
   private diskTurn: Promise<void> = Promise.resolve()
@@ -142,13 +142,13 @@ export class Rig {
     return [...this.leaders].flatMap(([shard, leader]) => (leader.node === node ? [shard] : []))
   }
 
-  /** Somebody but these takes leaderships. */
+  /** Returns true if some other node is healthy enough to take over leaderships. */
   isAnotherFit(nodes: readonly number[]): boolean {
     const isFit = (id: number): boolean => !this.faulty.has(id) && !this.slow.has(id)
     return this.ids.some((id) => !nodes.includes(id) && isFit(id))
   }
 
-  /** The current targets, among the nodes without a fault. */
+  /** Resolves a target such as `leader` to node ids, among the nodes without a fault. */
   whoIs(who: Who): number[] {
     const free = this.ids.filter((id) => !this.faulty.has(id))
     if (who === 'all') return free
@@ -175,7 +175,7 @@ export class Rig {
     return end
   }
 
-  /** Starts nodes that have ended. They are back when they are ready. */
+  /** Restarts nodes that have exited, and waits until they are ready. */
   async bringBack(nodes: readonly number[]): Promise<void> {
     const processes = nodes.map((id) => this.cluster.process(id))
     for (const process of processes) process.start()

@@ -1,6 +1,6 @@
-// One run of a scenario: work under faults; then everything is healed, and what was acknowledged
-// has to come to its end; then the nodes are stopped, and what they have on disk is judged.
-// Owns: the phases.  Does not: judge (judge.ts), tell (report.ts).
+// Runs one chaos scenario. Clients work while faults are injected. Then all faults are healed, and
+// all acknowledged work must finish. Finally the nodes are stopped, and judge.ts checks the state
+// on their disks.
 
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,12 +29,12 @@ import { Watch } from './watch.ts'
 export interface RunOptions {
   readonly scenario: Scenario
   readonly seed: number
-  /** For the data of the nodes and the history. */
+  /** The folder for the nodes' data and the history. */
   readonly directory: string
   readonly network: NetworkParts | undefined
   /** The folder of another version of schedd, for scenarios that begin with it. */
   readonly old?: string | undefined
-  /** Batches of new tasks are smaller than this: what makes a run heavy. */
+  /** The exclusive upper bound on the size of a batch of new tasks. It controls the load. */
   readonly batchMax: number
   readonly onSay?: (line: string) => void
 }
@@ -48,18 +48,18 @@ export interface RunResult {
   readonly violations: readonly string[]
   readonly stateHashesCompared: number
   readonly healedMs: number
-  /** From the heal until nothing was open. */
+  /** The time from healing the faults until all work had finished. */
   readonly settledMs: number
 }
 
-/** From the heal to the end of everything that was under way. */
+/** After the faults are healed, all work must finish within this time. */
 const settleMsMax = 120_000
-/** Schedules go on: what they made within the last moments may still be under way. */
+/** Schedules keep running, so occurrences this recent may still be unfinished. */
 const freshMs = 6_000
 const openStates: readonly TaskState[] = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING']
-/** On a machine that has other work as well. */
+/** This timeout allows for a busy machine. */
 const startMsMax = 150_000
-/** More than any clock of a scenario is off. */
+/** This exceeds the clock offset of every scenario. */
 const farOffMs = 12_000_000
 const clients = 24
 const workers = 3
@@ -209,7 +209,7 @@ class Run {
     }
   }
 
-  /** Until nothing is open that was due a while ago. */
+  /** Polls until all tasks have ended, except for the most recent runs of schedules. */
   private async pollStates(givenUpMs: number): Promise<void> {
     const { recorder, rig } = this
     const client = new SchedulerClient({ endpoints: rig.cluster.endpoints, deadlineMs: 10_000 })
@@ -226,7 +226,9 @@ class Run {
     }
   }
 
-  /** Stops the nodes and looks; starts them again if something is still open. */
+  /**
+   * Stops the nodes and checks their disks. If work is unfinished, restarts them and tries again.
+   */
   private async settle(givenUpMs: number): Promise<void> {
     const { recorder, rig } = this
     for (;;) {
@@ -295,7 +297,7 @@ class Run {
   }
 }
 
-/** States by key; and how many tasks are open that could be over: of schedules only old runs. */
+/** Lists the state of each task, and counts the unfinished ones other than recent schedule runs. */
 async function lookAtTasks(
   client: SchedulerClient,
 ): Promise<{ readonly states: ReadonlyMap<string, TaskState>; readonly open: number }> {
@@ -303,23 +305,23 @@ async function lookAtTasks(
   let open = 0
   for await (const { taskId, state, scheduleTime } of client.tasks({ pageSize: 1_000 })) {
     states.set(`default/${taskId}`, state)
-    // Runs that wait for each other have to catch up while the nodes are there.
+    // Use a stricter limit than the final check, so that buffered runs catch up before the stop.
     const isFresh = Date.now() - (scheduleTime?.getTime() ?? 0) < freshMs / 2
     if (openStates.includes(state) && !(taskId.includes('@') && isFresh)) open += 1
   }
   return { states, open }
 }
 
-/** By how much a node may be wrong about when a call came. */
+/** Returns the maximum error of the time that a node assigns to a call. */
 function slackMsOf(steps: readonly Step[]): number {
   const types = new Set(steps.map(({ fault }) => fault.type))
   if (!types.has('clock')) return 50
-  // While it knows what a majority's clocks show, it stays near them (CLOCK-3).
+  // A node stays close to the majority's time as long as it can reach the majority (CLOCK-3).
   const isKept = [...types].every((type) => type === 'clock' || type === 'slowDisk')
   return isKept ? 2 * clockErrorMaxMs : farOffMs
 }
 
-/** How far a majority of clocks may be ahead together: then it is so late for the cluster. */
+/** Returns how far all clocks may be ahead together, which the cluster cannot detect. */
 function misledMsOf(steps: readonly Step[]): number {
   const ahead = steps.map(({ fault, lastsMs }) =>
     fault.type === 'clock' && fault.who === 'all'
@@ -329,12 +331,12 @@ function misledMsOf(steps: readonly Step[]): number {
   return Math.max(0, ...ahead)
 }
 
-/** Most of it makes tasks: without them there is nothing to change. */
+/** Returns how often a kind of call is made. Creations dominate, since other calls need tasks. */
 function weightOf(kind: string, batchMax: number): number {
   if (kind === 'create') return 12
   if (kind === 'batchCreate') return batchMax < loadFrom ? 4 : 12
   return kind === 'read' ? 4 : 1
 }
 
-/** A scenario with so many tasks wants load: most of it comes in batches. */
+/** From this batch size on, a run is meant to be heavy, and creates batches more often. */
 const loadFrom = 50

@@ -14,7 +14,7 @@ import type { Scenario } from './scenario.ts'
 const main = join(import.meta.dirname, 'main.ts')
 /** The exit code when a tool is missing. The last line is then the reason. */
 const impossible = 4
-/** For the start, for all tasks to finish after the faults, and for the checkers. */
+/** The time allowed for startup, for all tasks to finish after the faults, and for the checkers. */
 const beyondFaultsMs = 420_000
 
 export function testScenario({ name, seconds }: Scenario, seed: string): void {

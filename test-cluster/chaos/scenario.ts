@@ -1,5 +1,5 @@
-// What a run is: the cluster, the work, and what goes wrong when. Pure data, drawn from a seed.
-// Owns: the words.  Does not: carry any of it out (rig.ts, nemesis.ts).
+// The types that describe a chaos scenario: the cluster's layout, and which faults happen when.
+// nemesis.ts carries a scenario out.
 
 import type { Prng } from '#base/prng'
 import type { Manner } from '../sim/receivers.ts'
@@ -7,8 +7,9 @@ import type { DiskError } from './machine.ts'
 import type { Direction, Way } from './network.ts'
 
 /**
- * A node; or a role, resolved at the fault: the one that leads most, one that leads less, all, all
- * but the one that leads most (`majority`), or all of a zone or of a machine.
+ * The target of a fault: a node id, or a role that is resolved when the fault begins. `leader` is
+ * the node that leads the most shards, `other` is one of the rest, and `majority` is all of the
+ * rest. A zone or a host means all its nodes.
  */
 export type Who =
   | number
@@ -20,29 +21,29 @@ export type Who =
   | `host ${string}`
 
 export type Fault =
-  /** kill -9; it starts again when the fault is over. */
+  /** Kills the node with SIGKILL, and restarts it when the fault ends. */
   | { readonly type: 'kill'; readonly who: Who }
-  /** It stands still, and goes on. */
+  /** Pauses the process with SIGSTOP until the fault ends. */
   | { readonly type: 'stop'; readonly who: Who }
-  /** It is stopped in good order and started again at once. */
+  /** Stops the node gracefully and restarts it immediately. */
   | { readonly type: 'restart'; readonly who: Who }
-  /** It is stopped in good order and goes on as the other version. */
+  /** Stops the node gracefully and restarts it on the given version. */
   | { readonly type: 'version'; readonly who: Who; readonly version: Version }
-  /** These directions carry nothing. */
+  /** Drops all traffic in these directions. */
   | { readonly type: 'cut'; readonly directions: readonly Direction[] }
-  /** A node that nobody reaches and that reaches nobody; `isDeaf`: it can still speak. */
+  /** Cuts the node off from the other nodes. With `isDeaf`, only its incoming traffic is cut. */
   | { readonly type: 'isolate'; readonly who: Who; readonly isDeaf?: boolean }
-  /** As above, and all is well again, every so many milliseconds. */
+  /** Alternately isolates and reconnects the node, every `everyMs`. */
   | { readonly type: 'flap'; readonly who: Who; readonly everyMs: number }
-  /** Its links to other nodes are slow, lose, double and reorder. */
+  /** Delays, drops, duplicates and reorders the frames between this node and the others. */
   | { readonly type: 'badLinks'; readonly who: Who; readonly way: Way }
-  /** It gets no more than this share of its time, a hundredth of a second at once. */
+  /** Lets the process run for only this share of the time, in slices of 10 ms. */
   | { readonly type: 'starve'; readonly who: Who; readonly share: number }
-  /** Leaderships are handed around. */
+  /** Keeps transferring leaderships. */
   | { readonly type: 'churn'; readonly everyMs: number }
-  /** Replicas move to nodes that do not hold their shard: for more than three nodes. */
+  /** Keeps moving replicas to other nodes. This needs more than three nodes. */
   | { readonly type: 'moves' }
-  /** The wall clock jumps by so much, and then runs so many millionths too fast. */
+  /** Makes the wall clock jump by `aheadMs`, and then drift by `ratePpm` parts per million. */
   | {
       readonly type: 'clock'
       readonly who: Who
@@ -58,25 +59,25 @@ export type Fault =
       readonly syncError?: DiskError
       readonly writeError?: DiskError
     }
-  /** As a kill, and what was not synced is gone. */
+  /** Kills the node and discards its unsynced writes. */
   | { readonly type: 'power'; readonly who: Who }
-  /** It ends without a word, and a file of it is not what it was when it starts again. */
+  /** Kills the node, corrupts one of its files and restarts it. */
   | { readonly type: 'damage'; readonly who: Who; readonly what: Damage }
-  /** All end at once, and the log of each lost something: of another shard on each node. */
+  /** Kills all nodes, and corrupts a different shard in the log of each. */
   | { readonly type: 'damageApart'; readonly who: 'all' }
-  /** It ends without a word, and starts with an empty disk. */
+  /** Kills the node and restarts it with an empty disk. */
   | { readonly type: 'lostDisk'; readonly who: Who }
 
-/** Of the log or of the state: bits that are flipped, a block of zeros, an end that is missing. */
+/** Flips bits, zeroes a block or cuts off the end, in a file of the log or of the state store. */
 export type Damage = `${'log' | 'state'} ${'bits' | 'block' | 'end'}`
 
-/** This one, or the last release, unless `--old` names another. */
+/** `new` is the current code. `old` is the last release, unless `--old` names another version. */
 export type Version = 'old' | 'new'
 
 export type FaultType = Fault['type']
 
 export interface Step {
-  /** After the work has begun. */
+  /** The start of the fault, counted from the start of the workload. */
   readonly atMs: number
   readonly lastsMs: number
   readonly fault: Fault
@@ -84,23 +85,23 @@ export interface Step {
 
 export interface Scenario {
   readonly name: string
-  /** What it is for, in one line. */
+  /** A one-line description. */
   readonly about: string
-  /** One for each node. */
+  /** The zone of each node. The length is the number of nodes. */
   readonly zones: readonly string[]
-  /** One for each node, where several share a machine. */
+  /** The host of each node, if several nodes share one. */
   readonly machines?: readonly string[]
   readonly seconds: number
   readonly steps: (prng: Prng) => readonly Step[]
-  /** Each step waits until the one before is over, and the pause between them. */
+  /** If true, a step waits for the previous step to end, plus the planned pause between them. */
   readonly isInTurn?: boolean
-  /** What the nodes are when it begins; this version when not given. */
+  /** The version on which the nodes start. The default is the current code. */
   readonly begins?: Version
-  /** How receivers treat attempts; all answer when not given. */
+  /** The receiver's possible responses. By default, every attempt succeeds. */
   readonly manners?: readonly Manner[]
 }
 
-/** Faults that need the network of the run to be its own. */
+/** The faults that require a separate network namespace. */
 export const needsNetwork: ReadonlySet<FaultType> = new Set<FaultType>([
   'cut',
   'isolate',

@@ -1,27 +1,27 @@
-// The scenarios that have a name.
-// Owns: what goes wrong in each.  Does not: say what was found (docs/internals/testing.md).
+// The named scenarios of the chaos tests, for `npm run chaos -- --scenario NAME`.
+// docs/internals/testing.md describes the method.
 
 import type { Direction } from './network.ts'
 import type { Damage, Fault, Scenario, Step } from './scenario.ts'
 
 const threeZones = ['a', 'b', 'c']
-/** Two nodes in each but the last: every shard has a replica in each zone. */
+/** The zones of a cluster with five nodes. Every shard has a replica in each zone. */
 const fiveNodes = ['a', 'b', 'c', 'a', 'b']
 const firstMs = 2_000
 
 interface Turns {
   readonly faults: readonly Fault[]
   readonly lastsMs: number
-  /** Between two faults; as long as one lasts when not given. */
+  /** The pause between two faults. The default is `lastsMs`. */
   readonly pauseMs?: number
 }
 
-/** One fault after the other. */
+/** Schedules the faults one after another. */
 function inTurn({ faults, lastsMs, pauseMs = lastsMs }: Turns): Step[] {
   return faults.map((fault, i) => ({ atMs: firstMs + i * (lastsMs + pauseMs), lastsMs, fault }))
 }
 
-/** A scenario of three nodes on which one fault follows the other. */
+/** Builds a scenario, by default with three nodes, whose faults happen one after another. */
 function turns(name: string, about: string, what: Turns & Partial<Scenario>): Scenario {
   const { faults, lastsMs, pauseMs = lastsMs, ...more } = what
   const seconds = Math.ceil((firstMs + faults.length * (lastsMs + pauseMs)) / 1_000)
@@ -59,7 +59,7 @@ function timedTurns(
   }
 }
 
-/** The directions among three nodes that a number from 0 to 63 names, one bit each. */
+/** Decodes a mask from 0 to 63, with one bit for each of the six links between three nodes. */
 export function directionsOf(mask: number): Direction[] {
   const all = [1, 2, 3].flatMap((from) =>
     [1, 2, 3].filter((to) => to !== from).map((to) => [from, to] as const),

@@ -1,6 +1,5 @@
-// Where the tasks of a run go: a receiver that sees each attempt by the clock of the run, and
-// treats it as drawn.
-// Owns: what arrived.  Does not: judge it.
+// The webhook receiver of a chaos run. It records each attempt on the run's clock, and responds in
+// a randomly chosen manner.
 
 import type { Prng } from '#base/prng'
 import {
@@ -25,7 +24,7 @@ export class Target {
   readonly arrivals: Arrival[] = []
   /** When each success had been answered. On a busy machine that is later than planned. */
   readonly answeredMs = new Map<Arrival, number>()
-  /** From the heal on everything is answered. */
+  /** Set when the faults end. Every attempt then succeeds. */
   isKind = false
   private readonly options: TargetOptions
   private receiver: Receiver | undefined
@@ -57,7 +56,7 @@ export class Target {
       scheduledMs: request.scheduledMs,
       attempt: request.attempt,
       token: request.token,
-      // Known when the records are read.
+      // judge.ts fills in the sender later, from the task's record.
       node: 0,
       body: request.body.toString(),
       sentMs: ms,

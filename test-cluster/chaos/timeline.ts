@@ -1,5 +1,4 @@
-// The picture of a run: faults, leaders, the results of calls, and dispatch delay.
-// Owns: the drawing, as SVG.  Does not: know the page around it (page.ts).
+// Draws the timeline of a chaos run as SVG: its faults, leaders, call results and dispatch delays.
 
 import { dispatchDelayOf, type Late } from './findings.ts'
 import type { CallRecord } from './recorder.ts'
@@ -47,7 +46,7 @@ export function drawTimeline(result: RunResult): string {
   return `<svg ${size} role="img" aria-label="timeline of the run">${parts.join('\n')}</svg>`
 }
 
-/** Behind everything: when something was wrong, and the moment from which on nothing was. */
+/** Draws the background: a shaded band for each fault, and a line where all were healed. */
 function backdrop(
   { recorder, healedMs }: RunResult,
   { bottom, x }: { readonly bottom: number; readonly x: Scale },
@@ -65,7 +64,7 @@ function backdrop(
   ]
 }
 
-/** One node: how many shards it leads, and what was done to it. */
+/** Draws one node's lane, with the number of shards that it leads and its faults. */
 function lane(
   { recorder }: RunResult,
   at: { readonly node: number; readonly zone: string; readonly top: number; readonly x: Scale },
@@ -91,7 +90,8 @@ function lane(
     const wide = Math.max(2, x(untilMs) - from)
     const box = `x="${round(from)}" y="${top}" width="${round(wide)}" height="${laneHeight}"`
     boxes.push(`<rect class="fault" ${box}>${title}</rect>`)
-    // A letter is about seven wide; what has no room says it when it is pointed at.
+    // A letter is about seven pixels wide. A box that is too narrow for its label has only a
+    // tooltip.
     const [name = ''] = what.split(' ')
     if (wide <= name.length * 7) continue
     names.push(`<text class="what" x="${round(from + 4)}" y="${top + 13}">${name}</text>`)

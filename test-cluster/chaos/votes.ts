@@ -1,4 +1,4 @@
-// Whether all replicas count again: before that nothing may happen to another disk.
+// Waits until all replicas are voters again. Only then may a chaos run damage another disk.
 
 import { SchedulerClient } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
@@ -7,7 +7,7 @@ import type { Rig } from './rig.ts'
 
 const wholeMsMax = 240_000
 
-/** As the nodes at these endpoints know it. */
+/** Waits until the nodes at these endpoints report that every replica votes. */
 export async function untilAllVote(rig: Rig, endpoints: readonly string[]): Promise<void> {
   const client = new SchedulerClient({ endpoints, deadlineMs: 5_000 })
   const look = (): Promise<true | string> =>

@@ -1,5 +1,5 @@
-// Looks at the shards all the time: how far they are, and whether replicas agree.
-// Owns: the questions to their leaders.  Does not: take part in the work.
+// Polls all shards during a chaos run. It records their applied indexes over time, and checks that
+// the replicas' state hashes agree.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { RaftGroupId } from '#base/brand'
@@ -44,7 +44,7 @@ export class Watch {
         if (index > 0) this.replicas.applied(`node ${nodeId}`, shard, { index, stateHash: digest })
       }
     } catch {
-      // Nobody answers now: that is what the others are there for.
+      // Calls are expected to fail during faults. The next poll tries again.
     }
   }
 

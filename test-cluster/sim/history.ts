@@ -41,8 +41,6 @@ export interface TaskWrite {
   readonly seenBefore: number
   /** True for a bulk operation, which reports no running attempt and may not affect this task. */
   readonly isBulk?: boolean
-  /** True for a cancellation that may change nothing, because the task may have ended already. */
-  readonly mayBeIdle?: boolean
   /** True time of the answer. */
   answeredMs: number
   outcome: WriteOutcome

@@ -1,6 +1,5 @@
-// Disks that forget, or remember something else.
-// Owns: what is changed in the files of a dead node, and the wait until it counts again.
-//   One replica of a shard at a time: what two of three have lost nobody can bring back.
+// Chaos faults that corrupt or delete the files of a killed node. Only one replica of a shard is
+// damaged at a time, because data that two of three replicas lose cannot be recovered.
 
 import {
   closeSync,
@@ -24,7 +23,7 @@ const blockBytes = 4_096
 const bitsMax = 8
 const endBytesMax = 20_000
 
-/** One node dies, its files are changed, and it starts again; that is over when all of it votes. */
+/** Kills a node, changes its files and restarts it. The fault ends when all its replicas vote. */
 async function changeFiles(
   rig: Rig,
   nodes: readonly number[],
@@ -53,7 +52,7 @@ function rebuiltOf(rig: Rig, node: number): number {
   return rig.cluster.process(node).count('warning', isRebuilt)
 }
 
-/** What each node has lost, all others have. */
+/** Damages a different shard on each node, so that the other nodes have what each has lost. */
 export async function damageApart(
   rig: Rig,
   { nodes }: { readonly nodes: readonly number[] },
@@ -115,7 +114,7 @@ export async function damage(
   })
 }
 
-/** Without the room at its end that nothing was written to yet. */
+/** Returns a file's length without the preallocated zeros at its end. */
 function lengthOf(path: string): number {
   const bytes = readFileSync(path)
   let length = bytes.length
@@ -130,7 +129,7 @@ function alter(
   const { bytes, how, prng } = by
   if (how === 'end') {
     const lost = prng.range(1, Math.min(bytes, endBytesMax))
-    // The room behind it is gone as well.
+    // This also removes the preallocated space.
     ftruncateSync(file, bytes - lost)
     return `the last ${lost} bytes`
   }

@@ -1,5 +1,5 @@
-// A log that lost one frame somewhere in its middle.
-// Owns: the choice of a frame that speaks of one group alone.  Does not: stop or start nodes.
+// Corrupts one frame in the middle of a stopped node's write-ahead log, so that exactly one Raft
+// group is damaged.
 
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { basename } from 'node:path'
@@ -9,10 +9,10 @@ import { decodeBody, segmentSequence } from '../../../storage/wal-format.ts'
 import { raftGroupsOf } from '../../../storage/wal-parts.ts'
 import { type FoundFrame, scanLog } from '../../../storage/wal-scan.ts'
 
-/** A torn end is no damage: what a crash can tear was never acknowledged. */
+/** The last frames are spared, because damage there looks like an unacknowledged, torn write. */
 const lastFramesLeft = 2
 
-/** Flips one bit in a frame of this group; undefined: no frame speaks of it alone. */
+/** Flips a bit in a frame that holds only this Raft group. Returns undefined if there is none. */
 export async function alterFrameOf(
   directory: string,
   { group, prng }: { readonly group: number; readonly prng: Prng },

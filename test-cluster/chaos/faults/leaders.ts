@@ -1,4 +1,4 @@
-// Leaderships that are handed around, as an operator or a balancer in doubt would.
+// A chaos fault that keeps transferring the leadership of random shards to random nodes.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { SchedulerClient } from '#sdk'
@@ -18,7 +18,7 @@ export async function churn(
     while (!isOver) {
       asked += 1
       const to = { shardId: prng.range(1, shardCount + 1), targetNodeId: prng.pick(rig.ids) }
-      // A node that was just elected, or is down, refuses: the next one is asked anyway.
+      // A transfer fails if a node is down or was just elected. Simply continue with the next one.
       await client.call('TransferLeader', to).catch(() => {})
       await delay(everyMs)
     }

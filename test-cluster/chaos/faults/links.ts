@@ -1,5 +1,5 @@
-// Links that carry nothing, or carry it badly.
-// Owns: which directions, and what shows that frames met it.  Does not: carry frames (network.ts).
+// Chaos faults that cut or degrade the links between nodes. The frame counters of the network
+// switch (../network.ts) prove that a fault took effect.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ActiveFault } from '../faults.ts'
@@ -14,7 +14,7 @@ function networkOf(rig: Rig): Network {
 const sum = (numbers: readonly number[]): number =>
   numbers.reduce((total, number) => total + number, 0)
 
-/** Puts directions into a state; answers with what counts their frames from now on. */
+/** Configures the links, and returns a function that counts their frames since this call. */
 async function change(
   network: Network,
   directions: readonly Direction[],
@@ -46,7 +46,7 @@ export async function cutDirections(
   }
 }
 
-/** From these nodes to all others, and the other way. */
+/** Returns the links from these nodes to all others (`out`), and the reverse links (`in`). */
 function directionsAround(
   rig: Rig,
   nodes: readonly number[],
@@ -56,7 +56,7 @@ function directionsAround(
   return { out: pairs, in: pairs.map(([node, other]) => [other, node] as const) }
 }
 
-/** From the other nodes; clients and receivers still reach it. */
+/** Cuts nodes off from the other nodes, but not from clients and receivers. */
 export async function isolate(
   rig: Rig,
   { nodes, isDeaf }: { readonly nodes: readonly number[]; readonly isDeaf?: boolean },
@@ -106,7 +106,7 @@ export async function badLinks(
   { nodes, way }: { readonly nodes: readonly number[]; readonly way: Way },
 ): Promise<ActiveFault> {
   const network = networkOf(rig)
-  // All that begin or end at one of these; among all nodes there are no others.
+  // Include the links among the targets too. Otherwise, targeting all nodes would select no link.
   const pairs = rig.ids.flatMap((from) => rig.ids.map((to) => [from, to] as const))
   const directions = pairs.filter(
     ([from, to]) => from !== to && (nodes.includes(from) || nodes.includes(to)),

@@ -1,4 +1,4 @@
-// Clocks that lie, disks that are slow, full or broken, and power that fails.
+// Chaos faults of a machine: a wrong clock, a slow, full or broken disk, and a power failure.
 
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -6,12 +6,12 @@ import type { ActiveFault } from '../faults.ts'
 import type { DiskError, Machine } from '../machine.ts'
 import type { Rig } from '../rig.ts'
 
-/** A leader whose clock is wrong has handed over by then, on a machine that is busy, too. */
+/** A leader with a wrong clock must hand over its shards within this time, even under load. */
 const handOverMsMax = 4_000
 const lookEveryMs = 50
-/** So long do the last syncs take before power fails. */
+/** The delay of syncs just before a power failure. */
 const lastSyncMs = 400
-/** Nearer than this a clock is none of the wrong ones. */
+/** A clock with a smaller offset than this is not expected to cause a handover. */
 const wrongMsMin = 500
 
 const machinesOf = (rig: Rig, nodes: readonly number[]): Machine[] =>
@@ -44,7 +44,8 @@ export async function clock(
 }
 
 /**
- * How long it took them until they led nothing (CLOCK-4); where all disks are slow everybody stays.
+ * Waits until the nodes with a wrong clock lead no shard (CLOCK-4), and describes how long that
+ * took. They may keep their shards if all other nodes are slow or faulty.
  */
 async function handOver(rig: Rig, nodes: readonly number[]): Promise<string> {
   const { recorder } = rig
@@ -82,7 +83,9 @@ export async function slowDisk(
   }
 }
 
-/** Syncs or writes fail: a node that meets that ends by itself. Then the disk is a good one. */
+/**
+ * Makes syncs or writes fail, and waits for the nodes to exit. Healing repairs and restarts them.
+ */
 export async function brokenDisk(
   rig: Rig,
   fault: {
@@ -106,13 +109,13 @@ export async function brokenDisk(
   }
 }
 
-/** The nodes end at once, and what they had not synced is gone. */
+/** Kills the nodes and discards their unsynced writes. */
 export async function power(
   rig: Rig,
   { nodes }: { readonly nodes: readonly number[] },
 ): Promise<ActiveFault> {
   const processes = nodes.map((id) => rig.cluster.process(id))
-  // A fast disk has nearly always synced everything: then there is nothing to lose.
+  // Slow the syncs first, because a fast disk would have almost no unsynced writes to lose.
   for (const machine of machinesOf(rig, nodes)) machine.setDisk({ syncDelayMs: lastSyncMs })
   await delay(lastSyncMs / 2)
   await Promise.all(processes.map((process) => process.kill()))

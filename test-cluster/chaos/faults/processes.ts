@@ -1,4 +1,4 @@
-// Processes that end, stand still, or are restarted.
+// Chaos faults that kill, pause, starve or restart node processes.
 
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -31,7 +31,7 @@ export async function kill(rig: Rig, { nodes }: Meant): Promise<ActiveFault> {
   }
 }
 
-/** T: a process that was told to stand still. */
+/** Reads a process's state from /proc. `T` means that it was stopped by a signal. */
 const stateOf = (pid: number | undefined): string =>
   /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] ?? ''
 
@@ -78,7 +78,7 @@ export async function version(
 
 const sliceMs = 10
 
-/** It stands still most of the time, a little at once, as on a machine that others have filled. */
+/** Simulates an overloaded machine by letting the nodes run only in short slices. */
 export async function starve(
   rig: Rig,
   { nodes, share }: { readonly nodes: readonly number[]; readonly share: number },

@@ -1,11 +1,11 @@
-// Replicas that move from node to node, and so between zones, one after the other.
+// A chaos fault that keeps moving random replicas to other nodes and zones, one at a time.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { SchedulerClient } from '#sdk'
 import type { ActiveFault } from '../faults.ts'
 import { type Rig, shardCount } from '../rig.ts'
 
-/** A move that began before the others were healed ends within this time after. */
+/** The last move must finish within this time after the fault ends. */
 const lastMoveMsMax = 60_000
 const lookEveryMs = 200
 
@@ -16,7 +16,7 @@ export async function moves(rig: Rig): Promise<ActiveFault> {
   let isGivenUp = false
   const moving = (async () => {
     while (!isOver) {
-      // A node refuses while leaders change, or if it has no room: another one is asked.
+      // A move is refused during a leader change or if the target has no room. Just try another.
       const told = await move(rig, client, () => isGivenUp).catch(() => undefined)
       if (told !== undefined) done.push(told)
       await delay(lookEveryMs)
@@ -37,7 +37,7 @@ export async function moves(rig: Rig): Promise<ActiveFault> {
   }
 }
 
-/** Moves one replica and waits for it; undefined: it did not come to that. */
+/** Moves a random replica and describes the move. Returns undefined if it did not complete. */
 async function move(
   rig: Rig,
   client: SchedulerClient,

@@ -1,5 +1,7 @@
-// Events collected under a few keys, and sometimes sent again. Each acknowledged one arrives
-// in exactly the digest that its answer named (COLLECT-1), the same in every attempt (COLLECT-2).
+// A simulation workload for digests, which are tasks that collect many events. It sends events
+// under a few keys, and repeats some requests. Each acknowledged event must arrive in exactly the
+// digest that its response named (COLLECT-1), and every attempt of a digest must carry the same
+// events (COLLECT-2).
 
 import { hasEnded } from '#machine'
 import type { Arrival } from '../receivers.ts'
@@ -9,9 +11,9 @@ const eventsMax = 150
 
 export class Digests implements ExtraWorkload {
   private readonly sim: WorkloadContext
-  /** The digest of each event, by an answer or an arrival. */
+  /** Maps each event to the key of its digest, as learned from a response or an arrival. */
   private readonly digestOf = new Map<string, string>()
-  /** By digest. */
+  /** Maps each digest's key to its delivered body. */
   private readonly bodies = new Map<string, string>()
   private sendingCount = 0
   readonly tasks = { whatIsOpen: (): string => this.whatIsOpen() }

@@ -1,5 +1,6 @@
-// What a simulation does besides its clients: work of one kind, with a checker of its own.
-// Owns: the shape, and how arrivals find their extra workload.  Does not: know any of them.
+// An extra workload runs beside a simulation's random clients. It exercises one feature, such as
+// ordering keys or groups, and has its own checks. Its payloads start with "extra ", which routes
+// their arrivals to it.
 
 import type { TaskRecord } from '#machine'
 import type { Arrival } from '../receivers.ts'
@@ -7,34 +8,34 @@ import type { RecordingClient, Told } from './recording-client.ts'
 import { duration, timestamp } from './wire.ts'
 
 export interface ExtraWorkload {
-  /** Makes its tasks, until no more are to be made. */
+  /** Creates tasks until `isOver` returns true or the workload is complete. */
   run(isOver: () => boolean): Promise<void>
   arrived(arrival: Arrival): void
-  /** In the end. */
+  /** Runs the final checks. */
   judge(): void
 }
 
-/** A task of an extra workload; its body names it, since its id may be the server's. */
+/** A task of an extra workload. It is identified by its body, because the server chooses its id. */
 export interface ExtraTask {
   readonly body: string
   readonly dueMs: number
-  /** Known when its creation was answered. */
+  /** The key is empty until the creation has been acknowledged. */
   key: string
   readonly arrivals: Arrival[]
 }
 
 export interface WorkloadContext {
   readonly api: RecordingClient
-  /** In the newest replica. */
+  /** Reads a task from the most advanced replica. */
   readonly recordOf: (key: string) => TaskRecord | undefined
-  /** Nothing goes wrong in it. */
+  /** True if the run has no faults. */
   readonly isCalm: boolean
   readonly violated: (what: string) => void
 }
 
 export interface WorkloadSight extends WorkloadContext {
   readonly shardOf: (key: string) => number
-  /** Attempts under way at a place, by the newest replica of each shard. */
+  /** Counts the running attempts of a queue, such as `default/mail`, across all shards. */
   readonly underWay: (place: string) => number
   /** When the attempt under this token began. */
   readonly beganMs: (key: string, token: number) => number
@@ -42,11 +43,11 @@ export interface WorkloadSight extends WorkloadContext {
 
 const mark = 'extra '
 
-/** A digest's body is a list of such. */
+/** Recognises an extra workload's payload, or a digest's JSON list of such payloads. */
 export const isExtra = (body: string): boolean =>
   body.startsWith(mark) || body.startsWith(`["${mark}`)
 
-/** As a request has it. */
+/** Builds the task for a create request. */
 export function extraTask(
   api: RecordingClient,
   { body, dueMs }: Pick<ExtraTask, 'body' | 'dueMs'>,
@@ -69,7 +70,7 @@ export class ExtraTasks {
     this.sim = sim
   }
 
-  /** Makes a task, and says whether that is sure. */
+  /** Creates a task. Returns undefined unless the creation was acknowledged. */
   async make(name: string, dueMs: number, more: object): Promise<ExtraTask | undefined> {
     const { api } = this.sim
     const made: ExtraTask = { body: `${mark}${name}`, dueMs, key: '', arrivals: [] }
@@ -89,12 +90,12 @@ export class ExtraTasks {
     return task
   }
 
-  /** Those that are there for sure. */
+  /** Returns the tasks whose creation was acknowledged. */
   sure(): ExtraTask[] {
     return [...this.all.values()].filter(({ key }) => key !== '')
   }
 
-  /** '' when all have ended. */
+  /** Describes an unfinished task, or returns '' if all have ended. */
   whatIsOpen(): string {
     for (const { key, body } of this.sure()) {
       const state = this.sim.recordOf(key)?.state ?? 'gone'

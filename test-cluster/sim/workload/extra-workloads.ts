@@ -1,5 +1,4 @@
-// Which extra workload a simulation has.
-// Owns: the choice, and what of the simulation each of them may see.  Does not: run any.
+// Creates the extra workload (see extra-workload.ts) that a simulation's plan asks for.
 
 import type { ExtraKind, SimulationPlan } from '../plan.ts'
 import { Digests } from './digests.ts'

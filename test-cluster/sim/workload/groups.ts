@@ -1,5 +1,6 @@
-// Families, each with a script from its creation to its end. A script that does not finish is a
-// wait without end; checkers/families.ts judges the rest.
+// A simulation workload for groups. Each family (a root task and its descendants) follows a script
+// from its creation to its end. A script that never finishes reveals a task that waits forever, and
+// checkers/families.ts checks everything else.
 
 import { keyOfChild } from '#engine/api/tasks/child-id'
 import { hasEnded, idOf, limits, type Stage, type TaskRecord } from '#machine'
@@ -60,9 +61,9 @@ export class Groups implements ExtraWorkload {
     this.checker.recount()
   }
 
-  // ---- scripts
+  // Each of the following methods is one script.
 
-  /** Whatever fails is redriven, in any order, and all succeed in the end. */
+  /** Redrives failed tasks in random order until the whole family has succeeded. */
   private async redriven(root: Member): Promise<void> {
     const members = await this.build(root)
     await this.complete(root, members)
@@ -78,7 +79,10 @@ export class Groups implements ExtraWorkload {
     await this.cancel(root, members)
   }
 
-  /** The sweep takes several entries, and the children that it reaches last fall due meanwhile. */
+  /**
+   * Cancels a group so large that cancelling its children (the sweep) takes several log entries.
+   * The children that the sweep reaches last fall due in the meantime.
+   */
   private async swept(root: Member): Promise<void> {
     const { api } = this.sim
     await this.open(root, [])
@@ -94,7 +98,7 @@ export class Groups implements ExtraWorkload {
     }
     await api.sim.pause(Math.max(0, cancelMs - api.nowMs))
     await this.cancel(root, root.awaited)
-    // Too many to be counted again and again.
+    // Recount these children once and then forget them, because they are too many to recount often.
     this.checker.recount()
     for (const { body } of root.awaited.slice(soon.length)) this.checker.members.delete(body)
   }
@@ -104,7 +108,7 @@ export class Groups implements ExtraWorkload {
     await this.until(() => this.recordOf(root)?.endReason === 'WAIT_TIMEOUT')
   }
 
-  /** A dead letter of the first group ends again while a second one has the id. */
+  /** Redrives a child of a deleted group while a second group is using the same id. */
   private async reused(first: Member): Promise<void> {
     const taskId = idOf(first.key)
     const doomed = this.child(first, 'doomed')
@@ -122,7 +126,7 @@ export class Groups implements ExtraWorkload {
     await this.complete(second, [second, ...second.awaited])
   }
 
-  /** Neither its retention nor a deletion, as by the trimmer, takes a child before its parent. */
+  /** Checks that neither retention nor a deletion removes a child before its parent has ended. */
   private async retained(root: Member): Promise<void> {
     const child = this.child(root, 'brief')
     await this.open(root, [child])
@@ -132,9 +136,12 @@ export class Groups implements ExtraWorkload {
     await this.complete(root, [root])
   }
 
-  // ---- their steps
+  // The following methods are the steps that the scripts share.
 
-  /** Over several calls: children that follow each other or start one more, and an inner group. */
+  /**
+   * Builds a family over several calls, with dependencies between children, a nested group, and
+   * tasks that add a child while they run.
+   */
   private async build(root: Member): Promise<Member[]> {
     const { prng, sim } = this.sim.api
     const children: Member[] = []
@@ -161,7 +168,10 @@ export class Groups implements ExtraWorkload {
     return [...members, ...parts]
   }
 
-  /** The call races the receiver's answer. Once a later attempt is there, its token is stale. */
+  /**
+   * Adds a child from a running attempt, in a race with the receiver's response. It also tries the
+   * token of an earlier attempt, which must be refused.
+   */
   private async start(member: Member, part: Member, token: number): Promise<void> {
     const { api, violated } = this.sim
     const isAdded = async (child: Member, leaseToken: number): Promise<boolean> => {

@@ -1,6 +1,5 @@
-// The queue of a client and its concurrency keys: made, paused, resumed, purged, deleted.
-// Owns: between which moments nothing of them may start.  Does not: look at what started
-// (checkers/starts.ts).
+// Creates, pauses, resumes, purges and deletes a simulated client's queue, and pauses and resumes
+// its concurrency keys. It records the paused periods (holds) for checkers/starts.ts.
 
 import type { HoldStory, TaskWrite } from '../history.ts'
 import { waitForOperation } from './bulk.ts'
@@ -10,7 +9,7 @@ const concurrencyKeys = ['k1', 'k2'] as const
 
 export class Holds {
   private readonly book: TaskBook
-  /** A queue that was deleted, or not. */
+  /** A queue whose deletion has an unknown outcome. */
   private doubtful: HoldStory | undefined
   private readonly queueId: string
 
@@ -19,7 +18,7 @@ export class Holds {
     this.queueId = `q${book.api.number}`
   }
 
-  /** Without a queue its client makes its tasks in `default`. */
+  /** Creates the client's queue. Until that succeeds, the client uses the queue `default`. */
   async make(): Promise<void> {
     const { api } = this.book
     const request = { queue: { queueId: this.queueId } }
@@ -66,7 +65,7 @@ export class Holds {
     const told = await api.write(`QueueService/Pause${what}`, request)
     api.say(`pause ${story.name}: ${told.outcome}`)
     if (told.outcome !== 'done') {
-      // It may hold all the same: nothing is said about what may start, and it is resumed.
+      // The pause may have taken effect anyway. Record no paused period, and resume to be safe.
       if (told.outcome !== 'unknown') return
       story.mayBeHeld = true
       await this.resume(story, what, named)
@@ -86,12 +85,12 @@ export class Holds {
     if (told.outcome === 'done') api.sim.history.wasDone(`resume${what}`)
   }
 
-  /** Cancels what waits. */
+  /** Cancels the queue's waiting tasks. */
   private async purge(): Promise<void> {
     await this.cancelAll('purge', 'QueueService/PurgeQueue', { queueId: this.queueId })
   }
 
-  /** With its tasks; and a new one of its name, which is not paused. */
+  /** Deletes the queue with its tasks. A later turn creates a new, unpaused queue with its name. */
   private async removeAndMake(queue: HoldStory): Promise<void> {
     const { api } = this.book
     const { history } = api.sim
@@ -105,14 +104,14 @@ export class Holds {
     const request = { queueId: this.queueId, force: true, allowMissing: true }
     const isDone = await this.cancelAll('cancel', 'QueueService/DeleteQueue', request)
     if (isDone) history.wasDone('deleteQueue')
-    // It may be there all the same, with all that held in it.
+    // The queue may still exist, with all its pauses.
     else {
       this.doubtful = queue
       for (const story of held) story.mayBeHeld = true
     }
   }
 
-  /** An operation over the tasks of the queue. */
+  /** Runs a bulk operation on the queue's tasks. Returns true if it succeeded. */
   private async cancelAll(
     type: 'purge' | 'cancel',
     method: string,
@@ -130,7 +129,7 @@ export class Holds {
     return isOver
   }
 
-  /** Nothing stays held when its client goes. */
+  /** Resumes everything that may still be paused when the client finishes. */
   async end(): Promise<void> {
     const { history } = this.book.api.sim
     const queue = this.queue ?? this.doubtful
@@ -142,7 +141,7 @@ export class Holds {
   }
 }
 
-/** Or may be: a pause without an answer may come behind the resumption that followed it. */
+/** An unanswered pause counts too, because it may arrive after the resume that followed it. */
 const mayBeHeld = (story: HoldStory): boolean => isHeld(story) || story.mayBeHeld === true
 
 function isHeld({ spans }: HoldStory): boolean {

@@ -1,7 +1,5 @@
-// Tasks of two queues that are due at one moment: one may start few a second, the other one may
-// have few under way.
-// Owns: the queues, their tasks, and how many of them may start when.  Does not: know how limits
-// are divided among shards.
+// A simulation workload for queue limits. Many tasks fall due at once in two queues, one with a
+// rate limit and one with a concurrency limit, and neither limit may be exceeded.
 
 import type { Arrival } from '../receivers.ts'
 import { ExtraTasks, type ExtraWorkload, type WorkloadContext } from './extra-workload.ts'
@@ -16,16 +14,16 @@ const queues = {
   narrow: { maxConcurrentDispatches: concurrentMax },
 } as const
 type QueueId = keyof typeof queues
-/** Until every node knows the queues, and all their tasks are there. */
+/** The lead time lets every node learn of the queues, and lets all tasks be created. */
 const aheadMs = 6_000
-/** What a rate may be passed by, in hundredths; and what its homes give may be used later. */
+/** The rate may be exceeded by this percentage, and a shard may use its permits a little later. */
 const slackPercent = 5
 const usedLaterMs = 100
 
 export class Limited implements ExtraWorkload {
   private readonly sim: WorkloadContext
   readonly tasks: ExtraTasks
-  /** Attempts of a queue that are under way, by the newest replica of each shard. */
+  /** Counts a queue's running attempts on the most advanced replica of each shard. */
   private readonly underWay: (queue: string) => number
   /** When the attempt under this token of the task's shard began. */
   private readonly beganMs: (key: string, token: number) => number
@@ -68,7 +66,7 @@ export class Limited implements ExtraWorkload {
       violated(`${count} attempts of a queue that may have ${concurrentMax}`)
   }
 
-  /** In each span that begins with a start, what the rate allows in it, and one burst. */
+  /** Checks that no interval has more starts than the rate allows, plus one burst. */
   judge(): void {
     const { violated, api } = this.sim
     const began = this.startsOf('paced')

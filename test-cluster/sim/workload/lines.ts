@@ -1,6 +1,5 @@
-// Tasks with ordering keys: one client makes them one after the other, each due no earlier than the
-// one before.
-// Owns: the tasks, and their order as receivers see it.  Does not: judge what one task alone shows.
+// A simulation workload for ordering keys. It creates the tasks of each key (a line) one after
+// another, each due no earlier than the previous one, and checks that they run in that order.
 
 import type { Arrival } from '../receivers.ts'
 import {
@@ -16,7 +15,7 @@ const perKeyMax = 25
 export class Lines implements ExtraWorkload {
   private readonly sim: WorkloadContext
   readonly tasks: ExtraTasks
-  /** By key, as they were acknowledged: what is in doubt may come at any place. */
+  /** The acknowledged tasks of each key. A task with an unknown outcome may run at any position. */
   private readonly lines = new Map<string, ExtraTask[]>()
 
   constructor(sim: WorkloadContext) {
@@ -45,7 +44,7 @@ export class Lines implements ExtraWorkload {
     this.tasks.arrived(arrival)
   }
 
-  /** Tokens of a shard grow: one that came first has no grant after the first of the next. */
+  /** Checks that a task's last grant precedes the next task's first. Tokens give that order. */
   judge(): void {
     const { violated, api } = this.sim
     for (const [key, line] of this.lines) {

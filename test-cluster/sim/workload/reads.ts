@@ -1,5 +1,5 @@
-// What a client reads: single tasks, linearizable or not, lists page by page, counts.
-// Owns: the requests.  Does not: judge what they show (checkers/readings.ts).
+// The reads of a simulated client: single tasks (linearizable or stale), paged lists and counts.
+// checkers/readings.ts checks the results.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { TaskStory } from '../history.ts'
@@ -15,12 +15,12 @@ export class Reads {
     this.api = api
   }
 
-  /** Any task of the simulation: most have another owner. */
+  /** Reads a random task of any client. */
   async get(how: { readonly isStale: boolean }): Promise<void> {
     const { api } = this
     const stories = [...api.sim.history.tasks.values()]
     if (stories.length === 0) return
-    // The newest change most: what can be wrong is there.
+    // Prefer recent tasks, which change most and are the likeliest to expose a bug.
     const recent = stories.slice(-20)
     await this.read(api.prng.pick(api.prng.range(0, 2) === 0 ? recent : stories), how)
   }
@@ -65,7 +65,7 @@ export class Reads {
         return
       }
     } catch {
-      // A list that broke off proves nothing.
+      // An incomplete list cannot be checked.
     }
   }
 
@@ -81,7 +81,7 @@ export class Reads {
       const { count, lowerBound } = answer as { count: string; lowerBound: boolean }
       readings.counted(Number(count), { invokedMs, owner, isBound: lowerBound })
     } catch {
-      // No answer, no proof.
+      // A failed call leaves nothing to check.
     }
   }
 }

@@ -1,6 +1,5 @@
-// How one client calls: through any node, repeating what got no answer under the same request id,
-// until the outcome is known or it gives up.
-// Owns: request ids, what an answer is worth.  Does not: know any method.
+// Sends a simulated client's calls to random nodes. It retries a write under the same request id
+// until the outcome is known or it gives up, and classifies the result as done, refused or unknown.
 
 import type { NodeId } from '#base/brand'
 import type { Prng } from '#base/prng'
@@ -12,7 +11,7 @@ import type { Trace } from '../trace.ts'
 
 export interface ClientContext {
   readonly plan: Pick<SimulationPlan, 'seed' | 'clients' | 'thinkMs' | 'schedules' | 'work'>
-  /** Where tasks go, and what is told of them. */
+  /** The webhook URLs for tasks and for their callbacks. */
   readonly targets: { readonly task: string; readonly callback: string }
   readonly history: History
   readonly trace: Pick<Trace, 'say'>
@@ -23,7 +22,7 @@ export interface ClientContext {
   /** Rejects when there is no answer, or a refusal. */
   readonly call: (node: NodeId, method: string, request: object) => Promise<object>
   readonly violated: (what: string) => void
-  /** The term of the metadata group, whose leader runs operations. Absent: unknown. */
+  /** Returns the term of the metadata group, whose leader runs bulk operations, if it is known. */
   readonly directoryTerm?: () => number
 }
 
@@ -32,9 +31,11 @@ export const lostCallMessage = 'lost on the way'
 
 /** Tries of one write before its outcome counts as unknown. */
 const triesMax = 6
-/** Some clients give up after the first answer that is lost. */
+/**
+ * After each try with an unknown outcome, the client gives up with a chance of one in this many.
+ */
 const givesUpOneIn = 12
-/** Of what has to succeed in the end: until long after everything is healed. */
+/** A write that must succeed (`isFirm`) is retried until long after all faults are healed. */
 const firmTriesMax = 400
 
 export type Told =
@@ -42,7 +43,7 @@ export type Told =
       readonly answer: object
       readonly outcome: 'done'
       readonly requestId: string
-      /** A try before had no answer: it may have been the one that did it. */
+      /** True if an earlier try got no answer, so that the write may have taken effect then. */
       readonly mayBeOlder?: boolean
     }
   | {
@@ -79,7 +80,9 @@ export class RecordingClient {
     return `c${this.number}-r${this.serial}`
   }
 
-  /** One write, repeated under its request id until its outcome is known or hope is given up. */
+  /**
+   * Sends a write, and retries it under its request id until the outcome is known or it gives up.
+   */
   async write(
     method: string,
     request: object,
@@ -123,7 +126,7 @@ export class RecordingClient {
     return { metadata: {}, ...failed }
   }
 
-  /** One call, once, through any node. */
+  /** Sends a call to a random node, without retries. */
   call(method: string, request: object): Promise<object> {
     return this.callAt(this.prng.pick(this.sim.nodes), method, request)
   }
@@ -134,7 +137,7 @@ export class RecordingClient {
   }
 }
 
-/** Operations have it among their options. */
+/** Adds the request id, which bulk operations take inside their `options`. */
 function withRequestId(method: string, request: object, requestId: string): object {
   if (!/\/(?:Bulk|Purge|RedriveDeadLetters)/.test(method)) return { ...request, requestId }
   const { options = {} } = request as { options?: object }

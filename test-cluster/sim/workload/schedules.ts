@@ -1,6 +1,6 @@
-// The schedules of a client: made with every policy, changed, paused, resumed, run by hand,
-// backfilled, deleted.
-// Owns: their stories.  Does not: know what their times ought to be (checkers/occurrences.ts).
+// Creates a simulated client's schedules with random policies, and updates, pauses, resumes,
+// triggers, backfills and deletes them. It records each schedule's history (story) for
+// checkers/occurrences.ts.
 
 import { isInDoubt, type Rule, type ScheduleStory, specOf } from '../schedule-story.ts'
 import { waitForOperation } from './bulk.ts'
@@ -126,7 +126,7 @@ export class Schedules {
     return key.slice('default/'.length)
   }
 
-  /** Its times, or what its runs carry, or both. */
+  /** Changes the schedule's payload, and usually its times as well. */
   private async update(story: ScheduleStory): Promise<void> {
     const { api } = this
     const { definitions } = story
@@ -160,7 +160,7 @@ export class Schedules {
     const told = await api.write('ScheduleService/PauseSchedule', request)
     this.settle(change, told, `pause schedule ${this.idOf(story)}`)
     if (told.outcome === 'done') api.sim.history.wasDone('pauseSchedule')
-    // Nothing stays paused that nobody knows of.
+    // The pause may have taken effect, so make sure that the schedule does not stay paused.
     else if (told.outcome === 'unknown') await this.resume(story, { isFirm: true })
   }
 
@@ -188,7 +188,7 @@ export class Schedules {
     api.sim.history.wasDone('triggerSchedule')
   }
 
-  /** The last few seconds, so that not all of it had run. */
+  /** Backfills five recent seconds, some of whose occurrences may not have run. */
   private async backfill(story: ScheduleStory): Promise<void> {
     const { api } = this
     const untilMs = Math.floor(api.nowMs - api.prng.range(1_000, 4_000))
@@ -219,7 +219,7 @@ export class Schedules {
       await api.call('ScheduleService/GetSchedule', request)
       api.sim.history.wasDone('readSchedule')
     } catch {
-      // Another time.
+      // A failed read needs no retry.
     }
   }
 
@@ -234,7 +234,7 @@ export class Schedules {
     if (told.outcome === 'done') api.sim.history.wasDone('deleteSchedule')
   }
 
-  /** Nothing stays paused when its client goes; some are deleted. */
+  /** Resumes all paused schedules when the client finishes, and deletes some at random. */
   async end(): Promise<void> {
     for (const story of this.own) {
       if (story.deletion !== undefined) continue
@@ -242,7 +242,7 @@ export class Schedules {
       // A resume that was given up during an outage has left the schedule paused, too.
       const mayBePaused = last?.type === 'pause' || last?.outcome === 'refused'
       if (mayBePaused) await this.resume(story, { isFirm: true })
-      // Runs that wait for the one before them end with their schedule.
+      // Delete buffering schedules more often, to test that their buffered runs end with them.
       const oneIn = story.overlap.startsWith('BUFFER') ? 2 : 8
       if (!isInDoubt(story) && this.api.prng.range(0, oneIn) === 0) await this.remove(story)
     }

@@ -1,6 +1,5 @@
-// Tasks whose receivers answer 202 and report later: soon, at the last moment, or never.
-// Owns: the tasks, the reports, which of them have to count.  Does not: answer the request
-// (receivers.ts).
+// A simulation workload in which receivers take attempts over: they answer 202 and report the
+// outcome soon, near the deadline, or never. It checks that exactly the valid reports count.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { type Arrival, reportWithinMs } from '../receivers.ts'
@@ -12,13 +11,13 @@ import {
 } from './extra-workload.ts'
 
 const tasksMax = 40
-/** A report that is on its way so long before the deadline comes in time. */
+/** A report that is sent this long before the deadline must be accepted. */
 const marginMs = 1_000
 
 export class Takeovers implements ExtraWorkload {
   private readonly sim: WorkloadContext
   readonly tasks: ExtraTasks
-  /** The token under which a report was taken, by body. */
+  /** For each task's body, the token under which a report was accepted. */
   private readonly taken = new Map<string, number>()
 
   constructor(sim: WorkloadContext) {
@@ -51,7 +50,7 @@ export class Takeovers implements ExtraWorkload {
     const { api, isCalm, violated } = this.sim
     const { history } = api.sim
     const afterMs = api.prng.pick([0, 5, 300, 1_500, reportWithinMs - 2 * marginMs, Infinity])
-    // Never: its deadline ends the attempt, and there is another one.
+    // Without a report, the attempt ends at its deadline and is retried.
     if (afterMs === Infinity) return
     await api.sim.pause(afterMs)
     const request = {
@@ -80,7 +79,7 @@ export class Takeovers implements ExtraWorkload {
     }
   }
 
-  /** What was taken is the end, and its result is on record. */
+  /** Checks that each accepted report completed its task and is stored as the result. */
   judge(): void {
     const { recordOf, violated } = this.sim
     for (const { body, key } of this.tasks.sure()) {

@@ -1,5 +1,5 @@
-// The tasks of one client: their stories, and how what it is told gets into them.
-// Owns: making tasks up, settling writes.  Does not: choose what to do (client.ts).
+// Keeps track of one simulated client's tasks. It generates new tasks, and records each write and
+// its outcome in the task's history (its story).
 
 import { definitionNow, isKnown, type TaskStory, type TaskWrite } from '../history.ts'
 import type { RecordingClient, Told } from './recording-client.ts'
@@ -7,14 +7,14 @@ import { duration, isEnd, timestamp, type WireTask } from './wire.ts'
 
 const roundMs = 500
 const dueAheadMsMax = 6_000
-/** What operations by filter choose among. */
+/** The label values by which bulk operations select tasks. */
 const groups = ['a', 'b', 'c'] as const
 const concurrencyKeys = ['', '', 'k1', 'k2'] as const
-/** Nothing is removed while a simulation lives. */
+/** The retention is long enough that no task expires during a simulation. */
 export const retention = duration(86_400_000)
 const backoff = { minBackoff: duration(200), maxBackoff: duration(2_000) }
 
-/** The call that a write was, so that it can be repeated. */
+/** The request behind a write, which is kept so that it can be repeated. */
 export interface LastCall {
   readonly method: string
   readonly request: object
@@ -37,12 +37,16 @@ export class TaskBook {
     this.api = api
   }
 
-  /** Tasks that may be changed: nothing is in doubt, and they are there. */
+  /**
+   * Returns the tasks that may be changed: they exist, and all their writes have known outcomes.
+   */
   open(): TaskStory[] {
     return this.own.filter((story) => isKnown(story) && this.isThere(story))
   }
 
-  /** All that an operation by filter may find: in doubt, or without a name yet. */
+  /**
+   * Returns the tasks that a bulk operation may find, including those whose creation is uncertain.
+   */
   maybeThere(fits: (story: TaskStory) => boolean): TaskStory[] {
     const { history } = this.api.sim
     const unnamed = [...history.unnamed.values()].filter(({ owner }) => owner === this.api.number)
@@ -55,7 +59,7 @@ export class TaskBook {
     return isMade && !writes.some(({ type, outcome }) => type === 'delete' && outcome === 'done')
   }
 
-  /** One to change; those that the word fits first. */
+  /** Picks a task to change, usually one that satisfies `fits`. */
   pick(fits: (story: TaskStory) => boolean): TaskStory | undefined {
     const { prng } = this.api
     const open = this.open()
@@ -71,7 +75,7 @@ export class TaskBook {
     const taskId = `w${plan.seed}-c${number}-${this.serial}`
     const { tellsOneIn } = plan.work
     const tells = how.isNamed && tellsOneIn > 0 && prng.range(0, tellsOneIn) === 0
-    // A callback has the labels and the queue of its task: what cancels by these cancels it, too.
+    // Callbacks inherit their task's labels and queue, so keep such tasks away from bulk cancels.
     const hasQueue = !tells && history.queues.has(`q${number}`) && prng.range(0, 2) === 0
     const story: TaskStory = {
       key: how.isNamed ? `default/${taskId}` : '',
@@ -79,9 +83,9 @@ export class TaskBook {
       owner: number,
       queue: hasQueue && how.isNamed ? `q${number}` : 'default',
       concurrencyKey: hasQueue && how.isNamed ? prng.pick(concurrencyKeys) : '',
-      // What meets a dedupe key may take the place of what holds it, with its labels.
+      // Deduplicated tasks all have the same label, because one may replace another's definition.
       group: tells ? 'told' : how.isNamed ? prng.pick(groups) : groups[0],
-      // So does its guarantee.
+      // For the same reason, they all have the same delivery guarantee.
       atMostOnce: how.isNamed && prng.range(0, 6) === 0,
       tells,
       dedupeKey: how.dedupeKey ?? '',
@@ -101,7 +105,7 @@ export class TaskBook {
     return story
   }
 
-  /** Half of them are round: tasks of many clients are due together, and granted by one entry. */
+  /** Draws a due time. Half are rounded, so that many tasks are granted in the same log entry. */
   someTime(): number {
     const { prng, nowMs } = this.api
     const aheadMs = prng.pick([0, 50, 500, 2_000, dueAheadMsMax])
@@ -136,7 +140,7 @@ export class TaskBook {
     return write
   }
 
-  /** It is due by now, whatever its time was. */
+  /** Returns the task's definition after a request to run it now. */
   dueNow(story: TaskStory): {
     readonly body: string
     readonly dueMs: number
@@ -177,7 +181,7 @@ export class TaskBook {
     }
   }
 
-  /** Does a write of one task and notes what came of it. */
+  /** Sends a write for one task and records its outcome. */
   async send(story: TaskStory, write: TaskWrite, method: string, request: object): Promise<Told> {
     const told = await this.api.write(method, request)
     this.settle(story, write, told)
@@ -200,7 +204,7 @@ export class TaskBook {
     const { task, inFlightAttempt } = told.answer as WriteAnswer
     write.inFlightAttempt = inFlightAttempt?.attemptNumber ?? 0
     if (write.type === 'cancel' && task?.state !== 'TASK_STATE_CANCELLED') {
-      // A task that has ended is the answer as it is: nothing was cancelled.
+      // The task had already ended and was returned unchanged, so record the cancel as refused.
       write.outcome = 'refused'
       write.code = 'TASK_ENDED'
       if (task !== null && task !== undefined && !isEnd(task.state)) {

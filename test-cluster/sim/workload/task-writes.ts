@@ -1,6 +1,5 @@
-// What a client does to single tasks: makes, changes, cancels, deletes, starts them anew; and says
-// the same thing twice.
-// Owns: the requests, and what their refusals must be.  Does not: judge deliveries (checkers/).
+// A simulated client's writes to individual tasks: it creates, changes, cancels, deletes and
+// redrives them. It also repeats requests to check that they are idempotent.
 
 import { definitionNow, type TaskStory } from '../history.ts'
 import type { LastCall, TaskBook } from './task-book.ts'
@@ -15,7 +14,7 @@ interface BatchAnswer {
   }[]
 }
 
-/** A batch cancels fewer than this. */
+/** The exclusive upper bound on the tasks in a batch cancellation. */
 const cancelsMax = 6
 
 export class TaskWrites {
@@ -168,7 +167,7 @@ export class TaskWrites {
     if (told.outcome === 'done') book.api.sim.history.wasDone('retry')
   }
 
-  /** With another payload. */
+  /** Redrives a dead letter with a new payload. */
   async redrive(): Promise<void> {
     const { book } = this
     const story = book.pick(({ stateSeen }) => stateSeen === 'TASK_STATE_FAILED')
@@ -180,9 +179,9 @@ export class TaskWrites {
     await book.send(story, write, 'QueueService/RedriveDeadLetter', request)
   }
 
-  // --------------------------------------------------------------------------------- said twice
+  // The following methods test request ids.
 
-  /** The last write of a task again, under its request id: the same answer, and nothing happens. */
+  /** Repeats a task's last write under the same request id, which must give the same answer. */
   async repeat(): Promise<void> {
     const { book } = this
     const { api } = book
@@ -214,7 +213,7 @@ export class TaskWrites {
     }
   }
 
-  /** Its creation's request id with other content. */
+  /** Reuses a creation's request id with a different payload, which must be refused. */
   async reuse(): Promise<void> {
     const { book } = this
     const { api } = book

@@ -1,5 +1,5 @@
-// One tenant with many due tasks, and others with a few that came later, in one queue.
-// Owns: the tasks, and how long the few may wait.  Does not: know shards' lanes.
+// A simulation workload for fairness keys. One tenant creates many tasks in a queue, and two others
+// then add a few with the same due time. The small tenants must not wait behind the large one.
 
 import type { Arrival } from '../receivers.ts'
 import {
@@ -12,7 +12,7 @@ import {
 const manyCount = 90
 const fewCount = 5
 const few = ['b', 'c'] as const
-/** Until all of them are there: they are due at one moment. */
+/** The lead time lets all tasks be created before they fall due. */
 const aheadMs = 12_000
 
 export class Tenants implements ExtraWorkload {
@@ -22,7 +22,7 @@ export class Tenants implements ExtraWorkload {
   private readonly shardOf: (key: string) => number
   private readonly byTenant = new Map<string, ExtraTask[]>()
 
-  /** `atOnce`: attempts that all nodes together have under way. */
+  /** `atOnce` is the number of attempts that all nodes together can run. */
   constructor(
     sim: WorkloadContext,
     of: { readonly atOnce: number; readonly shardOf: (key: string) => number },
@@ -53,7 +53,10 @@ export class Tenants implements ExtraWorkload {
     this.tasks.arrived(arrival)
   }
 
-  /** In a shard the n-th of the few has n of the many before it, and what a step takes. */
+  /**
+   * Checks that, on each shard, a small tenant's nth task starts after at most n tasks of the large
+   * tenant, plus a margin for attempts that are granted together.
+   */
   judge(): void {
     if (!this.sim.isCalm) return
     const many = this.firstTokens('a')
@@ -73,7 +76,9 @@ export class Tenants implements ExtraWorkload {
     }
   }
 
-  /** By shard, ascending: tokens of a shard grow. */
+  /**
+   * Returns the first token of each of a tenant's tasks, by shard and in the order of the grants.
+   */
   private firstTokens(tenant: string): Map<number, number[]> {
     const found = new Map<number, number[]>()
     for (const { key, arrivals } of this.byTenant.get(tenant) ?? []) {

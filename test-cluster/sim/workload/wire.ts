@@ -1,5 +1,5 @@
-// What clients of a simulation send and read: times of the simulation as the API has them, tasks as
-// it tells them. Owns: the shapes.  Does not: call anything.
+// The API messages that simulated clients use, and conversions between simulation time and protobuf
+// timestamps.
 
 import { epochMs } from '../machine-clock.ts'
 
@@ -8,7 +8,7 @@ export interface WireTimestamp {
   readonly nanos?: number
 }
 
-/** Of a task as the API shows it. */
+/** The fields of an API task that the checkers read. */
 export interface WireTask {
   readonly taskId: string
   readonly version: string
@@ -41,14 +41,14 @@ export interface WireOperation {
   readonly failedCount: string
 }
 
-/** A simulation's time as the API wants it. */
+/** Converts a simulation time to a protobuf timestamp. */
 export function timestamp(trueMs: number): WireTimestamp {
   const ms = epochMs + trueMs
   const seconds = Math.floor(ms / 1_000)
   return { seconds: String(seconds), nanos: (ms - seconds * 1_000) * 1_000_000 }
 }
 
-/** A time of the API as the simulation's; undefined: none was told. */
+/** Converts a protobuf timestamp, if there is one, to simulation time. */
 export function msOf(value: WireTimestamp | null | undefined): number | undefined {
   if (value === undefined || value === null) return undefined
   return Number(value.seconds ?? 0) * 1_000 + Math.round((value.nanos ?? 0) / 1_000_000) - epochMs

@@ -1,6 +1,5 @@
-// Workers of a simulation, and the tasks that they are there for: good ones, slow ones, some that
-// report when their lease is long gone, and some that are never heard of again.
-// Owns: what they do.  Does not: judge what they are given (checkers/leases.ts).
+// The simulated workers and the tasks for them. A worker may finish promptly, run slowly, report
+// long after its lease has expired, or abandon a task. checkers/leases.ts checks their leases.
 
 import type { NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -19,7 +18,7 @@ import { duration, timestamp, type WireTimestamp } from './wire.ts'
 const tasksMax = 40
 const queue = 'default'
 const batchEveryMs = 3_000
-/** The shortest that the API takes. */
+/** The shortest lease TTL that the API accepts. */
 const ttlMs = 5_000
 
 const manners = ['works', 'works', 'works', 'slow', 'zombie', 'vanishes', 'puts off'] as const
@@ -32,11 +31,11 @@ interface Assigned {
 
 export interface WorkersContext {
   readonly leases: LeaseChecker
-  /** In the end. */
+  /** Returns a task's record for the final checks. */
   readonly recordOf: (key: string) => TaskRecord | undefined
-  /** Now; undefined: there is no such task. */
+  /** Returns a task's current state, or undefined if it does not exist. */
   readonly stateOf: (key: string) => string | undefined
-  /** By how much the healthy clocks may be ahead of the truth. */
+  /** Returns how far healthy clocks may be ahead of the true time. */
   readonly aheadMsMax: () => number
 }
 
@@ -44,7 +43,7 @@ export class Workers {
   private readonly api: RecordingClient
   private readonly sim: WorkersContext
   private readonly count: number
-  /** When they are due, by key; acknowledged ones have to be done in the end. */
+  /** The due time of each task, including those whose creation was not acknowledged. */
   private readonly dueMs = new Map<string, number>()
   private readonly acknowledged = new Set<string>()
   /** The successes that the shard has answered, of the workers that set `acceptLate`. */
@@ -59,8 +58,8 @@ export class Workers {
   }
 
   /**
-   * What was made is done when no more is made, too. Workers stay until they are sent home: a
-   * creation that nobody was told of may still come true.
+   * Creates tasks until `isOver`, and runs the workers until `isAllDone`. The workers must stay for
+   * longer, because an unanswered creation may still take effect.
    */
   async run(isOver: () => boolean, isAllDone: () => boolean = () => false): Promise<void> {
     if (this.count === 0) return
@@ -71,7 +70,7 @@ export class Workers {
     await Promise.all([this.create(), ...workers])
   }
 
-  /** '' when all that was to be done is done. */
+  /** Describes an unfinished task, or returns '' if all have ended. */
   whatIsOpen(): string {
     for (const key of this.dueMs.keys()) {
       const state = this.sim.stateOf(key)
@@ -100,7 +99,7 @@ export class Workers {
       const taskId = `work-${this.dueMs.size + 1}`
       const key = `default/${taskId}`
       const someMs = Math.ceil(api.nowMs) + prng.pick([0, 0, 500, 3_000])
-      // Every other one is due together with some more: workers get them in batches.
+      // Round every second due time, so that workers receive batches.
       const isOfBatch = this.dueMs.size % 2 === 1
       const dueMs = isOfBatch ? Math.ceil(someMs / batchEveryMs) * batchEveryMs : someMs
       this.dueMs.set(key, dueMs)
@@ -130,7 +129,7 @@ export class Workers {
     }
   }
 
-  /** A call without an answer is made again, and finds what it was given before (WORKER-6). */
+  /** Polls for tasks. A retry of an unanswered poll gets the same assignments (WORKER-6). */
   private async ask(worker: string): Promise<WorkLease[]> {
     const { api } = this
     this.serial += 1
@@ -174,7 +173,7 @@ export class Workers {
     return lease
   }
 
-  /** All of a batch at the same time, and so it is reported, to one node. */
+  /** Runs a batch concurrently, and reports all its results to the same node at once. */
   private async workTogether(leases: readonly WorkLease[]): Promise<void> {
     const { api } = this
     await api.sim.pause(api.prng.range(5, 500))
@@ -220,8 +219,8 @@ export class Workers {
   }
 
   /**
-   * Longer than a lease, which is renewed meanwhile, unless the way to the cluster is cut; it stops
-   * when it can not trust its lease any more.
+   * Works for two lease TTLs and sends heartbeats. Sometimes it acts as if it were cut off and
+   * stops renewing. It stops working when it can no longer rely on its lease.
    */
   private async workLong(lease: WorkLease): Promise<void> {
     const { api, sim } = this
@@ -250,7 +249,7 @@ export class Workers {
     }
   }
 
-  /** It reports at the worst moment: when another one runs the task, if one does in time. */
+  /** Waits for the worst moment to report: when another worker is running the task. */
   private async outstay(lease: WorkLease): Promise<void> {
     const { api, sim } = this
     await api.sim.pause(ttlMs)
@@ -285,8 +284,9 @@ export class Workers {
       } catch (error) {
         if (isStale(error)) {
           history.saw('late report refused')
-          // Nodes ask each other again as well, and of what was put off or given back the shard
-          // knows only the last (shard/work-results.ts).
+          // Nodes also retry forwarded calls, and the shard remembers only the latest snooze or
+          // release (shard/work-results.ts). So even a first report may be refused once the task
+          // was reassigned.
           const mayBeForgotten = method !== 'CompleteTask' && sim.leases.wasGivenOn(lease)
           sim.leases.lost(lease, api.nowMs, isFirst && !mayBeForgotten)
           return tries
