@@ -165,12 +165,12 @@ function whatIsOpen(
       continue
     }
     if (!endStates.includes(record.state)) return `${story.key} is ${record.state}`
-    const untold = by.callbacks.whatIsOpen(story, record)
+    const untold = by.callbacks.describeUnfinished(story, record)
     if (untold !== '') return untold
   }
   for (const story of history.schedules.values()) {
     story.checkedMs = 0
-    const open = by.occurrences.whatIsOpen(story, untilMs)
+    const open = by.occurrences.describeUnfinished(story, untilMs)
     if (open !== '') return open
   }
   return ''

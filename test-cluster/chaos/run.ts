@@ -137,7 +137,7 @@ class Run {
     const work = {
       weights: workKinds.map((kind) => [kind, weightOf(kind, options.batchMax)] as const),
       attempts: [30, 30, 1],
-      tellsOneIn: 5,
+      callbacksOneIn: 5,
       tasksMax: options.batchMax * 2_000,
       batchMax: options.batchMax,
     }
@@ -218,7 +218,7 @@ class Run {
         // Nodes that have just come back may not answer yet.
         const seen = await lookAtTasks(client).catch(() => undefined)
         if (seen !== undefined) this.states = seen.states
-        if (seen?.open === 0 && this.workers.whatIsOpen() === '') return
+        if (seen?.open === 0 && this.workers.describeUnfinished() === '') return
         await delay(1_000)
       }
     } finally {

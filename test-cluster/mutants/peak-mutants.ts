@@ -1,4 +1,4 @@
-// Mutants of what waits in a peak, and of what lets callers go first.
+// Mutants of the code that postpones work during a peak and gives API calls priority.
 
 import type { Mutant } from './mutant.ts'
 

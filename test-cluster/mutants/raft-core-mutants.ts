@@ -424,8 +424,8 @@ export const raftCoreMutants: readonly Mutant[] = [
     effect: 'a slow follower is flooded with bytes',
   },
   {
-    // Neither half of the question that is asked of each alone: a replicating follower that lacks
-    // entries has some in flight, and one with none in flight holds all.
+    // This removes the whole check, because either half of it implies the other: a replicating
+    // follower that lacks entries has some in flight, and one with none in flight has them all.
     id: 'sleeps-while-behind',
     rule: 'HOST-5',
     file: 'raft/core/quiescence.ts',

@@ -160,8 +160,8 @@ export const raftHostMutants: readonly Mutant[] = [
     effect: 'chunks of a leader that is none take the place of a newer one’s',
   },
   {
-    // Here, and not where a flush looks whether the machine is still its own: an install waits for
-    // the flush that is under way, and no other one begins before it is done.
+    // Mutating the flush's own check for a replaced state machine would have no effect. An install
+    // waits for the running flush, and no other flush begins until the install is done.
     id: 'install-over-flush',
     rule: 'PITFALL-16',
     file: 'raft/host/handle.ts',

@@ -263,8 +263,8 @@ export const schedulerMutants: readonly Mutant[] = [
     effect: 'the executor takes more than it can do (Dapr 1.18.3)',
   },
   {
-    // Not at the place where the leader starts what was granted: a task whose grant was refused has
-    // no lease of this session that nothing runs under, so nothing would start there either.
+    // Mutating the place where the leader starts granted attempts would have no effect. A task
+    // whose grant was refused has no unused lease of this session, so it would not start there.
     id: 'foreign-lease-started',
     rule: 'LEADER-2, S-06',
     file: 'engine/scheduler/executor-session.ts',

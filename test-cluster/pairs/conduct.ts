@@ -54,20 +54,20 @@ export class Application {
   }
 
   private answerTo(triesBefore: number): Answer {
-    const { conduct } = this.c
+    const { behaviour } = this.c
     const isBroken = this.now() < timetable.recovered
-    if (conduct === 'fails twice' && triesBefore < 2) return 'error'
-    if (conduct === 'keeps failing' && isBroken) return 'error'
-    if (conduct === 'refuses' && isBroken) return 'refusal'
-    if (conduct === 'asks to wait' && triesBefore === 0) return 'wait'
-    return conduct === 'snoozes' && triesBefore === 0 ? 'snooze' : 'success'
+    if (behaviour === 'fails twice' && triesBefore < 2) return 'error'
+    if (behaviour === 'keeps failing' && isBroken) return 'error'
+    if (behaviour === 'refuses' && isBroken) return 'refusal'
+    if (behaviour === 'asks to wait' && triesBefore === 0) return 'wait'
+    return behaviour === 'snoozes' && triesBefore === 0 ? 'snooze' : 'success'
   }
 
   private secondsOf(triesBefore: number): number {
-    const { conduct } = this.c
+    const { behaviour } = this.c
     if (this.now() >= timetable.resumed) return quick
-    if (conduct === 'hangs once' && triesBefore === 0) return 3_600
+    if (behaviour === 'hangs once' && triesBefore === 0) return 3_600
     // A slow attempt takes longer than the schedule's period.
-    return conduct === 'is slow' ? 14 : quick
+    return behaviour === 'is slow' ? 14 : quick
   }
 }

@@ -5,7 +5,7 @@
 const common = {
   target: ['webhook', 'worker'],
   /** What the receiver or the handler does (conduct.ts). */
-  conduct: [
+  behaviour: [
     'succeeds',
     'is slow',
     'fails twice',

@@ -69,8 +69,7 @@ export interface TaskStory {
   /** The value of the label by which bulk operations select tasks. */
   readonly group: string
   readonly atMostOnce: boolean
-  /** True if the task has callbacks. */
-  readonly tells: boolean
+  readonly hasCallbacks: boolean
   readonly dedupeKey: string
   readonly writes: TaskWrite[]
   readonly readings: TaskReading[]

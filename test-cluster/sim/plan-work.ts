@@ -37,7 +37,7 @@ export interface WorkPlan {
   /** The choices for a task's maximum attempts. Low values produce dead letters. */
   readonly attempts: readonly number[]
   /** One in this many tasks has callbacks. With 0, none has. */
-  readonly tellsOneIn: number
+  readonly callbacksOneIn: number
   /** The limit on the tasks of all clients together. */
   readonly tasksMax: number
   /** The exclusive upper bound on a batch's size. */
@@ -57,7 +57,7 @@ export function drawWork(prng: Prng): WorkPlan {
   return {
     weights: [...always, ...weights],
     attempts: prng.pick([[30], [30, 30, 1], [30, 2, 1]]),
-    tellsOneIn: prng.pick([0, 0, 2, 5]),
+    callbacksOneIn: prng.pick([0, 0, 2, 5]),
     tasksMax: 400,
     batchMax: 6,
   }
@@ -129,7 +129,8 @@ export const workLooks: readonly string[] = [
   'backfilled run',
 ]
 
-export function describeWork({ weights, tellsOneIn }: WorkPlan): string {
+export function describeWork({ weights, callbacksOneIn }: WorkPlan): string {
   const kinds = weights.map(([kind, weight]) => (weight === 1 ? kind : `${kind}×${weight}`))
-  return `${kinds.join(', ')}${tellsOneIn > 0 ? `; callbacks for one task in ${tellsOneIn}` : ''}`
+  const callbacks = callbacksOneIn > 0 ? `; callbacks for one task in ${callbacksOneIn}` : ''
+  return `${kinds.join(', ')}${callbacks}`
 }

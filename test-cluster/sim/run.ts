@@ -176,8 +176,8 @@ function whatIsOpen(sim: Simulation): string {
     const open = whatIsOpenIn(sim, shard)
     if (open !== '') return `shard ${shard}: ${open}`
   }
-  const open = openTask(sim) || openOccurrences(sim) || sim.workers.whatIsOpen()
-  return open || (sim.extra?.tasks.whatIsOpen() ?? '')
+  const open = openTask(sim) || openOccurrences(sim) || sim.workers.describeUnfinished()
+  return open || (sim.extra?.tasks.describeUnfinished() ?? '')
 }
 
 function openTask(sim: Simulation): string {
@@ -190,7 +190,7 @@ function openTask(sim: Simulation): string {
     }
     if (waitsForWrongClock(sim, story, record)) continue
     if (!endStates.includes(record.state)) return `${story.key} is ${record.state}`
-    const untold = sim.callbacks.whatIsOpen(story, record)
+    const untold = sim.callbacks.describeUnfinished(story, record)
     if (untold !== '') return untold
   }
   return ''
@@ -217,7 +217,7 @@ function directoryOf(machine: Simulation['machines'][number] | undefined): strin
 function openOccurrences(sim: Simulation): string {
   const untilMs = sim.queue.nowMs - freshMs
   for (const story of sim.history.schedules.values()) {
-    const open = sim.occurrences.whatIsOpen(story, untilMs)
+    const open = sim.occurrences.describeUnfinished(story, untilMs)
     if (open !== '') return open
   }
   return ''

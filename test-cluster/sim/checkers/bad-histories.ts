@@ -37,7 +37,7 @@ export function historyOf(change: Partial<TaskStory> = {}): { history: History; 
     concurrencyKey: 'k1',
     group: 'a',
     atMostOnce: false,
-    tells: false,
+    hasCallbacks: false,
     dedupeKey: '',
     writes: [created],
     readings: [],

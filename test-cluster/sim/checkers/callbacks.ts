@@ -48,8 +48,8 @@ export class CallbackChecker {
   }
 
   /** Describes an ending that no callback has reported yet, or returns '' if there is none. */
-  whatIsOpen(story: TaskStory, record: TaskRecord): string {
-    if (!story.tells) return ''
+  describeUnfinished(story: TaskStory, record: TaskRecord): string {
+    if (!story.hasCallbacks) return ''
     const heard = [...(this.told.get(story.key)?.values() ?? [])]
     const redrives = record.extra?.redriveCount ?? 0
     const owed = Array.from(

@@ -67,7 +67,7 @@ function judge(fates: Readonly<Record<number, Fate>>, change: Partial<ScheduleSt
   const sim = { history: new History(), recordOf, beganMs: 0, slackMs: 20 }
   const checker = new OccurrenceChecker(sim, violated)
   const story = storyOf(change)
-  const open = checker.whatIsOpen(story, 4_000)
+  const open = checker.describeUnfinished(story, 4_000)
   checker.judge(story, 4_000)
   return [...(open === '' ? [] : [`open: ${open}`]), ...found].join('; ')
 }

@@ -100,7 +100,7 @@ export class OccurrenceChecker {
   /**
    * Describes a run up to `untilMs` that is missing or unfinished, or returns '' if there is none.
    */
-  whatIsOpen(story: ScheduleStory, untilMs: number): string {
+  describeUnfinished(story: ScheduleStory, untilMs: number): string {
     for (const trigger of story.triggers) {
       const record = trigger.key === '' ? undefined : this.sim.recordOf(trigger.key)
       if (record !== undefined && !isEnd(record.state)) return `${trigger.key} is ${record.state}`

@@ -167,8 +167,8 @@ export class ReadingChecker {
     // Tasks whose creation was never answered may exist too.
     const unnamed = [...this.history.unnamed.values()].filter(({ owner }) => owner === of.owner)
     // Callbacks inherit their task's labels, so they raise the count.
-    const tells = this.ownedBy(of.owner).some((story) => story.tells)
-    const isTooMany = !of.isBound && !tells && count > most + unnamed.length
+    const hasCallbacks = this.ownedBy(of.owner).some((story) => story.hasCallbacks)
+    const isTooMany = !of.isBound && !hasCallbacks && count > most + unnamed.length
     if (count < least || isTooMany) {
       this.violated(`client ${of.owner} has ${least} to ${most} tasks, and counted are ${count}`)
     }

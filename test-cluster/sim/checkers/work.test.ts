@@ -113,11 +113,14 @@ describe('callbacks', () => {
   test('each end is told once', () => {
     const { found, violated } = collector()
     const callbacks = new CallbackChecker(violated)
-    const { story } = historyOf({ tells: true })
-    assert.match(callbacks.whatIsOpen(story, record), /has not told of TASK_STATE_COMPLETED/)
+    const { story } = historyOf({ hasCallbacks: true })
+    assert.match(
+      callbacks.describeUnfinished(story, record),
+      /has not told of TASK_STATE_COMPLETED/,
+    )
     callbacks.arrived(told('TASK_STATE_COMPLETED', 3))
     callbacks.arrived(told('TASK_STATE_COMPLETED', 3))
-    assert.equal(callbacks.whatIsOpen(story, record), '')
+    assert.equal(callbacks.describeUnfinished(story, record), '')
     assert.deepEqual(found, [])
     callbacks.arrived(told('TASK_STATE_COMPLETED', 4))
     assert.match(found.join(), /told twice/)
@@ -126,10 +129,10 @@ describe('callbacks', () => {
   test('what did not happen, another task, another story', () => {
     const { found, violated } = collector()
     const callbacks = new CallbackChecker(violated)
-    const { story } = historyOf({ tells: true })
+    const { story } = historyOf({ hasCallbacks: true })
     callbacks.arrived(told('TASK_STATE_COMPLETED', 3))
     callbacks.arrived(told('TASK_STATE_CANCELLED', 4))
-    callbacks.whatIsOpen(story, record)
+    callbacks.describeUnfinished(story, record)
     assert.match(found[0] ?? '', /told of TASK_STATE_CANCELLED/)
     callbacks.arrived(told('TASK_STATE_FAILED', 3))
     assert.match(found[1] ?? '', /and now of TASK_STATE_FAILED/)

@@ -16,7 +16,7 @@ export class Digests implements ExtraWorkload {
   /** Maps each digest's key to its delivered body. */
   private readonly bodies = new Map<string, string>()
   private sendingCount = 0
-  readonly tasks = { whatIsOpen: (): string => this.whatIsOpen() }
+  readonly tasks = { describeUnfinished: (): string => this.describeUnfinished() }
 
   constructor(sim: WorkloadContext) {
     this.sim = sim
@@ -64,7 +64,7 @@ export class Digests implements ExtraWorkload {
     if (events.length > 1 && first !== undefined) api.sim.history.saw('digest again')
   }
 
-  private whatIsOpen(): string {
+  private describeUnfinished(): string {
     for (const key of this.digestOf.values()) {
       const record = this.sim.recordOf(key)
       if (record === undefined || !hasEnded(record)) return `${key} is ${record?.state ?? 'gone'}`

@@ -96,7 +96,7 @@ export class ExtraTasks {
   }
 
   /** Describes an unfinished task, or returns '' if all have ended. */
-  whatIsOpen(): string {
+  describeUnfinished(): string {
     for (const { key, body } of this.sure()) {
       const state = this.sim.recordOf(key)?.state ?? 'gone'
       if (state !== 'COMPLETED' && state !== 'FAILED') return `${body} (${key}) is ${state}`

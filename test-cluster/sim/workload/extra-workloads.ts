@@ -9,7 +9,9 @@ import type { ExtraTasks, ExtraWorkload, WorkloadSight } from './extra-workload.
 import { Takeovers } from './takeovers.ts'
 import { Tenants } from './tenants.ts'
 
-export type RunningWorkload = ExtraWorkload & { readonly tasks: Pick<ExtraTasks, 'whatIsOpen'> }
+export type RunningWorkload = ExtraWorkload & {
+  readonly tasks: Pick<ExtraTasks, 'describeUnfinished'>
+}
 
 const scripts: readonly Script[] = ['redriven', 'cancelled', 'reused', 'redriven', 'abandoned']
 

@@ -23,7 +23,9 @@ export class Groups implements ExtraWorkload {
   private readonly running = new Set<Member>()
   /** The child that each attempt of a member tries to start. */
   private readonly parts = new Map<Member, Member>()
-  readonly tasks = { whatIsOpen: (): string => [...this.running].map(({ body }) => body).join() }
+  readonly tasks = {
+    describeUnfinished: (): string => [...this.running].map(({ body }) => body).join(),
+  }
 
   constructor(sim: WorkloadSight, scripts: readonly Script[]) {
     this.sim = sim

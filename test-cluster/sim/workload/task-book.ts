@@ -73,10 +73,10 @@ export class TaskBook {
     const { plan, history } = sim
     this.serial += 1
     const taskId = `w${plan.seed}-c${number}-${this.serial}`
-    const { tellsOneIn } = plan.work
-    const tells = how.isNamed && tellsOneIn > 0 && prng.range(0, tellsOneIn) === 0
+    const { callbacksOneIn } = plan.work
+    const hasCallbacks = how.isNamed && callbacksOneIn > 0 && prng.range(0, callbacksOneIn) === 0
     // Callbacks inherit their task's labels and queue, so keep such tasks away from bulk cancels.
-    const hasQueue = !tells && history.queues.has(`q${number}`) && prng.range(0, 2) === 0
+    const hasQueue = !hasCallbacks && history.queues.has(`q${number}`) && prng.range(0, 2) === 0
     const story: TaskStory = {
       key: how.isNamed ? `default/${taskId}` : '',
       taskId: how.isNamed ? taskId : '',
@@ -84,10 +84,10 @@ export class TaskBook {
       queue: hasQueue && how.isNamed ? `q${number}` : 'default',
       concurrencyKey: hasQueue && how.isNamed ? prng.pick(concurrencyKeys) : '',
       // Deduplicated tasks all have the same label, because one may replace another's definition.
-      group: tells ? 'told' : how.isNamed ? prng.pick(groups) : groups[0],
+      group: hasCallbacks ? 'told' : how.isNamed ? prng.pick(groups) : groups[0],
       // For the same reason, they all have the same delivery guarantee.
       atMostOnce: how.isNamed && prng.range(0, 6) === 0,
-      tells,
+      hasCallbacks,
       dedupeKey: how.dedupeKey ?? '',
       writes: [],
       readings: [],
@@ -177,7 +177,7 @@ export class TaskBook {
       retryPolicy: { ...backoff, maxAttempts: prng.pick(sim.plan.work.attempts) },
       retention,
       labels: { client: String(number), group: story.group },
-      ...(story.tells ? { callbacks } : {}),
+      ...(story.hasCallbacks ? { callbacks } : {}),
     }
   }
 

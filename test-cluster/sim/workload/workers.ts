@@ -71,7 +71,7 @@ export class Workers {
   }
 
   /** Describes an unfinished task, or returns '' if all have ended. */
-  whatIsOpen(): string {
+  describeUnfinished(): string {
     for (const key of this.dueMs.keys()) {
       const state = this.sim.stateOf(key)
       if (state === undefined && !this.acknowledged.has(key)) continue
