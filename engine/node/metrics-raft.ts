@@ -92,11 +92,11 @@ function addHost(page: MetricsPage, node: NodeParts): void {
   const { electionsWon } = node.shards.counters
   page.counter(
     'schedd_raft_elections_won_total',
-    'Times that it became leader of a shard',
+    'Times that this node became the leader of a shard',
     electionsWon,
   )
-  page.counter('schedd_raft_rounds_total', 'Rounds of the Raft host', host.rounds)
-  page.gauge('schedd_raft_groups_asleep', 'Idle groups that send no heartbeats', host.groupsAsleep)
+  page.counter('schedd_raft_rounds_total', 'Iterations of the Raft processing loop', host.rounds)
+  page.gauge('schedd_raft_groups_asleep', 'Idle Raft groups (no heartbeats)', host.groupsAsleep)
   page.gauge(
     'schedd_raft_tick_delay_seconds',
     'How late the last tick came: the lag of the event loop',
