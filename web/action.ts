@@ -1,4 +1,5 @@
-// Buttons that change something, and a menu for those that are seldom needed.
+// The dashboard's buttons that change something in the cluster, and a drop-down menu for rarely
+// used actions.
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -13,7 +14,7 @@ export interface ButtonLook {
   readonly label: string
   /** The accessible name, if the label is a symbol or the same in every row. */
   readonly name?: string
-  /** The one action that the page is for. */
+  /** Highlights the button as the page's primary action. */
   readonly isMain?: boolean
   readonly isDangerous?: boolean
   readonly isQuiet?: boolean
@@ -27,13 +28,19 @@ export function buttonLook(look: ButtonLook): object {
 }
 
 export interface ActionProps extends ButtonLook {
-  /** Resolves to the notice to show. */
+  /** Performs the action, and resolves to the text of the success notice. */
   readonly act: () => Promise<string>
-  /** The button stays disabled until this settles, so that no one acts on stale state. */
+  /**
+   * Runs after the action, usually to reload the page's data. The button stays disabled until this
+   * has finished, so that the user cannot act on stale state.
+   */
   readonly after?: () => void | Promise<void>
   /** The confirmation prompt, possibly computed. Without one, the action runs at once. */
   readonly question?: string | (() => Promise<string>)
-  /** The same for a terminal; shown with the question, or else with the notice. */
+  /**
+   * The equivalent schedctl command. It is shown in the confirmation dialog, or in the success
+   * notice if there is no confirmation.
+   */
   readonly command: string
 }
 
@@ -68,13 +75,13 @@ export function Action(props: ActionProps): ComponentChildren {
     ),
   )
   return [
-    // Not `disabled`, which would drop the keyboard's focus.
+    // A button with the `disabled` attribute would lose the keyboard focus, so use `aria-disabled`.
     h('button', { ...buttonLook(props), 'aria-disabled': isBusy, onClick: press }, label),
     asked && h(Dialog, { title: name, close, question: asked }, commandLine(command), footer),
   ]
 }
 
-/** Shows its children, which are buttons and links, below a button. */
+/** A drop-down menu. Its children are the buttons and links to list. */
 export function Menu(props: {
   readonly label: string
   readonly children?: ComponentChildren
@@ -91,7 +98,7 @@ export function Menu(props: {
   }
   useEvent(document, 'click', closeUnlessUsed)
   useEvent(document, 'keydown', closeUnlessUsed)
-  // Every action ends with a notice.
+  // Close the menu when an action finishes. Every action shows a notice at that point.
   const [endedCount, setEndedCount] = useState(0)
   useEvent(noticeEvents, 'shown', () => setEndedCount(endedCount + 1))
   useEffect(() => closeUnlessUsed(), [endedCount])
@@ -103,7 +110,7 @@ export function Menu(props: {
   )
 }
 
-/** A menu opens to the left, unless the window ends there. */
+/** A menu extends to the left of its button. This shifts it right if it would leave the window. */
 function keepInWindow(menu: HTMLDetailsElement | null): void {
   const list = menu?.querySelector('div')
   if (menu?.open !== true || !list) return

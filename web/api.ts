@@ -33,10 +33,13 @@ export function path(texts: TemplateStringsArray, ...values: readonly string[]):
   return texts.map((text, i) => text + encodeURIComponent(values[i] ?? '')).join('')
 }
 
-/** Keyed by dotted field path; an array repeats the field. */
+/** Query parameters, keyed by dotted field path. An array repeats the parameter. */
 export type Query = Readonly<Record<string, string | readonly string[]>>
 
-/** These tell of an outage, so they never wait behind reads that it has stalled. */
+/**
+ * The dashboard detects outages through these paths. They bypass the queue of reads, which an
+ * outage may have filled with stalled requests.
+ */
 const urgent = ['/v1/cluster/status', '/v1/caller']
 
 export async function get<Name extends keyof MessageOutputs>(
@@ -120,16 +123,16 @@ interface ErrorBody {
   readonly details?: readonly { readonly fieldViolations?: readonly Violation[] }[]
 }
 
-/** What to tell the user about an action that failed. */
+/** Returns the message to show to the user when an action has failed. */
 export function failureText(error: unknown): string {
   // `fetch` reports a network failure as a TypeError.
   if (!(error instanceof TypeError)) return (error as Error).message
   return 'This node did not answer, so the change may or may not have been made. Try again.'
 }
 
-/** An idempotency key. */
+/** Generates a random request id, which lets the cluster recognize a repeated write. */
 export function newRequestId(): string {
-  // Not randomUUID: browsers have that only where the page came over TLS.
+  // crypto.randomUUID is not available on pages that are served without TLS.
   const bytes = crypto.getRandomValues(new Uint8Array(16))
   return [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')
 }

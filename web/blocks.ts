@@ -1,4 +1,5 @@
-// The layout of a page: its header, cards, tiles, tabs, chips, and the states without content.
+// Layout elements of the dashboard's pages: headers, cards, tiles, tabs, chips, and placeholders
+// for empty, loading and failed content.
 
 import { type ComponentChildren, h, isValidElement } from 'preact'
 import type { ApiError } from './api.ts'
@@ -12,7 +13,7 @@ interface Heading {
   readonly title: ComponentChildren
   /** One sentence below the title. */
   readonly lead?: ComponentChildren
-  /** The list that this page is one of. */
+  /** A link back to the list that contains this page's resource. */
   readonly back?: ListLink
   /** An id to offer for copying. */
   readonly copy?: string
@@ -44,7 +45,7 @@ function withTitle(heading: unknown): { readonly title: unknown } {
   return isObject && 'title' in heading ? heading : { title: heading }
 }
 
-/** A page whose subject has not arrived, or does not exist. */
+/** Renders a placeholder page while a resource is loading, or an error page if loading failed. */
 export function pendingPage(error: ApiError | undefined): ComponentChildren {
   if (error === undefined) return h('div', { class: 'page' }, loading())
   return page(
@@ -58,7 +59,7 @@ interface CardHeading {
   readonly title: ComponentChildren
   readonly note?: ComponentChildren
   readonly actions?: ComponentChildren
-  /** `good`, `warn` or `bad`, for a card that outweighs the others. */
+  /** A colour that makes the card stand out: `good`, `warn` or `bad`. */
   readonly tone?: string
 }
 
@@ -99,7 +100,7 @@ export function details(
 export const tiles = (...all: ComponentChildren[]): ComponentChildren =>
   h('div', { class: 'tiles' }, ...all)
 
-/** A figure with its name. `more` is its tone, and a note or sparkline for below it. */
+/** Renders a labelled number. `more` holds its colour and a note or sparkline to show below it. */
 export function tile(
   href: string,
   name: string,
@@ -145,7 +146,7 @@ export function tabs(
   return h('nav', { class: 'tabs', 'aria-label': label }, links)
 }
 
-/** Toggles, of which any number may be on. */
+/** Renders a row of toggle buttons. Any number of them can be on at once. */
 export function chips(
   label: string,
   all: readonly (Choice & { readonly value: string })[],
@@ -170,7 +171,7 @@ export function chips(
 
 // ---------------------------------------------------------------------------------------- states
 
-/** A message that stands out, with what can be done about it. */
+/** Renders a highlighted message with optional action buttons. */
 export function callout(
   tone: string,
   text: ComponentChildren,
@@ -185,7 +186,7 @@ export function callout(
   )
 }
 
-/** Says what would be here, and how to get the first one. */
+/** Renders the placeholder for an empty list, optionally with a way to create the first item. */
 export function empty(
   title: string,
   text?: ComponentChildren,
@@ -203,7 +204,10 @@ export function errorAlert(error: ApiError | undefined): ComponentChildren {
 export const loading = (): ComponentChildren =>
   h('div', { class: 'loading' }, h('span', { class: 'unseen' }, 'Loading …'))
 
-/** A placeholder until the first response; afterwards the last value, below any error. */
+/**
+ * Renders polled data. It shows a placeholder until the first response, and afterwards the latest
+ * value, below the error if the last poll failed.
+ */
 export function loaded<T>(
   { value, error }: Pick<Live<T>, 'value' | 'error'>,
   render: (value: T) => ComponentChildren,

@@ -1,5 +1,6 @@
-// This browser's session with the cluster. One half is an HttpOnly cookie; the other is a random
-// secret in localStorage, which all tabs share (ACCESS-7). The API key itself is never stored.
+// Manages this browser's sign-in session. A request needs both an HttpOnly cookie and a random
+// secret from localStorage, which all tabs share, so neither is of use alone (ACCESS-7). The API
+// key itself is never stored. "The provider" is the identity provider for single sign-on.
 
 const secretItem = 'schedd-session'
 const visitItem = 'schedd-visit'
@@ -9,7 +10,10 @@ export const sessionEvents = new EventTarget()
 
 export const hasSession = (): boolean => localStorage.getItem(secretItem) !== null
 
-/** `fetch` in the name of the session. It renews an expired session and repeats the request. */
+/**
+ * Calls `fetch` with the session's secret. If the session has expired, this renews it and repeats
+ * the request.
+ */
 export async function fetchSignedIn(at: string, init: RequestInit): Promise<Response> {
   const secret = localStorage.getItem(secretItem)
   if (secret === null) return await fetch(at, init)
@@ -28,11 +32,11 @@ export async function signInWithKey(key: string): Promise<void> {
   adopt(secret)
 }
 
-/** What a tab remembers while it is at the provider. */
+/** The state that a tab saves while it is redirected to the identity provider. */
 interface Visit {
   readonly secret: string
   readonly ticket: string
-  /** The page that was asked for. */
+  /** The URL fragment of the page to return to after the sign-in. */
   readonly hash: string
 }
 
@@ -50,7 +54,7 @@ export async function returnFromProvider(): Promise<void> {
   if (!new URLSearchParams(query).has('state')) return
   const visit = JSON.parse(sessionStorage.getItem(visitItem) ?? 'null') as Visit | null
   sessionStorage.removeItem(visitItem)
-  // The code must not stay in the address or the history.
+  // Remove the authorization code from the URL and the browser's history.
   history.replaceState(null, '', location.pathname)
   if (visit === null) throw new Error('this sign-in was not begun in this tab')
   if (visit.hash !== '') location.replace(visit.hash)
@@ -58,7 +62,10 @@ export async function returnFromProvider(): Promise<void> {
   adopt(visit.secret)
 }
 
-/** Works while the node is down too: without the secret, the cookie opens nothing. */
+/**
+ * Signs out. This works even if the node is down, because the cookie is useless once the secret is
+ * deleted.
+ */
 export function signOut(): void {
   const secret = localStorage.getItem(secretItem)
   localStorage.removeItem(secretItem)
@@ -73,7 +80,10 @@ function adopt(secret: string): void {
 
 let renewing: Promise<Response> | undefined
 
-/** One renewal at a time: a provider may take a refresh token that comes twice for a stolen one. */
+/**
+ * Renews the session. Only one renewal runs at a time, because a provider that sees the same
+ * refresh token twice may conclude that it was stolen.
+ */
 function renew(secret: string): Promise<Response> {
   const once = async (): Promise<Response> => {
     const response = await step('renew', secret)
@@ -114,6 +124,6 @@ function newSecret(): string {
 }
 
 addEventListener('storage', ({ key }) => {
-  // No key: the storage was cleared.
+  // A null key means that the whole storage was cleared.
   if (key === secretItem || key === null) sessionEvents.dispatchEvent(new Event('change'))
 })

@@ -1,4 +1,4 @@
-// Where the axes of charts get their labels. Pure.
+// Computes the positions and labels of the ticks on chart axes.
 
 import { clockTime, dayOf } from './zone.ts'
 
@@ -6,7 +6,7 @@ const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000]
 const roundDurationsMs = [1, 10, 100, 1_000, 10_000, minuteMs, 10 * minuteMs, hourMs, 6 * hourMs]
 const roundMinutes = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440]
 
-/** Round durations from at most `minMs` to at least `maxMs`: three or more. */
+/** Returns at least three round durations that together cover the range from `minMs` to `maxMs`. */
 export function durationTicks(minMs: number, maxMs: number): number[] {
   const all = [...roundDurationsMs, ...[1, 7, 30, 365].map((days) => days * dayMs)]
   const first = Math.max(
@@ -19,12 +19,15 @@ export function durationTicks(minMs: number, maxMs: number): number[] {
 
 export interface TimeTick {
   readonly atMs: number
-  /** Midnight is named by its day. */
+  /** The time of day, or the weekday for a tick at midnight. */
   readonly text: string
   readonly isDay: boolean
 }
 
-/** At round times of the zone that is shown, which may be off UTC by quarters of an hour. */
+/**
+ * Returns ticks at round times in the display time zone. A zone's offset from UTC can be any
+ * multiple of 15 minutes, so the search advances by at most that much.
+ */
 export function timeTicks(fromMs: number, untilMs: number, countMax: number): TimeTick[] {
   const minutesEach = (untilMs - fromMs) / minuteMs / countMax
   const every = roundMinutes.find((minutes) => minutes >= minutesEach) ?? 1_440
@@ -36,7 +39,8 @@ export function timeTicks(fromMs: number, untilMs: number, countMax: number): Ti
     if (every >= 15 && minutes % every !== 0) continue
     const isDay = minutes === 0
     ticks.push({ atMs, text: isDay ? dayOf(atMs).slice(0, 3) : time, isDay })
-    // Far enough that no tick is passed, even where the clocks go forward.
+    // Skip most of the way to the next tick. The margin of 135 minutes ensures that no tick is
+    // missed when daylight saving time moves the clocks forward.
     atMs += Math.max(0, every - 135) * minuteMs
   }
   return ticks

@@ -12,23 +12,25 @@ export interface Line {
   readonly name: string
   /** A colour of styles/tokens.css, such as `good`. */
   readonly tone: string
-  /** One per time; null for a gap. */
+  /** One value for each entry of `times`. Null leaves a gap. */
   readonly values: readonly (number | null)[]
 }
 
 export interface ChartProps {
   readonly title: string
   readonly note?: string
-  /** In seconds, ascending. */
+  /** The times of the data points, in ascending Unix seconds. */
   readonly times: readonly number[]
   readonly lines: readonly Line[]
   /** Durations are in milliseconds, on a logarithmic scale. */
   readonly unit: 'count' | 'rate' | 'duration'
-  /** Each value stands for this long from its time, and a count is drawn as a bar. */
+  /** The length of the interval (step) that each value covers, starting at its time. */
   readonly stepSeconds?: number
-  /** The times of steps that are not fully known. They are hatched. */
+  /** The start times of steps whose data is incomplete. They get a hatched background. */
   readonly hatched?: readonly number[]
-  /** Dragging across the chart chooses a period. In seconds. */
+  /**
+   * Called with the period, in Unix seconds, that the user selects by dragging across the chart.
+   */
   readonly onRange?: (from: number, until: number) => void
 }
 
@@ -79,10 +81,11 @@ export function Chart(props: ChartProps): ComponentChildren {
   )
 }
 
-/** A step is drawn at its middle. */
+/** Converts the lines to uPlot's format. Each value is placed at the middle of its step. */
 function dataOf({ times, lines, unit, stepSeconds = 0 }: ChartProps): Plot.AlignedData {
   const middles = times.map((time) => time + stepSeconds / 2)
-  // Bars are stacked: each is drawn over the lower part of the one before, the last at the bottom.
+  // To stack bars, each series is drawn as the sum of itself and all later series. The later series
+  // then paint over its lower part.
   const stacked = (first: number) =>
     lines[first]?.values.map((value, at) =>
       value ? lines.slice(first).reduce((sum, line) => sum + (line.values[at] ?? 0), 0) : value,
@@ -107,11 +110,11 @@ function optionsOf(newest: Newest, element: HTMLElement): Plot.Options {
   return {
     width: element.clientWidth,
     height: heightPx,
-    // Room for half a label at the right edge.
+    // Leave room for half a label at the right edge.
     padding: [10, 16, 0, 0],
     cursor: { y: false, points: { size: 6 }, drag: { x: onRange !== undefined, setScale: false } },
     scales: {
-      // A cluster that has just started has only a few points.
+      // Show a minimum period, because a cluster that has just started has only a few points.
       x: { range: (_, min, max) => [Math.min(min - half, max - shownSecondsMin), max + half] },
       y:
         unit === 'duration'
@@ -167,7 +170,7 @@ function seriesOf(newest: Newest, colour: Colour): Plot.Series[] {
     return `${dayOf(atMs).slice(0, 3)} ${clockTime(atMs)}`
   }
   const lookOf = (tone: string): Plot.Series => {
-    // A value between two gaps makes no line.
+    // Draw points for durations, because a single value between two gaps would be invisible.
     const points = { show: unit === 'duration', size: 3, fill: colour(tone) }
     const bars = unit === 'count' ? Plot.paths.bars?.({ size: [0.85, 40] }) : undefined
     if (bars === undefined) return { width: 1.75, points }

@@ -1,11 +1,12 @@
-// Text to take elsewhere: copy buttons, blocks of code, and schedctl commands.
+// Elements whose text can be copied to the clipboard: copy buttons, code blocks and schedctl
+// commands.
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { icon } from './icons.ts'
 import { shownCommand } from './secret-headers.ts'
 
-/** `what` completes the button's name: "Copy id". */
+/** Renders a button that copies `text`. `what` names the text in the label, as in "Copy id". */
 export function copyButton(text: string, what: string): ComponentChildren {
   return h(CopyButton, { text, what })
 }
@@ -28,7 +29,10 @@ function CopyButton(props: { readonly text: string; readonly what: string }): Co
   )
 }
 
-/** Not navigator.clipboard: browsers have that only where the page came over TLS. */
+/**
+ * Copies text to the clipboard. It uses execCommand because navigator.clipboard is not available on
+ * pages that are served without TLS.
+ */
 function copy(text: string): boolean {
   const fill = (event: ClipboardEvent): void => {
     event.clipboardData?.setData('text/plain', text)
@@ -40,7 +44,10 @@ function copy(text: string): boolean {
   return isCopied
 }
 
-/** A payload or a response. It may scroll, so the keyboard can reach it. */
+/**
+ * Renders preformatted text, such as a payload. The block is focusable so that it can be scrolled
+ * with the keyboard.
+ */
 export function codeBlock(text: string, label: string, copied = text): ComponentChildren {
   return h(
     'div',
@@ -50,7 +57,10 @@ export function codeBlock(text: string, label: string, copied = text): Component
   )
 }
 
-/** The same action for a terminal; schedctl.ts builds the text. Its copy has the secrets too. */
+/**
+ * Renders a schedctl command with a copy button. Secrets are masked on screen, but are included in
+ * the copied text.
+ */
 export function commandLine(command: string | undefined): ComponentChildren {
   if (command === undefined || command === '') return null
   const words = shownCommand(command)

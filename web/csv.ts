@@ -1,9 +1,13 @@
-// Rows as CSV (RFC 4180) for a spreadsheet, in which users' text stays text. Pure.
+// Formats rows as CSV (RFC 4180). Strings are escaped so that a spreadsheet does not interpret them
+// as formulas, numbers or dates.
 
-/** By their titles. Only a number is a number to the spreadsheet. */
+/**
+ * Maps each column's title to a function that returns its cell. A spreadsheet treats a cell as
+ * numeric only if the function returns a number.
+ */
 export type CsvColumns<Row> = Readonly<Record<string, (row: Row) => string | number | undefined>>
 
-/** Without it, Excel reads the file in the system's code page. */
+/** Without a byte order mark, Excel reads the file in the system's code page instead of UTF-8. */
 const byteOrderMark = '\ufeff'
 
 export function csvOf<Row>(rows: readonly Row[], columns: CsvColumns<Row>): string {
@@ -12,9 +16,15 @@ export function csvOf<Row>(rows: readonly Row[], columns: CsvColumns<Row>): stri
   return `${byteOrderMark}${lines.join('\r\n')}\r\n`
 }
 
-/** Where a formula may begin: in many locales a semicolon or a tab ends the cell despite quotes. */
+/**
+ * Matches every position where a spreadsheet could see the start of a formula. That includes
+ * positions after a semicolon or tab, which in many locales end a cell even inside quotes.
+ */
 const formulaStart = /(?<=^|[;\t\r\n])(?=[ "]{0,64}[=+\-@＝＋－＠])/g
-/** A spreadsheet would round 12345678901234567890, drop the zeros of 007 and make a date of 1-2. */
+/**
+ * Matches text that a spreadsheet would convert. It would round 12345678901234567890, drop the
+ * zeros of 007, and read 1-2 as a date.
+ */
 const convertible = /^(?:[\d .,:/%$€-]+(?:e[+-]?\d+)?|true|false)$/i
 
 function fieldOf(value: string | number | undefined): string {

@@ -9,7 +9,7 @@ export function Dialog(props: {
   readonly title: string
   readonly close: () => void
   readonly isWide?: boolean
-  /** What is asked; a screen reader says it with the title. */
+  /** The confirmation prompt. A screen reader announces it together with the title. */
   readonly question?: string
   readonly children?: ComponentChildren
 }): ComponentChildren {
@@ -19,9 +19,10 @@ export function Dialog(props: {
   const [opener] = useState(document.activeElement)
   useLayoutEffect(() => {
     element.current?.showModal()
-    // The browser would choose the first control, be it a fixed field or a button that copies.
+    // By default the browser focuses the first control, even a read-only field or a copy button.
     element.current?.querySelector<HTMLElement>(firstControl)?.focus({ preventScroll: true })
-    // The browser gives the focus back only if the dialog is closed before it is removed.
+    // Restore the focus ourselves. The browser does so only if a dialog is closed before it is
+    // removed.
     return () => queueMicrotask(() => giveFocusBack(opener))
   }, [opener])
   return h(

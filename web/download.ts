@@ -1,4 +1,4 @@
-// Files for the user's disk: any text, or all pages of a list as CSV.
+// Lets the user download a text, or all pages of a list as CSV.
 
 import { type ComponentChildren, h } from 'preact'
 import type { MessageOutputs } from '#proto/messages'
@@ -10,7 +10,10 @@ import { warn } from './notices.ts'
 import { plural } from './wording.ts'
 
 const rowsMax = 10_000
-/** The server may return short or empty pages with a next token. */
+/**
+ * Limits the requests of one download. The row limit is not enough, because the server may return
+ * short or empty pages that still have a next page.
+ */
 const requestsMax = 100
 
 export function download(name: string, text: string, type = 'text/plain'): undefined {
@@ -20,7 +23,7 @@ export function download(name: string, text: string, type = 'text/plain'): undef
 }
 
 interface List<Name extends keyof MessageOutputs, Item> {
-  /** Of the file, without `.csv`. */
+  /** The file's name, without `.csv`. */
   readonly name: string
   readonly at: string
   readonly query: Query

@@ -1,4 +1,5 @@
-// The error of one field of a form. It stands alone, so that pure code can throw it.
+// An error that belongs to one field of a form. It has its own file so that parsing code can throw
+// it without importing the UI.
 
 /** Thrown by a form's `send` for a value that it cannot read. */
 export class FieldError extends Error {

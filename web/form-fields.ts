@@ -1,4 +1,4 @@
-// The fields of a form: their controls, and which error of the API belongs to which.
+// Renders the fields of a form, and assigns the API's validation errors to them.
 
 import { type ComponentChildren, h } from 'preact'
 import { ApiError, failureText } from './api.ts'
@@ -21,20 +21,20 @@ export interface Field {
   readonly type?: 'password' | 'checkbox' | 'file'
   readonly choices?: readonly (string | readonly [value: string, label: string])[]
   readonly suggestions?: readonly string[]
-  /** Several lines. */
+  /** Whether the field is a multi-line text area. */
   readonly isLong?: boolean
-  /** Shares its line with another half. */
+  /** Whether the field takes half the width, so that two fields fit on a line. */
   readonly isHalf?: boolean
   readonly isRequired?: boolean
-  /** Shown, but cannot be changed. */
+  /** Whether the field is read-only. */
   readonly isFixed?: boolean
-  /** The field is shown only while this holds. */
+  /** The field is shown only while this returns true for the form's current values. */
   readonly isFor?: (values: Values) => boolean
-  /** The title of the folded group that holds the field. */
+  /** The title of the collapsible section that contains the field. */
   readonly section?: string
 }
 
-/** By the field's name; the empty name stands for the form as a whole. */
+/** Error messages by field name. The empty name holds errors of the form as a whole. */
 export type Errors = Readonly<Record<string, string>>
 
 export function errorsOf(error: unknown, fields: readonly Field[]): Errors {
@@ -54,7 +54,7 @@ export function errorsOf(error: unknown, fields: readonly Field[]): Errors {
   return errors
 }
 
-/** The field that names the longest part of the path. */
+/** Finds the form field for a path in an API request. If several match, the longest match wins. */
 function fieldAt(path: string, fields: readonly Field[]): Field | undefined {
   const plain = (text: string): string => `.${text.replace(/\[[^\]]*\]|_/g, '').toLowerCase()}.`
   const matches = fields.flatMap((field) =>
@@ -66,7 +66,10 @@ function fieldAt(path: string, fields: readonly Field[]): Field | undefined {
   return matches.toSorted((a, b) => b.length - a.length)[0]?.field
 }
 
-/** `task.retry_policy.max_attempts` is "Retry policy, max attempts". */
+/**
+ * Formats a path for display: `task.retry_policy.max_attempts` becomes "Retry policy, max
+ * attempts".
+ */
 function wordsOf(path: string): string {
   const words = path.split('.').slice(-2).join(', ').replaceAll('_', ' ')
   return words.charAt(0).toUpperCase() + words.slice(1)
@@ -76,13 +79,16 @@ export interface FieldState {
   /** Makes element ids unique. */
   readonly formId: string
   readonly values: Values
-  /** What was typed before the form was last closed. */
+  /** The draft values that the user had typed when the form was last closed. */
   readonly restored: Values
   readonly errors: Errors
   readonly set: (name: string, value: string) => void
 }
 
-/** The fields without a section first, then each section, folded unless it holds a draft. */
+/**
+ * Renders the fields that have no section, followed by the sections. A section starts collapsed
+ * unless it contains a restored draft value.
+ */
 export function fieldsOf(fields: readonly Field[], state: FieldState): ComponentChildren {
   const sections = Map.groupBy(fields, ({ section = '' }) => section)
   const grid = (some: readonly Field[] = []): ComponentChildren =>

@@ -1,4 +1,4 @@
-// Reads what is typed into forms, and writes it back as text and as options.
+// Parses the text of form fields, and formats values as field text or as schedctl options.
 
 import { FieldError } from './field-error.ts'
 import { type CommandOptions, quoted, schedctl } from './schedctl.ts'
@@ -8,7 +8,10 @@ type Pairs = Readonly<Record<string, string | undefined>>
 
 export const dueHint = '10s, 5m, 2h, or 2027-01-31 15:00'
 
-/** A delay, which the cluster reads, or a time in the display zone. Empty: now. */
+/**
+ * Parses a due time, which is either a delay or a time in the display time zone. A delay is passed
+ * on for the server to parse. Empty text means now.
+ */
 export function dueOf(text = ''): { readonly delay?: string; readonly scheduleTime?: string } {
   const written = text.trim()
   if (written === '') return {}
@@ -24,7 +27,7 @@ export function dueOptions(text = ''): CommandOptions {
   return { in: delay, at: scheduleTime }
 }
 
-/** One pair a line: `name=value`, or `Name: value` if the separator is a colon. */
+/** Parses one pair per line: `name=value`, or `Name: value` if the separator is a colon. */
 export function pairsIn(field: string, text = '', separator = '='): Record<string, string> {
   const lines = text.split('\n').filter((line) => line.trim() !== '')
   return Object.fromEntries(
@@ -40,14 +43,16 @@ export function pairLines(pairs: Pairs = {}, separator = '='): string[] {
   return Object.entries(pairs).map(([name, value = '']) => `${name}${separator}${value}`)
 }
 
-/** Undefined if the field is empty. */
+/** Parses a number. Returns undefined if the field is empty. */
 export function numberIn(field: string, text = ''): number | undefined {
   if (text.trim() === '') return undefined
   if (Number.isFinite(Number(text))) return Number(text)
   throw new FieldError(field, `"${text}" is not a number.`)
 }
 
-/** Exactly the stored text, unlike the indented form that is shown. Undefined: it is binary. */
+/**
+ * Decodes a payload to its exact text, without indenting JSON. Returns undefined for binary data.
+ */
 export function payloadText(base64 = ''): string | undefined {
   const raw = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
   try {
@@ -57,12 +62,13 @@ export function payloadText(base64 = ''): string | undefined {
   }
 }
 
-/** A command with `--data`, unless `payload` is undefined. */
+/** Builds a schedctl command that passes `payload`, if there is one, with `--data`. */
 export function withPayload(
   payload: string | undefined,
   ...[command, operands, options]: Parameters<typeof schedctl>
 ): string {
-  // schedctl takes `-` for its input and `@name` for a file, and an empty option is left out.
+  // Some payloads have to be piped in. As an argument, `-` would mean standard input, `@name` would
+  // mean a file, and an empty value would be omitted.
   if (payload === undefined || !/^(?:@|-?$)/.test(payload)) {
     return schedctl(command, operands, { ...options, data: payload })
   }

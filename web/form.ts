@@ -1,5 +1,6 @@
-// Modal forms. Escape keeps what was typed; submitting again after a lost response is idempotent.
-// Does not: validate values; the cluster does, and names the field.
+// Modal forms. Closing a form with Escape keeps the input as a draft, and submitting again after a
+// lost response is idempotent. Forms check only that required fields are filled. The server
+// validates the values, and its errors are shown at the fields that they name.
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
@@ -13,9 +14,12 @@ import { notify } from './notices.ts'
 export { type Field, FieldError, type Values } from './form-fields.ts'
 
 export interface FormProps {
-  /** Also tells the drafts of one page apart, so it names the subject: "Edit queue mail". */
+  /**
+   * The dialog's title. It is part of the draft's key, so it should name the resource, as in "Edit
+   * queue mail".
+   */
   readonly title: string
-  /** Tells drafts apart where one title serves several subjects. */
+  /** An addition to the draft's key, for forms that use the same title for different resources. */
   readonly subject?: string
   readonly button: string
   readonly intro?: ComponentChildren
@@ -23,18 +27,18 @@ export interface FormProps {
   readonly initial?: Values
   readonly isDangerous?: boolean
   readonly close: () => void
-  /** Resolves to the notice to show. */
+  /** Submits the values, and resolves to the text of the success notice. */
   readonly send: (values: Values, requestId: string) => Promise<string>
-  /** Rendered beside the fields. */
+  /** Renders a preview beside the fields. */
   readonly preview?: (values: Values) => ComponentChildren
-  /** The same for a terminal. It may throw while the values make no sense. */
+  /** Builds the equivalent schedctl command. It may throw while the values are invalid. */
   readonly command: (values: Values) => string
 }
 
-/** What was typed into forms that were closed with Escape, restored when they reopen. */
+/** The input of forms that were closed with Escape. It is restored when they are opened again. */
 const drafts = new Map<string, Values>()
 
-/** The next user to sign in must not see them. */
+/** Discards all drafts, so that the next user who signs in cannot see them. */
 export const forgetDrafts = (): void => drafts.clear()
 
 export function Form(props: FormProps): ComponentChildren {
@@ -45,13 +49,13 @@ export function Form(props: FormProps): ComponentChildren {
     discard()
     close()
   }
-  const { errors, refusal, forgive, isBusy, submit } = useSubmit(
+  const { errors, refusal, clearError, isBusy, submit } = useSubmit(
     { ...props, fields, close: finish },
     values,
   )
   const set = (name: string, value: string): void => {
     keep(name, value)
-    forgive(name)
+    clearError(name)
   }
   const formId = useId()
   const element = useRef<HTMLFormElement>(null)
@@ -90,7 +94,10 @@ export function Form(props: FormProps): ComponentChildren {
   )
 }
 
-/** Only the typed fields are kept, so that a draft does not undo what others changed meanwhile. */
+/**
+ * Holds the form's values. The draft stores only the fields that the user edited, so that restoring
+ * it does not undo other users' changes to the remaining fields.
+ */
 function useDraft({ title, subject = '', initial = {} }: FormProps) {
   const [key] = useState(`${location.hash.split('?')[0]} ${title} ${subject}`)
   const [start] = useState(initial)
@@ -106,13 +113,13 @@ function useDraft({ title, subject = '', initial = {} }: FormProps) {
 
 function useSubmit({ fields, send, close }: FormProps, values: Values) {
   const [refusal, setRefusal] = useState<Errors>({})
-  /** Those of the last refusal whose fields have not been edited since. */
+  /** The errors of the last failed submission, except for fields that have been edited since. */
   const [errors, setErrors] = useState(refusal)
   const refuse = (all: Errors): void => {
     setRefusal(all)
     setErrors(all)
   }
-  const forgive = (name: string): void =>
+  const clearError = (name: string): void =>
     setErrors(Object.fromEntries(Object.entries(errors).filter(([field]) => field !== name)))
   const [isBusy, setBusy] = useState(false)
   // The request id changes only with the values, so that the cluster recognizes a retry.
@@ -137,7 +144,7 @@ function useSubmit({ fields, send, close }: FormProps, values: Values) {
     setBusy(true)
     void attempt().finally(() => setBusy(false))
   }
-  return { errors, refusal, forgive, isBusy, submit }
+  return { errors, refusal, clearError, isBusy, submit }
 }
 
 function showFirstError(form: HTMLFormElement | null): void {
@@ -151,7 +158,7 @@ function commandOf({ command }: FormProps, values: Values): string | undefined {
   try {
     return command(values)
   } catch {
-    // Submitting reports the same fault at its field.
+    // The user sees this error at its field when the form is submitted.
     return undefined
   }
 }

@@ -1,4 +1,4 @@
-// Formats times, durations, counts, payloads, targets and schedules for display. Pure.
+// Formats times, durations, counts, payloads, targets and schedules for display.
 
 import type { Message, Task } from './messages.ts'
 
@@ -7,7 +7,7 @@ const minuteMs = 60 * secondMs
 const hourMs = 60 * minuteMs
 const dayMs = 24 * hourMs
 
-/** Such as `3 h 20 min`: at most two units, rounded down. */
+/** Formats a duration with at most two units, rounded down, such as `3 h 20 min`. */
 export function span(ms: number): string {
   if (ms < secondMs) return `${Math.round(ms)} ms`
   if (ms < 10 * secondMs) return `${(ms / secondMs).toFixed(1).replace('.0', '')} s`
@@ -25,7 +25,10 @@ function twoUnits(ms: number, [large, largeName]: Unit, [small, smallName]: Unit
   return rest === 0 ? whole : `${whole} ${rest} ${smallName}`
 }
 
-/** Such as `in 12 s` or `3 min ago`: no finer than a page that is polled can keep true. */
+/**
+ * Formats a relative time, such as `in 12 s` or `3 min ago`. It is deliberately coarse, because the
+ * page is redrawn only when it polls.
+ */
 export function fromNow(time: string, nowMs: number): string {
   const ms = Date.parse(time) - nowMs
   if (Math.abs(ms) < secondMs) return 'now'
@@ -34,17 +37,17 @@ export function fromNow(time: string, nowMs: number): string {
   return ms > 0 ? `in ${text}` : `${text} ago`
 }
 
-/** A duration of the API, such as `1.5s`. */
+/** Parses a duration in the API's format, such as `1.5s`. */
 export function durationMs(text: string | undefined): number {
   return Math.round(Number.parseFloat(text ?? '0') * secondMs)
 }
 
-/** Such as `12,345`. ProtoJSON sends 64-bit integers as strings. */
+/** Formats a number like `12,345`. It accepts strings, which ProtoJSON uses for 64-bit integers. */
 export function count(value: string | number | undefined): string {
   return Number(value ?? 0).toLocaleString('en')
 }
 
-/** Such as `1.3M`, where space is short. */
+/** Formats a number compactly, such as `1.3M`. */
 export function shortCount(value: string | number | undefined): string {
   const number = Number(value ?? 0)
   if (number < 10_000) return count(number)
@@ -59,7 +62,10 @@ export function bytes(value: string | number | undefined): string {
   return `${number < 10 && unit > 0 ? number.toFixed(1) : Math.round(number)} ${units[unit]}`
 }
 
-/** `TASK_STATE_READY` with the prefix `TASK_STATE` is `ready`; empty if unset. */
+/**
+ * Formats an enum value without its prefix, so that `TASK_STATE_READY` becomes `ready`. Returns ''
+ * for an unset value.
+ */
 export function word(value: string | undefined, prefix: string): string {
   if (value === undefined || value.endsWith('_UNSPECIFIED')) return ''
   return value.replace(`${prefix}_`, '').toLowerCase().replaceAll('_', ' ')
@@ -75,7 +81,8 @@ export function payload(base64: string | undefined): string {
   } catch {
     return `${bytes(raw.length)} of binary data`
   }
-  // Parsing would round a number this long, such as a 64-bit id.
+  // Do not reformat JSON that contains a very long number, such as a 64-bit id, because parsing
+  // would round it.
   if (/[\d.]{16}/.test(text.replace(/"(?:[^"\\]|\\.)*"/g, ''))) return text
   try {
     return JSON.stringify(JSON.parse(text), null, 2)

@@ -1,4 +1,5 @@
-// What stands within a line: states, times, links, long texts and small pictures of numbers.
+// Small inline elements: state badges, times, links, expandable texts, sparklines and progress
+// bars.
 
 import { type ComponentChildren, h } from 'preact'
 import { fromNow } from './format.ts'
@@ -31,7 +32,10 @@ const tones: Readonly<Record<string, string>> = {
   leaving: 'warn',
 }
 
-/** A state as a word; its colour is only a second cue. */
+/**
+ * Renders a state as a coloured badge. The text carries the meaning, and the colour only supports
+ * it.
+ */
 export function pill(state: string, tone = tones[state] ?? ''): ComponentChildren {
   return h('span', { class: `pill ${tone}` }, state)
 }
@@ -80,7 +84,7 @@ export function breakable(text: string): ComponentChildren {
   )
 }
 
-/** Characters that a table cell shows before it is expanded. */
+/** The number of characters that are shown before a long text is expanded. */
 const shownMax = 140
 
 /** Shows the start of a long text; a click expands it. */
@@ -94,7 +98,10 @@ export function longText(text: string | undefined): ComponentChildren {
   )
 }
 
-/** The course of a number, from zero up and without axes. `label` says in words what it shows. */
+/**
+ * Renders a tiny line chart without axes, whose scale starts at zero. `label` describes it for
+ * screen readers.
+ */
 export function sparkline(
   values: readonly number[],
   { label, tone = 'busy' }: { readonly label: string; readonly tone?: string },
@@ -113,7 +120,7 @@ export function sparkline(
   )
 }
 
-/** A bar that is filled to `done` of `total`. */
+/** Renders a progress bar. */
 export function meter(
   done: number,
   total: number,

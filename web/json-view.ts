@@ -6,13 +6,13 @@ import { codeBlock, commandLine, Dialog } from './controls.ts'
 import { shownJson } from './secret-headers.ts'
 
 export function JsonButton(props: {
-  /** Such as `Task order-1`. */
+  /** The dialog's title, such as `Task order-1`. */
   readonly title: string
   readonly message: object
   readonly command: string
 }): ComponentChildren {
   const { title, message, command } = props
-  // A copy, so that a poll does not move the text while it is being read.
+  // Keep the message as it was when the dialog opened, so that polling does not move the text.
   const [shown, setShown] = useState<object>()
   const close = (): void => setShown(undefined)
   return [

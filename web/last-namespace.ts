@@ -1,14 +1,20 @@
-// The namespace that this browser used last, which an address without one leads to.
+// Remembers the namespace that this browser used last. A URL without a namespace opens it.
 
 import { useEffect } from 'preact/hooks'
 import type { Live } from './live.ts'
 
 const storedAs = 'schedd-namespace'
 
-/** As of the page's load: another tab must not lead this one away. */
+/**
+ * The value is read once, when the page loads, so that another tab cannot switch this tab's
+ * namespace.
+ */
 export const lastNamespace: string | null = localStorage.getItem(storedAs)
 
-/** `answer`: any about the namespace, so that a misspelt or deleted one is not kept. */
+/**
+ * Stores the namespace once it is known to exist, so that a misspelt or deleted name is not kept.
+ * `answer` can be the result of any API call about the namespace.
+ */
 export function useLastNamespace(namespace: string, answer: Live<unknown>): void {
   const isMissing = answer.error?.status === 'NOT_FOUND'
   const exists = answer.value !== undefined && !isMissing

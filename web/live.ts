@@ -6,7 +6,7 @@ import { useCallback, useContext, useEffect, useRef, useState } from 'preact/hoo
 import { ApiError } from './api.ts'
 
 export interface Live<T> {
-  /** Undefined until the first response; the last good one while later polls fail. */
+  /** The latest successful response, or undefined if there has been none yet. */
   readonly value: T | undefined
   /** The error of the latest poll. */
   readonly error: ApiError | undefined
@@ -24,15 +24,18 @@ function remember(key: string, value: unknown): void {
   if (cache.size > cachedMax) cache.delete(oldest)
 }
 
-/** The next user to sign in may have other permissions. */
+/** Discards the cached responses, because the next user to sign in may have other permissions. */
 export function clearCache(): void {
   cache.clear()
 }
 
-/** True within a page that the user has frozen. */
+/** This context is true inside a page that the user has frozen to stop it from updating. */
 export const Frozen = createContext(false)
 
-/** `key` must be unique across all pages. When it changes, the old value is no longer shown. */
+/**
+ * Calls `load` every `everyMs` and returns the latest result. `key` identifies the data in the
+ * cache, and must be unique across all pages. When it changes, the old value is no longer shown.
+ */
 export function useLive<T>(
   key: string,
   everyMs: number,
@@ -91,7 +94,11 @@ export function useLive<T>(
   return { value: useUnlessFrozen(key, value), error: isOld ? undefined : state.error, reload }
 }
 
-/** Polling goes on, so that a page is current as it thaws. What was not yet shown stays live. */
+/**
+ * Returns `value`, or while the page is frozen, the value from when it was frozen. Polling
+ * continues, so the page is current as soon as it is unfrozen. Data that had not been shown before
+ * the freeze keeps updating.
+ */
 export function useUnlessFrozen<T>(key: string, value: T): T {
   const shown = useRef<{ readonly key: string; readonly value: T }>(undefined)
   if (!useContext(Frozen)) shown.current = { key, value }
@@ -105,7 +112,10 @@ export function useEvent(target: EventTarget, type: string, listener: () => unkn
   }, [target, type, listener])
 }
 
-/** The value, once it has stayed the same for a moment: one request per pause, not per key. */
+/**
+ * Returns the value once it has not changed for `quietMs`, so that typing does not cause a request
+ * for every keystroke.
+ */
 export function useDebounced<T>(value: T, quietMs = 300): T {
   const [settled, setSettled] = useState(value)
   const serialized = JSON.stringify(value)

@@ -1,4 +1,4 @@
-// The API's messages as the dashboard gets them.
+// The types of the API's messages, in the JSON form that the dashboard receives.
 
 import type { Message } from '#proto/fields'
 

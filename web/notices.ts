@@ -45,7 +45,10 @@ function add(notice: Omit<Notice, 'id' | 'atMs'>): void {
   if (notice.tone === 'good') expire(id)
 }
 
-/** One that has just appeared may be about the action that led to the next page. */
+/**
+ * Dismisses errors and warnings when the user goes to another page. Very recent notices stay,
+ * because they may be about the action that caused the navigation.
+ */
 function leavePage({ oldURL, newURL }: HashChangeEvent): void {
   if (oldURL.split('?')[0] === newURL.split('?')[0]) return
   for (const { id, tone, atMs } of notices) {
@@ -53,7 +56,9 @@ function leavePage({ oldURL, newURL }: HashChangeEvent): void {
   }
 }
 
-/** A notice stays while someone points at the notices, or has the focus there. */
+/**
+ * Dismisses a notice after a delay. The delay repeats while any notice is hovered or has the focus.
+ */
 function expire(id: number): void {
   const isInUse = (): boolean =>
     document.querySelector('.notice:is(:hover, :focus-within)') !== null

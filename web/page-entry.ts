@@ -1,23 +1,25 @@
-// What the frame knows of a page. The tables in routes/ list them.
+// Describes a page of the dashboard for routing and navigation. The entries are listed in routes/.
 
 import type { ComponentChildren } from 'preact'
 import type { IconName } from './icons.ts'
 import type { PageProps } from './session.ts'
 
 export interface PageEntry {
-  /** Its part of the address: `#/NAMESPACE/PAGE`. */
+  /** The page's name in the URL, `#/NAMESPACE/PAGE`. */
   readonly page: string
   readonly title: string
   readonly icon: IconName
-  /** Where the navigation lists it; `hidden` pages are reached by links only. */
+  /**
+   * The section of the navigation that lists the page. A `hidden` page is reached only by links.
+   */
   readonly group: 'work' | 'monitor' | 'manage' | 'hidden'
-  /** For a hidden page: the one that the navigation marks instead. */
+  /** The page that the navigation highlights while this hidden page is open. */
   readonly listedAs?: string
-  /** Its place within the group, lowest first. */
+  /** The page's position within its section, lowest first. */
   readonly order: number
   readonly list: (props: PageProps) => ComponentChildren
-  /** The page for `#/NAMESPACE/PAGE/ID`; without one, `list` is shown there too. */
+  /** The component for a single resource, `#/NAMESPACE/PAGE/ID`. It defaults to `list`. */
   readonly one?: (props: PageProps) => ComponentChildren
-  /** False leaves it out of the navigation, for a role that could not use it. */
+  /** Returns false to hide the page from the navigation, for a user whose role cannot use it. */
   readonly isShown?: (props: PageProps) => boolean
 }

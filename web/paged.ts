@@ -24,21 +24,27 @@ export interface Paged<Item> {
   readonly pager: ComponentChildren
 }
 
-/** Rows a page, and how often a page of that size is polled. */
+/** The page sizes that the user can choose, and how often a page of each size is polled. */
 const sizes = [
   { rowCount: 100, everyMs: 3_000 },
   { rowCount: 1_000, everyMs: 10_000 },
   { rowCount: 5_000, everyMs: 30_000 },
 ] as const
-/** The most that the API returns at once. */
+/** The maximum number of rows that the API returns in one response. */
 const requestRowsMax = 1_000
-/** The server may return short or empty pages with a next token. */
+/**
+ * Limits the requests that fill one page. Several may be needed, because the server can return
+ * short or empty responses that still have a next page.
+ */
 const requestsPerPollMax = 11
 
 /** Maps a page token to the URL of the page before it. */
 const cameFrom = new Map<string, string>()
 
-/** A list whose length is known is not searched for more once all of it is found. */
+/**
+ * The list's API path, optionally with its total length. If the length is known, fetching stops as
+ * soon as that many items have been found.
+ */
 type Source = string | { readonly at: string; readonly totalCount: number }
 
 export function usePages<Name extends keyof MessageOutputs, Item>(
@@ -109,7 +115,7 @@ export function pagedCard<Item>(
   return [errorAlert(error), h('div', { class: 'card' }, render(items), pager)]
 }
 
-/** A changed filter starts again on the first page. */
+/** Merge this into the query when a filter changes, to return to the first page. */
 export const firstPage = { page: '', row: '' } as const
 
 export function searchField(
@@ -121,7 +127,7 @@ export function searchField(
   const { query } = route
   const list = suggestions && `suggested-${name}`
   const input = h('input', {
-    // Uncontrolled, so that a poll does not undo what is being typed.
+    // The input is uncontrolled, so that a poll does not overwrite what the user is typing.
     ref: (element: HTMLInputElement | null) => showQuery(element, query[name] ?? ''),
     type: 'search',
     list,
@@ -133,7 +139,7 @@ export function searchField(
         query: { ...query, ...firstPage, [name]: event.currentTarget.value.trim() },
       }),
   })
-  // Without the example that a label may end with.
+  // Remove any example from the end of the label, as in "Actor: key/deploy".
   const shortLabel = capitalized(label.replace(/[:,].*/, ''))
   return h(
     'span',

@@ -1,4 +1,5 @@
-// Charts of the last hour, of one namespace or of the whole cluster.
+// Charts of the last hour's activity in one namespace or in the whole cluster. The API returns the
+// counts in short intervals, called steps.
 
 import { type ComponentChildren, h, type RenderableProps } from 'preact'
 import { useRef } from 'preact/hooks'
@@ -19,7 +20,10 @@ interface History {
 
 const noHistory: History = { steps: [], stepMs: 10_000, missingShardCount: 0 }
 
-/** Without a namespace: the whole cluster. Give each namespace a `key` of its own. */
+/**
+ * Shows the charts of `namespace`, or of the whole cluster if it is omitted. The component
+ * accumulates history, so give it a different `key` for each namespace.
+ */
 export function ActivityCharts(
   props: RenderableProps<{ readonly namespace?: string }>,
 ): ComponentChildren {
@@ -45,9 +49,12 @@ export function ActivityCharts(
   )
 }
 
-/** Asks only for the newest steps, unless the known ones are incomplete. */
+/**
+ * Fetches the newest steps and merges them into `known`. If shards were missing from `known`, it
+ * fetches all steps again.
+ */
 async function extended(known: History, at: string, signal: AbortSignal): Promise<History> {
-  // The counts of the last two steps may have grown since.
+  // Fetch the last two steps again, because their counts may have grown.
   const since = known.missingShardCount > 0 ? '' : (known.steps.at(-2)?.startTime ?? '')
   const fresh = await get<'GetNamespaceActivityResponse'>(at, { since }, signal)
   const { steps = [], missingShardCount = 0 } = fresh
@@ -76,7 +83,8 @@ function charts({ steps, stepMs }: History, scope: string): ComponentChildren {
         { name: 'failed', tone: 'bad', values: rates('failedCount') },
       ],
     }),
-    // On the same axis, one batch of tasks would flatten the attempts for an hour.
+    // Creations have their own chart. On a shared axis, one large batch of new tasks would flatten
+    // the lines of the attempts for an hour.
     h(Chart, {
       title: `Tasks created per second${scope}`,
       times,

@@ -1,4 +1,5 @@
-// Turns the cluster's warnings into one line a cause: a dead node has one for each shard. Pure.
+// Condenses the cluster's warnings into one line for each cause. For example, a dead node produces
+// a warning for every shard, but should be shown only once.
 
 import type { Message } from '../messages.ts'
 import { plural } from '../wording.ts'
@@ -8,18 +9,18 @@ type Status = Message<'GetClusterStatusResponse'>
 export interface Cause {
   readonly tone: 'warn' | 'bad'
   readonly title: string
-  /** What follows from it. */
+  /** The consequences for the cluster. */
   readonly detail: string
 }
 
-/** The warnings of engine/api/cluster/cluster-view.ts that have a known cause. */
+/** These patterns match the warning texts of engine/api/cluster/cluster-view.ts. */
 const ofGroup = /^(shard \d+|the metadata group) (.+)$/
 const ofDeadNode = /^node \d+( \(.*\))? does not answer/
 const ofPause = /^the cluster is paused/
 const noMajority = /^has no leader/
 const fewerReplicas = /^lacks \d+ of its voting/
 
-/** The gravest first. A pause is no fault, and is left out. */
+/** Returns the causes, the most serious first. A pause is deliberate, so it is not included. */
 export function causesOf({ nodes = [], warnings = [] }: Status): Cause[] {
   const dead = nodes.filter(({ alive }) => alive !== true).map(({ nodeId }) => String(nodeId))
   const byText = Map.groupBy(
@@ -53,7 +54,10 @@ function titleOf(dead: readonly string[], stopped: readonly string[]): string {
   return stopped.length > 0 ? 'part of the cluster has no leader' : 'replicas are missing'
 }
 
-/** Such as `16 shards and the metadata group`, or `shard 3`. */
+/**
+ * Names the Raft groups that the warnings are about, such as `shard 3` or `16 shards and the
+ * metadata group`.
+ */
 function groupsText(warnings: readonly string[]): string {
   const names = warnings.map((warning) => warning.replace(ofGroup, '$1'))
   const shards = names.filter((name) => name.startsWith('shard'))

@@ -1,4 +1,4 @@
-// Pausing and resuming the whole cluster.
+// The buttons that pause and resume the whole cluster.
 
 import { type ComponentChildren, h } from 'preact'
 import { invoke, post } from '../api.ts'

@@ -1,4 +1,4 @@
-// Which node has which replica of each shard.
+// A table that shows which nodes hold each shard's replicas, and in which Raft role.
 
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, path, post } from '../api.ts'
@@ -12,7 +12,10 @@ type Shard = Message<'Shard'>
 
 export const shardLegend = '◆ leader · ● voter · ○ learner · × unreachable'
 
-/** One row per node, one column per shard. */
+/**
+ * Renders one row per node and one column per shard. If `changed` is given, the user can click a
+ * voter to make it the leader, and `changed` is called afterwards.
+ */
 export function shardMap(
   shards: readonly Shard[],
   nodes: readonly Node[],

@@ -1,4 +1,5 @@
-// The cluster's status without its shards, which also tells whether this node still answers.
+// Polls the cluster's status, without the details of shards. The same poll detects when the node
+// that serves the dashboard stops responding.
 
 import { apiEvents, get } from '../api.ts'
 import { type Live, useEvent, useLive } from '../live.ts'
@@ -7,7 +8,7 @@ import type { Session } from '../session.ts'
 
 export type Status = Message<'GetClusterStatusResponse'>
 
-/** A node that hangs closes no connection, so only a deadline notices it. */
+/** A node that hangs keeps its connections open, so only a timeout can detect it. */
 const answerMsMax = 20_000
 
 /** The value is empty for users who may not view the cluster. */
@@ -22,7 +23,7 @@ export function useStatus(session: Session): Live<Status> {
       signal,
     )
   })
-  // The banner appears as soon as the user pauses the cluster.
+  // Reload after every change, so that the banner appears as soon as the user pauses the cluster.
   useEvent(apiEvents, 'changed', live.reload)
   return live
 }

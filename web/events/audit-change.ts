@@ -1,23 +1,25 @@
-// Reads an audit entry as a list of fields and their values. Pure.
+// Converts an entry of the audit log into a readable list of fields and values.
 
 import type { Message } from '../messages.ts'
 import { durationText } from '../resources/setting.ts'
 
-/** Only the entries of updates know the value before. */
+/** One changed field. Only audit entries of updates record the previous value. */
 export type Change = readonly [field: string, value: string, before?: string]
 
 const ids = 'request|queue|schedule|rule|channel|calendar|connection|credential|secret|apiKey'
-/** They say how the call was made or what it was about, not what it changed. */
+/**
+ * Matches request fields that identify the call or its resource. They are not listed as changes.
+ */
 const bookkeeping = new RegExp(`^(?:etag|namespace|updateMask|(?:${ids})Id)$`)
 
 export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Change[] {
   if (fields.length === 0) return changesOf(change)
   const shown = (json?: string): string => (json === undefined ? 'unset' : textOf(parse(json)))
-  // A host is no resource, so only the request names it.
+  // A host is not a resource, so its name has to be taken from the request.
   const subject = changesOf(change).filter(([field]) => field === 'host')
   const changed = fields.map(({ path = '', oldValue, newValue }): Change => {
     const field = wordsOf(path.split('.'))
-    // A resource that an apply created or deleted.
+    // A path such as `queue/mail` is a whole resource that applying a manifest created or deleted.
     if (oldValue === undefined && /^\w+\/[^.]*$/.test(path)) return [field, shown(newValue)]
     return oldValue === newValue
       ? [field, 'changed; not recorded']
@@ -26,12 +28,12 @@ export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Chang
   return [...subject, ...changed]
 }
 
-/** What a request set. */
+/** Lists the fields that a request set, given the request as JSON. */
 export function changesOf(request: string | undefined): Change[] {
   const parsed = parse(request ?? '{}')
   if (!isRecord(parsed)) return [['request', request ?? '']]
   const { updateMask } = parsed
-  // A create or an update has the resource as its only object.
+  // In a create or update request, the only field that holds an object is the resource.
   const objects = Object.values(parsed).filter(isRecord)
   const [resource] = objects
   if (typeof updateMask !== 'string' || updateMask === '' || resource === undefined) {
@@ -88,7 +90,10 @@ function textOf(value: unknown): string {
 const enums = 'KIND|POLICY|MODE|SEVERITY|EVENT|GUARANTEE|ALGORITHM|METHOD'
 const enumValue = new RegExp(`^(?:ROLE|[A-Z_]+?_(?:${enums}))_([A-Z0-9_]+)$`)
 
-/** Names of labels and resources are the user's, and stay as they are. */
+/**
+ * Formats a field path for display. Names that the user chose, such as label keys and resource ids,
+ * are left unchanged.
+ */
 function wordsOf(path: readonly string[]): string {
   const isOwn = (name: string, at: number): boolean =>
     name.includes('/') || /^(?:labels|metadata|headers|options)$/.test(path[at - 1] ?? '')
@@ -97,6 +102,6 @@ function wordsOf(path: readonly string[]): string {
     .join(' › ')
 }
 
-/** `PauseQueue` is "pause queue". */
+/** Splits camel case into words, so that `PauseQueue` becomes "pause queue". */
 export const spaced = (name: string): string =>
   name.replace(/(?<=[a-z\d])(?=[A-Z])/g, ' ').toLowerCase()

@@ -1,10 +1,11 @@
-// The chips that filter events. The table names every type of the API, so a new one needs a chip.
+// The toggle buttons (chips) that filter the events page. The table must list every event type of
+// the API, so the compiler reports a new type that has not been assigned to a chip.
 
 import type { Message } from '../messages.ts'
 
 type EventType = NonNullable<Message<'Event'>['type']>
 
-/** '': none. */
+/** An empty string means that no chip selects the event type. */
 const chipOf: Readonly<Record<EventType, string>> = {
   EVENT_TYPE_TASK_FAILED: 'failed',
   EVENT_TYPE_TASK_EXPIRED: 'failed',

@@ -1,4 +1,4 @@
-// A group of failures in words. Pure.
+// Texts that describe a failure group, which is a set of tasks that failed for the same cause.
 
 import { count, payload } from '../format.ts'
 import type { Message } from '../messages.ts'
@@ -6,7 +6,7 @@ import { causeText } from '../tasks/words.ts'
 
 export type Group = Message<'FailureGroup'>
 
-/** Such as `HTTP 500 from billing.example.com/invoices/*`. */
+/** Returns a title such as `HTTP 500 from billing.example.com/invoices/*`. */
 export function groupTitle(group: Group): string {
   const { kind, httpStatus = 0, url, target = '', path = '', targetKind = '', errorType } = group
   const prefix = { worker: 'handler ', queue: 'connection ' }[targetKind] ?? ''
@@ -18,14 +18,20 @@ export function groupTitle(group: Group): string {
   return group.otherCauses === true ? `${title}, other causes` : title
 }
 
-/** The receiver's own words, which say more than its status; '' for viewers. */
+/**
+ * Returns the body of the receiver's last response on one line. It is empty for users with the
+ * viewer role, who may not read responses.
+ */
 export function responseOf({ lastResponse }: Group): string {
   return payload(lastResponse).replaceAll(/\s+/g, ' ')
 }
 
 const subjectWordsMax = 80
 
-/** Tells the group from others of the same title. */
+/**
+ * Returns the title followed by the start of the response or error, to distinguish failure groups
+ * that have the same title.
+ */
 export function groupSubject(group: Group): string {
   const words = responseOf(group) || (group.httpStatus === undefined ? group.lastError : '')
   if (!words || group.otherCauses === true) return groupTitle(group)
@@ -33,7 +39,10 @@ export function groupSubject(group: Group): string {
   return `${groupTitle(group)}: ${cut}`
 }
 
-/** The retrying tasks that running now would start: not those that are due or wait for a probe. */
+/**
+ * Counts the retrying tasks that "Run now" would start. That excludes tasks that are already due,
+ * and all tasks while the receiver's circuit breaker is open.
+ */
 export function runnableCount(group: Group, isReceiverDown: boolean): number {
   return isReceiverDown ? 0 : Number(group.retryingCount ?? 0) - Number(group.readyCount ?? 0)
 }

@@ -1,4 +1,5 @@
-// A group of failures: its name, its address, what can be done about it, and its card.
+// The card that shows a failure group, which is a set of tasks that failed for the same cause. It
+// links to the tasks and offers bulk actions on them.
 
 import { type ComponentChildren, h } from 'preact'
 import { codeBlock, longText, Menu, resourceLink, when } from '../controls.ts'
@@ -28,7 +29,7 @@ interface GroupProps {
 
 interface CardProps extends GroupProps, PageProps {
   readonly range: string
-  /** The group's receiver, while its circuit is open. */
+  /** The group's receiver if its circuit breaker is open, otherwise undefined. */
   readonly down: Message<'Receiver'> | undefined
 }
 
@@ -41,7 +42,10 @@ function causeOf({ target = '', targetKind = '', kind, httpStatus = 0, causeId =
   return { ...ofCause, failure: kind.replace('FAILURE_KIND_', ''), status: String(httpStatus) }
 }
 
-/** The list of the group's dead letters, or of its other tasks if it has none. */
+/**
+ * Returns a link to the group's tasks: its expired tasks, its dead letters or, if it has neither,
+ * its retrying tasks.
+ */
 function groupHref(route: Route, group: Group, range: string): string {
   if (group.expiredCount !== undefined) {
     const query = { ...searchesOf(route), ...causeOf(group), states: 'EXPIRED', by: 'ended', range }

@@ -1,4 +1,5 @@
-// Fetches forecasts, and reduces their minutes to the columns of a chart.
+// Fetches forecasts and prepares them for display. A forecast counts the tasks and schedule runs
+// that fall due in each step (minute) of a period.
 
 import { get, path, type Query } from '../api.ts'
 import { count, durationMs, span } from '../format.ts'
@@ -20,12 +21,15 @@ export async function getForecast(
   return (await get<'GetForecastResponse'>(at, query, signal)).forecast ?? {}
 }
 
-/** The busiest step of some adjacent ones, so that a peak keeps its height in a long period. */
+/**
+ * One column of a chart. If it covers several steps, it has the values of the busiest step, so that
+ * a peak keeps its height when a long period is shown.
+ */
 export interface Column {
   readonly atMs: number
   readonly taskCount: number
   readonly runCount: number
-  /** The most of any of the steps. */
+  /** The largest backlog in any of the column's steps. */
   readonly waitingCount: number
   readonly delayMs: number
 }
@@ -57,7 +61,7 @@ export const total = (counts: readonly number[] = []): number =>
 export const longestDelayMs = ({ delaySeconds = [] }: Forecast): number =>
   Math.max(0, ...delaySeconds) * 1_000
 
-/** Such as `Sat 03:00`. */
+/** Formats a time like `Sat 03:00`. */
 export const dayAndTime = (time: string | number = 0): string =>
   `${dayOf(time).slice(0, 3)} ${clockTime(time)}`
 

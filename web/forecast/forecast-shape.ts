@@ -1,4 +1,6 @@
-// Cuts a forecast into lanes and periods, and decides what is shown first. Pure.
+// Pure functions that slice a forecast by time and by queue, and sort its sources. A lane is the
+// part of a forecast that belongs to one queue. A source is a set of schedules with the same times,
+// or a queue's stored tasks.
 
 import { durationMs } from '../format.ts'
 import type { Message } from '../messages.ts'
@@ -19,7 +21,10 @@ export function spanOf({ startTime = '', step, taskCounts = [] }: Forecast): Per
   return { fromMs, untilMs: fromMs + taskCounts.length * durationMs(step) }
 }
 
-/** As a forecast of its own. The limits of its namespace and the cluster make it late too. */
+/**
+ * Converts a lane into a forecast of its own. It keeps the late periods of the namespace and the
+ * cluster, because their limits delay this queue too.
+ */
 export function laneOf(whole: Forecast, { limit, ...lists }: Message<'ForecastLane'>): Forecast {
   const latePeriods = (whole.latePeriods ?? []).filter(
     ({ queue }) => !queue || queue === limit?.queue,
@@ -27,11 +32,14 @@ export function laneOf(whole: Forecast, { limit, ...lists }: Message<'ForecastLa
   return { ...whole, ...lists, latePeriods, limits: limit === undefined ? [] : [limit] }
 }
 
-/** A period of this length around a time, within the whole, in whole minutes. */
+/**
+ * Returns a period of about `lengthMs` around `atMs`. It is rounded to minutes and stays within
+ * `whole`.
+ */
 export function zoomedTo(whole: Period, atMs: number, lengthMs: number): Period {
   const wantedMs = Math.max(zoomedMinMs, Math.round(lengthMs / minuteMs) * minuteMs)
   const shownMs = Math.min(wantedMs, whole.untilMs - whole.fromMs)
-  // More of what follows, since a backlog drains after its peak.
+  // Show more time after `atMs` than before it, because a backlog drains after its peak.
   const startMs = Math.floor((atMs - shownMs / 3) / minuteMs) * minuteMs
   const fromMs = Math.min(Math.max(startMs, whole.fromMs), whole.untilMs - shownMs)
   return { fromMs, untilMs: fromMs + shownMs }
@@ -50,7 +58,10 @@ export function within(forecast: Forecast, { fromMs, untilMs }: Period): Forecas
   }
 }
 
-/** What runs every few hours or more often comes last, lest it bury the night's work. */
+/**
+ * Sorts sources by their first due time, but puts schedules that run more often than every five
+ * hours last. Otherwise they would bury rare work such as nightly jobs.
+ */
 export function rareFirst(sources: readonly Source[], { fromMs, untilMs }: Period): Source[] {
   const runsMax = Math.max(1, (untilMs - fromMs) / (5 * hourMs))
   const isFrequent = ({ count, scheduleCount, times }: Source): number =>
@@ -59,14 +70,20 @@ export function rareFirst(sources: readonly Source[], { fromMs, untilMs }: Perio
   return sources.toSorted((a, b) => isFrequent(a) - isFrequent(b) || firstMs(a) - firstMs(b))
 }
 
-/** What a what-if compares: the queue, or all ('') if its namespace or the cluster is late. */
+/**
+ * Chooses the queue whose forecast a what-if comparison shows. This is the source's queue, or ''
+ * for all queues if the delay comes only from a limit of the namespace or the cluster.
+ */
 export function comparedQueue({ latePeriods = [] }: Forecast, { queue = '' }: Source): string {
   const late = latePeriods.filter(({ cause }) => cause !== 'FORECAST_BASIS_PAUSED')
   const isLate = (name: string): boolean => late.some((one) => (one.queue ?? '') === name)
   return isLate('') && !isLate(queue) ? '' : queue
 }
 
-/** From 0 for the quietest hour to 1 for the busiest. The root keeps small peaks visible. */
+/**
+ * Returns a heat map intensity from 0 for the quietest hour to 1 for the busiest. The square root
+ * keeps small peaks visible.
+ */
 export function heatOf(count: number, least: number, most: number): number {
   return most <= least ? 0 : Math.sqrt(Math.max(0, count - least) / (most - least))
 }

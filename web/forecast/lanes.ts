@@ -1,4 +1,5 @@
-// A lane for each queue, on its own scale and against its own limit, over one axis of time.
+// Draws the forecast as one chart (lane) per queue. Each lane has its own scale and shows its own
+// limit, and all lanes share the time axis.
 
 import { type ComponentChildren, h } from 'preact'
 import { useMemo } from 'preact/hooks'

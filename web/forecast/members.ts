@@ -1,4 +1,5 @@
-// The schedules behind a row of the forecast, which itself names only a few of them.
+// Finds all schedules that belong to a row (source) of the forecast. A row combines the schedules
+// with the same queue, times, time zone and jitter, but the API names only a few of them.
 
 import { get, path } from '../api.ts'
 import { durationMs } from '../format.ts'
@@ -7,7 +8,7 @@ import type { Source } from './forecast-data.ts'
 
 export type Schedule = Message<'Schedule'>
 
-/** Of one queue, or of all (''). */
+/** Fetches all schedules of a queue, or of the whole namespace if `queue` is empty. */
 export async function schedulesOf(namespace: string, queue: string, signal?: AbortSignal) {
   const at = path`/v1/namespaces/${namespace}/schedules`
   const all: Schedule[] = []
@@ -21,7 +22,9 @@ export async function schedulesOf(namespace: string, queue: string, signal?: Abo
   return all
 }
 
-/** Those of the row's queue that have its times, in whatever zone and with whatever jitter. */
+/**
+ * Fetches the schedules that have the row's queue and times, regardless of time zone and jitter.
+ */
 export async function withTimesOf(namespace: string, source: Source, signal?: AbortSignal) {
   const all = await schedulesOf(namespace, source.queue ?? '', signal)
   return all.filter((one) => timesOf(one) === source.times)
@@ -37,7 +40,7 @@ export function isInRow(schedule: Schedule, source: Source): boolean {
   )
 }
 
-/** As in ForecastSource. */
+/** Formats a schedule's times exactly as the server formats `ForecastSource.times`. */
 function timesOf({ spec }: Schedule): string {
   const { cron = [], intervals = [], rrules = [], times = [] } = spec ?? {}
   const every = intervals.map((one) => `every ${durationMs(one.every) / 1_000}s`)

@@ -1,4 +1,5 @@
-// The table of what makes the load: groups of schedules with the same times, and stored tasks.
+// The table that shows where the forecast load comes from. Each row (source) is either a set of
+// schedules with the same times, or the stored tasks of a queue.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'

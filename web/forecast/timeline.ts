@@ -1,5 +1,6 @@
-// The chart of a forecast: what falls due in each minute, the backlog, the limit, and when it is
-// late. With `onSelect` it is a lane: a slider over the minutes in which something is due.
+// Charts of a forecast. They show the tasks that fall due in each minute, the backlog, the rate
+// limit and the periods in which tasks will be late. `Timeline` is static. `Lane` also works as a
+// slider, with which the user selects a minute in which something is due.
 
 import { type ComponentChildren, h } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
@@ -21,14 +22,16 @@ interface TimelineProps {
   readonly isSmall?: boolean
   /** The top of the scale, so that two charts can be compared. */
   readonly top?: number
-  /** Starts per minute. */
+  /** The limit to draw, in task starts per minute. */
   readonly limit?: number
 }
 
 const columnsMax = { large: 240, small: 96 } as const
-/** In percent of the height: one task beside a million is still seen. */
+/** The minimum bar height in percent, so that one task is still visible next to a million. */
 const barHeightMin = 3
-/** A limit that is further above the peak is not drawn, since the bars would be specks. */
+/**
+ * A limit of more than this many times the peak is not drawn, because it would make the bars tiny.
+ */
 const limitAboveMax = 3
 
 export function Timeline(props: TimelineProps): ComponentChildren {
@@ -42,7 +45,7 @@ export function Timeline(props: TimelineProps): ComponentChildren {
 }
 
 interface LaneProps extends TimelineProps {
-  /** Completes the slider's name. */
+  /** The lane's name in accessible labels, such as `queue mail`. */
   readonly name: string
   readonly heading: ComponentChildren
   readonly selectedMs: number
@@ -52,7 +55,7 @@ interface LaneProps extends TimelineProps {
 export function Lane(props: LaneProps): ComponentChildren {
   const { forecast, name, heading, selectedMs, onSelect } = props
   const [pointed, setPointed] = useState<Column>()
-  // Every minute can be chosen, also where several share a bar.
+  // Do not merge steps here, so that each minute can be selected even if several share a bar.
   const busy = useMemo(
     () => columnsOf(forecast, Infinity).filter((one) => dueIn(one) > 0),
     [forecast],
@@ -108,13 +111,13 @@ function plot(props: TimelineProps, behaviour: object, cursor?: ComponentChildre
   ]
 }
 
-/** Returns the function that gives the place of a time, in percent. */
+/** Returns a function that maps a time to its horizontal position, in percent. */
 function scaleOf(forecast: Forecast): (atMs: number) => number {
   const { fromMs, untilMs } = spanOf(forecast)
   return (atMs) => Math.min(100, Math.max(0, (100 * (atMs - fromMs)) / (untilMs - fromMs)))
 }
 
-/** A round number above everything that is drawn. */
+/** Returns the top of the chart's scale, which is a round number above all values. */
 export const topOf = (forecast: Forecast): number => roundAbove(mostOf(columnsOf(forecast, 1)))
 
 function mostOf(columns: readonly Column[]): number {
@@ -160,7 +163,10 @@ function columnText({ atMs, runCount, taskCount, delayMs }: Column): string {
   return `${dayAndTime(atMs)}: ${due.filter(Boolean).join(' and ')} due${delay}`
 }
 
-/** One path per series, in a box of one unit per step by 100. */
+/**
+ * Draws the bars as one SVG path per series. The view box is 100 units high, and each step of the
+ * forecast is one unit wide.
+ */
 function drawing(forecast: Forecast, columns: readonly Column[], top: number): ComponentChildren {
   const stepCount = forecast.taskCounts?.length ?? 0
   const size = Math.ceil(stepCount / columns.length)
@@ -169,7 +175,8 @@ function drawing(forecast: Forecast, columns: readonly Column[], top: number): C
     const bars = columns.map((column, at) => {
       if (countOf(column) === 0) return ''
       const height = Math.max(barHeightMin, (100 * countOf(column)) / top)
-      // A bar begins at its own minute, where its late period and the cursor are.
+      // Start a narrow bar at its exact minute, so that it lines up with the late period and the
+      // cursor.
       const x = share < 1 ? (column.atMs - fromMs) / durationMs(forecast.step) : at * size
       return `M${x} 100v${-height}h${size * share}v${height}z`
     })
@@ -185,7 +192,10 @@ function drawing(forecast: Forecast, columns: readonly Column[], top: number): C
   )
 }
 
-/** A pause is somebody's decision, and would colour the whole chart. Its tasks show as waiting. */
+/**
+ * Shades the periods in which tasks will be late. Pauses are skipped, because they are deliberate
+ * and would shade the whole chart. Paused tasks still appear as waiting.
+ */
 function lateBands(forecast: Forecast): ComponentChildren {
   const xOf = scaleOf(forecast)
   const late = (forecast.latePeriods ?? []).filter(({ cause }) => cause !== 'FORECAST_BASIS_PAUSED')

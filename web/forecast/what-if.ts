@@ -1,4 +1,5 @@
-// Tries a jitter or another time on a group of schedules, and applies it to each of them.
+// The what-if dialog. It previews how the forecast would change if a set of schedules had a jitter
+// or a different cron expression, and can then apply that change to each schedule.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -26,7 +27,10 @@ import { Timeline, topOf } from './timeline.ts'
 export interface WhatIfProps {
   readonly namespace: string
   readonly source: Source
-  /** The forecast without the change, and what it was asked with. */
+  /**
+   * The current forecast, without the change. `query` holds the parameters that it was fetched
+   * with.
+   */
   readonly forecast: Forecast
   readonly query: Query
   readonly mayApply: boolean
@@ -37,7 +41,9 @@ export interface WhatIfProps {
 const againMs = 60_000
 const updatesAtOnceMax = 4
 const namedMax = 5
-/** A longer command is of no use in a terminal. */
+/**
+ * With more schedules than this, no schedctl command is shown, because it would be too long to use.
+ */
 const commandIdsMax = 1_000
 
 export function WhatIf(props: WhatIfProps): ComponentChildren {
@@ -53,7 +59,8 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
     if (!mayApply) return ''
     if (!isChange(values)) throw new Error('Give a time to spread over, or another time to run at.')
     if (ids === undefined) throw new Error('The schedules are not read yet. Try again.')
-    // Read again for their etags. One that has joined them meanwhile was not agreed to.
+    // Fetch the schedules again to get current etags. Skip any that were added in the meantime,
+    // because the user has not agreed to change them.
     const agreed = new Set(ids)
     const current = await withTimesOf(namespace, source)
     const schedules = current.filter(({ scheduleId = '' }) => agreed.has(scheduleId))
@@ -116,7 +123,10 @@ function folded(command: string): ComponentChildren {
   return command !== '' && h('details', { class: 'folded' }, summary, commandLine(command))
 }
 
-/** They are in no row, but would bring the peak back when they are resumed. */
+/**
+ * Warns that inactive schedules will be changed too. They do not appear in the forecast, but would
+ * bring the peak back when they are resumed.
+ */
 function inactiveNote(members: readonly Schedule[]): ComponentChildren {
   const ids = members
     .filter(({ state }) => state !== 'SCHEDULE_STATE_ACTIVE')
@@ -129,7 +139,10 @@ function inactiveNote(members: readonly Schedule[]): ComponentChildren {
 
 const isChange = ({ jitter = '', cron = '' }: Values): boolean => `${jitter}${cron}`.trim() !== ''
 
-/** Half as long again as the limit needs, because jitter does not spread quite evenly. */
+/**
+ * Suggests a jitter of 1.5 times the time that the late tasks need at the limiting rate. The margin
+ * is there because jitter does not spread tasks perfectly evenly.
+ */
 function suggestedJitter({ forecast, source }: WhatIfProps): string {
   const compared = comparedQueue(forecast, source)
   const late = forecast.latePeriods?.find(({ queue = '' }) => queue === compared)
@@ -140,7 +153,9 @@ function suggestedJitter({ forecast, source }: WhatIfProps): string {
 interface ComparisonProps extends WhatIfProps {
   readonly values: Values
   readonly fields: readonly Field[]
-  /** Also schedules in other zones and with other jitter. */
+  /**
+   * Whether the change also covers schedules with the same times but another time zone or jitter.
+   */
   readonly isWide: boolean
 }
 
@@ -203,7 +218,10 @@ function outcomeOf(before: Forecast, after: Forecast, queue: string): ComponentC
   ]
 }
 
-/** Stops at the first failure. Applying it again is safe, and changes the rest. */
+/**
+ * Updates the schedules a few at a time, and stops at the first failure. It is safe to call again
+ * in order to update the remaining schedules.
+ */
 async function applyTo(
   schedules: readonly Schedule[],
   values: Values,

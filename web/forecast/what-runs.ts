@@ -1,4 +1,5 @@
-// What runs in the period that the chart shows, with a search.
+// A searchable table of the schedules and tasks that fall due in the period that the forecast chart
+// shows.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -15,12 +16,12 @@ interface WhatRunsProps {
   readonly route: Route
   readonly forecast: Forecast
   readonly query: Query
-  /** Absent: the whole forecast. */
+  /** The period that the user has zoomed to, or undefined for the whole forecast. */
   readonly zoom: Period | undefined
   readonly action: Column<Source>
 }
 
-/** The API lists this many rows. */
+/** The API returns at most this many rows. */
 const listedMax = 100
 
 export function WhatRuns(props: WhatRunsProps): ComponentChildren {
@@ -33,7 +34,7 @@ export function WhatRuns(props: WhatRunsProps): ComponentChildren {
     30_000,
     async (signal) => {
       if (zoom === undefined) return []
-      // The cluster refuses a minute that has passed.
+      // The API rejects a `peakTime` in the past.
       const fromMs = Math.max(zoom.fromMs, Date.now())
       const peakLength = `${Math.max(1, Math.ceil((zoom.untilMs - fromMs) / 60_000)) * 60}s`
       const focus = { peakTime: new Date(fromMs).toISOString(), peakLength }
@@ -67,7 +68,10 @@ export function WhatRuns(props: WhatRunsProps): ComponentChildren {
   )
 }
 
-/** A row that has matching schedules names those. */
+/**
+ * Returns the rows that match the search. If a row matches through the ids of its schedules, it
+ * lists only the matching ids.
+ */
 function matching(sources: readonly Source[], all: readonly Schedule[], search: string): Source[] {
   const matches = (text = ''): boolean => text.toLowerCase().includes(search)
   const named = all.filter(({ scheduleId }) => matches(scheduleId))

@@ -14,7 +14,7 @@ import type { PageProps } from '../session.ts'
 import { capitalized } from '../wording.ts'
 import { clockTime } from '../zone.ts'
 
-/** The cluster's state in one word; it is "ok" only while tasks can start. */
+/** Renders the cluster's state as one word. The state is "ok" only while tasks can start. */
 export function health({ value, error }: Live<Status>, route: Route): ComponentChildren {
   if (isOffline(error)) return pill('offline', 'bad')
   if (value?.health === undefined) return null
@@ -22,7 +22,7 @@ export function health({ value, error }: Live<Status>, route: Route): ComponentC
   const isPaused = value.paused === true && working !== 'unavailable'
   const state = error !== undefined ? 'unavailable' : isPaused ? 'paused' : working
   const href = linkTo(route, { page: 'cluster' })
-  // It says nothing of tasks that fail, so it names its subject.
+  // Label the state with "Cluster", because a bare "ok" would suggest that no tasks are failing.
   return h(
     'a',
     { class: 'health', href },
@@ -32,7 +32,10 @@ export function health({ value, error }: Live<Status>, route: Route): ComponentC
   )
 }
 
-/** Always there, so that a screen reader announces what appears in it. */
+/**
+ * Renders the banner area. The element exists even when it is empty, because a screen reader
+ * announces only changes within an existing live region.
+ */
 export function banners(
   { value = {}, error }: Live<Status>,
   props: PageProps,
@@ -67,7 +70,7 @@ function ofCluster(status: Status, { route, session }: PageProps): ComponentChil
   const paused = [
     h('strong', null, 'The cluster is paused: no task starts.'),
     ' Reason: ',
-    // Its relative time changes with every poll, and would be announced each time.
+    // The text contains a relative time, which a screen reader would announce after every poll.
     h('span', { 'aria-live': 'off' }, pauseText(status.pause)),
   ]
   return [
@@ -82,7 +85,10 @@ function ofCluster(status: Status, { route, session }: PageProps): ComponentChil
 /** Renders a namespace's page, below a banner if the namespace is paused. */
 export function InNamespace(props: {
   readonly namespace: string
-  /** False: the user gets no cluster banner, so a cluster pause is shown here. */
+  /**
+   * Whether the user may view the cluster's status. Other users get no cluster banner, so this
+   * component shows them when the cluster is paused.
+   */
   readonly seesCluster: boolean
   /** Whether the page is held back until the namespace is known to exist. */
   readonly waits: boolean
@@ -105,13 +111,15 @@ export function InNamespace(props: {
     },
   )
   useEvent(apiEvents, 'changed', reload)
-  // The zeros of a namespace that turns out not to exist would look like good health.
+  // Wait for the response. For a namespace that does not exist, the page would show zero counts and
+  // look healthy.
   if (value === undefined && error === undefined && props.waits) return loading()
   if (value === 'missing') {
     const text = `There is no namespace "${namespace}": choose another one.`
     return page('Not found', null, h('p', { class: 'trouble', role: 'alert' }, text))
   }
-  // The page keeps its place among the children, and so its state, when the banner comes or goes.
+  // The null keeps the page at the same child position, so that it keeps its state when the banner
+  // appears or disappears.
   if (value === undefined || value === 'fine') return [null, children]
   const text =
     value === 'clusterPaused'

@@ -1,4 +1,4 @@
-// What surrounds every page: the top bar, the navigation, banners and notices.
+// The frame around every page of the dashboard: the top bar, the navigation, banners and notices.
 
 import { type ComponentChildren, h } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -36,7 +36,7 @@ export function Frame(props: NavigationProps): ComponentChildren {
   const title = [route.id, pageNamed(route.page)?.title ?? 'Not found'].filter(Boolean).join(' · ')
   useAnnouncedPage(main, title, verdict.count)
   const skip = (event: Event): void => {
-    // The address belongs to the router.
+    // Do not follow the link, because the router would treat `#content` as a page.
     event.preventDefault()
     main.current?.focus()
   }
@@ -76,7 +76,10 @@ function menuButton(isOpen: boolean, onClick: () => void): ComponentChildren {
   return h('button', { class: 'symbol opens-menu', ...look, onClick }, icon('menu'))
 }
 
-/** Beside the cluster's health, which is "ok" through most incidents. */
+/**
+ * Renders the number of open problems. It is shown next to the cluster's health, which stays "ok"
+ * during most incidents.
+ */
 function problemCount({ count, tone }: Verdict, route: Route): ComponentChildren {
   const href = linkTo(route, { page: 'overview' })
   return (
@@ -94,7 +97,10 @@ function brand({ namespace }: Route): ComponentChildren {
   )
 }
 
-/** A new page gets the focus, as it would after a real load; a changed filter keeps it. */
+/**
+ * Sets the document's title and moves the focus to a newly opened page, as a real page load would.
+ * Changing a filter does not move the focus.
+ */
 function useAnnouncedPage(
   main: { readonly current: HTMLElement | null },
   title: string,
@@ -160,7 +166,7 @@ function contentOf({ route, session }: PageProps): ComponentChildren {
     return page({ title: 'Not found', lead: `There is no page "${route.page}".` }, home)
   }
   const content = id === '' ? entry.list : (entry.one ?? entry.list)
-  // The cluster page has to appear while the namespaces cannot be read.
+  // The cluster page must not wait for the namespace, which may be unreadable during an outage.
   const waits = namespace !== 'default' && entry.page !== 'cluster'
   const key = [namespace, entry.page, id, displayZone()].join(' ')
   return h(

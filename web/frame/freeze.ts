@@ -19,7 +19,7 @@ export function useFreeze(route: Route): Freeze {
   const [frozen, setFrozen] = useState<{ readonly route: Route; readonly atMs: number }>()
   const isFrozen = frozen?.route === route
   const thaw = (): void => setFrozen(undefined)
-  // Every action ends with a notice.
+  // Unfreeze when an action finishes. Every action shows a notice at that point.
   useEvent(noticeEvents, 'shown', thaw)
   const onClick = isFrozen ? thaw : () => setFrozen({ route, atMs: Date.now() })
   const title = 'Stop this page from updating'

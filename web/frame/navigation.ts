@@ -70,14 +70,14 @@ function pageLink(entry: PageEntry, route: Route, badge: Badge | undefined): Com
       entry.page === (pageNamed(route.page)?.listedAs ?? route.page)
         ? ('page' as const)
         : undefined,
-    // The count is the link's description, so that its name stays the same.
+    // The count goes into the tooltip, so that the link's accessible name does not keep changing.
     title: amount === 0 ? undefined : `${count(amount)} ${unit}`,
   }
   const number = h('span', { class: `count ${tone}`, 'aria-hidden': true }, shortCount(amount))
   return h('a', look, icon(entry.icon), entry.title, amount > 0 && number)
 }
 
-/** By page. */
+/** Polls the counts that are shown next to the navigation links, keyed by page. */
 function useBadges({ route, session }: PageProps): Readonly<Record<string, Badge>> {
   const { namespace } = route
   const at = path`/v1/namespaces/${namespace}`
@@ -115,7 +115,7 @@ function NamespaceChoice({ route, session }: PageProps): ComponentChildren {
   const { summaries = [] } = useContext(Problems).value ?? {}
   const counts = new Map(summaries.map(({ namespace, problemCount }) => [namespace, problemCount]))
   const options = names.map((name) => {
-    // The chosen one has its count beside Overview, and no room for it here.
+    // The current namespace's count is already shown next to Overview, and would not fit here.
     const amount = name === route.namespace ? 0 : (counts.get(name) ?? 0)
     const label = amount === 0 ? name : `${name} (${plural(amount, 'problem')})`
     return h('option', { key: name, value: name }, label)

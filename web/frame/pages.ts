@@ -16,7 +16,7 @@ const pages: readonly PageEntry[] = [clusterPages, taskPages, schedulePages, set
 export const pageNamed = (name: string): PageEntry | undefined =>
   pages.find(({ page }) => page === name)
 
-/** Those that the navigation offers to this user. */
+/** Returns the pages that the navigation shows to this user. */
 export function listedPages(props: PageProps): readonly PageEntry[] {
   return pages.filter(({ group, isShown }) => group !== 'hidden' && isShown?.(props) !== false)
 }

@@ -1,5 +1,5 @@
-// Saved views: addresses that the user has given a name, kept in this browser. An address holds a
-// page's filters, so any page can be saved.
+// Saved views are dashboard URLs that the user has named. They are stored in this browser. A page's
+// filters are part of its URL, so any page can be saved.
 
 import { type ComponentChildren, h } from 'preact'
 import { icon } from '../controls.ts'
@@ -12,7 +12,10 @@ import { pageNamed } from './pages.ts'
 const viewsMax = 20
 const nameCharsMax = 60
 
-/** Names by address. Unlike JSON, any stored text can be read this way. */
+/**
+ * Loads the views as a map from URL to name. They are stored as a query string because, unlike
+ * JSON, it can be parsed whatever the stored text is.
+ */
 const stored = (): URLSearchParams => new URLSearchParams(preference('views'))
 
 export function savedViews(namespace: string): { readonly name: string; readonly to: Route }[] {
@@ -21,7 +24,10 @@ export function savedViews(namespace: string): { readonly name: string; readonly
     .filter(({ to }) => to.namespace === namespace)
 }
 
-/** A view begins on its first page, and is the same in whatever order its filters were set. */
+/**
+ * Builds the canonical URL of a view. It points to the list's first page, and its filters are
+ * sorted so that the order in which they were set does not matter.
+ */
 function addressOf(route: Route): string {
   const fields = Object.entries({ ...route.query, ...firstPage })
   const query = Object.fromEntries(fields.sort(([a], [b]) => a.localeCompare(b)))
@@ -56,7 +62,7 @@ export function SavedViews({ route }: { readonly route: Route }): ComponentChild
     intro: 'The page and its filters get a link in the navigation of this browser.',
     fields: [{ name: 'name', label: 'Name', isRequired: true }],
     initial: { name: stored().get(here) ?? suggestedName(route) },
-    // A view is kept in the browser, not in the cluster.
+    // There is no equivalent command, because views are stored only in the browser.
     command: () => '',
     send: async (values: Values) => save(route, values['name']?.trim() ?? ''),
   }
@@ -93,6 +99,6 @@ function forget(address: string): void {
   const views = stored()
   views.delete(address)
   prefer('views', String(views))
-  // The button that had the focus is about to go.
+  // Move the focus, because the button that has it is about to be removed.
   document.querySelector<HTMLElement>('.views > button')?.focus()
 }

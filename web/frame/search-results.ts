@@ -1,5 +1,5 @@
-// Finds schedules by any part of their id, and tasks and queues by its beginning, in all namespaces
-// of the user.
+// The API calls behind the global search. Schedules are found by any part of their id, and tasks
+// and queues by a prefix of their id.
 
 import { get, path } from '../api.ts'
 import { word } from '../format.ts'
@@ -7,13 +7,13 @@ import type { Route } from '../route.ts'
 
 export interface Result {
   readonly name: string
-  /** Such as `task`. */
+  /** The kind of result, such as `task`. */
   readonly kind: string
   readonly state?: string
   readonly to: Partial<Route>
 }
 
-/** Each costs four requests. */
+/** The maximum number of namespaces to search. Each namespace takes four requests. */
 export const namespacesMax = 20
 const pageSize = '5'
 
@@ -31,7 +31,8 @@ export async function findIn(
     ),
     get<'ListQueuesResponse'>(`${at}/queues`, { pageSize, 'filter.queueIdPrefix': text }, signal),
     get<'ListTasksResponse'>(`${at}/tasks`, { pageSize, 'filter.taskIdPrefix': text }, signal),
-    // Lists have no order, so `order-1` may not be among the first of those that begin so.
+    // Also look up the exact id. The list is unordered, so the task `order-1` may not be on the
+    // first page of tasks with that prefix.
     get<'GetTaskResponse'>(at + path`/tasks/${text}`, {}, signal).then(
       ({ task }) => (task === undefined ? [] : [task]),
       () => [],

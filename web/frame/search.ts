@@ -1,4 +1,5 @@
-// The search (Ctrl-K): views, pages and namespaces by name, and what search-results.ts finds by id.
+// The global search dialog (Ctrl-K). It finds saved views, pages and namespaces by name, and tasks,
+// schedules and queues by id.
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -107,7 +108,9 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
   )
   const searched = all.slice(0, namespacesMax)
   const wanted = useDebounced(text, 200)
-  /** By text and namespace. A namespace that could not be searched has an Error. */
+  /**
+   * The results, keyed by namespace and search text. A search that failed is stored as an Error.
+   */
   const [found, setFound] = useState<Readonly<Record<string, readonly Result[] | Error>>>({})
   useEffect(() => {
     const stop = new AbortController()

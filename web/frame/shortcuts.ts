@@ -1,5 +1,6 @@
-// Keys that move through the dashboard, and the dialog that lists them. None of them changes
-// anything in the cluster. They can be turned off, since speech input types letters (WCAG 2.1.4).
+// Keyboard shortcuts for navigation, and the dialog that lists them. No shortcut changes anything
+// in the cluster. They can be turned off, because speech input could trigger them by accident (WCAG
+// 2.1.4).
 
 import { type ComponentChildren, h } from 'preact'
 import { useRef, useState } from 'preact/hooks'
@@ -11,7 +12,7 @@ import type { PageProps } from '../session.ts'
 import { rowLink } from '../table.ts'
 import { listedPages } from './pages.ts'
 
-/** By page: the key that follows `g`. */
+/** For each page, the key that opens it when pressed after `g`. */
 const pageKeys: Readonly<Record<string, string>> = {
   overview: 'o',
   tasks: 't',
@@ -56,7 +57,10 @@ function step(by: 1 | -1): void {
   next?.focus()
 }
 
-/** Whether the key is someone's typing, or belongs to a dialog or to the browser. */
+/**
+ * Returns true if the key press is not for us: the user is typing in a field, holds a modifier key,
+ * or has a dialog open.
+ */
 function isTaken({ target, ctrlKey, metaKey, altKey }: KeyboardEvent): boolean {
   const isTyped =
     target instanceof Element && target.matches('textarea, select, input:not([type=checkbox])')

@@ -1,4 +1,5 @@
-// Reads a history as series and periods. Pure.
+// Helpers that turn the API's history into chart values and time ranges. A history is a list of
+// steps, each of which holds the counts of one time interval.
 
 import { durationMs } from '../format.ts'
 import type { Message } from '../messages.ts'
@@ -17,18 +18,25 @@ export const historyLink = (namespace: string): string =>
 
 export const startMsOf = ({ startTime = '' }: Step): number => Date.parse(startTime)
 
-/** Null where nothing is known: a gap is never drawn as zero. */
+/**
+ * Returns one of a step's counts. A zero in an incomplete step becomes null, so that missing data
+ * is drawn as a gap.
+ */
 export function countIn({ counts, incomplete }: Step, name: CountName): number | null {
   const count = Number(counts?.[name] ?? 0)
   return count === 0 && incomplete === true ? null : count
 }
 
-/** At least a millisecond, for a logarithmic scale. */
+/**
+ * Returns one of a step's durations. It is at least 1 ms, because the chart's scale is logarithmic.
+ */
 export function spanIn({ counts }: Step, name: SpanName): number | null {
   return counts?.[name] === undefined ? null : Math.max(1, durationMs(counts[name]))
 }
 
-/** The name of a range (range.ts) made of the steps that the two times lie in. */
+/**
+ * Formats the period between two times as the `range` parameter of a URL, widened to whole steps.
+ */
 export function rangeName({ step }: History, aMs: number, bMs: number): string {
   const stepMs = durationMs(step)
   const steps = [
@@ -38,9 +46,12 @@ export function rangeName({ step }: History, aMs: number, bMs: number): string {
   return steps.map((at) => new Date(at * stepMs).toISOString()).join('..')
 }
 
-/** How far back a histogram reaches: to the start of its page's range, and a week at most. */
+/**
+ * Returns how far back a histogram must reach to include `since`: 1, 6 or 24 hours, or at most a
+ * week.
+ */
 export function reachMs(since: string, nowMs: number): number {
   const agoMs = since === '' ? weekMs : nowMs - Date.parse(since)
-  // A range of the last hour began a moment more than an hour ago.
+  // Allow a second of slack, because by now "the last hour" started slightly over an hour ago.
   return [hourMs, 6 * hourMs, 24 * hourMs].find((ms) => agoMs <= ms + 1_000) ?? weekMs
 }

@@ -1,5 +1,5 @@
-// A small histogram above a list. A click or a drag sets the list's time range (range.ts), which
-// the keyboard sets with the range's own control.
+// A small histogram above a list. Clicking or dragging in it sets the list's time range. Keyboard
+// users set the range with the range picker instead.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -29,7 +29,10 @@ interface Subject {
   readonly counts: readonly CountName[]
 }
 
-/** By the time that the list's range is about. Due times are not counted, but starts are. */
+/**
+ * The events to count, keyed by the time field that the list is filtered on. The history does not
+ * record due times, so started attempts are shown for them.
+ */
 const subjects = {
   createTime: { name: 'Tasks created', tone: 'busy', counts: ['createdCount'] },
   scheduleTime: { name: 'Attempts started', tone: 'busy', counts: ['startedCount'] },
@@ -48,13 +51,16 @@ const subjects = {
 interface HistogramProps {
   readonly route: Route
   readonly of: keyof typeof subjects
-  /** The page's range while the address has none. */
+  /** The time range to use if the URL does not specify one. */
   readonly fallback?: string
 }
 
 const everyMs = 15_000
 
-/** It counts the namespace, or the queue in the address; the page's other filters do not apply. */
+/**
+ * Shows the counts of the namespace, or of the queue in the URL. The page's other filters do not
+ * apply.
+ */
 export function RangeHistogram({ route, of, fallback }: HistogramProps): ComponentChildren {
   const { since, until } = rangeOf(route, fallback).bounds()
   const backMs = reachMs(since, Date.now())
@@ -68,7 +74,7 @@ export function RangeHistogram({ route, of, fallback }: HistogramProps): Compone
       return get<'GetHistoryResponse'>(at, { startTime, queue }, signal)
     },
   )
-  // The list below says what is wrong, and works without this.
+  // Show nothing on an error. The list below reports errors, and works without the histogram.
   if (history === undefined) return error ? null : h('div', { class: 'histogram' })
   const period =
     backMs === weekMs ? '7 days' : backMs === hourMs ? 'hour' : `${backMs / hourMs} hours`

@@ -1,5 +1,6 @@
-// A button that changes all tasks that match a filter: it counts them, asks, and starts an
-// operation, which progress.ts then shows.
+// A button that changes all tasks that match a filter. It counts the tasks, asks for confirmation,
+// and starts a bulk operation on the server, whose progress is shown by progress.ts. The count is
+// proposed as the operation's bound (`maxAffected`): if more tasks match, nothing is changed.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -18,7 +19,7 @@ interface BulkProps extends ButtonLook {
   readonly route: Route
   readonly kind: BulkKind
   readonly filter: Filter
-  /** What the filter stands for, if the page does not show it. */
+  /** A description of the filter, for pages that do not show the filter itself. */
   readonly subject?: string
   readonly after?: (() => unknown) | undefined
 }
@@ -26,11 +27,14 @@ interface BulkProps extends ButtonLook {
 interface Counted {
   readonly amount: number
   readonly isLowerBound: boolean
-  /** The filter that was counted: the page's own may have moved on since. */
+  /** The filter that was used for the count. The page's filter may have changed since. */
   readonly filter: Filter
 }
 
-/** Any bound makes an operation count first, which gives its progress a total. */
+/**
+ * The bound to send if the user sets none. An operation with a bound counts its tasks first, so its
+ * progress can be shown against a total.
+ */
 const noBound = Number.MAX_SAFE_INTEGER
 
 export function BulkButton(props: BulkProps): ComponentChildren {
@@ -60,8 +64,9 @@ async function countOf({ route, kind, ...props }: BulkProps): Promise<Counted> {
 }
 
 /**
- * A cancel also reaches a schedule's buffered runs, which only a dry run counts. Without them, the
- * form would propose a bound that the operation exceeds.
+ * Counts the tasks that cancelling would affect, using a dry run. Cancelling also affects a
+ * schedule's buffered runs, which the ordinary count omits, so the form would otherwise propose too
+ * low a bound.
  */
 async function countWithBufferedRuns({ namespace }: Route, filter: Filter): Promise<Counted> {
   const at = path`/v1/namespaces/${namespace}/` + cancel.all.path
@@ -72,8 +77,9 @@ async function countWithBufferedRuns({ namespace }: Route, filter: Filter): Prom
 }
 
 /**
- * Dead letters keep coming while a receiver is down. Those that come after the count are left out,
- * or they would exceed the bound. The time is the cluster's: the browser's clock may be wrong.
+ * Restricts the filter to the dead letters that exist now. More keep arriving while a receiver is
+ * down, and they would exceed the bound. The cut-off is taken from the newest dead letter, because
+ * the browser's clock may be wrong.
  */
 async function untilNewest({ namespace }: Route, filter: Filter): Promise<Filter> {
   const { states: _, ...ofDeadLetters } = filter
@@ -96,7 +102,7 @@ const maxField: Field = {
 
 function boundIn(values: Values): number {
   const bound = numberIn('max', values['max']) ?? noBound
-  // The cluster takes 0 for no bound.
+  // Reject 0, because the server would interpret it as "no bound".
   if (bound < 1) throw new FieldError('max', 'Write at least 1, or leave it empty for no bound.')
   return bound
 }
@@ -126,7 +132,8 @@ function formOf(
   }
   return {
     title: `${verb} all matching ${noun}s`,
-    // A new URL that was typed for one group must not come back for another.
+    // Keep a separate draft for each filter, so that a new URL that was typed for one set of tasks
+    // does not reappear for another.
     subject: subject ?? JSON.stringify(route.query),
     button: `${verb} ${many.toLowerCase()}`,
     intro: [

@@ -1,5 +1,6 @@
-// The changes that can be made to many tasks: by a filter, as an operation of the cluster, or to
-// selected rows, one call each.
+// Defines the dashboard's bulk actions on tasks. Each can be applied in two ways: `all` starts an
+// operation on the server for all tasks that match a filter, and `each` makes one call for each
+// selected row.
 
 import { patch, path, post, remove } from '../api.ts'
 import { type Field, FieldError, type Values } from '../form.ts'
@@ -12,31 +13,33 @@ import { waitOf } from '../tasks/family.ts'
 import { type Changes, overridesOf } from '../tasks/task-actions.ts'
 
 export interface BulkKind {
-  /** As a button begins: "Cancel". */
+  /** The verb on the button, such as "Cancel". */
   readonly verb: string
-  /** As in "12 tasks will be cancelled". */
+  /** The past participle for messages, such as "cancelled" in "12 tasks will be cancelled". */
   readonly done: string
   readonly noun: 'task' | 'dead letter'
-  /** The states of the tasks that it changes. */
+  /** Matches the task states to which the action applies. */
   readonly states: RegExp
-  /** Whatever its state. */
+  /** Returns true for a task that the action skips even though its state matches. */
   readonly leavesOut?: (task: Task) => boolean
-  /** What it does to groups. */
+  /**
+   * A sentence for the confirmation form that explains how the action affects parents and children.
+   */
   readonly groupNote?: string
   readonly isDangerous?: boolean
   readonly fields?: readonly Field[]
   readonly all: {
     readonly method: Method
-    /** Below the namespace. */
+    /** The REST path, relative to the namespace. */
     readonly path: string
     readonly request?: (values: Values) => object
     readonly command: (options: CommandOptions, values: Values) => string
-    /** The pace that the form proposes; absent: no limit. */
+    /** The rate that the form proposes. If it is absent, the form proposes no limit. */
     readonly perSecond?: number
   }
   readonly each: {
     readonly method: Method
-    /** False: the task turned out to need no change. */
+    /** Changes one task. Resolves to false if the task turned out to need no change. */
     readonly change: (task: Task, values: Values, requestId: string) => Promise<boolean>
     readonly command: (ids: readonly string[], namespace: string, values: Values) => string
   }
@@ -145,7 +148,9 @@ export const label: BulkKind = {
   },
 }
 
-/** Empty fields change nothing. */
+/**
+ * Reads the changes to make to dead letters before they are retried. Empty fields change nothing.
+ */
 const changesIn = ({ url, host, payload, queue }: Values): Changes => ({
   host: host || undefined,
   url: url || undefined,
@@ -167,7 +172,8 @@ export const retry: BulkKind = {
     perSecond: 10,
     request: (values) => ({
       overrides: overridesOf(changesIn(values)),
-      // A warning would come after the damage.
+      // Have the server refuse to overwrite values that differ between tasks, unless the user
+      // allows it. A warning would arrive only after the values were lost.
       onDifference: `ON_DIFFERENCE_${values['overwrite'] ? 'OVERWRITE' : 'REFUSE'}`,
     }),
     command(options, values) {
@@ -184,7 +190,10 @@ export const retry: BulkKind = {
   },
 }
 
-/** Only an operation takes these: an editor may retry single tasks, but not change dead letters. */
+/**
+ * The fields that change dead letters before a retry. Only the bulk operation offers them, because
+ * the editor role may retry single tasks but may not change dead letters.
+ */
 export const fixFields: readonly Field[] = [
   {
     name: 'host',
@@ -224,7 +233,7 @@ export const purge: BulkKind = {
   },
   each: {
     method: 'TaskService/DeleteTask',
-    // The etag spares a task that somebody has retried meanwhile.
+    // The etag prevents deleting a task that someone else has retried in the meantime.
     change: (task, _, requestId) =>
       remove(pathOf(task), { etag: task.etag ?? '', requestId }).then(() => true),
     command: (ids, namespace) => schedctl('task delete', ids, { namespace }),

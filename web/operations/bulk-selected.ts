@@ -1,4 +1,5 @@
-// A button that changes the selected rows, a few calls at a time. Closing its form stops it.
+// The buttons that apply a bulk action to the selected tasks, a few API calls at a time. Closing
+// the form stops the action.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -12,7 +13,7 @@ import { plural } from '../wording.ts'
 import type { BulkKind } from './bulk-kinds.ts'
 
 const callsAtOnceMax = 4
-/** Refusals that mean that somebody else was first. */
+/** These error statuses mean that the task has changed or was deleted since it was listed. */
 const overtaken = ['ABORTED', 'FAILED_PRECONDITION', 'NOT_FOUND']
 
 interface SelectedProps extends PageProps {
@@ -22,7 +23,7 @@ interface SelectedProps extends PageProps {
   readonly after: () => Promise<void>
 }
 
-/** The tasks as they were when the form opened, and what has become of them. */
+/** The tasks as they were when the form opened, and the ids of the tasks processed so far. */
 interface Batch {
   readonly kind: BulkKind
   readonly tasks: readonly Task[]
@@ -52,7 +53,8 @@ export function SelectedActions(props: SelectedProps): ComponentChildren {
     setBatch(undefined)
     void after()
   }
-  // The form is outside the bar, which goes when the changed rows leave the list.
+  // Render the form outside the selection bar, which disappears when the changed rows leave the
+  // list.
   return [
     selectionBar(selection, ...buttons),
     batch && h(BatchForm, { batch, namespace: route.namespace, close }),

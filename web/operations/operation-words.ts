@@ -1,4 +1,4 @@
-// An operation's state and progress in words. Pure.
+// Formats the state and progress of a bulk operation.
 
 import { count, word } from '../format.ts'
 import type { Message } from '../messages.ts'
@@ -6,14 +6,20 @@ import { sentence } from '../tasks/words.ts'
 
 export type Operation = Message<'Operation'>
 
-/** These only queue tasks, so their success says nothing about the tasks' own. */
+/**
+ * These kinds of operation only queue tasks. They are not described as "succeeded", because the
+ * tasks themselves may still fail.
+ */
 const queuing: Readonly<Record<string, string>> = {
   OPERATION_KIND_REDRIVE: 'queued again',
   OPERATION_KIND_RUN_TASKS: 'made due',
   OPERATION_KIND_BACKFILL: 'queued',
 }
 
-/** Without a tone it has the usual one of its name. */
+/**
+ * Returns the text and colour of the operation's state badge. If the colour is omitted, the badge
+ * uses the default for that text.
+ */
 export function stateOf(operation: Operation): readonly [name: string, tone?: string] {
   const { state, kind = '', dryRun, failedCount, stopping } = operation
   const name = word(state, 'OPERATION_STATE')

@@ -1,4 +1,4 @@
-// One operation in words: what it does, how far it is, and the button that stops it.
+// The elements that show a bulk operation: its title, state, progress bar and stop button.
 
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, path, post } from '../api.ts'
@@ -38,7 +38,7 @@ export function progressBar(operation: Operation): ComponentChildren {
   return meter(Number(succeededCount) + Number(failedCount), Number(totalCount), label)
 }
 
-/** Stopping an operation needs the role that starting it needs. */
+/** Stopping an operation requires the same role as starting it. */
 function mayStop(session: Session, operation: Operation): boolean {
   const [kind, namespace] = [operation.kind ?? '', operation.namespace]
   if (/_TASKS?|_SCHEDULES|BACKFILL/.test(kind)) return session.may('EDITOR', namespace)

@@ -1,5 +1,5 @@
-// The bulk operations under way, above the list that they change, whoever started them. Those that
-// were seen or started here stay with their result until they are dismissed.
+// Shows the running bulk operations of all users above the list that they change. An operation that
+// this tab has seen or started stays visible with its result until the user dismisses it.
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -20,10 +20,13 @@ import {
 } from './operation.ts'
 
 const watchedMax = 5
-/** By id, as last seen. */
+/** The last known state of each operation that is shown, by id. */
 const watched = new Map<string, Operation>()
 
-/** `subject` names what it changes in the user's words, and stays in the place of its filter. */
+/**
+ * Adds or updates an operation in the list. `subject` is a readable description of the affected
+ * tasks, which is shown from then on instead of the operation's filter.
+ */
 export function watchOperation(operation: Operation, subject?: string): void {
   const id = operation.operationId ?? ''
   const selection = subject ?? watched.get(id)?.selection
@@ -48,7 +51,7 @@ export function OperationProgress(
   const progress = shown.map(({ state, succeededCount }) => `${state} ${succeededCount}`).join()
   useEffect(() => void (progress === '' || onProgress()), [progress])
   const endedCount = shown.filter((each) => !isActive(each)).length
-  // An operation that has ended has changed every count on the page.
+  // When an operation ends, reload the counts on the page, because it may have changed them all.
   useEffect(
     () => void (endedCount > 0 && apiEvents.dispatchEvent(new Event('changed'))),
     [endedCount],

@@ -1,4 +1,4 @@
-// The figures of a namespace: its success rate, its delay, and its tasks by state.
+// The tiles on the overview page: a namespace's success rate, dispatch delay and task counts.
 
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, path } from '../api.ts'
@@ -12,7 +12,10 @@ type Counts = Message<'CountTasksResponse'>
 type Queue = Message<'Queue'>
 
 const hourMs = 3_600_000
-/** Counting by end time looks at each task, so larger namespaces use their queues' rates. */
+/**
+ * Counting by end time scans every task. For a namespace with more tasks than this, the success
+ * rate is computed from the queues' statistics instead.
+ */
 const scannedMax = 20_000
 
 export function Figures(props: {
@@ -91,7 +94,10 @@ function successTile(
   )
 }
 
-/** Percentiles of queues cannot be added up, so it shows the slowest queue's. */
+/**
+ * Shows the p99 dispatch delay of the slowest queue, because the percentiles of several queues
+ * cannot be combined.
+ */
 function delayTile(route: Route, queues: readonly Queue[]): ComponentChildren {
   const p99 = ({ stats }: Queue): number => durationMs(stats?.latencyP99)
   const [slowest] = queues.filter(({ stats }) => stats?.latencyP99).sort((a, b) => p99(b) - p99(a))

@@ -1,5 +1,5 @@
-// The cluster's list of problems, polled once for the frame and the overview.
-// Does not: decide what a problem is; engine/api/problems does.
+// Polls the list of problems, which the page frame and the overview share through a context. The
+// problems are detected on the server, in engine/api/problems.
 
 import { createContext } from 'preact'
 import { apiEvents, get, path } from '../api.ts'
@@ -13,7 +13,10 @@ export const Problems = createContext<Live<Listing>>({
   reload: async () => {},
 })
 
-/** Those of the route's namespace and of the cluster, with a summary of every other namespace. */
+/**
+ * Polls the problems of the current namespace and of the cluster, with a summary of every other
+ * namespace.
+ */
 export function useProblems({ route, session }: PageProps): Live<Listing> {
   const namespace = session.sees(route.namespace) ? route.namespace : '-'
   const at = path`/v1/namespaces/${namespace}/problems`

@@ -4,7 +4,7 @@ import { get, path } from '../api.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 
-/** Enough for all queues of a cluster. */
+/** This many pages are enough for all the queues that a cluster can have. */
 const pagesMax = 10
 
 export function useQueueStats(namespace: string): readonly Message<'Queue'>[] | undefined {

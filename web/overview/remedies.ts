@@ -1,4 +1,5 @@
-// What can be done about a problem: its button, the page that tells more, and acknowledging it.
+// The actions next to a problem on the overview page: a button that fixes it, a link to details,
+// and a button that acknowledges it.
 
 import { type ComponentChildren, h } from 'preact'
 import { invoke, patch, path, post } from '../api.ts'
@@ -17,7 +18,10 @@ import type { Problem } from './verdict.ts'
 const kindOf = ({ kind = 'PROBLEM_KIND_UNSPECIFIED' }: Problem): string =>
   kind.replace('PROBLEM_KIND_', '')
 
-/** The label of a link, and where it leads. The label is empty if no page tells more. */
+/**
+ * Returns the label and destination of the link to a problem's details. The label is empty if no
+ * page has details.
+ */
 export function detailsOf(problem: Problem, route: Route): readonly [string, Partial<Route>] {
   const { subjectKind, subject: id = '', queue = '' } = problem
   if (subjectKind === 'schedule') return ['See runs', { page: 'schedules', id }]
@@ -75,7 +79,8 @@ export function fixOf(problem: Problem, { route, session }: PageProps): Componen
     case 'QUEUE_PAUSED':
     case 'SCHEDULE_PAUSED': {
       const isQueue = kindOf(problem) === 'QUEUE_PAUSED'
-      // Many paused schedules are one problem of their queue.
+      // When many schedules are paused, they are reported as one problem of their queue, so there
+      // is no single schedule to resume.
       if (!isQueue && kind === 'queue') return null
       const method = isQueue ? 'QueueService/ResumeQueue' : 'ScheduleService/ResumeSchedule'
       const act = invoke(at + path`/${`${kind}s`}/${id}:resume`, `${capitalized(kind)} resumed.`)

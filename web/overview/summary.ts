@@ -1,4 +1,5 @@
-// The top of the overview: the verdict, each problem with its remedy, and the other namespaces.
+// The top of the overview page: a headline that says whether everything is fine, the problems with
+// their remedies, and a summary of the other namespaces.
 
 import { type ComponentChildren, h } from 'preact'
 import { useContext, useState } from 'preact/hooks'
@@ -13,7 +14,7 @@ import { Problems } from './problems.ts'
 import { acknowledgement, detailsOf, fixOf } from './remedies.ts'
 import { type Problem, type ProblemSummary, toneOf, verdictOf } from './verdict.ts'
 
-/** More than these are behind a button. */
+/** The number of problems that are shown before the user asks for more. */
 const shownMax = 10
 
 export function Summary(props: PageProps): ComponentChildren {
@@ -24,7 +25,7 @@ export function Summary(props: PageProps): ComponentChildren {
   if (listing === undefined && error === undefined)
     return h('section', { class: 'card' }, loading())
   const verdict = verdictOf(listing ?? {}, namespace)
-  // The last answer may have been that everything is fine.
+  // If the poll failed, say so instead of showing a stale "Everything is fine."
   const unknown = error && {
     tone: 'warn',
     headline: 'The problems could not be checked.',

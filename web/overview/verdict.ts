@@ -1,4 +1,5 @@
-// The answer to "Is everything fine?", from the summaries of all namespaces. Pure.
+// Computes the overview's headline, which says whether everything is fine, from the problem
+// summaries of all namespaces.
 
 import type { Message } from '../messages.ts'
 import { plural } from '../wording.ts'
@@ -11,9 +12,9 @@ export interface Verdict {
   readonly tone: 'good' | 'warn' | 'bad' | ''
   readonly headline: string
   readonly note: string
-  /** Problems that are not acknowledged, in all namespaces. */
+  /** The number of unacknowledged problems in all namespaces. */
   readonly count: number
-  /** Those of this namespace and of the cluster. */
+  /** The number of unacknowledged problems of the current namespace and of the cluster. */
   readonly ownCount: number
   /** The other namespaces that have problems, acknowledged or not. */
   readonly others: readonly ProblemSummary[]
@@ -48,6 +49,6 @@ export function verdictOf({ summaries = [] }: Listing, namespace: string): Verdi
       : ownCount === 0
         ? `${plural(count, 'problem')} in ${where}, none in ${namespace}.`
         : `${plural(ownCount, 'problem')} here, and ${count - ownCount} in ${where}.`
-  // The summaries come in order of harm.
+  // The API returns the most severe summary first.
   return { ...counts, tone: toneOf(summaries[0]?.severity), headline, note: known }
 }

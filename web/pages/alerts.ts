@@ -1,4 +1,5 @@
-// The state of notifications: open alerts, whether their messages arrived, and what is watched.
+// The alerts page. It shows the open alerts, whether their messages were delivered, and the
+// notification rules and channels.
 
 import { type ComponentChildren, h } from 'preact'
 import { get, path, post } from '../api.ts'

@@ -30,7 +30,8 @@ type Node = Message<'Node'>
 type Reload = () => Promise<void>
 
 export function Cluster({ session }: PageProps): ComponentChildren {
-  // Alone, since it is answered even while no shard is.
+  // Poll the status separately from other data, because it is available even when all shards are
+  // down.
   const {
     value: status,
     error,
@@ -85,7 +86,7 @@ function nodeTable({ nodes = [], answeringNodeId }: Status, changed?: Reload): C
     const notes = [name, zone, nodeId === answeringNodeId && 'serves this page']
     return [`Node ${nodeId} `, h('div', { class: 'note' }, notes.filter(Boolean).join(' · '))]
   }
-  /** A node that does not answer has no numbers, which is not the same as zeros. */
+  /** Builds a numeric column. An unreachable node shows a dash, because its values are unknown. */
   const figure = (title: string, text: (node: Node) => string) => ({
     title,
     isNumber: true,
@@ -137,7 +138,10 @@ function drainOf({ nodeId, state }: Node, after: Reload): ComponentChildren {
   return h(Action, { label: 'Undrain', name: `Undrain node ${id}`, command, act, after })
 }
 
-/** Not LEADER_CHANGED: one dead node causes one per shard. */
+/**
+ * The event types to list. LEADER_CHANGED is omitted, because one dead node causes such an event
+ * for every shard that it led.
+ */
 const types = ['NODE_UP', 'NODE_DOWN', 'CLOCK_SKEW', 'CLUSTER_PAUSED', 'CLUSTER_RESUMED'].map(
   (type) => `EVENT_TYPE_${type}`,
 )

@@ -91,7 +91,8 @@ function toneOf(type: string): string {
 }
 
 function detailOf({ type, message, attempt }: Event): ComponentChildren {
-  // The attempt is given as it is now, so an earlier event of it must not show its end.
+  // An event carries the attempt's current state. Show the attempt's error only for failure events,
+  // or it would also appear on earlier events such as the start.
   const isFailure = /RETRYING|FAILED|LOST/.test(String(type))
   return longText(message ?? (isFailure ? attempt?.error?.message : undefined))
 }
@@ -162,7 +163,7 @@ function actionOf(entry: AuditEvent, showsNamespace: boolean): ComponentChildren
   ]
 }
 
-/** More changed fields than these are folded. */
+/** The number of changed fields that are shown before the rest are collapsed. */
 const changesShownMax = 4
 
 function changeOf(entry: AuditEvent): ComponentChildren {

@@ -1,5 +1,5 @@
-// The failures page: dead letters, retrying and expired tasks by cause, or the dead letters one by
-// one.
+// The failures page. One tab groups dead letters, retrying tasks and expired tasks by cause. The
+// other tab lists the individual dead letters.
 
 import { type ComponentChildren, h } from 'preact'
 import { get, invoke, path } from '../api.ts'
@@ -39,7 +39,9 @@ import { plural } from '../wording.ts'
 const isList = ({ page: name, query }: Route): boolean =>
   name === 'dead-letters' || query['view'] === 'list'
 
-/** Without a range, the address `dead-letters` means all of them. */
+/**
+ * Returns the time range to use if the URL has none. The `dead-letters` URL shows all dead letters.
+ */
 const defaultRange = (route: Route): string => (route.page === 'dead-letters' ? 'all' : '1h')
 
 export function Failures(props: PageProps): ComponentChildren {
@@ -154,7 +156,10 @@ function Groups(props: ViewProps): ComponentChildren {
   )
 }
 
-/** The groups are shown without this if it cannot be read. */
+/**
+ * Fetches the receivers whose circuit breaker is open. On an error it returns none, so that the
+ * failures can still be shown.
+ */
 async function receiversDown(
   { namespace }: Route,
   signal: AbortSignal,
@@ -221,7 +226,7 @@ function columnsOf(route: Route): Column<Task>[] {
 function retryColumn({ namespace }: Route, after: () => Promise<void>): Column<Task> {
   const cell = (row: Task): ComponentChildren => {
     const id = idOf(row)
-    // The same call as on the task's page, so that it needs the same role.
+    // Use the same API call as the task's page, so that both buttons require the same role.
     const act = invoke(path`/v1/namespaces/${namespace}/tasks/${id}:retry`, `Retrying ${id}.`)
     const command = schedctl('task retry', [id], { namespace })
     return h(Action, { label: 'Retry', name: `Retry ${id}`, command, after, act })

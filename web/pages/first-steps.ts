@@ -1,4 +1,4 @@
-// What the overview offers while a namespace has neither tasks nor schedules.
+// The "Get started" card, which the overview shows while a namespace has no tasks or schedules.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -49,7 +49,7 @@ export function FirstSteps({ route, session }: PageProps): ComponentChildren {
       ),
   )
   const close = (): void => setForm(undefined)
-  // A form stays open although somebody else has created the first task.
+  // Render the form outside the card, so that it stays open if someone else creates the first task.
   return [
     isEmpty === true &&
       card({ title: 'Get started', note: 'This namespace has no tasks or schedules.' }, steps),

@@ -1,4 +1,5 @@
-// The forecast: what is due in the next hours and days, where it will be late, and what would help.
+// The forecast page. It shows the tasks that fall due in the next hours or days and when they will
+// start late, and lets the user preview changes to schedules.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -108,7 +109,7 @@ function Outlook(props: OutlookProps): ComponentChildren {
   const [chosenMs, onSelect] = useState<number>()
   const [wanted, setZoom] = useState<Zoom>()
   const whole = spanOf(forecast)
-  // The cluster refuses a minute that has passed.
+  // Drop the selection once its minute has passed, because the API rejects times in the past.
   const isAhead = chosenMs !== undefined && chosenMs >= whole.fromMs
   const selectedMs = isAhead ? chosenMs : Date.parse(peak?.startTime ?? '')
   const whatIf: Column<Source> = {
@@ -153,7 +154,7 @@ interface Zoom {
   readonly lengthMs: number
 }
 
-/** They zoom around the chosen minute. */
+/** Renders the buttons that zoom in and out around the selected minute. */
 function zoomButtons(
   shown: { readonly whole: Period; readonly period: Period; readonly selectedMs: number },
   setZoom: (zoom: Zoom | undefined) => void,
@@ -162,7 +163,8 @@ function zoomButtons(
   const lengthOf = ({ fromMs, untilMs }: Period): number => untilMs - fromMs
   const button = (name: string, factor: number): ComponentChildren => {
     const lengthMs = lengthOf(zoomedTo(whole, atMs, lengthOf(period) * factor))
-    // Rounding may keep the way back a little short of the whole.
+    // Snap to the whole period when close to it. Because of rounding, zooming out might otherwise
+    // stop just short.
     const onClick = (): void =>
       setZoom(lengthMs > lengthOf(whole) / 2 ? undefined : { atMs, lengthMs })
     const isAtEnd = lengthMs === lengthOf(period)
@@ -171,7 +173,10 @@ function zoomButtons(
   return [button('Zoom in', 1 / zoomFactor), button('Zoom out', zoomFactor)]
 }
 
-/** One banner, so that the chart stays in view. */
+/**
+ * Renders the banner that says whether tasks will be late. All late periods share one banner, so
+ * that the chart stays in view.
+ */
 function verdict(props: OutlookProps): ComponentChildren {
   const { latePeriods: [worst, ...rest] = [], lowerBound, peak } = props.forecast
   if (worst === undefined) {
@@ -185,7 +190,10 @@ function verdict(props: OutlookProps): ComponentChildren {
   return callout('warn', [line(worst), rest.length > 0 && h('details', null, more, rest.map(line))])
 }
 
-/** A what-if about the schedules that add most to the period; without any, its queue. */
+/**
+ * Renders a button that opens the what-if dialog for the schedules that contribute most to a late
+ * period. If there are no such schedules, or the cause is a pause, it links to the queue.
+ */
 function remedy({ route, forecast, query, onTry }: OutlookProps, period: LatePeriod) {
   const { queue = '', cause, peakTime = '' } = period
   const largest = (sources: readonly Source[] = []): Source | undefined =>
@@ -198,13 +206,16 @@ function remedy({ route, forecast, query, onTry }: OutlookProps, period: LatePer
   const onClick = (): void =>
     void getForecast(route.namespace, { ...query, peakTime }).then(
       ({ peak }) => onTry(largest(peak?.sources) ?? fallback),
-      // Its minute may have passed.
+      // The request fails if the peak's minute has already passed.
       () => onTry(fallback),
     )
   return h('button', { type: 'button', onClick }, 'What if …')
 }
 
-/** The minute of the worst delay, the busiest one, or the one that was chosen in the chart. */
+/**
+ * Lists what is due in the minute that the user selected. By default it shows the minute with the
+ * worst delay, or else the busiest minute.
+ */
 function Minute(
   props: OutlookProps & { readonly chosenMs: number | undefined; readonly whatIf: Column<Source> },
 ): ComponentChildren {

@@ -1,4 +1,4 @@
-// What happened in the last hour, day or week, by queue and by receiver.
+// The history page, with charts and totals of the last hour, day or week by queue and by receiver.
 
 import { type ComponentChildren, h } from 'preact'
 import { get, path } from '../api.ts'

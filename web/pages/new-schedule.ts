@@ -30,7 +30,7 @@ const fields: readonly Field[] = [
 
 export function NewSchedule(props: {
   readonly route: Route
-  /** The schedule to start from. */
+  /** An existing schedule to duplicate. */
   readonly like?: Schedule
   readonly close: () => void
 }): ComponentChildren {
@@ -59,7 +59,7 @@ export function NewSchedule(props: {
     close,
     send,
     intro: uncopied.length > 0 && `Not copied: ${uncopied.join(', ')}.`,
-    // Most users mean their own time zone.
+    // Default to the display time zone, because most users think in their own zone.
     initial: valuesOf(like ?? { spec: { timeZone: displayZone() } }),
     preview: (values) => h(TimesPreview, { namespace, values }),
     command: (values) => createCommand(namespace, values),
