@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './scripts/tidy/addresses.ts'
-import { findCycles, findFolderCycles } from './scripts/tidy/cycle-rules.ts'
+import { findCycles, findFolderCycles, findLayerCycles } from './scripts/tidy/cycle-rules.ts'
 import { checkNamedFiles } from './scripts/tidy/document-rules.ts'
 import { checkImports } from './scripts/tidy/import-rules.ts'
 import * as shape from './scripts/tidy/shape-rules.ts'
@@ -37,6 +37,7 @@ describe('imports', () => {
   })
   test('have no cycles', () => assertNone(findCycles(tree)))
   test('have no cycles among folders', () => assertNone(findFolderCycles(tree)))
+  test('have no cycles among layers, rigs and tools', () => assertNone(findLayerCycles(tree)))
 })
 
 describe('words', () => {

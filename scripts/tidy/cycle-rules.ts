@@ -2,8 +2,8 @@
 // imports count too, because a cycle of types leaves no order in which to read the files.
 
 import { basename, dirname } from 'node:path'
-import { resolveImport } from './import-rules.ts'
-import { type Finding, isProduct, type SourceFile, type Tree } from './tree.ts'
+import { folderOf, resolveImport } from './import-rules.ts'
+import { type Finding, isProduct, isTestSupport, type SourceFile, type Tree } from './tree.ts'
 
 type Graph = ReadonlyMap<string, Iterable<string>>
 
@@ -21,8 +21,23 @@ export function findFolderCycles(tree: Tree): Finding[] {
     if (path.startsWith('engine/machine/')) return 'engine/machine/'
     return ['index.ts', 'main.ts'].includes(basename(path)) ? path : `${dirname(path)}/`
   }
+  const files = tree.files.filter(({ path }) => isProduct(path))
+  return findCyclesAmong({ ...tree, files }, nodeOf)
+}
+
+/**
+ * Finds cycles among the folders of the import table. The table alone does not prevent them,
+ * because several folders of test rigs and tools may import everything.
+ */
+export function findLayerCycles(tree: Tree): Finding[] {
+  const files = tree.files.filter(({ path, isTest }) => !isTest && !isTestSupport(path))
+  return findCyclesAmong({ ...tree, files }, folderOf)
+}
+
+/** Finds cycles after merging all files for which `nodeOf` returns the same name. */
+function findCyclesAmong(tree: Tree, nodeOf: (path: string) => string): Finding[] {
   const graph = new Map<string, Set<string>>()
-  for (const file of tree.files.filter(({ path }) => isProduct(path))) {
+  for (const file of tree.files) {
     const from = nodeOf(file.path)
     const targets = graph.get(from) ?? new Set()
     for (const target of importsOf(file, tree)) targets.add(nodeOf(target))

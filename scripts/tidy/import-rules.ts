@@ -97,7 +97,6 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
   'deploy/': { mayImport: [], outside: true },
   'scripts/': { mayImport: [], outside: true },
   'scripts/pages/': everything,
-  'clients/conformance/': everything,
   'clients/go/': { mayImport: ['proto/index.ts'], outside: true },
   'docs/': everything,
   'bench/': everything,
@@ -108,15 +107,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
 const folders = Object.keys(importTable).sort((a, b) => b.length - a.length)
 
 // The SDK ships alone: subpath imports of the root package do not exist where it is installed.
-const relativeAcrossFolders = [
-  'sdk/',
-  'clients/conformance/',
-  'test-cluster/',
-  'bench/',
-  'docs/',
-  'scripts/pages/',
-  '',
-]
+const relativeAcrossFolders = ['sdk/', 'test-cluster/', 'bench/', 'docs/', 'scripts/pages/', '']
 
 export function folderOf(path: string): string {
   return folders.find((folder) => path.startsWith(folder)) ?? ''

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './addresses.ts'
-import { findCycles, findFolderCycles } from './cycle-rules.ts'
+import { findCycles, findFolderCycles, findLayerCycles } from './cycle-rules.ts'
 import { checkNamedFiles } from './document-rules.ts'
 import { checkImports } from './import-rules.ts'
 import * as shape from './shape-rules.ts'
@@ -127,6 +127,12 @@ describe('the graph', () => {
     assert.deepEqual(findCycles(cyclic), [])
     assert.equal(findFolderCycles(cyclic).length, 1)
     assert.deepEqual(findFolderCycles(treeOf({ ...files, 'cli/main.ts': importer })), [])
+  })
+  test('two folders that may import everything must not import each other', () => {
+    const oneWay = { 'docs/a.ts': "import { b } from '../test-cluster/rig/b.ts'" }
+    const back = { 'test-cluster/manual/c.ts': "import { d } from '../../docs/d.ts'" }
+    assert.deepEqual(findLayerCycles(treeOf(oneWay)), [])
+    assert.equal(findLayerCycles(treeOf({ ...oneWay, ...back })).length, 1)
   })
   test('a dynamic import and a type import can form a cycle', () => {
     const tree = treeOf({

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import type { TestContext } from 'node:test'
-import { type DriverOptions, DriverProcess } from '../../clients/conformance/driver-process.ts'
-import { waitMsMax } from '../../clients/conformance/event-log.ts'
-import type { Commands, Op } from '../../clients/conformance/protocol.ts'
+import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
+import { waitMsMax } from '../conformance/event-log.ts'
+import type { Commands, Op } from '../conformance/protocol.ts'
 import { buildGoDriver, findPythonDriver, typescriptDriver } from '../clients/drivers.ts'
 import type { Path, Place, Run } from './path.ts'
 

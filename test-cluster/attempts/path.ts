@@ -4,8 +4,8 @@
 
 import type { ClusterNode } from '#cli/local-cluster'
 import type { SchedulerClient, TaskInput } from '#sdk'
-import { EventLog } from '../../clients/conformance/event-log.ts'
-import type { Outcome } from '../../clients/conformance/protocol.ts'
+import { EventLog } from '../conformance/event-log.ts'
+import type { Outcome } from '../conformance/protocol.ts'
 
 export type { Outcome }
 

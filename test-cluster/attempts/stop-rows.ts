@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { sessionLifeMs } from '#engine/api/workers/session-life'
 import type { OverlapPolicy } from '#sdk'
-import { waitMsMax } from '../../clients/conformance/event-log.ts'
+import { waitMsMax } from '../conformance/event-log.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import type { Run } from './path.ts'
 import { done, failure, once, onlyWorkers, type Row, shortLeaseMs } from './row.ts'

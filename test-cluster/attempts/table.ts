@@ -3,7 +3,7 @@
 // concurrently on one real node. docs/reference/attempts.md documents the same table.
 
 import type { TestContext } from 'node:test'
-import { waitMsMax } from '../../clients/conformance/event-log.ts'
+import { waitMsMax } from '../conformance/event-log.ts'
 import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
 import { onceRows } from './once-rows.ts'
 import { outcomeRows } from './outcome-rows.ts'

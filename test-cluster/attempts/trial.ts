@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
 import type { Attempt, QueueSettings, SchedulerClient, Task, TaskInput, TaskState } from '#sdk'
-import { waitMsMax } from '../../clients/conformance/event-log.ts'
+import { waitMsMax } from '../conformance/event-log.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import type { Kind, Place, Run, Seen, Target } from './path.ts'
 

@@ -1,12 +1,12 @@
 // Says how to start each language's driver, the program through which tests use a client library.
-// clients/conformance/README.md describes its protocol. A function returns undefined if the
+// test-cluster/conformance/README.md describes its protocol. A function returns undefined if the
 // language's tools are missing. It has then skipped the test, and the caller has to return.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
-import type { DriverOptions } from '../../clients/conformance/driver-process.ts'
+import type { DriverOptions } from '../conformance/driver-process.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
 import { goFor } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
@@ -16,7 +16,7 @@ const goModule = join(import.meta.dirname, '../../clients/go')
 
 export const typescriptDriver: DriverOptions = {
   command: process.execPath,
-  args: [join(import.meta.dirname, '../../clients/conformance/typescript-driver.ts')],
+  args: [join(import.meta.dirname, '../conformance/typescript-driver.ts')],
 }
 
 export async function findPythonDriver(

@@ -1,6 +1,6 @@
 // If this breaks, the Go client loses or repeats work when the cluster has a fault, or one of its
 // calls no longer fits the API.
-// Covers: clients/go/ clients/conformance/
+// Covers: clients/go/ test-cluster/conformance/
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { makeCa, makeClientCertificate, makeNodeCertificate } from '#engine'
-import { runConformance } from '../../clients/conformance/suite.ts'
+import { runConformance } from '../conformance/suite.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { goFor, testServerIn } from '../servers/go.ts'
 import { startPostgres } from '../servers/postgresql.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { all, application, job } from '#sdk'
-import { RealNode, rootKey } from '../../clients/conformance/real-node.ts'
+import { RealNode, rootKey } from '../conformance/real-node.ts'
 import { clientFor } from '../rig/cluster-fixture.ts'
 
 test('the role worker reads results, and starts no jobs', async (t) => {

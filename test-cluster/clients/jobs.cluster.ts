@@ -1,8 +1,8 @@
 // If this breaks, a job means something else in one language than in another.
-// Covers: sdk/jobs/ clients/conformance/ clients/python/ clients/go/
+// Covers: sdk/jobs/ test-cluster/conformance/ clients/python/ clients/go/
 
 import { type TestContext, test } from 'node:test'
-import { type Program, runJobConformance } from '../../clients/conformance/jobs/suite.ts'
+import { type Program, runJobConformance } from '../conformance/job-suite.ts'
 import { buildGoDriver, findPythonDriver, typescriptDriver } from './drivers.ts'
 
 /** Undefined: its tools are missing, and it has skipped its test. */

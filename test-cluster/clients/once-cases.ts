@@ -1,6 +1,6 @@
 // Checks a language's outbox writer and its worker's deduplication against PostgreSQL and a real
 // node, together with the TypeScript SDK's relay and deduplication. It uses the driver commands
-// `writeOutbox` and `startOnceWorker`, which clients/conformance/README.md describes.
+// `writeOutbox` and `startOnceWorker`, which test-cluster/conformance/README.md describes.
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
@@ -13,7 +13,7 @@ import {
   type TaskInput,
   Worker,
 } from '#sdk'
-import { type DriverOptions, DriverProcess } from '../../clients/conformance/driver-process.ts'
+import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
 import { postgresStore, postgresStoreSchema } from '../../sdk/receiver/index.ts'
 import { clientFor, clusterFor, within } from '../rig/cluster-fixture.ts'
 import { startPostgres } from '../servers/postgresql.ts'

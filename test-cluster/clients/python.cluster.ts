@@ -1,8 +1,8 @@
 // If this breaks, the Python client loses or repeats work when the cluster has a fault.
-// Covers: clients/python/ clients/conformance/
+// Covers: clients/python/ test-cluster/conformance/
 
 import { describe, test } from 'node:test'
-import { runConformance } from '../../clients/conformance/suite.ts'
+import { runConformance } from '../conformance/suite.ts'
 import { findPythonDriver } from './drivers.ts'
 
 // Side by side, since both mostly wait for leases. The blocking worker runs the asyncio one, so

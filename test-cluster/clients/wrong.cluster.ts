@@ -1,16 +1,16 @@
 // If this breaks, the conformance suite lets a faulty client pass.
-// Covers: clients/conformance/
+// Covers: test-cluster/conformance/
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { DriverProcess } from '../../clients/conformance/driver-process.ts'
-import { RealNode } from '../../clients/conformance/real-node.ts'
-import { Session } from '../../clients/conformance/session.ts'
-import { cases } from '../../clients/conformance/suite.ts'
-import { faults } from '../../clients/conformance/wrong-clients.ts'
+import { DriverProcess } from '../conformance/driver-process.ts'
+import { RealNode } from '../conformance/real-node.ts'
+import { Session } from '../conformance/session.ts'
+import { cases } from '../conformance/suite.ts'
+import { faults } from '../conformance/wrong-clients.ts'
 
-const folder = join(import.meta.dirname, '../../clients/conformance')
+const folder = join(import.meta.dirname, '../conformance')
 const args = ['--import', join(folder, 'wrong-clients.ts'), join(folder, 'typescript-driver.ts')]
 
 test('the conformance suite fails a client that', async (t) => {

@@ -1,7 +1,7 @@
 // The routes through the Python and Go clients. Each step becomes a command for their drivers.
 
 import type { TestContext } from 'node:test'
-import { type DriverOptions, DriverProcess } from '../../clients/conformance/driver-process.ts'
+import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
 import { buildGoDriver, findPythonDriver } from '../clients/drivers.ts'
 import { type Route, stepByStep } from './route.ts'
 import { namespace } from './samples.ts'

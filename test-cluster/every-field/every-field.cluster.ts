@@ -1,7 +1,7 @@
 // If this breaks, a field of a task, a schedule or a queue is lost or changed on its way: in a
 // client, a job, an option of schedctl, an update, a resource file, the log or a shard's files.
 // It finds the fields in the schema; samples.ts says what to do if a new one is refused.
-// Covers: proto/ sdk/ clients/ cli/ engine/shard/codec/
+// Covers: proto/ sdk/ clients/ test-cluster/conformance/ cli/ engine/shard/codec/
 // Covers: engine/api/tasks/ engine/api/schedules/ engine/api/queues/
 
 import assert from 'node:assert/strict'

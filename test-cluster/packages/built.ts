@@ -20,7 +20,7 @@ const unusedMsMax = 20 * 60_000
 
 /** Every other file counts as a source, so that a new one cannot be forgotten. */
 const notSources = [
-  /^(dist|coverage|test-cluster|bench|clients\/(go|conformance))$/,
+  /^(dist|coverage|test-cluster|bench|clients\/go)$/,
   /(^|\/)(node_modules|__pycache__|\.[^/]+)$/,
   /\.((test|cluster)\.ts|log)$/,
 ]

@@ -1,8 +1,8 @@
 // Conformance cases for groups of jobs, and for digests, which collect many events into one task.
 
 import assert from 'node:assert/strict'
-import { waitMsMax } from '../event-log.ts'
-import type { Cases, Scene } from './program.ts'
+import { waitMsMax } from './event-log.ts'
+import type { Cases, Scene } from './job-program.ts'
 
 const addends = (count: number) => Array.from({ length: count }, (_, a) => ({ a, b: 1 }))
 const dayMs = 86_400_000

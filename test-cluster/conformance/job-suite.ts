@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { SchedulerClient } from '#sdk'
-import { eventually, within } from '../../../test-cluster/rig/cluster-fixture.ts'
-import { DriverProcess } from '../driver-process.ts'
-import { waitMsMax } from '../event-log.ts'
-import { RealNode, rootKey } from '../real-node.ts'
-import { groupPairCases, groupProducerCases, groupWorkerCases } from './group-cases.ts'
-import { producerCases } from './producer-cases.ts'
-import { type Cases, Producer, type Program, type Scene } from './program.ts'
-import { pairCases, workerCases } from './worker-cases.ts'
+import { eventually, within } from '../rig/cluster-fixture.ts'
+import { DriverProcess } from './driver-process.ts'
+import { waitMsMax } from './event-log.ts'
+import { RealNode, rootKey } from './real-node.ts'
+import { groupPairCases, groupProducerCases, groupWorkerCases } from './job-group-cases.ts'
+import { producerCases } from './job-producer-cases.ts'
+import { type Cases, Producer, type Program, type Scene } from './job-program.ts'
+import { pairCases, workerCases } from './job-worker-cases.ts'
 
 export type { Program }
 

@@ -1,4 +1,4 @@
-// The part of the TypeScript driver that defines and runs the jobs of jobs/README.md.
+// The part of the TypeScript driver that defines and runs the jobs of jobs.md.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'

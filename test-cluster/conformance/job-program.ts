@@ -1,10 +1,10 @@
 // The types that the conformance cases for jobs share, and a wrapper that sends the commands of
-// README.md to a language's driver.
+// jobs.md to a language's driver.
 
 import assert from 'node:assert/strict'
 import type { SchedulerClient } from '#sdk'
-import type { DriverOptions, DriverProcess } from '../driver-process.ts'
-import type { Failure } from '../protocol.ts'
+import type { DriverOptions, DriverProcess } from './driver-process.ts'
+import type { Failure } from './protocol.ts'
 
 export interface Program extends Omit<DriverOptions, 'lacks'> {
   /** The driver's application is named `conformance-LANGUAGE`. */

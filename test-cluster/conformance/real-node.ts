@@ -17,7 +17,7 @@ import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { decodeStatus, statusDetailsKey } from '#proto'
 import type { SchedulerClient } from '#sdk'
 import type { ProcessCluster } from '#cli/local-cluster'
-import { clientFor, clusterFor } from '../../test-cluster/rig/cluster-fixture.ts'
+import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
 
 export type Method = MethodDefinition<object, object>
 

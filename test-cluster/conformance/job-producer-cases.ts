@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import type { Task } from '#sdk'
-import type { Cases, Scene } from './program.ts'
+import type { Cases, Scene } from './job-program.ts'
 
 const inMs = 3_600_000
 

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import type { TaskInput } from '#sdk'
-import { waitMsMax } from '../event-log.ts'
-import { jsonOf } from './producer-cases.ts'
-import type { Cases, WorkScene } from './program.ts'
+import { waitMsMax } from './event-log.ts'
+import { jsonOf } from './job-producer-cases.ts'
+import type { Cases, WorkScene } from './job-program.ts'
 
 const firstLines = [
   { level: 'INFO', message: 'read rows=3' },

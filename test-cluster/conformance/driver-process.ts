@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
-import { within } from '../../test-cluster/rig/cluster-fixture.ts'
+import { within } from '../rig/cluster-fixture.ts'
 import { EventLog, waitMsMax } from './event-log.ts'
 import type { HandlerEvent, Reply } from './protocol.ts'
 
