@@ -1,6 +1,7 @@
 // Automatic batching: combines the createTask calls of one event-loop turn, and those that queue up
 // behind a batch in flight to the same node. task-batch.ts sends and retries the batches.
-//   CLIENT-8. Queued and in-flight tasks are bounded; the next call is refused with OVERLOADED.
+//   CLIENT-8. The number of queued and in-flight tasks is bounded. A call beyond the bound is
+//       refused with OVERLOADED.
 //   CLIENT-9. A call is settled by its own deadline or signal, whatever its batch is waiting for.
 
 import { randomUUID } from 'node:crypto'
@@ -12,7 +13,9 @@ import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './opti
 import { type Created, type Entry, notSent, settleWith, type TaskBatches } from './task-batch.ts'
 import { roughBytesOf } from './task-codec.ts'
 
-/** Fewer open calls are not worth a second request. */
+/**
+ * With fewer open calls than this, splitting them into two batches is not worth the extra request.
+ */
 const halvedCountMin = 32
 
 interface Waiting extends Entry {
@@ -38,7 +41,7 @@ export class Batcher {
   private readonly options: ClientSettings
   private readonly lanes = new Map<Connection, Lane>()
   private openCount = 0
-  /** Those of the open calls that have an ordering key. */
+  /** The number of open calls that have an ordering key. */
   private orderedCount = 0
   private isPlanned = false
 
@@ -57,7 +60,7 @@ export class Batcher {
     if (this.openCount >= queuedTasksMax) return Promise.reject(overloaded(queuedTasksMax))
     const namespace = wire.namespace || this.options.namespace
     return new Promise((resolve, reject) => {
-      // Throws when the client is closed, and so rejects.
+      // This throws if the client is closed, which rejects the promise.
       const lane = this.laneOf(this.cluster.nodeFor(namespace, wire.taskId))
       const deadlineMs = checkedDeadlineMs(callOptions?.deadlineMs ?? this.options.deadlineMs)
       const signal = callOptions?.signal
@@ -138,7 +141,10 @@ export class Batcher {
     }
   }
 
-  /** On an idle lane a batch leaves at once; otherwise it grows until it is full or old enough. */
+  /**
+   * Returns whether to send a batch now. If nothing is in flight to the node, it is sent at once.
+   * Otherwise it grows until it is full or old enough.
+   */
   private isTime(lane: Lane): boolean {
     const { bytesMax, inFlightMax, growMsMax } = this.options.limits
     if (lane.inFlight === 0) return true
@@ -148,13 +154,16 @@ export class Batcher {
   }
 
   /**
-   * The tasks of a full batch; an odd half is a fraction. With all open calls in one batch, the
-   * client and a single node would take turns being idle, so each works on one half. Replicated
-   * shards gain less than they pay: every request costs frames and a write on each replica.
+   * Returns the number of tasks at which a batch is full. The result may be fractional.
+   *
+   * With a single-node cluster this is half of the open calls. If they all went into one batch, the
+   * client and the node would take turns being idle. With several nodes, splitting costs more than
+   * it gains, because every request causes messages and a write on each replica.
    */
   private fullCount(): number {
     const { tasksMax, inFlightMax } = this.options.limits
-    // If the first half had to be retried, ordered tasks of the second would be created before it.
+    // Do not split ordered tasks. If the first half had to be retried, the second would overtake
+    // it.
     if (this.orderedCount > 0) return tasksMax
     const isHalved = this.openCount >= halvedCountMin && inFlightMax > 1 && this.cluster.hasOneNode
     return isHalved ? Math.min(tasksMax, this.openCount / 2) : tasksMax
@@ -177,7 +186,7 @@ export class Batcher {
       lane.inFlight -= 1
       this.pump(lane)
     }
-    // Never rejects: failures settle the entries.
+    // This promise never rejects, because failures are reported through the entries.
     void this.batches.write(entries, { budget, returnTasks, onFirstTried })
   }
 

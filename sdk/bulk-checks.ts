@@ -1,4 +1,5 @@
-// Run-time checks of bulk calls, where a field that is dropped makes the call change more.
+// Run-time validation of the filters and options of bulk calls. It is strict, because silently
+// ignoring a filter field would make the call change more than the user intended.
 
 import { invalidArgument } from './errors.ts'
 import type { ScheduleFilterOptions, TimeRange } from './generated/types.ts'
@@ -19,7 +20,10 @@ import {
 const isEmpty = (value: unknown): boolean =>
   String(value).trim() === '' || value === undefined || value === null || value === 0
 
-/** Also refuses empty values, likely from unset variables. `{}` means all. */
+/**
+ * Builds the validator for a filter. Besides checking types, it rejects empty values, which
+ * probably come from unset variables. Only `{}` matches everything.
+ */
 function bulkFilter<T extends object>(fields: Fields<T>): (filter: T) => void {
   const checkShape = shape<T>(fields)
   return (filter) => {
@@ -33,7 +37,7 @@ function bulkFilter<T extends object>(fields: Fields<T>): (filter: T) => void {
   }
 }
 
-/** 0 is a value that somebody wrote. */
+/** Rejects empty fields. The number 0 is accepted, because it was set deliberately. */
 function refuseBlanks(parts: object, field: string): void {
   for (const [name, value] of Object.entries(parts)) {
     if (value !== 0 && isEmpty(value)) {

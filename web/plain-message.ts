@@ -1,4 +1,5 @@
-// The API's error messages without the terms that only a programmer's call has. Pure.
+// Rewords the API's error messages for dashboard users, by replacing method names, field names and
+// character classes with plain words.
 
 import { capitalized } from './wording.ts'
 

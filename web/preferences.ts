@@ -1,5 +1,5 @@
-// How this browser shows the dashboard: the theme, local time or UTC, saved views, and whether
-// single keys are shortcuts. All tabs share them.
+// The user's preferences: the theme, local time or UTC, saved views, and whether single-key
+// shortcuts are on. They are kept in localStorage, so all tabs share them.
 
 import { useEffect, useState } from 'preact/hooks'
 import { showUtc } from './zone.ts'
@@ -9,7 +9,7 @@ type Name = (typeof names)[number]
 
 const changes = new EventTarget()
 
-/** Empty until the user chooses. */
+/** Returns a preference, or '' if the user has not set it. */
 export const preference = (name: Name): string => localStorage.getItem(`schedd-${name}`) ?? ''
 
 export function prefer(name: Name, value: string): void {
@@ -23,7 +23,10 @@ function apply(): void {
   changes.dispatchEvent(new Event('change'))
 }
 
-/** Renders again when a preference changes; returns a text that differs with them. */
+/**
+ * Re-renders the component when a preference changes. The returned string changes with the
+ * preferences, so it can be used as a dependency of an effect.
+ */
 export function useAppearance(): string {
   const current = (): string => names.map(preference).join(' ')
   const [appearance, setAppearance] = useState(current)

@@ -1,4 +1,5 @@
-// The time range of a page, kept in the address: `range=1h`, `range=all` or `range=FROM..UNTIL`.
+// The time range that filters a page. It is kept in the URL as `range=1h`, `range=all` or
+// `range=FROM..UNTIL`.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -8,10 +9,13 @@ import { go, type Route } from './route.ts'
 import { clockTime, dayOf, editableTime, instantOf, zoneName } from './zone.ts'
 
 export interface Range {
-  /** As the address has it. */
+  /** The value of the URL's `range` parameter. */
   readonly name: string
   readonly label: string
-  /** ISO times, or empty for no bound. Ask at each poll: the last hour moves. */
+  /**
+   * Returns the bounds as ISO times, or '' for an open end. Call this for each poll, because a
+   * range such as "last hour" moves.
+   */
   readonly bounds: () => { readonly since: string; readonly until: string }
 }
 
@@ -93,7 +97,7 @@ function customForm(range: Range, show: (name: string) => void, close: () => voi
     ],
     initial: { since: since && editableTime(since), until: until && editableTime(until) },
     close,
-    // It changes only what the page shows.
+    // There is no equivalent command, because the form changes only what the page shows.
     command: () => '',
     send: async (values) => {
       const [from, to] = [read(values, 'since'), read(values, 'until')]

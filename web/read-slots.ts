@@ -1,5 +1,6 @@
-// A browser opens six connections to a node. Reads of a shard without a leader hold theirs for
-// seconds, so reads get only four: the banner and the user's actions need the others.
+// Limits the number of concurrent API reads. A browser opens at most six connections to a node, and
+// a read of a shard without a leader occupies one for seconds. Reads may therefore use only four,
+// which leaves two for the outage banner and the user's actions.
 
 const slotCount = 4
 
@@ -12,7 +13,7 @@ export async function inTurn<T>(read: () => Promise<T>): Promise<T> {
   try {
     return await read()
   } finally {
-    // The slot passes straight to the next in line.
+    // Hand the slot directly to the next waiting read, if there is one.
     const next = waiting.shift()
     if (next === undefined) usedCount -= 1
     else next()

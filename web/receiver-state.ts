@@ -1,9 +1,12 @@
-// A receiver's state as the dashboard names it. Pure.
+// Derives the state that the dashboard shows for a receiver, which is a webhook host or a broker.
 
 import { word } from './format.ts'
 import type { Message } from './messages.ts'
 
-/** The API calls a receiver ok until most attempts fail. Green has to mean more than that. */
+/**
+ * The API reports a receiver as ok until most attempts fail. The dashboard shows it as "flaky"
+ * instead of green once this share of attempts has failed.
+ */
 const flakyShareMin = 0.1
 const flakyFailuresMin = 3
 

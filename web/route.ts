@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 export interface Route {
   readonly namespace: string
   readonly page: string
-  /** Empty for the list. */
+  /** The resource's id, or '' on a list page. */
   readonly id: string
   readonly query: Readonly<Record<string, string>>
 }
@@ -23,7 +23,7 @@ export function parseRoute(hash: string): Route {
   }
 }
 
-/** A bare `%` that a user typed is taken literally. */
+/** Decodes a URL segment. A malformed escape, such as a bare `%`, leaves the text as it is. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text)
@@ -50,7 +50,8 @@ export function useRoute(): Route {
   const leftAt = useRef(new Map<number, number>())
   useEffect(() => {
     const positions = leftAt.current
-    // The browser would restore the position before the page is rendered.
+    // Restore the scroll position ourselves, because the browser would do it before the page is
+    // rendered.
     history.scrollRestoration = 'manual'
     let here = entryNumber(positions.size)
     const follow = (): void => {
@@ -66,7 +67,10 @@ export function useRoute(): Route {
   return route
 }
 
-/** The number of the current history entry; an unnumbered entry gets `next`. */
+/**
+ * Returns the number of the current history entry. An entry without one is assigned `next`, unless
+ * `next` is negative.
+ */
 function entryNumber(next: number): number {
   const state = history.state as { readonly entry?: number } | null
   if (state?.entry !== undefined || next < 0) return state?.entry ?? -1

@@ -1,13 +1,18 @@
-// Builds schedctl command lines that a shell reads back as exactly the given words. Pure.
+// Builds the schedctl commands that the dashboard shows next to its actions. Arguments are quoted
+// so that a shell passes them on unchanged.
 
 type OptionValue = string | number | boolean | undefined | readonly string[]
 
-/** By the option's name in camel case or with dashes. An array repeats the option. */
+/**
+ * Option values, keyed by the option's name in camel case or with dashes. An array repeats the
+ * option.
+ */
 export type CommandOptions = Readonly<Record<string, OptionValue>>
 
 /**
- * Such as `schedctl('task cancel', [id], { namespace })`. Options without a value are left out.
- * The namespace `default` is not: the shell in which the command is pasted may be set to another.
+ * Builds a command line, as in `schedctl('task cancel', [id], { namespace })`. Options without a
+ * value are omitted. The namespace `default` is written out, because the user's shell may be
+ * configured for another namespace.
  */
 export function schedctl(
   command: string,
@@ -35,7 +40,10 @@ function optionWords(name: string, value: OptionValue): string[] {
 /** Characters that a terminal would act on, or that would hide what the command says. */
 const invisible = /(?!\n)[\p{Cc}\p{Bidi_Control}]/gu
 
-/** One word for bash or zsh; without invisible characters, for any POSIX shell. */
+/**
+ * Quotes one argument. The result works in any POSIX shell, unless the argument contains invisible
+ * characters, whose escapes need bash or zsh.
+ */
 export function quoted(word: string): string {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word
   if (word.search(invisible) === -1) return `'${word.replaceAll("'", String.raw`'\''`)}'`

@@ -1,4 +1,5 @@
-// Hides the values of headers that look like credentials, because people share their screens. Pure.
+// Masks the values of headers that look like credentials, so that they do not leak when a user
+// shares their screen.
 
 const secretName = /auth|token|key|secret|cookie|password/i
 const hidden = '•••'
@@ -12,14 +13,14 @@ export function shownHeaders(headers: Headers): Headers {
   )
 }
 
-/** A message as JSON. */
+/** Formats a message as JSON, with secret headers masked. */
 export function shownJson(message: object): string {
   const replace = (name: string, value: unknown): unknown =>
     name === 'headers' && typeof value === 'object' ? shownHeaders(value as Headers) : value
   return JSON.stringify(message, replace, 2)
 }
 
-/** One word of a command, in any of the forms that `quoted` gives it. */
+/** Matches one argument of a command, in any of the forms that `quoted` produces. */
 const shellWord = /(?:\$'(?:[^'\\]|\\.)*'|'[^']*'|\\'|[^\s'])+/g
 
 export function shownCommand(command: string): string {

@@ -1,18 +1,18 @@
-// The rows of a table that the user has ticked, and the bar with what can be done to them.
+// Tracks which rows of a table are selected, and renders the bar with the actions for them.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { count } from './format.ts'
 
 export interface Selection {
-  /** In the order of the rows. A row that has left the list is no longer selected. */
+  /** The keys of the selected rows, in row order. Rows that have left the list are not included. */
   readonly keys: readonly string[]
   readonly has: (key: string) => boolean
   readonly set: (keys: readonly string[], isSelected: boolean) => void
   readonly clear: () => void
 }
 
-/** `rowKeys`: the keys of the rows that are listed now. */
+/** Holds the selection of a table. `rowKeys` are the keys of the rows that it currently lists. */
 export function useSelection(rowKeys: readonly string[]): Selection {
   const [ticked, setTicked] = useState<ReadonlySet<string>>(new Set())
   const set = (keys: readonly string[], isSelected: boolean): void =>
@@ -28,7 +28,7 @@ export function useSelection(rowKeys: readonly string[]): Selection {
   }
 }
 
-/** Floats at the bottom of the window while rows are selected. */
+/** Renders the bar that floats at the bottom of the window while rows are selected. */
 export function selectionBar(
   { keys, clear }: Selection,
   ...actions: ComponentChildren[]

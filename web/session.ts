@@ -1,5 +1,5 @@
-// The signed-in user and their roles. Without access control, every visitor has every role.
-// Does not: enforce anything; the cluster checks each call.
+// The signed-in user and their roles. If access control is off, every visitor has every role. The
+// dashboard uses this only to hide controls. The server enforces the roles on every call.
 
 import type { ServiceDefinitions } from '#proto/messages'
 import { get } from './api.ts'
@@ -15,16 +15,19 @@ export type Method = {
 }[keyof ServiceDefinitions]
 type Named<T> = { [Name in keyof T as string extends Name ? never : Name]: true }
 
-/** What a node tells a page before anybody has signed in. */
+/** The information that a node provides before the user has signed in. */
 export interface SignInOptions {
   /** The name of the identity provider, if there is one. */
   readonly provider?: string
-  /** The node's own table of roles, so that the page cannot disagree with it. */
+  /**
+   * The role that each API method requires. It comes from the node, so that the dashboard cannot
+   * disagree with the server.
+   */
   readonly rules?: Readonly<Partial<Record<Method, MethodRule>>>
 }
 
 interface MethodRule {
-  /** Absent: anybody who is signed in. */
+  /** The required role. If it is absent, every signed-in user may call the method. */
   readonly role?: string
   readonly of: 'namespace' | 'cluster'
 }
@@ -42,14 +45,19 @@ export class Session {
     this.rules = rules
   }
 
-  /** Whether the cluster would allow the call in a namespace; without one, in all of them. */
+  /**
+   * Returns whether the server would allow the call in `namespace`, or in all namespaces if none is
+   * given.
+   */
   mayCall(method: Method, namespace?: string): boolean {
     const { role, of } = this.rules[method] ?? { role: 'ROLE_OPERATOR', of: 'cluster' }
     if (role === undefined) return true
     return this.may(role.replace('ROLE_', '') as Role, of === 'cluster' ? undefined : namespace)
   }
 
-  /** Without a namespace: whether the role covers all namespaces and the cluster. */
+  /**
+   * Returns whether the user has at least `role` in `namespace`, or cluster-wide if none is given.
+   */
   may(role: Role, namespace?: string): boolean {
     return this.grants.some((grant) => {
       if (grant.namespace !== undefined && grant.namespace !== namespace) return false

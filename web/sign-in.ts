@@ -1,4 +1,4 @@
-// Shows the dashboard to whoever the cluster knows, and the sign-in page to everybody else.
+// Shows the dashboard to authenticated users, and the sign-in page to everyone else.
 
 import { type ComponentChildren, h } from 'preact'
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
@@ -20,9 +20,9 @@ import { schedctl } from './schedctl.ts'
 import { openSession, type Session, signInOptions } from './session.ts'
 import { capitalized } from './wording.ts'
 
-/** While the node is unreachable or the user has no role, the cluster is asked this often. */
+/** The polling interval while the node is unreachable or the user has no role. */
 const askEveryMs = 2_000
-/** A role that was given or taken away shows within this time. */
+/** The polling interval that picks up changes to a signed-in user's roles. */
 const rolesEveryMs = 30_000
 
 type State =
@@ -32,7 +32,7 @@ type State =
   | { readonly type: 'in'; readonly session: Session }
 
 export function SignedIn(props: {
-  /** `leave` is undefined if there is nothing to sign out of. */
+  /** Renders the dashboard. `leave` signs the user out, and is undefined if there is no session. */
   readonly frame: (session: Session, leave: (() => void) | undefined) => ComponentChildren
 }): ComponentChildren {
   const { state, problem, setProblem, reopen } = useSessionState()
@@ -56,11 +56,12 @@ function useSessionState() {
   const ask = useCallback(async (): Promise<void> => {
     const own = (newest.current = stateNow())
     const next = await own
-    // Somebody signed in or out while this answer was on its way.
+    // Discard this response if a newer request has started, for example after a sign-in or
+    // sign-out.
     if (own !== newest.current) return
     newest.current = undefined
     if (next.type === 'in') enterOwnNamespace(next.session)
-    // During an outage, the pages keep what they show and say so themselves.
+    // Stay signed in during an outage. The pages keep their data and report the outage themselves.
     setState((before) => (next.type === 'unreachable' && before.type === 'in' ? before : next))
   }, [])
   const reopen = useCallback((): void => {
@@ -75,7 +76,7 @@ function useSessionState() {
   }, [ask])
   const isIn = state.type === 'in'
   useEffect(() => {
-    // The next user may have other roles.
+    // Discard cached data and drafts, because the next user may have different roles.
     if (!isIn) for (const forget of [clearCache, forgetDrafts]) forget()
   }, [isIn])
   useEffect(() => {
@@ -89,7 +90,7 @@ function useSessionState() {
     const reason = (event as CustomEvent<string>).detail
     setProblem(`You were signed out: ${reason}.`)
   })
-  // Not while asking, which may itself be answered with 401.
+  // Check the session after a 401, unless a check is running. Its own 401 would cause a loop.
   useEvent(apiEvents, 'unauthenticated', () => isIn && newest.current === undefined && ask())
   return { state, problem, setProblem, reopen }
 }
@@ -109,7 +110,7 @@ async function stateNow(): Promise<State> {
   }
 }
 
-/** An address that names a namespace is left as it is. */
+/** Redirects to a namespace that the user can see, unless the URL already names a namespace. */
 function enterOwnNamespace(session: Session): void {
   const home = parseRoute('')
   const choices = [lastNamespace ?? home.namespace, home.namespace, ...session.namespaces]

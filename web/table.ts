@@ -1,4 +1,5 @@
-// Tables. Long ones draw only the rows near the window; styles/table.css makes narrow ones cards.
+// The dashboard's tables. Long tables render only the rows near the viewport. On narrow screens,
+// styles/table.css displays rows as cards.
 
 import { type ComponentChildren, h, isValidElement } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -8,17 +9,19 @@ import { leaveTrail } from './trail.ts'
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** Right-aligned. */
+  /** Aligns the column to the right. */
   readonly isNumber?: boolean
-  /** Wraps when space is short. */
+  /** Lets the column's text wrap when space is short. */
   readonly isLong?: boolean
-  /** Buttons at the end of the row; the title is only for screen readers. */
+  /**
+   * Marks the column of buttons at the end of a row. Its title is visible only to screen readers.
+   */
   readonly isActions?: boolean
 }
 
 interface TableOptions<Row> {
   readonly keyOf: (row: Row) => unknown
-  /** Shown instead of a table without rows. */
+  /** The content to show if there are no rows. */
   readonly none: ComponentChildren
   /** Adds a checkbox to each row. */
   readonly selection?: Selection | undefined
@@ -29,11 +32,13 @@ interface TableProps<Row> extends TableOptions<Row> {
   readonly columns: readonly Column<Row>[]
 }
 
-/** Up to here every row is drawn, so that the browser's own search finds it. */
+/**
+ * Tables of up to this many rows are rendered in full, so that the browser's find function works.
+ */
 const wholeRowsMax = 200
-/** Longer tables are drawn and dropped in blocks of this many rows. */
+/** Longer tables add and remove their rows in blocks of this size. */
 const blockRowCount = 25
-/** A block is drawn while it is this near to the window. */
+/** A block is rendered while it is within this distance of the viewport. */
 const nearMargin = '1200px 0px'
 const unwrappedCharsMax = 24
 
@@ -54,10 +59,13 @@ export function table<Row>(
   return h('div', { class: `scroll ${size}`, onClick }, content)
 }
 
-/** The link that names a row. */
+/** The CSS selector for a row's main link, which is in its first column. */
 export const rowLink = 'td.first > a, td.first > .described > a'
 
-/** A click on a row follows its link, unless it was meant for a control or has marked text. */
+/**
+ * Follows a row's main link when the row is clicked, unless the user clicked a control or selected
+ * text.
+ */
 function openRow(event: MouseEvent, keys: () => readonly string[]): void {
   if (!(event.target instanceof Element)) return
   const link = event.target.closest('tr')?.querySelector<HTMLAnchorElement>(rowLink)
@@ -150,7 +158,10 @@ function LongTable<Row>(props: TableProps<Row>): ComponentChildren {
   return h('table', { ref: element, 'aria-rowcount': rows.length + 1 }, headOf(props), blocks)
 }
 
-/** Fixes the widths of the columns, which would jump as rows come and go, and the usual height. */
+/**
+ * Measures the rendered rows. It locks the column widths, which would otherwise jump as blocks come
+ * and go, and records the average row height for the placeholders.
+ */
 function fitToDrawnRows(element: HTMLTableElement): void {
   const heads = [...(element.tHead?.rows[0]?.cells ?? [])]
   element.classList.remove('fixed')
@@ -162,9 +173,14 @@ function fitToDrawnRows(element: HTMLTableElement): void {
   element.style.setProperty('--row-height', `${rowPx}px`)
 }
 
-/** Rows while it is near the window; otherwise a gap of the same height. */
+/**
+ * Renders a block of rows while it is near the viewport, and otherwise a placeholder of the same
+ * height.
+ */
 function Block(props: {
-  /** The first block is always drawn: the others are measured by it. */
+  /**
+   * The first block is always rendered, because it is used to estimate the height of the others.
+   */
   readonly isFirst: boolean
   readonly rowCount: number
   readonly draw: () => ComponentChildren

@@ -1,8 +1,8 @@
-// The names of task states. Pure.
+// Converts the short names of task states to the API's enum values.
 
 import type { TaskState } from './messages.ts'
 
-/** `READY` as the API names it. */
+/** For example, `READY` becomes `TASK_STATE_READY`. */
 export function stateNamed(name: string): TaskState {
   return `TASK_STATE_${name}` as TaskState
 }

@@ -1,6 +1,6 @@
-// Remembers the list from which a page was opened, so that the page can lead back to it with its
-// filters, and on to the rows before and after. The list is kept as it was: a dead letter that has
-// been retried still has its neighbours.
+// Remembers the list from which a detail page was opened (the trail). The page can then link back
+// to the list with its filters, and to the previous and next rows. The rows are a snapshot, so
+// these links still work after, for example, a dead letter has been retried and has left the list.
 
 import { type ComponentChildren, h } from 'preact'
 import { count } from './format.ts'
@@ -16,14 +16,17 @@ let trail:
   | { readonly list: ListLink; readonly opened: Route; readonly ids: readonly string[] }
   | undefined
 
-/** Called as the user follows `href` from a list of `ids`. */
+/** Records the current list and its row ids when the user follows the link `href` from it. */
 export function leaveTrail(href: string, ids: readonly string[]): void {
-  // The title begins with the number of problems.
+  // Take the list's name from the document's title, without the leading problem count.
   const [label = ''] = document.title.replace(/^\(\S+\) /, '').split(' · ')
   trail = { list: { href: location.hash, label }, opened: parseRoute(href), ids }
 }
 
-/** `usual` is the way back from a page that was not opened from a list. */
+/**
+ * Renders the back, previous and next links. `usual` is the back link to use if the page was not
+ * opened from a list.
+ */
 export function trailBar(usual: ListLink): ComponentChildren {
   const here = parseRoute(location.hash)
   const isOnTrail = trail?.opened.namespace === here.namespace && trail.opened.page === here.page

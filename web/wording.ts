@@ -1,8 +1,8 @@
-// Small pieces of English. Pure.
+// Helpers for plurals and capitalization.
 
 import { count } from './format.ts'
 
-/** Such as `1 task` or `1,200 tasks`. */
+/** Formats a count with its noun, such as `1 task` or `1,200 tasks`. */
 export function plural(amount: string | number | undefined, one: string, many = `${one}s`): string {
   return `${count(amount)} ${Number(amount) === 1 ? one : many}`
 }

@@ -1,11 +1,12 @@
-// The one time zone in which all pages show and read times: the browser's, or UTC.
+// Formats and parses times in the display time zone, which all pages use. The user sets it to
+// either the browser's zone or UTC.
 
 /** An ISO time, or milliseconds since 1970. */
 type Time = string | number
 
 const localZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 let zone = localZone
-/** Making a format takes far longer than using it. */
+/** Formatters are cached, because creating one takes far longer than using it. */
 const formats = new Map<string, Intl.DateTimeFormat>()
 
 export function showUtc(isUtc: boolean): void {
@@ -13,10 +14,10 @@ export function showUtc(isUtc: boolean): void {
   formats.clear()
 }
 
-/** An IANA name, such as `Europe/Zurich`. */
+/** Returns the display zone's IANA name, such as `Europe/Zurich`. */
 export const displayZone = (): string => zone
 
-/** Such as `Zurich time` or `UTC`. */
+/** Returns a readable name for a zone, such as `Zurich time` or `UTC`. */
 export function zoneName(of = zone): string {
   return of.includes('/') ? `${of.replace(/^.*\//, '').replaceAll('_', ' ')} time` : of
 }
@@ -30,22 +31,24 @@ function format(time: Time, options: Intl.DateTimeFormatOptions): string {
   return known.format(new Date(time))
 }
 
-/** Such as `14:05`. */
+/** Formats a time like `14:05`. */
 export function clockTime(time: Time, { hasSeconds = false } = {}): string {
   return format(time, { timeStyle: hasSeconds ? 'medium' : 'short' })
 }
 
-/** Such as `Sun 31 Jan`. */
+/** Formats a date like `Sun 31 Jan`. */
 export function dayOf(time: Time): string {
   return format(time, { weekday: 'short', day: 'numeric', month: 'short' }).replace(',', '')
 }
 
-/** Such as `31 Jan 2027, 14:05:00`. */
+/** Formats a time like `31 Jan 2027, 14:05:00`. */
 export function dateTime(time: Time): string {
   return format(time, { dateStyle: 'medium', timeStyle: 'medium' })
 }
 
-/** Such as `2027-01-31 14:05:00`: for fields, since instantOf reads it. */
+/**
+ * Formats a time for an input field, like `2027-01-31 14:05:00`, so that `instantOf` can parse it.
+ */
 export function editableTime(time: Time): string {
   const date = format(time, { year: 'numeric', month: '2-digit', day: '2-digit' })
   return `${date.split('/').toReversed().join('-')} ${clockTime(time, { hasSeconds: true })}`
@@ -54,12 +57,12 @@ export function editableTime(time: Time): string {
 const written = /^(\d{4}-\d\d-\d\d)(?:[T ]+(\d?\d:\d\d)(:\d\d(?:\.\d+)?)?)? *(Z|[+-]\d\d:?\d\d)?$/i
 
 /**
- * Reads `2027-01-31 15:00`, in the display zone unless it has an offset, as an ISO time.
- * Undefined if that is not a time, or a day that does not exist.
+ * Parses text such as `2027-01-31 15:00` into an ISO time. The text is in the display zone unless
+ * it has an offset. Returns undefined if the text is invalid or the day does not exist.
  */
 export function instantOf(text: string): string | undefined {
   const [, date, minutes = '00:00', seconds = ':00', offset] = written.exec(text.trim()) ?? []
-  // Browsers take the 30th of February for a day in March.
+  // Reject dates such as 30 February, which browsers would roll over into March.
   if (date === undefined || new Date(date).toJSON()?.slice(0, 10) !== date) return undefined
   const suffix = offset?.toUpperCase() ?? (zone === 'UTC' ? 'Z' : '')
   return new Date(`${date}T${minutes.padStart(5, '0')}${seconds}${suffix}`).toJSON() ?? undefined

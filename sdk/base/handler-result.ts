@@ -1,14 +1,15 @@
-// Encodes a handler's return value as bytes: truncated if long, or a note if it cannot be encoded.
-//   CLIENT-13. No return value turns completed work into a failure.
+// Encodes the return value of a user's task handler as bytes. A long value is truncated, and a
+// value that cannot be encoded is replaced by a note.
+//   CLIENT-13. A handler's return value never turns completed work into a failure.
 
 import { apiLimits } from '../../proto/limits.ts'
 import { isInTime } from './clock.ts'
 
 export interface HandlerResult {
   readonly data: Uint8Array
-  /** Empty if there is no data. */
+  /** The media type of the data, or '' if there is no data. */
   readonly contentType: string
-  /** The data is incomplete, or is a note that replaces the result. */
+  /** Whether the data is incomplete, or is a note that replaces the result. */
   readonly truncated: boolean
 }
 
@@ -17,7 +18,10 @@ const noResult: HandlerResult = { data: new Uint8Array(0), contentType: '', trun
 /** Reading a stream is abandoned after this time. */
 const streamMsMax = 5_000
 
-/** Bytes and text pass through, streams and responses are read, the rest is JSON. Never rejects. */
+/**
+ * Encodes a result. Bytes and text are kept as they are, streams and fetch responses are read, and
+ * anything else becomes JSON. The promise never rejects.
+ */
 export async function encodeResult(
   result: unknown,
   bytesMax: number = apiLimits.responseBytesMax,
@@ -40,13 +44,16 @@ export async function encodeResult(
 /** Whether the value is a stream or a response that must be read first. */
 export const isUnread = (result: unknown): boolean => isFetchResponse(result) || isStream(result)
 
-/** A placeholder that explains why the result is missing. */
+/** Builds a placeholder result whose text explains why the real result is missing. */
 export function noteOf(text: string): HandlerResult {
   const { data, contentType } = plainBytesOf(text)
   return { data: data.subarray(0, 4_096), contentType, truncated: true }
 }
 
-/** The bytes of an ArrayBuffer or of any view, which JSON would mangle. */
+/**
+ * Returns the bytes of an ArrayBuffer or a view of one, which JSON would mangle. Returns undefined
+ * for any other value.
+ */
 export function binaryOf(value: unknown): Uint8Array | undefined {
   if (value instanceof ArrayBuffer) return new Uint8Array(value)
   if (!ArrayBuffer.isView(value)) return undefined
@@ -72,14 +79,14 @@ function cut(result: HandlerResult, bytesMax: number): HandlerResult {
   return { ...result, data: result.data.subarray(0, end), truncated: true }
 }
 
-/** The last UTF-8 character boundary at or before `bytesMax`. */
+/** Returns the last UTF-8 character boundary at or before `bytesMax`. */
 function endOf(bytes: Uint8Array, bytesMax: number): number {
   let end = bytesMax
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1
   return end
 }
 
-/** Cut between characters. */
+/** Truncates text to at most `bytesMax` bytes of UTF-8, without splitting a character. */
 export function cutText(text: string, bytesMax: number): string {
   if (text.length * 3 <= bytesMax) return text
   const bytes = Buffer.from(text)
@@ -91,7 +98,9 @@ interface FetchResponse {
   readonly body: AsyncIterable<unknown> | null
 }
 
-/** Duck-typed, because there are several implementations of `fetch`. */
+/**
+ * Recognizes a fetch response by its shape, because there are several implementations of `fetch`.
+ */
 export function isFetchResponse(result: unknown): result is FetchResponse {
   if (typeof result !== 'object' || result === null) return false
   const { headers, body, arrayBuffer } = result as Partial<Record<string, unknown>>
@@ -99,7 +108,10 @@ export function isFetchResponse(result: unknown): result is FetchResponse {
   return isReadable && typeof arrayBuffer === 'function' && typeof headers === 'object'
 }
 
-/** Web and Node streams only: reading other iterables may have side effects. */
+/**
+ * Recognizes web and Node streams. Other iterables are excluded, because reading them may have side
+ * effects.
+ */
 function isStream(result: unknown): result is AsyncIterable<unknown> {
   if (typeof result !== 'object' || result === null) return false
   return Symbol.asyncIterator in result && ('getReader' in result || 'pipe' in result)

@@ -1,4 +1,5 @@
-// OpenTelemetry for applications that use it: spans for sending and processing tasks.
+// Creates OpenTelemetry spans for sending and processing tasks, if the application uses
+// OpenTelemetry.
 //   CLIENT-17. `@opentelemetry/api` is loaded only after the application has set it up, so nobody
 //       else has to install it.
 
@@ -15,7 +16,7 @@ export interface TraceContext {
 type Attributes = Readonly<Record<string, string | number | undefined>>
 
 export interface SpanInput {
-  /** Makes the span's name, with its operation. */
+  /** The task's queue. It is part of the span's name, as in `send mail`. */
   readonly queue: string | undefined
   readonly attributes: Attributes
 }
@@ -25,12 +26,14 @@ export interface SendSpan {
   end(outcome: { readonly taskId?: string; readonly errorType?: string | undefined }): void
 }
 
-/** Where every copy of version 1 of the API registers its provider and context manager. */
+/**
+ * The global key under which `@opentelemetry/api` 1.x registers its provider and context manager.
+ */
 const registry = Symbol.for('opentelemetry.js.api.1')
 const scope = '@schedd/client'
 const traceparentPattern = /^00-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})$/
 
-/** Null: it can not be loaded from here. */
+/** The API module. It is undefined before the first attempt to load it, and null if that failed. */
 let loaded: typeof Otel | null | undefined
 
 function api(): typeof Otel | undefined {
@@ -52,7 +55,10 @@ export function activeTraceContext(): TraceContext | undefined {
   return context && otel?.isSpanContextValid(context) ? headersOf(context) : undefined
 }
 
-/** Begins a span below the caller's active span; undefined if it has none. */
+/**
+ * Starts a producer span as a child of the caller's active span. Returns undefined if no span is
+ * active.
+ */
 export function startSend(describe: () => SpanInput): SendSpan | undefined {
   const otel = api()
   const active = activeTraceContext()
@@ -60,7 +66,7 @@ export function startSend(describe: () => SpanInput): SendSpan | undefined {
   const span = start(otel, 'send', describe(), otel.context.active())
   const context = span.spanContext()
   return {
-    // Where instrumentation is suppressed the span has no valid context.
+    // If instrumentation is suppressed, the new span has no valid context, so use the caller's.
     traceContext: otel.isSpanContextValid(context) ? headersOf(context) : active,
     end: ({ taskId, errorType }) => {
       if (taskId !== undefined) span.setAttribute('schedd.task.id', taskId)
@@ -71,13 +77,16 @@ export function startSend(describe: () => SpanInput): SendSpan | undefined {
 
 export interface Processing extends SpanInput {
   readonly traceContext: TraceContext | undefined
-  /** The work runs inside the request that brought it, whose span may be active already. */
+  /**
+   * Whether the work runs inside the HTTP request that delivered the task. That request's span may
+   * already be active.
+   */
   readonly isInRequest: boolean
-  /** Some thrown values are no failures. */
+  /** Returns false for a thrown value that should not mark the span as failed. */
   readonly isFailure?: (thrown: unknown) => boolean
 }
 
-/** Runs `work` in a span below the attempt's. */
+/** Runs `work` in a consumer span that is a child of the attempt's span. */
 export function inProcessSpan<T>(describe: () => Processing, work: () => T): T | Promise<T> {
   const otel = api()
   if (otel === undefined) return work()
@@ -89,7 +98,7 @@ export function inProcessSpan<T>(describe: () => Processing, work: () => T): T |
     try {
       return await work()
     } catch (thrown) {
-      // The type only: a message may quote the payload.
+      // Record only the error's type, because its message may quote the payload.
       if (processing.isFailure?.(thrown) !== false) errorType = typeOf(thrown)
       throw thrown
     } finally {
@@ -103,7 +112,7 @@ function typeOf(thrown: unknown): string {
 }
 
 function parentOf(otel: typeof Otel, { traceContext, isInRequest }: Processing): Otel.Context {
-  // A worker's stream still has the context of whoever started it.
+  // In a worker, ignore the active context. It belongs to the code that started the worker.
   const around = isInRequest ? otel.context.active() : otel.ROOT_CONTEXT
   const [, traceId, spanId = '', flags = ''] =
     traceparentPattern.exec(traceContext?.traceparent ?? '') ?? []
@@ -148,7 +157,8 @@ function headersOf({ traceId, spanId, traceFlags, traceState }: Otel.SpanContext
   const flags = (traceFlags & 0xff).toString(16).padStart(2, '0')
   const traceparent = `00-${traceId}-${spanId}-${flags}`.toLowerCase()
   const tracestate = traceState?.serialize() ?? ''
-  // The server would refuse the task for a state that its caller never chose to send.
+  // Drop an invalid or oversized tracestate. The server would otherwise reject the task because of
+  // a value that the caller never chose to send.
   const fits = tracestate.length <= apiLimits.tracestateCharsMax && /^[ -~]+$/.test(tracestate)
   return fits ? { traceparent, tracestate } : { traceparent }
 }

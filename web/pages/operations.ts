@@ -1,4 +1,4 @@
-// The operations page: bulk changes and other long work, under way and done.
+// The operations page, which lists running and finished bulk changes and other long-running work.
 
 import { type ComponentChildren, h } from 'preact'
 import { get } from '../api.ts'
@@ -23,7 +23,8 @@ const pagesMax = 10
 
 export function Operations({ route, session }: PageProps): ComponentChildren {
   const { namespace, query } = route
-  // Operations of the cluster, such as backups, are listed only together with all namespaces.
+  // The API returns cluster-wide operations, such as backups, only in the list for all namespaces.
+  // Request that list if the user may see it, and filter it here.
   const scope = session.may('VIEWER') ? '' : namespace
   const live = useLive(`operations ${namespace}`, 2_000, async (signal) => {
     const all = await allOperations(scope, signal)
@@ -69,7 +70,7 @@ async function allOperations(namespace: string, signal: AbortSignal): Promise<Op
   return all
 }
 
-/** Those under way first, then the newest. */
+/** Sorts running operations first, and then from newest to oldest. */
 function byRank(a: Operation, b: Operation): number {
   const newer = Date.parse(b.createTime ?? '') - Date.parse(a.createTime ?? '')
   return Number(isActive(b)) - Number(isActive(a)) || newer

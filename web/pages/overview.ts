@@ -1,4 +1,4 @@
-// The first screen: what needs a person, how the namespace does, and what comes next.
+// The dashboard's start page, with a namespace's problems, key figures and upcoming work.
 
 import { type ComponentChildren, h } from 'preact'
 import { get, path } from '../api.ts'

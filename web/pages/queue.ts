@@ -1,4 +1,5 @@
-// The page of one queue: its backlog, what holds it back, its limits and its keys.
+// The page of one queue. It shows the backlog, the reasons why tasks are waiting, the limits and
+// the concurrency keys.
 
 import { type ComponentChildren, h } from 'preact'
 import { get } from '../api.ts'

@@ -1,4 +1,4 @@
-// The list of queues: where tasks pile up, for how long, and why.
+// The list of queues, with the size, age and cause of each queue's backlog.
 
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents } from '../api.ts'
@@ -49,7 +49,10 @@ function queueTable(rows: readonly Queue[], { route, session }: PageProps): Comp
   ])
 }
 
-/** Zeros recede, so that the eye finds the rest. An unknown count must not look like 0. */
+/**
+ * Returns a cell renderer for a count. Zeros are dimmed so that other numbers stand out, and an
+ * unknown count is shown as "?".
+ */
 function numberOf(of: (stats: Message<'QueueStats'>) => string | undefined, tone = '') {
   return ({ stats }: Queue): ComponentChildren => {
     if (stats === undefined) return '?'

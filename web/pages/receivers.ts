@@ -1,4 +1,5 @@
-// The receivers page: how each host fares, its limit, and the URLs that are disabled.
+// The receivers page. It shows the health and limits of each host or broker that tasks are
+// delivered to, and the URLs that are disabled.
 
 import { type ComponentChildren, h } from 'preact'
 import { get, newRequestId, path, post } from '../api.ts'
@@ -39,7 +40,10 @@ interface Context {
   readonly after: () => Promise<void>
 }
 
-/** The gravest first: the pill, its tone, and what the sentence on top says. */
+/**
+ * For each receiver state, the badge's text and colour, and the phrase for the summary at the top
+ * of the page. The most serious state comes first.
+ */
 const looks: Readonly<Record<string, readonly [name: string, tone: string, problem?: string]>> = {
   'circuit open': ['down', 'bad', 'does not answer'],
   failing: ['failing', 'bad', 'fails most attempts'],
@@ -172,7 +176,7 @@ function connectionsNote({ connections, allowedConnections }: Receiver): Compone
   return now && noteLine(`connections per node: ${now}`, set !== '' && set !== now && ` (${set})`)
 }
 
-/** As `schedctl target limit --connections` takes it. */
+/** Formats a connection limit in the syntax of `schedctl target limit --connections`. */
 function connectionsText({ adaptive, maxPerNode }: Message<'ConnectionLimit'> = {}): string {
   return [adaptive && 'auto', maxPerNode].filter(Boolean).join(':')
 }

@@ -1,4 +1,5 @@
-// The page of one schedule: its runs, its next times, why one did not happen, and its definition.
+// The page of one schedule. It shows past and upcoming runs and the definition, and can explain why
+// a run did not happen.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'

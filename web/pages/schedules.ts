@@ -1,4 +1,5 @@
-// The schedules, as a list with their last runs or as a calendar of the coming ones.
+// The schedules page. It shows either a list of schedules with their recent runs, or a calendar of
+// upcoming runs.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -161,7 +162,10 @@ function Filters({ route }: { readonly route: Route }): ComponentChildren {
   ]
 }
 
-/** `all` is without the filters that the chips set. */
+/**
+ * Polls the schedule counts. `matching` applies all filters. `all` ignores the state and "Failing"
+ * toggles, so that each toggle can show its own count.
+ */
 function useCounts({ namespace, query }: Route): Partial<Record<'all' | 'matching', Counts>> {
   const at = path`/v1/namespaces/${namespace}/schedules:count`
   const filter = scheduleFilterIn(query)
@@ -190,13 +194,13 @@ const csvColumns: CsvColumns<Schedule> = {
   description: ({ description }) => description,
 }
 
-/** A node of an older version sends no summary. */
+/** Falls back to the raw spec, because nodes of older versions do not send a summary. */
 const timesOf = ({ specSummary, spec }: Schedule): ComponentChildren =>
   h('span', { title: specText(spec) }, specSummary || specText(spec))
 
 function statePill({ state, stats, lastTaskState }: Schedule): ComponentChildren {
   const isFailing = state === 'SCHEDULE_STATE_ACTIVE' && (stats?.consecutiveFailures ?? 0) > 0
-  // The count of failures ignores a retry by hand.
+  // A successful manual retry does not reset `consecutiveFailures`, so check the last run too.
   if (isFailing && lastTaskState === 'TASK_STATE_COMPLETED') return pill('recovered', 'warn')
   return isFailing ? pill('failing', 'bad') : pill(word(state, 'SCHEDULE_STATE'))
 }

@@ -21,7 +21,7 @@ import { Secrets } from '../settings/secrets.ts'
 interface Section {
   readonly id: string
   readonly label: string
-  /** The tab is shown to whoever may call this. */
+  /** The tab is shown only to users who may call this API method. */
   readonly needs: Method
   readonly content: (props: PageProps) => ComponentChildren
 }

@@ -1,5 +1,5 @@
-// The card of a group on its parent's page. The counts are the parent's own, since counting a
-// million children would read them all.
+// The card that lists a task's children on the task's page. The counts come from the counters in
+// the parent's record, because counting a million children would have to read them all.
 
 import { type ComponentChildren, h } from 'preact'
 import { path } from '../api.ts'
@@ -20,7 +20,7 @@ import { dueCell, idOf, stateCell, targetLine } from '../tasks/cells.ts'
 import { childCount, groupsOf, policyText, type Progress } from '../tasks/family.ts'
 import { queryOf } from '../tasks/filter.ts'
 
-/** The first that has children is shown, until the user chooses. */
+/** The card's tabs. The first tab that has any children is selected by default. */
 const views = [
   { name: 'failed', states: ['FAILED'] },
   { name: 'unfinished', states: ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] },
@@ -40,7 +40,8 @@ export function Children({
     views[1]
   const totalCount = childCount(task, `${view.name}Count`)
   const { items, error, pager, reload } = usePages<'ListTasksResponse', Task>(
-    // The link to the next page names the tab, or its token would meet another filter.
+    // Put the tab into the link to the next page. Otherwise the default tab could change, and the
+    // page token would be used with a different filter.
     { ...route, query: { ...route.query, children: view.name } },
     { at: path`/v1/namespaces/${namespace}/tasks`, totalCount },
     queryOf({ parentId: id, states: view.states.map(stateNamed) }),

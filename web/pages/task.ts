@@ -45,7 +45,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     ])
     return { task: task ?? {}, attempts, explanations, log: log?.lines ?? [] }
   })
-  // A task that somebody has deleted is not shown as it last was.
+  // If the task has been deleted, show "Not found" instead of its last known state.
   if (value === undefined || error?.status === 'NOT_FOUND') return pendingPage(error)
   const { task, attempts, explanations, log } = value
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
@@ -120,7 +120,7 @@ function limitsOf(task: Task): ComponentChildren {
   ])
 }
 
-/** Without a maximum, only the task's age limits its attempts. */
+/** Formats the number of attempts. The maximum is omitted if only the task's age limits them. */
 function attemptsText({ attemptCount = 0, retryPolicy, redriveCount = 0 }: Task): string {
   const { maxAttempts = 0 } = retryPolicy ?? {}
   const isRedriven = redriveCount > 0 && maxAttempts > 0

@@ -80,7 +80,7 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
   const { states: _, ...filter } = props.filter
   const { states: chosen, page: __, row: ___, ...others } = route.query
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
-  // Only counts by queue come from counters; the others read the tasks.
+  // The server keeps counters per queue. Any other filter makes it scan tasks, so poll less often.
   const everyMs = Object.keys(filter).every((name) => name === 'queues') ? 3_000 : 15_000
   const { value, reload } = useLive(JSON.stringify([at, others]), everyMs, (signal) =>
     get<'CountTasksResponse'>(at, queryOf(filter), signal),
@@ -88,7 +88,7 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
   useEvent(apiEvents, 'changed', reload)
   const all = states.map((state) => {
     const found = value?.byState?.find((each) => each.state === stateNamed(state))
-    // A count that stopped at its limit does not show that a state has no tasks.
+    // If counting stopped at its limit, the count of a missing state is unknown rather than zero.
     const count = found?.count ?? (value === undefined || value.lowerBound ? undefined : 0)
     return { value: state, label: state.toLowerCase(), count }
   })
@@ -102,10 +102,10 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
 
 // ----------------------------------------------------------------------------------------- order
 
-/** `started`: newest first, without the tasks that have not started. */
+/** The list's sort order. `started` is like `newest`, but omits tasks that have not started. */
 type Order = 'due' | 'newest' | 'started' | 'none'
 
-/** By namespace and filter: the order to use where the cluster has refused `newest`. */
+/** The order to use where the server has rejected `newest`, keyed by namespace and filter. */
 const fallbacks = new Map<string, Order>()
 
 function useTasks(route: Route) {
@@ -113,7 +113,8 @@ function useTasks(route: Route) {
   const range = rangeOf(route)
   const wanted = listIn(route.query['states'])
   const started = (wanted.length > 0 ? wanted : states).filter((one) => !/PENDING|READY/.test(one))
-  // The due index serves waiting tasks, as long as no other filter is set.
+  // The server can sort by due time only if the list is limited to waiting states and has no other
+  // filter, because it reads that order from its index of due times.
   const isByDue =
     route.query['order'] !== 'newest' &&
     wanted.length > started.length &&
@@ -153,7 +154,10 @@ function useTasks(route: Route) {
   return { paged: { ...paged, error: undefined }, order, download }
 }
 
-/** The creation index is not built yet, or a node of an older version leads a shard. */
+/**
+ * Returns true if the server cannot sort as requested. That happens while the index of creation
+ * times is not yet built, or while a node of an older version leads a shard.
+ */
 function isOrderRefused({ status, violations }: ApiError): boolean {
   return status === 'UNIMPLEMENTED' || violations.some(({ field }) => field === 'order_by')
 }
@@ -186,7 +190,6 @@ function columnsOf(route: Route): Column<Task>[] {
     {
       title: 'Task',
       isLong: true,
-      // Skipped occurrences are computed; not all of them exist as tasks.
       cell: (row) => nameCell(route, row),
     },
     { title: 'State', cell: stateCell },

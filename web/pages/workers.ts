@@ -63,7 +63,10 @@ export function Workers({ route }: PageProps): ComponentChildren {
 
 const unservedMax = 5
 
-/** The queues whose due tasks wait for a worker, and that no worker asks for. */
+/**
+ * Warns about queues whose due tasks are waiting for a worker while no connected worker serves
+ * them.
+ */
 function UnservedQueues({ route }: { readonly route: Route }): ComponentChildren {
   const at = path`/v1/namespaces/${route.namespace}`
   const { value = [] } = useLive(`unserved ${at}`, 10_000, async (signal) => {

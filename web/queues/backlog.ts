@@ -1,5 +1,5 @@
-// The course of each queue's backlog, and what holds its tasks back, in words.
-// The cluster keeps no history per queue, so the course begins when a page first shows the queue.
+// Draws a sparkline of each queue's backlog, and describes why its tasks are waiting. The samples
+// are collected in the browser, so the line starts when a page first shows the queue.
 
 import type { ComponentChildren } from 'preact'
 import { sparkline } from '../controls.ts'
@@ -8,7 +8,10 @@ import type { Queue } from './queue-kind.ts'
 
 const samplesMax = 100
 const coursesMax = 1_000
-/** After a longer gap the course starts again: a line across it would be a guess. */
+/**
+ * After a longer gap between samples the line starts over, because the values in between are
+ * unknown.
+ */
 const gapMsMax = 60_000
 
 interface Course {
@@ -17,7 +20,10 @@ interface Course {
 }
 
 const courses = new Map<string, Course>()
-/** Each poll brings new objects. Drawing one again, or from the cache, adds no sample. */
+/**
+ * The stats objects that have been sampled already. Each poll returns new objects, so this prevents
+ * a re-render or a cached response from adding a duplicate sample.
+ */
 const sampled = new WeakSet<object>()
 
 function samplesOf({ namespace, queueId, stats }: Queue): readonly number[] {

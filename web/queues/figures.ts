@@ -1,4 +1,4 @@
-// The numbers and limits of a queue, as both of its pages show them.
+// Formats a queue's state, statistics and limits for the queue list and the queue's own page.
 
 import { type ComponentChildren, h } from 'preact'
 import { pill } from '../controls.ts'
@@ -19,7 +19,7 @@ export const rate = (value = 0): string => value.toLocaleString('en', { maximumF
 export const delayOf = (value: string | undefined): string =>
   value === undefined ? '–' : span(durationMs(value))
 
-/** A limit that an admin changes where it stands. `unit` follows its value. */
+/** Renders one of a queue's limits, followed by `unit`. An admin can edit it in place. */
 export function limitOf(queue: Queue, setting: Setting, session: Session, unit = '') {
   const value = valuesOf([setting], queue)[setting.name] ?? ''
   const shown = setting.codec === codecs.duration ? value : count(value)

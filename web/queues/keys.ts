@@ -1,4 +1,5 @@
-// The concurrency keys of a queue: their backlog, their own limits, and pausing one.
+// The card that lists a queue's concurrency keys with their backlogs, and lets the user limit or
+// pause a key.
 
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, post } from '../api.ts'
@@ -90,7 +91,7 @@ function buttons(queue: Queue, key: Key): ComponentChildren {
   ]
 }
 
-/** The limits of a key are replaced as a whole. */
+/** Sends all the form's values, because the call replaces all of a key's limits at once. */
 function setLimit(queue: Queue, key: string, values: Values, requestId: string) {
   const request = { ...messageOf(settings, values), key, requestId }
   return post(`${pathOf(queueKind, queue)}/keys:setLimit`, request)
@@ -123,7 +124,10 @@ function editingKey(queue: Queue, resource: Key): Editable<Key> {
   return of
 }
 
-/** A key is listed only while it has tasks, but may be limited before. */
+/**
+ * Renders a button that limits a key by name. This lets the user limit a key that has no tasks yet,
+ * and is therefore not listed.
+ */
 function newLimitButton(queue: Queue): ComponentChildren {
   const form = {
     title: 'Limit a key',

@@ -1,4 +1,4 @@
-// Pausing, draining, purging and deleting a queue.
+// The buttons that pause, drain, purge and delete a queue.
 
 import { type ComponentChildren, h } from 'preact'
 import { useRef } from 'preact/hooks'
@@ -20,9 +20,12 @@ const pausesMinutes: Readonly<Record<string, number>> = {
 }
 
 export interface Pausable {
-  /** Such as `queue mail`. */
+  /** The name to use in messages, such as `queue mail`. */
   readonly name: string
-  /** The path before `:pause` and `:resume`, and what the request needs besides. */
+  /**
+   * The API path to which `:pause` or `:resume` is appended. `request` holds any extra request
+   * fields.
+   */
   readonly at: string
   readonly request?: object
   readonly isPaused: boolean
@@ -30,7 +33,7 @@ export interface Pausable {
   readonly command: (verb: string, options?: CommandOptions) => string
 }
 
-/** For a queue or one of its keys. */
+/** Renders the Pause or Resume button of a queue or of a concurrency key. */
 export function pauseButton(of: Pausable): ComponentChildren {
   const { name, at, request, isQuiet = false } = of
   if (of.isPaused) {
@@ -103,12 +106,15 @@ async function waitingCountOf(queue: Queue): Promise<number> {
   return Number(operation?.totalCount ?? 0)
 }
 
-/** Cancels no more tasks than the user has agreed to. */
+/**
+ * A button that cancels a queue's waiting tasks. It counts them first, and cancels no more than the
+ * number that the user confirmed.
+ */
 export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChildren {
   const agreed = useRef(0)
   const question = async (): Promise<string> => {
     agreed.current = await waitingCountOf(queue)
-    // A bound of 0 would be none.
+    // Stop here, because the server would interpret `maxAffected: 0` as "no limit".
     if (agreed.current === 0) throw new Error(`No task waits in ${queue.queueId}.`)
     const waiting = `${tasks(agreed.current)} waiting in ${queue.queueId}`
     return `This cancels the ${waiting}, due or not. It cannot be undone.`
@@ -123,7 +129,10 @@ export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChil
   return h(Action, { ...look, question, act, command })
 }
 
-/** Without force: the cluster refuses while the queue has unfinished tasks. */
+/**
+ * Renders the Delete button. It does not force the deletion, so the server refuses while the queue
+ * has unfinished tasks.
+ */
 export function deleteQueueButton(queue: Queue, route: Route): ComponentChildren {
   const { queueId = '', stats } = queue
   const question = async (): Promise<string> => {

@@ -1,4 +1,4 @@
-// The settings of a queue.
+// Describes queues to the dashboard's generic resource forms.
 
 import { resources } from '#proto/fields'
 import type { Message } from '../messages.ts'
@@ -15,7 +15,7 @@ const titles = {
 
 const settings = formSettings('Queue', { titles })
 
-/** What the page of a queue offers to change in place. */
+/** The limits that can be edited in place on a queue's page. */
 export const limits = {
   rate: settingAt(settings, 'rateLimit.maxDispatchesPerSecond'),
   concurrency: settingAt(settings, 'rateLimit.maxConcurrentDispatches'),

@@ -1,6 +1,6 @@
-// Editing beside other users. A form is based on the state that it opened with. If that state has
-// changed by the time of saving, nothing is written: the form shows what changed, keeps what was
-// typed, and saves on top of the new state when asked again.
+// Edit forms with optimistic concurrency. A form is based on the resource as it was when the form
+// opened. If someone else has changed it by the time of saving, nothing is written. The form then
+// shows what changed and keeps the user's input, and saving again applies it to the new state.
 
 import { type ComponentChildren, h } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -30,7 +30,8 @@ function EditForm<R>(props: { readonly of: Editable<R>; readonly close: () => vo
   const { base, conflict, round, changeOf, save } = useEdit(of)
   const intro = conflict && h('div', { role: 'alert' }, callout('warn', conflict))
   return h(Form, {
-    // A new form starts from the new state, and finds what was typed in its draft.
+    // After a conflict, the new key remounts the form. It then starts from the new state, and
+    // restores the user's input from its draft.
     key: round,
     title: `Edit ${of.name}`,
     button: 'Save',
@@ -84,11 +85,15 @@ function conflictText<R>(of: Editable<R>, before: R, now: R): string {
   return `Somebody changed ${of.name} meanwhile${what}. ${advice}`
 }
 
-/** For what has no etag. It misses only a change in the moment between reading and writing. */
+/**
+ * Detects a concurrent change to a resource that has no etag, by reading it again. A change between
+ * this read and the following write goes unnoticed.
+ */
 export async function assertUnchanged<R>(of: Editable<R>, change: Change<R>): Promise<void> {
   const now = of.valuesOf(await of.reread())
   const differsFrom = (values: Values): boolean => changedOf(of.settings, values, now).length > 0
-  // The change may be our own, whose answer was lost.
+  // If the resource already has the new values, this may be a retry of our own write after a lost
+  // response, so it is not a conflict.
   if (differsFrom(of.valuesOf(change.base)) && differsFrom(change.values)) {
     throw new ApiError('ABORTED', `${of.name} has changed`)
   }
@@ -97,11 +102,11 @@ export async function assertUnchanged<R>(of: Editable<R>, change: Change<R>): Pr
 interface InPlaceProps<R> {
   readonly of: Editable<R>
   readonly setting: Setting
-  /** The value in words. */
+  /** The current value, formatted for display. */
   readonly text: string
 }
 
-/** A value that turns into its field when it is pressed. Enter saves, and Escape goes back. */
+/** A value that becomes an input field when it is clicked. Enter saves, and Escape cancels. */
 export function InPlace<R>(props: InPlaceProps<R>): ComponentChildren {
   const { of, setting, text } = props
   const [isOpen, setOpen] = useState<boolean>()

@@ -1,5 +1,6 @@
-// How a form shows and reads each type of field in proto/fields.ts. The syntax is schedctl's.
-// The cluster reads numbers and durations from text, and names the field if it cannot.
+// The codecs that convert each type of field in proto/fields.ts to and from the text of a form
+// field, using the same syntax as schedctl. Numbers and durations are sent as text, because the
+// server parses them and reports errors by field.
 
 import { fieldAt, type ListedField } from '#proto/fields'
 import { FieldError } from '../field-error.ts'
@@ -25,7 +26,10 @@ export const linesOf = (text = ''): string[] =>
     .map((line) => line.trim())
     .filter((line) => line !== '')
 
-/** An item a line, or short items with commas between them. */
+/**
+ * Builds the codec for a list, with one item per line, or comma-separated items if `isShort` is
+ * set.
+ */
 function listOf({ show, read, words }: Codec, isShort: boolean): Codec {
   const itemsOf = (text: string): string[] => linesOf(isShort ? text.replaceAll(',', '\n') : text)
   return {
@@ -35,7 +39,7 @@ function listOf({ show, read, words }: Codec, isShort: boolean): Codec {
   }
 }
 
-/** `BUFFER_ONE` is `buffer-one`. */
+/** Converts an enum name such as `BUFFER_ONE` to `buffer-one`. */
 const wordOf = (name: string): string => name.toLowerCase().replaceAll('_', '-')
 
 export const enumName = ({ prefix = '' }: ListedField, word: string): string =>
@@ -44,13 +48,16 @@ export const enumName = ({ prefix = '' }: ListedField, word: string): string =>
 const enumWord = ({ prefix = '' }: ListedField, name = ''): string =>
   wordOf(name.slice(prefix.length)).replace('unspecified', '')
 
-/** By their words, the default first. */
+/** Lists an enum's values as pairs of kebab-case name and label, with the default first. */
 export function labelsOf({ values = [], choices = {} }: ListedField): [string, string][] {
   const names = new Set([...Object.keys(choices), ...values])
   return [...names].map((name) => [wordOf(name), choices[name] ?? wordOf(name)])
 }
 
-/** The default is the empty value, unless the field is required. */
+/**
+ * Lists the options of an enum's drop-down. Unless the field is required, the default has the value
+ * ''.
+ */
 export function choicesOf(field: ListedField): [string, string][] {
   if (field.isRequired) return labelsOf(field)
   if (field.choices === undefined) return [['', 'default'], ...labelsOf(field)]
@@ -76,7 +83,10 @@ export function timeIn(text: string, { name, label }: Pick<Field, 'name' | 'labe
   throw new FieldError(name, `${label}: "${text}" is not a time such as 2027-01-31 15:00.`)
 }
 
-/** An update keeps the names that it does not mention; `removal` after a name removes it. */
+/**
+ * Builds the codec for a map, with one pair per line. An update through schedctl keeps the entries
+ * that it does not mention, so a deleted entry is passed as its name followed by `removal`.
+ */
 function pairsOf(separator: string, removal: string, normal = (text: string) => text): Codec {
   const read = (text: string, field: Field) => pairsIn(field.name, normal(text), separator.trim())
   return {
@@ -92,7 +102,7 @@ function pairsOf(separator: string, removal: string, normal = (text: string) => 
   }
 }
 
-/** `Name: value`, or `name=value`. */
+/** The codec for headers, which accepts both `Name: value` and `name=value`. */
 export const headers: Codec = pairsOf(': ', ':', (text) => text.replaceAll(/^([^:=\n]+)=/gm, '$1:'))
 
 type Broker = Message<'QueueTarget'>
@@ -135,7 +145,10 @@ function intervalText({ every = '0s', anchor, phase = '0s' }: Message<'IntervalS
   return `${durationText(every)}${from && `,anchor=${from}`}${shift && `,phase=${shift}`}`
 }
 
-/** `1h,anchor=start,phase=10s`. Intervals are typed into the field "When". */
+/**
+ * Parses an interval such as `1h,anchor=start,phase=10s`. Errors are reported at the "When" field,
+ * where the user types intervals.
+ */
 function intervalIn(text: string): object {
   const [every, ...more] = text.split(',')
   const pairs = more.map((pair) => {
@@ -151,7 +164,7 @@ const plain: Codec = { show: String, read: (text) => text }
 
 const byType: Readonly<Record<string, Codec>> = {
   bool: { ...codecs.flag, unset: undefined },
-  // A binary payload would not survive the way through a text field.
+  // A binary payload is shown as empty, because a text field would corrupt it.
   bytes: { show: (base64: string) => payloadText(base64) ?? '', read: toBase64, isExact: true },
   map: pairsOf('=', '-'),
   Duration: codecs.duration,

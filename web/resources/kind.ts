@@ -1,4 +1,6 @@
-// A kind of resource with the standard methods of the API, and the calls and commands for them.
+// A `Kind` describes a type of resource, such as queues or calendars, that has the API's standard
+// create, update and delete methods. This file builds the API calls and the equivalent schedctl
+// commands from that description.
 
 import type { ResourceNames } from '#proto/fields'
 import { get, newRequestId, patch, post, remove } from '../api.ts'
@@ -16,15 +18,15 @@ export interface Kind<R extends Resource> extends ResourceNames {
   readonly idField: keyof R & string
   readonly changedBy: Method
   readonly settings: readonly Setting[]
-  /** The values of its virtual settings. */
+  /** Returns the values of the settings that exist only in the form and are not sent to the API. */
   readonly virtualValues?: (resource: R) => Values
-  /** Replaces `optionsOf`, where the options of schedctl do not follow the fields one to one. */
+  /** Builds the schedctl options, for a kind whose options do not map one to one to its fields. */
   readonly options?: typeof optionsOf
 }
 
-/** What a form needs to change something that somebody else may be changing too. */
+/** Everything that an edit form needs to save a resource and to handle concurrent changes to it. */
 export interface Editable<R> {
-  /** Such as `queue mail`. */
+  /** The name to use in messages, such as `queue mail`. */
   readonly name: string
   readonly settings: readonly Setting[]
   readonly resource: R
@@ -56,7 +58,7 @@ export function pathOf<R extends Resource>(kind: Kind<R>, resource: R): string {
   return `${collectionPath(kind, resource.namespace ?? '')}/${id}`
 }
 
-/** Such as `schedctl queue pause mail --namespace shop`. */
+/** Builds a command on a resource, such as `schedctl queue pause mail --namespace shop`. */
 export function commandOn<R extends Resource>(
   kind: Kind<R>,
   resource: R,
@@ -67,7 +69,10 @@ export function commandOn<R extends Resource>(
   return schedctl(`${kind.command} ${verb}`, [idOf(kind, resource)], { ...options, namespace })
 }
 
-/** The id is the value named `id`. */
+/**
+ * Returns the `send` and `command` functions of a form that creates a resource. The form's field
+ * `id` holds the new resource's id.
+ */
 export function creating<R extends Resource>(kind: Kind<R>, namespace: string) {
   const given = (values: Values): Setting[] => changedOf(kind.settings, {}, values)
   const named = (id: string) => ({ namespace, [kind.idField]: id }) as unknown as R
@@ -94,7 +99,8 @@ export function editing<R extends Resource>(kind: Kind<R>, resource: R): Editabl
     valuesOf: (one) => ({ ...valuesOf(kind.settings, one), ...kind.virtualValues?.(one) }),
     reread: async () => ((await get(at)) as Record<string, unknown>)[kind.field] as R,
     save({ base, values, changed }, requestId) {
-      // Only what was changed here is named, so fields that this form does not know stay.
+      // The mask names only the changed fields, so fields that this form does not know are
+      // preserved.
       const updateMask = changed.map(({ name }) => name).join(',')
       const changes = { ...messageOf(changed, values), etag: base.etag }
       return patch(at, { [kind.field]: changes, updateMask, requestId })

@@ -11,10 +11,10 @@ import { EditButton } from './edit.ts'
 import { collectionPath, commandOn, creating, deleteOne, editing, idOf } from './kind.ts'
 import { type Kind, pathOf, type Resource } from './kind.ts'
 
-/** No kind has more than 10,000 resources, and the API may return short pages. */
+/** Limits the pages of one list. No kind has more than 10,000 resources, but pages may be short. */
 const requestsMax = 100
 
-/** All pages of a list. `field` holds the items in a response. */
+/** Fetches all pages of a list. `field` names the response field that holds the items. */
 export async function listAll<R>(at: string, field: string, query: Query = {}): Promise<R[]> {
   const all: R[] = []
   let pageToken = ''
@@ -30,7 +30,7 @@ export async function listAll<R>(at: string, field: string, query: Query = {}): 
   throw new Error(`The list has more than ${requestsMax} pages. Use schedctl for it.`)
 }
 
-/** `useLive`, and at once after a change from this page. */
+/** Polls like `useLive`, and also reloads immediately after the user changes something. */
 export function useFresh<T>(key: string, everyMs: number, load: () => Promise<T>): Live<T> {
   const live = useLive(key, everyMs, load)
   useEvent(apiEvents, 'changed', live.reload)
@@ -59,7 +59,7 @@ export function newButton<R extends Resource>(
 ): ComponentChildren {
   if (!session.mayCall(kind.changedBy, route.namespace)) return null
   const label = `New ${kind.noun}`
-  // What is fixed later is chosen now.
+  // Immutable settings are read-only when editing, but can be set at creation.
   const settings = kind.settings.map((setting) => ({ ...setting, isFixed: false }))
   const fields = [nameField(kind.idField), ...settings]
   const form = { title: label, button: 'Create', fields, initial }
@@ -82,7 +82,10 @@ export function deleteButton<R extends Resource>(
   })
 }
 
-/** For connections and channels: a failed test is an answer, not an error of the call. */
+/**
+ * Renders the Test button of a connection or channel. The API reports a failed test in a successful
+ * response.
+ */
 export function testButton<R extends Resource>(kind: Kind<R>, resource: R, success: string) {
   const id = idOf(kind, resource)
   const act = async (): Promise<string> => {
@@ -97,13 +100,13 @@ export function testButton<R extends Resource>(kind: Kind<R>, resource: R, succe
 export interface Listing<R extends Resource> {
   readonly kind: Kind<R>
   readonly title: string
-  /** What the kind is for; shown while there is none. */
+  /** A sentence that explains what these resources are for. It is shown while the list is empty. */
   readonly purpose: string
-  /** After the name. */
+  /** The columns that follow the name column. */
   readonly columns: readonly Column<R>[]
-  /** The values of a new one. */
+  /** The initial values of the creation form. */
   readonly initial?: Values
-  /** What deleting one does. */
+  /** Returns the confirmation prompt that describes the effects of deleting the resource. */
   readonly consequence: (resource: R) => string | (() => Promise<string>)
   readonly moreActions?: (resource: R) => ComponentChildren
 }
@@ -132,7 +135,7 @@ export function ResourceCard<R extends Resource & { readonly description?: strin
   )
 }
 
-/** A name, with its description below it. */
+/** Renders a name with its description below it. */
 export function described(
   name: ComponentChildren,
   description?: ComponentChildren,

@@ -1,48 +1,62 @@
-// One table of settings gives a resource its form, its request, its update mask and its schedctl
-// options, so that the four cannot disagree. Pure.
-// Does not: validate values; the cluster does, and names the field.
+// A resource's list of settings defines its form, its API request, its update mask and its schedctl
+// options, so that the four cannot disagree. This file converts between them. It does not validate
+// values, because the server does that and reports errors by field.
 
 import type { Field, Values } from '../form-fields.ts'
 import type { CommandOptions } from '../schedctl.ts'
 
 /** A field whose name is its path in the resource, such as `rateLimit.maxBurstSize`. */
 export interface Setting extends Field {
-  /** Default: text. */
+  /** Converts between the API's value and the field's text. The default is plain text. */
   readonly codec?: Codec
-  /** Its option of schedctl, without dashes. */
+  /** The name of the equivalent schedctl option, without the leading dashes. */
   readonly option?: string
-  /** Only chooses among other settings, and is not sent. */
+  /**
+   * Whether the setting exists only in the form, for example to choose which other settings are
+   * shown. It is not sent as a field.
+   */
   readonly isVirtual?: boolean
-  /** What a change of it replaces in a schedule. Default: its own path. */
+  /**
+   * The update mask paths to send when this setting of a schedule changes. The default is `name`.
+   */
   readonly paths?: readonly string[]
 }
 
-/** Between a value in the API and the text of a field. Empty text always means unset. */
+/**
+ * Converts between a value in the API and the text of a form field. Empty text always means unset.
+ */
 export interface Codec {
-  /** Never sees undefined. */
+  /** Formats a value as text. It is never called with undefined. */
   readonly show: (value: never) => string
-  /** Never sees empty text. */
+  /** Parses text into a value. It is never called with empty text. */
   readonly read: (text: string, field: Field) => unknown
-  /** The value of the option. Default: the text. */
+  /**
+   * Converts the text to the value of the schedctl option. By default the text is used as it is.
+   */
   readonly words?: (text: string, field: Field) => CommandOptions[string]
-  /** Further values of the option, which remove the entries that only `before` has. */
+  /**
+   * Returns extra option values that make schedctl remove the entries that are in `before` but not
+   * in `text`.
+   */
   readonly removals?: (before: string, text: string, field: Field) => string[]
-  /** How schedctl unsets the option; default: `--clear`. */
+  /** Returns the schedctl options that unset the value. The default is `--clear`. */
   readonly unset?: ((option: string) => CommandOptions) | undefined
-  /** Spaces at its ends belong to the value. */
+  /** Whether leading and trailing whitespace is part of the value and must not be trimmed. */
   readonly isExact?: boolean
 }
 
 const asGiven = (value: string): string => value
 const itemsOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
-/** `schedctl()` leaves out an empty text, but not a list that holds one. */
+/**
+ * Sets an option to ''. The string is wrapped in a list, because `schedctl()` omits empty values.
+ */
 const toEmpty = (option: string): CommandOptions => ({ [option]: [''] })
 
 const text: Codec = { show: asGiven, read: asGiven, unset: toEmpty }
 
 export const codecs = {
   text,
-  /** The API reads numbers from text too, and says what is wrong with them. */
+  /** Numbers are sent as text. The server parses them and reports any error. */
   number: { show: String, read: asGiven, unset: (option) => ({ [option]: 0 }) },
   duration: { show: durationText, read: asGiven },
   list: { show: (items: string[]) => items.join(', '), read: itemsOf, words: itemsOf },
@@ -52,16 +66,19 @@ export const codecs = {
     words: () => true,
     unset: (option) => ({ [`no-${option}`]: true }),
   },
-  /** A checkbox for a message that is set or not. */
+  /** A checkbox that determines whether a nested message is present. */
   presence: { show: () => 'true', read: () => ({}) },
 } as const satisfies Readonly<Record<string, Codec>>
 
-/** Text that schedctl reads from a file, so that no secret is in a command line. */
+/**
+ * Builds the codec for a value that schedctl reads from a file, which keeps secrets off the command
+ * line.
+ */
 export function fromFile(name: string): Codec {
   return { ...text, words: () => name, isExact: true }
 }
 
-/** Exact, unlike `span`: `5400s` is `1h30m`. */
+/** Formats an API duration without losing precision. For example, `5400s` becomes `1h30m`. */
 export function durationText(duration: string): string {
   const units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 }
   let restMs = Math.round(Number.parseFloat(duration) * 1_000)
@@ -98,14 +115,14 @@ function textOf({ name, codec }: Setting, values: Values): string {
   return codec?.isExact === true ? typed : typed.trim()
 }
 
-/** The settings in sight whose values differ. */
+/** Returns the visible settings whose values differ between `before` and `after`. */
 export function changedOf(settings: readonly Setting[], before: Values, after: Values): Setting[] {
   return settings.filter(
     (one) => one.isFor?.(after) !== false && textOf(one, before) !== textOf(one, after),
   )
 }
 
-/** The resource as far as these settings describe it. */
+/** Builds the API message that contains the values of the given settings. */
 export function messageOf(settings: readonly Setting[], values: Values): Tree {
   const message: Tree = {}
   for (const setting of settings) {

@@ -1,4 +1,4 @@
-// A new key or secret, which the cluster shows this one time.
+// The dialog that shows a new API key or signing secret, which the server returns only once.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'

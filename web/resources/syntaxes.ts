@@ -14,7 +14,10 @@ function daysIn(text: string): Day[] {
   })
 }
 
-/** A date and its name, one a line. Days of a subscribed file are not the user's to edit. */
+/**
+ * The codec for a calendar's days, with a date and its name on each line. Days that come from an
+ * ICS subscription are omitted, because the user cannot edit them.
+ */
 const days: Codec = {
   show: (all: readonly Day[]) =>
     all
@@ -38,7 +41,10 @@ export const weekdays: Codec = {
   words: (text) => weekdayIndexes(text).map((index) => weekdayNames[index] ?? ''),
 }
 
-/** `name=value`, one a line. A line that does not begin so continues a value, such as a PEM. */
+/**
+ * Splits text into `name=value` pairs, one per line. A line that does not start with `name=`
+ * continues the previous value, such as a PEM block.
+ */
 const pairsIn = (text: string): string[] => text.split(/\n+(?=[a-z]{1,16}=)/)
 const pairs: Codec = {
   show: (all: Record<string, string>) =>
@@ -55,7 +61,7 @@ const pairs: Codec = {
   words: pairsIn,
 }
 
-/** What each syntax changes in the setting that the field's type would give it. */
+/** For each syntax, the properties that override the default setting for the field's type. */
 export const syntaxes: Readonly<Record<Syntax, Partial<Setting>>> = {
   words: { codec: codecs.list },
   days: { codec: days, isLong: true, isHalf: false },

@@ -1,4 +1,5 @@
-// The settings for the rows of proto/fields.ts. The type of a field decides its control and codec.
+// Generates form settings from the field table in proto/fields.ts, which declares the fields of
+// every resource. A field's type determines its control and its codec.
 
 import { h } from 'preact'
 import {
@@ -16,9 +17,12 @@ import { type Setting, valuesOf } from './setting.ts'
 import { syntaxes } from './syntaxes.ts'
 
 interface Layout {
-  /** In the order of the form. A section that is left out keeps its plain title, and is last. */
+  /**
+   * The titles of the form's sections, in display order. Unlisted sections come last, with a
+   * default title.
+   */
   readonly titles?: Readonly<Partial<Record<Section, string>>>
-  /** What a row cannot say, by the field's path. */
+  /** Overrides for properties that the field table cannot express, keyed by the field's path. */
   readonly changes?: Readonly<Record<string, Partial<Setting>>>
   /**
    * Whether the user has chosen a part of the message, so that the form shows its fields. By
@@ -27,7 +31,10 @@ interface Layout {
   readonly isChosen?: (part: string, values: Values) => boolean
 }
 
-/** A setting for each field that has an option. One without a label is not for a form. */
+/**
+ * Returns a setting for each field that has a schedctl option. Settings without a label are not
+ * meant to appear in a form.
+ */
 export function tableSettings(message: DefinedMessage, layout: Layout): Setting[] {
   const { titles = {}, changes } = layout
   const fields = offeredFields(message)
@@ -72,7 +79,10 @@ function showIfChosen(field: OfferedField, { isChosen }: Layout): Partial<Settin
   return { isFor: (values) => isChosen?.(part, values) ?? values['kind'] === part }
 }
 
-/** Times are typed in the zone of the top bar, which may not be a schedule's. */
+/**
+ * Tells the user that times are entered in the display time zone, which may differ from a
+ * schedule's own zone.
+ */
 const InZone = (): string => `In ${zoneName()}.`
 
 function settingOf(field: OfferedField): Setting {
@@ -88,7 +98,10 @@ function settingOf(field: OfferedField): Setting {
   return { ...setting, isLong, ...look }
 }
 
-/** The other fields of a message that is replaced as a whole appear once its first is filled in. */
+/**
+ * Handles a field of a nested message that can only be replaced as a whole. Changing the field
+ * updates the whole message, and the other fields stay hidden until the first one is filled in.
+ */
 function partOfWhole(field: OfferedField, all: readonly OfferedField[]): Partial<Setting> {
   const { parent } = field
   if (parent?.whole === undefined) return {}
@@ -100,7 +113,10 @@ export const shownWith = (name: string): Pick<Setting, 'isFor'> => ({
   isFor: (values: Values) => Boolean(values[name]?.trim()),
 })
 
-/** Rows for a page. The pages describe the fields without `since` in their own words. */
+/**
+ * Returns label and value rows for a detail page, for the fields that were added in a later version
+ * (those with `since`). The pages render the original fields by hand.
+ */
 export function newerRows(message: DefinedMessage, resource: object): [string, string][] {
   const newer = offeredFields(message).filter(({ since, label }) => since && label)
   return newer.map(settingOf).map((setting) => {
@@ -110,7 +126,7 @@ export function newerRows(message: DefinedMessage, resource: object): [string, s
   })
 }
 
-/** The value itself if it is none of the setting's choices. */
+/** Returns the label of a choice, or the value itself if it is not among the setting's choices. */
 export function choiceLabel({ choices }: Setting, value = ''): string {
   return choices?.find((choice) => choice[0] === value)?.[1] ?? value
 }

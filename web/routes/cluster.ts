@@ -1,4 +1,4 @@
-// The overview, and the pages about events and the cluster.
+// The routes of the overview, history, events, cluster and alerts pages.
 
 import type { PageEntry } from '../page-entry.ts'
 import { Alerts } from '../pages/alerts.ts'

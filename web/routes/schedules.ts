@@ -1,4 +1,4 @@
-// The pages about schedules and what is coming.
+// The routes of the schedule and forecast pages.
 
 import type { PageEntry } from '../page-entry.ts'
 import { ForecastPage } from '../pages/forecast.ts'

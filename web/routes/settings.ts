@@ -1,4 +1,4 @@
-// The pages about queues and settings.
+// The routes of the queue and settings pages.
 
 import type { PageEntry } from '../page-entry.ts'
 import { QueuePage } from '../pages/queue.ts'

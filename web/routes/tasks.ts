@@ -1,4 +1,4 @@
-// The pages about tasks and what becomes of them.
+// The routes of the task, failure, receiver, worker and operation pages.
 
 import type { PageEntry } from '../page-entry.ts'
 import { Failures } from '../pages/failures.ts'

@@ -1,4 +1,5 @@
-// The callbacks of a schedule in its form: after failures in a row, and after the next success.
+// The schedule form's fields for two callbacks, called alarms here. One URL is called after several
+// consecutive failures, and the other when a run succeeds again.
 
 import type { Values } from '../form-fields.ts'
 import type { Schedule } from '../messages.ts'
@@ -18,14 +19,20 @@ export function alarmSettings(section: string): Setting[] {
   ]
 }
 
-/** The form shows the first webhook of each event. */
+/**
+ * Finds the callback that the form shows for an event, which is the first one with a webhook
+ * target.
+ */
 const callbackOf = ({ callbacks = [] }: Schedule, event: string) =>
   callbacks.find(
     ({ events = [], target }) =>
       target?.webhook !== undefined && events.some((one) => one === `CALLBACK_EVENT_${event}`),
   )
 
-/** The callbacks, and the events of callbacks, that the form has no field for. */
+/**
+ * Returns the callbacks that the form cannot show, each reduced to the events that it does not
+ * show.
+ */
 function unshownCallbacks(schedule: Schedule): NonNullable<Schedule['callbacks']> {
   return (schedule.callbacks ?? []).flatMap((callback) => {
     const shown = Object.values(alarmEvents)
@@ -36,7 +43,10 @@ function unshownCallbacks(schedule: Schedule): NonNullable<Schedule['callbacks']
   })
 }
 
-/** Whether there is more to its callbacks than the URLs that the form and schedctl know. */
+/**
+ * Returns true if the schedule's callbacks have more than the plain URLs that the form and
+ * schedctl's options can express.
+ */
 export function hasRichCallbacks(schedule: Schedule): boolean {
   const hasOptions = schedule.callbacks?.some(({ includePayload, target }) => {
     const { headers = {}, credential, signingSecret, unsigned, method } = target?.webhook ?? {}

@@ -1,5 +1,5 @@
-// The menu that pauses, resumes or deletes all schedules that match a filter. Each item counts
-// them, asks, and starts an operation.
+// The menu that pauses, resumes or deletes all schedules that match a filter. Each item counts the
+// schedules, asks for confirmation, and starts a bulk operation.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -16,7 +16,7 @@ import { type ScheduleFilter, scheduleOptionsOf, scheduleQueryOf } from './sched
 
 interface Change {
   readonly verb: 'Pause' | 'Resume' | 'Delete'
-  /** The only state that it changes; absent: any. */
+  /** If set, the change applies only to schedules in this state. */
   readonly state?: NonNullable<ScheduleFilter['states']>[number]
   readonly effect: string
 }
@@ -40,7 +40,8 @@ export function ChangeAll({ namespace, filter: given }: Matching): ComponentChil
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
   const open = async (change: Change): Promise<void> => {
     const { verb, state } = change
-    // A pause would replace the reason and the end of the pauses that there are.
+    // Restrict the state, because pausing a paused schedule would overwrite its pause's reason and
+    // end.
     const filter = { ...given, ...(state && { states: [state] }) }
     const isPossible = state === undefined || given.states?.includes(state) !== false
     const at = path`/v1/namespaces/${namespace}/schedules:count`

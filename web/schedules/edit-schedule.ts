@@ -1,5 +1,5 @@
-// The form that changes a schedule. It sends only what was changed, under the etag of the version
-// that the user has been told about, so that nobody overwrites another's change unawares.
+// The form that edits a schedule. It sends only the changed fields, with the etag of the version
+// that the user has seen, so that nobody unknowingly overwrites another user's change.
 
 import { type ComponentChildren, h } from 'preact'
 import { useRef, useState } from 'preact/hooks'
@@ -21,7 +21,7 @@ import { TimesPreview } from './times-preview.ts'
 const quotedCharsMax = 60
 
 export function EditSchedule(props: {
-  /** Kept up to date by the page. */
+  /** The current schedule. The page keeps polling it while the form is open. */
   readonly schedule: Schedule
   readonly close: () => void
   readonly after: () => Promise<void>
@@ -31,7 +31,7 @@ export function EditSchedule(props: {
   const [opened] = useState(schedule)
   const known = useRef(opened)
   const initial = valuesOf(opened)
-  /** The user's changes, on top of a later version. */
+  /** Applies the user's edits to `base`, which may be a newer version of the schedule. */
   const onto = (base: Schedule, values: Values): Values => {
     const own = changedFields(initial, values).map(({ name }) => [name, values[name] ?? ''])
     return { ...valuesOf(base), ...Object.fromEntries(own) }

@@ -1,12 +1,15 @@
-// A schedule's figures, made to agree with its list of runs. Its counters ignore what a retry by
-// hand made of a run, and count the times of a pause only when it ends. Pure.
+// Computes a schedule's statistics so that they agree with its list of runs. The server's counters
+// need correcting for this: they ignore the outcome of manual retries, and include the runs that a
+// pause skips only once the pause has ended.
 
 import { count } from '../format.ts'
 import type { Message, Task } from '../messages.ts'
 
 type Schedule = Message<'Schedule'>
 
-/** Of the last attempt: the waits before it are no work. */
+/**
+ * Returns the duration of a run's last attempt, so that the waits between attempts are not counted.
+ */
 export function runDurationMs({ startTime, lastStartTime, endTime }: Task): number | undefined {
   const start = lastStartTime ?? startTime
   if (start === undefined || endTime === undefined) return undefined
@@ -16,7 +19,10 @@ export function runDurationMs({ startTime, lastStartTime, endTime }: Task): numb
 const isRecovered = ({ state, redriveCount }: Task): boolean =>
   state === 'TASK_STATE_COMPLETED' && redriveCount !== undefined
 
-/** `runs` are the newest first. '': nothing is failing. */
+/**
+ * Describes the schedule's consecutive failures, or returns '' if it is not failing. `runs` must be
+ * sorted newest first.
+ */
 export function failuresText({ stats }: Schedule, runs: readonly Task[]): string {
   const failures = stats?.consecutiveFailures ?? 0
   const failed = runs.filter((run) => run.state === 'TASK_STATE_FAILED' || run.redriveCount)
@@ -27,7 +33,10 @@ export function failuresText({ stats }: Schedule, runs: readonly Task[]): string
   return `${which} failed${since}`
 }
 
-/** `isCut`: there may be older runs than those given. */
+/**
+ * Formats the number of skipped runs, including those of a current pause. `isCut` means that there
+ * may be older runs than those in `runs`.
+ */
 export function skippedText(
   { stats, pause }: Schedule,
   runs: readonly Task[],

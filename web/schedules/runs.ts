@@ -29,7 +29,10 @@ const tones: Readonly<Record<string, string>> = {
 }
 const toneOf = (run: Task): string => tones[stateOf(run)] ?? 'busy'
 
-/** Asks only while it is in sight, and again when the schedule's last run has changed. */
+/**
+ * Shows the recent runs as coloured dots. It fetches them only while it is on screen, and only when
+ * the schedule's last run or statistics have changed.
+ */
 export function RunDots({ schedule }: { readonly schedule: Schedule }): ComponentChildren {
   const element = useRef<HTMLElement>(null)
   const [isSeen, setSeen] = useState(false)
@@ -102,7 +105,7 @@ export function runTable(runs: readonly Task[], route: Route, none: string): Com
   ])
 }
 
-/** Most skipped runs have no record to link to. */
+/** Links to a run's task. Skipped runs get no link, because most of them have no stored record. */
 function runLink({ taskId = '', nominalTime, state }: Task, route: Route): ComponentChildren {
   const text = timeText(nominalTime)
   if (state === 'TASK_STATE_SKIPPED') return text

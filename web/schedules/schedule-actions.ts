@@ -1,4 +1,4 @@
-// What can be done with a schedule besides editing it: run, pause, resume, backfill, delete.
+// The buttons that run, pause, resume, backfill and delete a schedule.
 
 import { type ComponentChildren, h } from 'preact'
 import { fieldAt } from '#proto/fields'
@@ -113,7 +113,7 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
       'Runs the times of a period in the past. Those that have run do not run again. ' +
       `Times are in ${zoneName()}.`,
     fields: backfillFields,
-    // With the usual policy all but the first of the runs would be skipped.
+    // Default to buffering, because the usual overlap policy would skip all runs but the first.
     initial: {
       from: editableTime(nowMs - 86_400_000),
       until: editableTime(nowMs - 60_000),

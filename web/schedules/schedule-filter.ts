@@ -1,4 +1,5 @@
-// A schedule filter in its three forms: a page's address, a request, and schedctl's options. Pure.
+// Parses a schedule filter from a page's URL, and converts it to API parameters and schedctl
+// options.
 
 import type { Query } from '../api.ts'
 import { word } from '../format.ts'
@@ -27,7 +28,7 @@ export function scheduleQueryOf(filter: ScheduleFilter): Query {
   )
 }
 
-/** `--all` stands for the empty filter. */
+/** Converts a filter to schedctl options. An empty filter becomes `--all`. */
 export function scheduleOptionsOf(filter: ScheduleFilter): CommandOptions {
   const fields = {
     'id-contains': filter.scheduleIdContains,

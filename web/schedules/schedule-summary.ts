@@ -1,4 +1,5 @@
-// The top of a schedule's page: what keeps it from running, and its figures.
+// The top of a schedule's page, with warnings about pauses and failures, and the schedule's
+// statistics.
 
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, path } from '../api.ts'
@@ -14,9 +15,9 @@ import { failuresText, runDurationMs, skippedText } from './run-figures.ts'
 
 interface SummaryProps extends PageProps {
   readonly schedule: Schedule
-  /** The newest first. */
+  /** The recent runs, newest first. */
   readonly runs: readonly Task[]
-  /** There may be older runs. */
+  /** Whether there may be older runs than those in `runs`. */
   readonly isCut: boolean
 }
 
@@ -88,7 +89,10 @@ function Figures({ route, schedule, runs, isCut }: SummaryProps): ComponentChild
   )
 }
 
-/** The count reads all of the schedule's tasks, so it is seldom asked for. */
+/**
+ * Counts the failed runs that succeeded after a manual retry. The server has to scan all of the
+ * schedule's tasks for this, so it is polled rarely.
+ */
 function useRecoveredCount(
   { namespace = '', scheduleId = '', stats }: Schedule,
   runs: readonly Task[],

@@ -32,7 +32,7 @@ const changes: Record<string, Partial<table.Setting>> = {
   'spec.timeZone': { suggestions: Intl.supportedValuesOf('timeZone'), isHalf: false },
   'spec.calendars': { help: 'One a line, with exclude, only or next-day.', isHalf: false },
   bufferLimit: { isFor: ({ overlapPolicy }) => overlapPolicy === 'buffer-all', isHalf: false },
-  // Without its length, the queue's jitter holds.
+  // Replace the whole jitter, so that clearing this field makes the queue's jitter apply again.
   'jitter.max': { paths: ['jitter'] },
   'jitter.mode': shownWith('jitter.max'),
 }
@@ -61,7 +61,7 @@ export function valuesOf(schedule: Schedule): Values {
   return Object.fromEntries(scheduleFields.map(({ name }) => [name, all[name] ?? '']))
 }
 
-/** Adds the two halves of "When". */
+/** Splits the form's "When" field into the values for `spec.cron` and `spec.intervals`. */
 function withTimes(values: Values): Values {
   const entries = linesOf(values['times']?.replaceAll(';', '\n'))
   const everyOf = (entry: string): string | undefined => /^every\s+(.+)$/i.exec(entry)?.[1]
@@ -93,7 +93,10 @@ export function changedFields(before: Values, after: Values): Field[] {
 
 const isWithin = (path: string, outer: string): boolean => `${path}.`.startsWith(`${outer}.`)
 
-/** The update mask for what differs from `before`, and the settings that it replaces. */
+/**
+ * Compares the form with `before`. Returns the update mask's paths and the settings that they
+ * cover.
+ */
 function differenceOf(before: Schedule, typed: Values) {
   const old = withTimes(valuesOf(before))
   const hasNewPayload = typed[`${template}payload`] !== old[`${template}payload`]
@@ -110,7 +113,9 @@ function differenceOf(before: Schedule, typed: Values) {
   return { old, values, paths, sent }
 }
 
-/** What differs from `before`, which is empty for a new schedule. */
+/**
+ * Builds the changed part of a schedule and its update mask. For a new schedule, `before` is empty.
+ */
 export function changeOf(before: Schedule, typed: Values) {
   const { values, paths, sent } = differenceOf(before, typed)
   const callbacks = paths.includes('callbacks') && { callbacks: callbacksOf(values, before) }
@@ -121,7 +126,7 @@ export function changeOf(before: Schedule, typed: Values) {
 export const timeValuesOf = (values: Values): Values =>
   Object.fromEntries(Object.entries(values).filter(([name]) => /^(?:times$|spec\.)/.test(name)))
 
-/** Only the times, for a preview. */
+/** Builds only the schedule's spec, which is all that a preview of its times needs. */
 export const specOf = (values: Values): Schedule['spec'] =>
   changeOf({}, timeValuesOf(values)).schedule.spec ?? {}
 
@@ -129,7 +134,7 @@ function optionsOf(before: Schedule, typed: Values): CommandOptions {
   const { old, values, paths, sent } = differenceOf(before, typed)
   const options = table.optionsOf(sent, values, old)
   const alarms = paths.includes('callbacks') ? alarmOptions(values) : {}
-  // Naming a secret turns signing on by itself.
+  // `--sign-with` already turns signing on, so `unsigned` does not have to be cleared.
   const isImplied = (name: string): boolean => name === 'unsigned' && 'sign-with' in options
   const cleared = [options['clear'], alarms['clear']].join().split(',')
   return { ...options, ...alarms, clear: cleared.filter((one) => one && !isImplied(one)).join() }
@@ -145,8 +150,8 @@ export function updateCommand(before: Schedule, values: Values): string {
   const { paths } = differenceOf(before, values)
   if (paths.length === 0) return ''
   const options = optionsOf(before, values)
-  // `schedule update` would replace all callbacks by the two that it knows, and would clear all of
-  // the retention.
+  // `schedule update` would replace all callbacks with the two that it has options for, and can
+  // clear the retention only as a whole. Use `apply` if that would lose something.
   const losesCallbacks = paths.includes('callbacks') && hasRichCallbacks(before)
   const losesRetention =
     String(options['clear']).split(',').includes('retention') &&
@@ -164,13 +169,13 @@ const definition = listFields('Schedule')
   .map(({ path }) => path)
   .filter((path) => path !== 'namespace' && path !== 'etag')
 
-/** Gives schedctl the whole schedule, with the changes. */
+/** Builds a `schedctl apply` command that contains the whole schedule, including the changes. */
 function applyCommand(before: Schedule, values: Values): string {
   const kept = Object.entries(structuredClone(before)).filter(([name]) => definition.includes(name))
   const schedule = Object.fromEntries(kept)
   const change = changeOf(before, values)
   for (const path of change.updateMask.split(',')) {
-    // In a file, null unsets a field.
+    // In the input of `apply`, null unsets a field.
     table.putAt(schedule, path, table.valueAt(change.schedule, path) ?? null)
   }
   const apply = schedctl('apply --file -', [], { namespace: before.namespace })

@@ -1,4 +1,5 @@
-// The next times of a schedule, and beside a form: what its times mean, and how they would change.
+// Shows a schedule's upcoming runs. Next to a form, it also describes the entered times in words
+// and shows how saving would change the upcoming runs.
 
 import { type ComponentChildren, h } from 'preact'
 import { path, post } from '../api.ts'
@@ -24,7 +25,10 @@ export function explain(namespace: string, request: object): Promise<Meaning> {
   )
 }
 
-/** Such as `Sun 31 Jan 02:00`; with seconds and the year where they matter. */
+/**
+ * Formats a time like `Sun 31 Jan 02:00`. Seconds are added if they are not zero, and the year if
+ * the time is far away.
+ */
 export function timeText(time = ''): string {
   const isFar = Math.abs(Date.parse(time) - Date.now()) > 300 * 86_400_000
   const clock = clockTime(time, { hasSeconds: Date.parse(time) % 60_000 !== 0 })
@@ -47,7 +51,9 @@ export function nextTimes(times: readonly Time[] = []): ComponentChildren {
   return h('ol', { class: 'times' }, items)
 }
 
-/** Findings that the pages show in other ways. */
+/**
+ * The codes of explanations that are omitted, because the pages already show the same information.
+ */
 const shownElsewhere = new Set(['NEXT', 'PAUSED', 'FAILING'])
 
 export function explanations(all: Meaning['explanations'] = []): ComponentChildren {
@@ -57,7 +63,9 @@ export function explanations(all: Meaning['explanations'] = []): ComponentChildr
   return h('ul', { class: 'caveats note' }, items)
 }
 
-/** The cluster writes clauses, with times in UTC. */
+/**
+ * Turns a message from the server into a sentence, and converts its UTC times to the display zone.
+ */
 export function sentenceOf(message = ''): string {
   const text = message.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => timeText(time))
   return `${capitalized(text)}.`
@@ -66,12 +74,13 @@ export function sentenceOf(message = ''): string {
 export function TimesPreview(props: {
   readonly namespace: string
   readonly values: Values
-  /** Absent for a new schedule. */
+  /** The schedule that is being edited. It is absent for a new schedule. */
   readonly before?: Schedule
 }): ComponentChildren {
   const { namespace, before } = props
   const values = useDebounced(timeValuesOf(props.values))
-  // The id decides what H stands for.
+  // `H` in a cron expression is derived from a hash of the schedule's id, so the preview needs the
+  // id.
   const scheduleId = useDebounced(
     /(?:^|[\s,])H/i.test(values['times'] ?? '')
       ? (before?.scheduleId ?? props.values['id'] ?? '')
@@ -121,7 +130,10 @@ export function TimesPreview(props: {
   )
 }
 
-/** A time counts as dropped or new only where the other list reaches far enough to tell. */
+/**
+ * Renders the upcoming runs before and after the change side by side. Both lists are truncated, so
+ * a run is marked as removed or added only within the period that the other list covers.
+ */
 function differenceOf(old: Meaning, fresh: Meaning): ComponentChildren {
   const runsOf = ({ nextTimes: all = [] }: Meaning): number[] =>
     all

@@ -35,10 +35,10 @@ export function WeekCalendar({ route }: { readonly route: Route }): ComponentChi
   })
 }
 
-/** Filled column by column: the hours' names, then each day. */
+/** Renders the heat map. The grid is filled by column: first the hour labels, then each day. */
 function grid(steps: readonly Column[], shown: Column | undefined, choose: (atMs: number) => void) {
   const most = Math.max(...steps.map(({ runCount }) => runCount))
-  // The first hour has begun, so it is short of runs.
+  // Ignore the first hour for the minimum, because part of it has already passed.
   const least = Math.min(...steps.slice(1).map(({ runCount }) => runCount))
   const cell = (step: Column | undefined): ComponentChildren => {
     if (step === undefined) return h('span', null)

@@ -1,4 +1,5 @@
-// Asks the cluster why a schedule did or did not run at a time.
+// A card in which the user enters a time, and the server explains why the schedule did or did not
+// run then.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'

@@ -1,4 +1,4 @@
-// API keys: creating one, changing its roles or its end, and revoking it.
+// The settings card that creates API keys, changes their roles and expiry, and revokes them.
 
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, post, remove } from '../api.ts'

@@ -1,4 +1,5 @@
-// Export and apply: the resources of a namespace as a file. Only a diff that was shown is applied.
+// The settings tab that exports a namespace's resources as YAML or JSON, and applies such a file.
+// Changes are applied only after the user has seen them as a diff.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -18,7 +19,10 @@ type Format = 'yaml' | 'json'
 
 interface Input {
   readonly text: string
-  /** A label selector; empty: nothing is deleted. */
+  /**
+   * A label selector. Matching resources that are missing from the file are deleted. If it is
+   * empty, nothing is deleted.
+   */
   readonly prune: string
 }
 
@@ -26,13 +30,15 @@ interface Outcome {
   readonly tone: string
   readonly text: string
   readonly changes?: readonly Change[]
-  /** Set while the changes wait for the user's yes. */
+  /** This is set only while the changes are waiting for the user's confirmation. */
   readonly requestId?: string
 }
 
 type Editor = ReturnType<typeof useEditor>
 
-/** A script of its own: the YAML library would add a quarter to every first visit. */
+/**
+ * Loads the file parser on demand. Its YAML library would make the main bundle a quarter larger.
+ */
 const files = (): Promise<typeof ResourceFile> =>
   (import('/ui/resource-file.js' as string) as Promise<typeof ResourceFile>).catch(() => {
     throw new Error('The part of the page that reads files did not load. Reload the page.')
@@ -134,7 +140,7 @@ function changesOf({ input, outcome, button }: Editor, at: string, namespace: st
 
 function useEditor() {
   const [input, setInput] = useState<Input>({ text: '', prune: '' })
-  // A diff belongs to the input that it was made from.
+  // Store each diff with the input that produced it, so that editing the input hides the diff.
   const [shown, setShown] = useState<{
     readonly of: Input
     readonly outcome: Outcome | undefined
@@ -167,7 +173,7 @@ async function send(at: string, { text, prune }: Input, fields: object): Promise
   try {
     const request = { resources, pruneLabelSelector: prune.trim(), ...fields }
     const { changes = [] } = await post<'ApplyResourcesResponse'>(`${at}:apply`, request)
-    // Deletions are what needs a look most.
+    // List deletions first, because they most need the user's review.
     return changes
       .filter(({ action }) => action !== 'CHANGE_ACTION_NONE')
       .toSorted((a, b) => countOf([b], 'DELETE') - countOf([a], 'DELETE'))
@@ -195,7 +201,10 @@ async function plan(at: string, input: Input): Promise<Outcome> {
   return { tone, text, changes, requestId: newRequestId() }
 }
 
-/** A file has no etags, so the diff stands in for them. */
+/**
+ * Applies the changes that the user confirmed. A file has no etags, so this detects concurrent
+ * changes by computing the diff again and comparing it.
+ */
 async function apply(at: string, input: Input, agreed: Outcome): Promise<Outcome> {
   const now = await plan(at, input)
   if (now.changes === undefined) return now
@@ -203,7 +212,8 @@ async function apply(at: string, input: Input, agreed: Outcome): Promise<Outcome
     const news = 'Somebody changed these resources meanwhile. Nothing was applied.'
     return { ...now, tone: 'warn', text: `${news} Now ${now.text}` }
   }
-  // No more is deleted than was shown. The cluster would take a bound of 0 for its default.
+  // Never delete more than the diff showed. If it showed no deletions, turn pruning off, because
+  // the server would replace a limit of 0 with its default.
   const maxDeletions = countOf(now.changes, 'DELETE')
   const bounded = maxDeletions === 0 ? { ...input, prune: '' } : input
   const changes = await send(at, bounded, { maxDeletions, requestId: agreed.requestId })

@@ -1,4 +1,5 @@
-// The backups at a location: making one, and verifying its checksums. Restoring happens offline.
+// The settings card that lists, creates and verifies backups. Restoring is done offline, so the
+// dashboard does not offer it.
 
 import { type ComponentChildren, h } from 'preact'
 import { ApiError, apiEvents, get, newRequestId, path, post } from '../api.ts'
@@ -17,7 +18,9 @@ type Backup = Message<'Backup'>
 const at = '/v1/cluster/backups'
 const places = 'A directory that every node can write, or s3://BUCKET/PREFIX.'
 
-/** Undefined: no location was given, and none is configured. */
+/**
+ * Lists the backups at a location. `backups` is undefined if no location is given or configured.
+ */
 async function listBackups(location: string): Promise<{ readonly backups?: Backup[] }> {
   try {
     return { backups: await listAll<Backup>(at, 'backups', { location }) }
@@ -30,7 +33,7 @@ async function listBackups(location: string): Promise<{ readonly backups?: Backu
 
 export function Backups({ route, session }: PageProps): ComponentChildren {
   const location = route.query['location'] ?? ''
-  // Each poll reads every backup's manifest from the store.
+  // Poll rarely, because the server reads every backup's manifest for each request.
   const live = useFresh(`backups ${location}`, 15_000, () => listBackups(location))
   const mayChange = session.mayCall('ClusterService/CreateBackup')
   const actions = [
@@ -80,10 +83,15 @@ export function Backups({ route, session }: PageProps): ComponentChildren {
 const kindOf = ({ scheduled, encrypted }: Backup): string =>
   `${scheduled ? 'scheduled' : 'by hand'}, ${encrypted ? 'encrypted' : 'not encrypted'}`
 
-/** The dialog or button stays busy meanwhile; after this long the work goes on unwatched. */
+/**
+ * How long the dialog or button waits for an operation. After that, it continues in the background.
+ */
 const waitSeconds = 20
 
-/** Resolves to whether the operation has succeeded by then; rejects if it has failed. */
+/**
+ * Waits for an operation for up to `waitSeconds`, and resolves to whether it has succeeded. Rejects
+ * if it has failed.
+ */
 async function hasSucceeded({ operationId = '' }: Message<'Operation'> = {}): Promise<boolean> {
   const wait = path`/v1/operations/${operationId}:wait`
   const { operation = {} } = await get<'WaitOperationResponse'>(wait, {

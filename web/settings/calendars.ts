@@ -1,4 +1,5 @@
-// Calendars: named sets of days that schedules leave out or keep to.
+// The settings card for calendars, which are named sets of days that a schedule can exclude or be
+// restricted to.
 
 import type { ComponentChildren } from 'preact'
 import { resources } from '#proto/fields'

@@ -1,4 +1,4 @@
-// Notification channels: where the messages of rules go.
+// The settings card for notification channels, which are the destinations of alerts.
 
 import { resources } from '#proto/fields'
 import type { Message } from '../messages.ts'

@@ -1,4 +1,4 @@
-// Connections to message brokers, and testing one.
+// The settings card for connections to message brokers.
 
 import { resources } from '#proto/fields'
 import { word } from '../format.ts'

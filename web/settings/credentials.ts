@@ -14,10 +14,13 @@ import { usersText } from './users.ts'
 type Credential = Message<'Credential'>
 
 const settings = formSettings('Credential', { changes: { 'tls.privateKeyPem': { isLong: true } } })
-/** The settings that belong to one kind of credential. */
+/** The settings that are specific to one kind of credential, such as its user name and password. */
 const material = settings.filter(({ isFor }) => isFor !== undefined)
 
-/** schedctl replaces the material as a whole, so it needs the unchanged parts too. */
+/**
+ * Builds the schedctl options for a change. schedctl replaces all kind-specific settings together,
+ * so if one has changed, the unchanged ones must be passed too.
+ */
 function options(changed: readonly Setting[], values: Values): CommandOptions {
   const others = optionsOf(
     changed.filter((one) => one.isFor === undefined),

@@ -1,4 +1,5 @@
-// Roles in namespaces, written as schedctl takes them: `shop=editor`, or `viewer` for all.
+// Form fields for grants, which give a role in a namespace. They use schedctl's syntax:
+// `shop=editor` for one namespace, or just `viewer` for all namespaces.
 
 import type { Field, Values } from '../form.ts'
 import { word } from '../format.ts'
@@ -42,7 +43,10 @@ const roles = [
   ['worker', 'Worker: only takes tasks'],
 ] as const
 
-/** Offers only what the user may give (ACCESS-3). */
+/**
+ * Returns the fields that choose a grant. They offer only the roles and namespaces that the user
+ * may grant, because nobody can give more than they have (ACCESS-3).
+ */
 export function grantFields({ session }: PageProps, namespaces: readonly string[]): Field[] {
   const operator = ['operator', 'Operator: also the cluster and namespaces'] as const
   const own = [...new Set(namespaces)].filter((name) => session.may('ADMIN', name))
@@ -57,7 +61,7 @@ export function grantFields({ session }: PageProps, namespaces: readonly string[
   ]
 }
 
-/** What the fields of `grantFields` say. */
+/** Formats the values of `grantFields` as a grant, such as `shop=editor`. */
 export function grantIn({ role = '', namespace = '' }: Values): string {
   return namespace === '' || role === 'operator' ? role : `${namespace}=${role}`
 }

@@ -1,4 +1,5 @@
-// This namespace with its quotas and their use, and the list of all namespaces.
+// The settings cards that show the current namespace with its quotas and usage, and that list all
+// namespaces.
 
 import { type ComponentChildren, h } from 'preact'
 import { resources } from '#proto/fields'
@@ -18,7 +19,7 @@ import type { PageProps } from '../session.ts'
 type Namespace = Message<'Namespace'>
 type Usage = Message<'GetNamespaceUsageResponse'>
 
-/** Each quota, with the figure that counts against it. */
+/** Pairs each quota with the usage field that counts against it. */
 const quotas = [
   ['maxLiveTasks', 'liveTasks'],
   ['maxSchedules', 'schedules'],
@@ -28,7 +29,7 @@ const quotas = [
   ['maxDispatchesPerSecond', 'dispatchesPerSecond'],
   ['maxConcurrentDispatches', 'concurrentDispatches'],
 ] as const
-/** A quota looks nearly used up from this share on. */
+/** A quota is shown in the warning colour once this share of it is used. */
 const warnedShare = 0.8
 
 const kind: Kind<Namespace> = { ...resources.Namespace, settings: formSettings('Namespace') }

@@ -1,4 +1,5 @@
-// The roles of subjects: people who sign in at the identity provider, tokens and certificates.
+// The settings card that gives roles to subjects. A subject is the identity of a single sign-on
+// user, a JWT or a client certificate.
 
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, path, post } from '../api.ts'
@@ -86,7 +87,7 @@ function addition(
   shown: readonly Person[],
 ): Omit<FormProps, 'close'> {
   const subjectIn = ({ subject = '' }: Values): string => subject.trim()
-  // The call replaces all roles, so it names those that the subject has already.
+  // The call replaces all of the subject's roles, so it has to include the existing ones.
   const allRoles = (values: Values, people: readonly Person[]): string => {
     const { grants = [] } = people.find(({ subject }) => subject === subjectIn(values)) ?? {}
     return [...new Set([...grantsCodec.words(grantsCodec.show(grants)), grantIn(values)])].join()

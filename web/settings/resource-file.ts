@@ -1,5 +1,6 @@
-// The files that "schedctl export" writes and "schedctl apply" reads, by the code of schedctl.
-// It is bundled alone and loaded on demand, so other modules import only its types.
+// Reads and writes the files of `schedctl export` and `schedctl apply`, using the same code as
+// schedctl. This module is bundled separately and loaded on demand, so other modules may import
+// only its types.
 
 import {
   camelCase,
@@ -11,12 +12,18 @@ import {
 } from '#cli/resource-documents'
 import type { Message } from '../messages.ts'
 
-/** The bundler puts in `meantByPath('Resource')` of proto/field-path.ts. */
+/**
+ * Maps field paths to whether their values are read as text or as JSON. The bundler computes it
+ * from proto/field-path.ts and inlines it.
+ */
 declare const meantInResources: Readonly<Record<string, 'text' | 'json'>>
 
 type Resource = Message<'Resource'>
 
-/** The API splits a queue with many keys into neighbouring entries; a file has each once. */
+/**
+ * Formats exported resources as a file. The API splits a queue with many keys into several
+ * consecutive entries, which this merges into one.
+ */
 export function fileOf(exported: readonly Resource[], format: 'yaml' | 'json'): string {
   const resources: Resource[] = []
   for (const resource of exported) {
@@ -32,7 +39,10 @@ export function fileOf(exported: readonly Resource[], format: 'yaml' | 'json'): 
 const withoutEmptyLists = (name: string, value: unknown): unknown =>
   Array.isArray(value) && value.length === 0 && name !== 'resources' ? undefined : value
 
-/** Several files become the documents of one text. As in schedctl, no encoding is guessed. */
+/**
+ * Reads files and joins them into one multi-document YAML text. Like schedctl, it accepts only
+ * UTF-8, or UTF-16 with a byte order mark.
+ */
 export async function textOf(files: readonly File[]): Promise<string> {
   const texts = files.map(async (file) => {
     const bytes = new Uint8Array(await file.arrayBuffer())
@@ -46,10 +56,14 @@ export async function textOf(files: readonly File[]): Promise<string> {
   return (await Promise.all(texts)).join('\n---\n')
 }
 
-/** As many as one call takes; schedctl applies more in parts. */
+/**
+ * The API's limit for one call. schedctl can apply more, because it splits them over several calls.
+ */
 const resourcesMax = 1_000
 
-/** Throws an Error that says what to do about text that is no such file. */
+/**
+ * Parses the resources in a text. If the text is invalid, it throws an error for the user to read.
+ */
 export function resourcesIn(text: string, meant = meantInResources): readonly Written[] {
   const written = read(text, meantBy(meant))
   if (written.length === 0) throw new Error('There is no resource in it.')
@@ -77,14 +91,17 @@ function meantBy(table: typeof meantInResources): MeantAt {
   }
 }
 
-/** Where in the text the field of a violation is, such as `resources[2].queue.max_tasks`. */
+/**
+ * Converts the field path of a validation error, such as `resources[2].queue.max_tasks`, to a
+ * position in the text.
+ */
 export function placeOf(field: string, written: readonly Written[]): string {
   if (field.startsWith('prune')) return 'Delete what the file leaves out'
   const [, at, path = ''] = /^resources\[(\d+)\]\.?(.*)$/s.exec(field) ?? []
   return written[Number(at)]?.locationOf(path).replace(/^Line:(\d+) ?/, 'Line $1, ') ?? field
 }
 
-/** Undefined if the text is not JSON. */
+/** Parses JSON without rounding long numbers. Returns undefined if the text is not JSON. */
 function exactJson(text: string): Written['value'][] | undefined {
   try {
     const json = JSON.parse(text, keepingDigits) as { resources?: [] }
@@ -94,7 +111,10 @@ function exactJson(text: string): Written['value'][] | undefined {
   }
 }
 
-/** A payload may hold an id of 19 digits, which a number of JavaScript would round. */
+/**
+ * A JSON reviver that keeps the digits of numbers. A payload may contain a 19-digit id, which a
+ * JavaScript number would round.
+ */
 function keepingDigits(_: string, value: unknown, context?: { readonly source?: string }): unknown {
   if (typeof value !== 'number') return value
   const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown }

@@ -1,4 +1,5 @@
-// Notification rules: what is watched, and which channels are told.
+// The settings card for notification rules, which define the conditions to watch and the channels
+// to notify.
 
 import { type ComponentChildren, h } from 'preact'
 import { listChoosableParts, resources } from '#proto/fields'
@@ -19,7 +20,7 @@ const conditions = listChoosableParts('NotificationRule')
 const checkbox = { type: 'checkbox', codec: codecs.presence, isHalf: true } as const
 const conditionSettings = conditions.map(([name, label]) => ({ name, label, ...checkbox }))
 
-/** schedctl takes the conditions as one list. */
+/** Builds the schedctl options for a change. schedctl takes all conditions as one list, `--on`. */
 function options(changed: readonly Setting[], values: Values): CommandOptions {
   const isListed = conditions.some(([name]) => changed.some((one) => one.name === name))
   const on = conditions.filter(([name]) => values[name])

@@ -1,10 +1,14 @@
-// Which channels and connections use a secret or a credential, for the question before a deletion.
+// Finds the channels and connections that use a secret or credential, so that the user can be
+// warned before deleting it.
 
 import { path } from '../api.ts'
 import type { Message } from '../messages.ts'
 import { listAll } from '../resources/resource-list.ts'
 
-/** A sentence with a space before it; empty if nothing uses it. Tasks are not searched. */
+/**
+ * Returns a sentence, with a leading space, that names the resources that use the secret or
+ * credential. Returns '' if there are none. Tasks are not searched.
+ */
 export async function usersText(
   namespace: string,
   kind: 'secret' | 'credential',

@@ -1,4 +1,4 @@
-// What a handler has told of an attempt: its progress and the lines that it has logged.
+// Shows the progress and the log lines that a worker's handler has reported during an attempt.
 
 import { type ComponentChildren, h } from 'preact'
 import { codeBlock } from '../controls.ts'
@@ -10,13 +10,13 @@ import { clockTime } from '../zone.ts'
 type Attempt = Message<'Attempt'>
 export type LogLine = Message<'LogLine'>
 
-/** `12 of 50, reading orders`; empty if nothing was reported. */
+/** Formats progress like `12 of 50, reading orders`. Returns '' if none was reported. */
 export function progressText({ progress = '', done = 0, total = 0 }: Attempt): string {
   const counts = Number(total) > 0 ? `${done} of ${total}` : Number(done) > 0 ? `${done}` : ''
   return [counts, progress].filter(Boolean).join(', ')
 }
 
-/** `log` has the lines of all attempts. */
+/** Renders one attempt's progress and log. `log` contains the lines of all the task's attempts. */
 export function attemptLog(attempt: Attempt, log: readonly LogLine[]): ComponentChildren {
   const lines = log.filter(({ attemptNumber }) => attemptNumber === attempt.attemptNumber)
   const progress = progressText(attempt)

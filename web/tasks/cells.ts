@@ -1,4 +1,5 @@
-// Table cells of a task. Each has a second, quieter line, so that few columns say much.
+// The cells of task tables. Most have a second, dimmed line of details, which keeps the number of
+// columns low.
 
 import { type ComponentChildren, h } from 'preact'
 import { pill, resourceLink, when } from '../controls.ts'
@@ -22,7 +23,9 @@ export function targetLine(task: Task, before = ''): ComponentChildren {
   return noteLine(h('span', { class: 'one-line', title: target }, target))
 }
 
-/** A child's id is a hash, so its name is shown too. */
+/**
+ * Renders a task's id and target. For a child task it adds the name, because the id is only a hash.
+ */
 export function nameCell(route: Route, task: Task): ComponentChildren {
   const name = task.parent && `${task.parent.name}: `
   return [resourceLink(route, 'tasks', idOf(task)), targetLine(task, name)]
@@ -46,7 +49,7 @@ export function timeCell(time: string | undefined): ComponentChildren {
   return h('span', { class: 'unbroken' }, when(time))
 }
 
-/** When it is due, or has ended. */
+/** Renders the time at which a task ended, or otherwise the time at which it is due. */
 export function dueCell(task: Task): ComponentChildren {
   const { state, endTime, nextAttemptTime, scheduleTime } = task
   // A skip may be recorded long after its scheduled time.
@@ -54,7 +57,7 @@ export function dueCell(task: Task): ComponentChildren {
   return timeCell(waitOf(task) ? undefined : (endTime ?? nextAttemptTime ?? scheduleTime))
 }
 
-/** For a download. */
+/** The columns of the CSV download. */
 export const taskColumns: CsvColumns<Task> = {
   id: idOf,
   state: ({ state }) => word(state, 'TASK_STATE'),

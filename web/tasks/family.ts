@@ -1,4 +1,6 @@
-// What a task waits for, and what that means for its actions, in words. Pure.
+// Describes how a task waits for other tasks. `awaited` is the progress of the children or
+// predecessors that must finish before it runs, and `started` is the progress of the children that
+// its own run created. A group of children is sealed once no more can be added.
 
 import { count } from '../format.ts'
 import type { Message, Task } from '../messages.ts'
@@ -6,7 +8,7 @@ import { plural } from '../wording.ts'
 
 export type Progress = Message<'GroupProgress'>
 
-/** Undefined unless the task waits for others now. */
+/** Returns the progress of the tasks that this task is currently waiting for, if any. */
 export function waitOf({ awaited, started }: Task): Progress | undefined {
   return [awaited, started].find((one) => one?.deadlineTime !== undefined)
 }
@@ -15,10 +17,16 @@ export function hasFailedWaiting({ endReason }: Task): boolean {
   return endReason === 'END_REASON_DEPENDENCY_FAILED' || endReason === 'END_REASON_WAIT_TIMEOUT'
 }
 
-/** Its attempt has succeeded and will not be repeated: only its children are left. */
+/**
+ * Returns true if the task's own attempt has succeeded, so that only the children that it started
+ * remain.
+ */
 export const hasRun = ({ started }: Task): boolean => started?.sealed === true
 
-/** A task may have children before its run, and start more. Predecessors are not among them. */
+/**
+ * Returns the task's groups of children: the children that it waits for before its run, and the
+ * children that its run started. Predecessors are not children, so they are excluded.
+ */
 export function groupsOf({ parent, awaited, started }: Task): Progress[] {
   return [parent?.after ? undefined : awaited, started].filter((one) => one !== undefined)
 }
@@ -27,7 +35,7 @@ export function childCount(task: Task, name: keyof Progress & `${string}Count`):
   return groupsOf(task).reduce((sum, group) => sum + (group[name] ?? 0), 0)
 }
 
-/** Such as `waits for 3 of 50 children`; '' if it does not wait. */
+/** Returns a text such as `waits for 3 of 50 children`, or '' if the task is not waiting. */
 export function waitText(task: Task): string {
   const wait = waitOf(task)
   if (wait === undefined) return ''
@@ -44,7 +52,10 @@ export function policyText({ toleratedFailures = 0, sealed }: Progress): string 
   return `${amount || 'None'} may fail.${sealed ? '' : ' Not sealed: more may come.'}`
 }
 
-/** For a task that waits, or has failed by its wait. */
+/**
+ * Builds the confirmation prompt for running a task that is waiting for other tasks, or that has
+ * failed because of them.
+ */
 export function runQuestion(task: Task): string {
   const { totalCount = 0, completedCount = 0, sealed } = task.started ?? task.awaited ?? {}
   const what = hasRun(task) ? 'counts as completed, and does not run again' : 'runs now'

@@ -1,4 +1,4 @@
-// The search fields above a list of tasks, with the names that exist as suggestions.
+// The search fields above a list of tasks. They suggest existing queues, schedules and targets.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -27,11 +27,14 @@ type Suggestions = Readonly<Partial<Record<SearchName, readonly string[]>>>
 export function FilterBar(props: {
   readonly route: Route
   readonly names: readonly SearchName[]
-  /** The range of an address without one. */
+  /** The time range to use if the URL does not specify one. */
   readonly range: string
-  /** As `key=value`, from the rows in view: no call lists the labels in use. */
+  /**
+   * The labels to suggest, as `key=value`. They are taken from the listed rows, because the API
+   * cannot list the labels in use.
+   */
   readonly seenLabels?: readonly string[]
-  /** The user chooses which of a task's times the range is about. */
+  /** Lets the user choose whether the time range applies to the creation, due or end time. */
   readonly hasTimeChoice?: boolean
 }): ComponentChildren {
   const { route, names, range, seenLabels = [] } = props
@@ -61,7 +64,10 @@ function timeChoice(route: Route): ComponentChildren {
   return h('select', { 'aria-label': 'Which time', value, onChange }, options)
 }
 
-/** The part of a filter that a failure group has set, and that no field shows. */
+/**
+ * Shows the failure cause that the list is filtered by, as a removable chip. Links from the
+ * failures page set this filter, which has no search field.
+ */
 function causeChip(route: Route): ComponentChildren {
   const { failure = '', status = '', cause = '' } = route.query
   if (failure + cause === '') return null
@@ -81,7 +87,7 @@ function filterChip(route: Route, text: string, cleared: Route['query']): Compon
   return h('a', { ...look, href: linkTo(route, { query }) }, text, icon('close'))
 }
 
-/** Suggestions are a convenience: what cannot be read is left out. */
+/** Fetches the names to suggest. Suggestions are only a convenience, so errors are ignored. */
 export function useSuggestions(namespace: string): Suggestions {
   const at = path`/v1/namespaces/${namespace}`
   const { value } = useLive(`suggestions ${namespace}`, 60_000, async (signal) => {

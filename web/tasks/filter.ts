@@ -1,4 +1,4 @@
-// A task filter in its three forms: the address of a page, a request, and schedctl's options. Pure.
+// Parses a task filter from a page's URL, and converts it to API parameters and schedctl options.
 
 import type { Query } from '../api.ts'
 import { word } from '../format.ts'
@@ -8,12 +8,18 @@ import type { CommandOptions } from '../schedctl.ts'
 export type Filter = Message<'TaskFilter'>
 type Address = Readonly<Record<string, string>>
 
-/** "No response" is the range below all statuses: JSON would write 0 to 0 as an empty range. */
+/**
+ * "No response" has the status 0, and is sent as the range from 0 to 99. The range from 0 to 0
+ * would be indistinguishable from an empty range in JSON.
+ */
 const noStatusMax = 99
 
 export const listIn = (text = ''): string[] => text.split(',').filter((part) => part !== '')
 
-/** Without empty fields, which a bulk call refuses. */
+/**
+ * Builds a filter from a page's URL parameters. Empty fields are omitted, because bulk calls reject
+ * them.
+ */
 export function filterIn(address: Address): Filter {
   const { states, queue, failure, status = '', kind } = address
   const fields = {
@@ -35,7 +41,7 @@ export function filterIn(address: Address): Filter {
   return fields.parentId ? { ...given, includeDescendants: true } : given
 }
 
-/** The times that a range may mean, by their name in the address. */
+/** The task fields to which a time range can apply, keyed by the URL's `by` parameter. */
 export const timeFields = { created: 'createTime', due: 'scheduleTime', ended: 'endTime' } as const
 type TimeField = (typeof timeFields)[keyof typeof timeFields]
 
@@ -43,7 +49,7 @@ export function timeFieldIn({ by = '' }: Address): TimeField {
   return by === 'due' || by === 'ended' ? timeFields[by] : timeFields.created
 }
 
-/** `since` and `until` are ISO times, or empty. */
+/** Adds a time range to a filter. `since` and `until` are ISO times, or '' for an open end. */
 export function within(
   filter: Filter,
   field: TimeField,
@@ -53,7 +59,9 @@ export function within(
   return { ...filter, [field]: { ...(since && { from: since }), ...(until && { until }) } }
 }
 
-/** For calls that take the filter as query parameters, which have room for one status. */
+/**
+ * Converts a filter to the query parameters of a GET call, which can carry only one HTTP status.
+ */
 export function queryOf(filter: Filter): Query {
   const { createTime, scheduleTime, endTime, httpStatuses, ...others } = filter
   const status = httpStatuses?.[0]
@@ -71,7 +79,7 @@ export function queryOf(filter: Filter): Query {
   return Object.fromEntries(given.map(([name, value]) => [`filter.${name}`, value])) as Query
 }
 
-/** `--all` stands for the empty filter. */
+/** Converts a filter to schedctl options. An empty filter becomes `--all`. */
 export function optionsOf(filter: Filter): CommandOptions {
   const names = (values: readonly string[] | undefined, prefix: string): string | undefined =>
     values?.map((value) => word(value, prefix).replaceAll(' ', '_')).join()

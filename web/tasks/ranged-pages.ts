@@ -22,7 +22,8 @@ export function useRangedPages<Name extends keyof MessageOutputs, Item>(
   const kept = boundsByToken.get(route.query['page'] ?? '')
   const bounds = kept ?? range.bounds()
   const isMoving = bounds.since !== '' && !range.name.includes('..')
-  // After a reload the bounds of a later page are unknown.
+  // After a browser reload the bounds that belong to the token are lost, so return to the first
+  // page.
   const query = isMoving && kept === undefined ? { ...route.query, ...firstPage } : route.query
   return usePages<Name, Item>({ ...route, query }, at, queryOf(bounds), (page) => {
     const { nextPageToken = '' } = page as { readonly nextPageToken?: string }

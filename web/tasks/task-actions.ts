@@ -1,5 +1,5 @@
-// What can be done to one task. A form works on the task as it was when the form opened, and is
-// refused if somebody else has changed it since.
+// The actions on a task's page. An edit form works on the task as it was when the form opened, and
+// saving fails if the task has changed since.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -119,7 +119,10 @@ function rescheduleForm(task: Task): Omit<FormProps, 'close'> {
   }
 }
 
-/** Redrives a failed task with the changes, or updates one that waits. */
+/**
+ * Builds the form that edits a task. A failed task is retried with the changes, and a waiting task
+ * is updated.
+ */
 function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close'> {
   const { namespace, taskId = '', target, queue = '' } = task
   const isFailed = task.state === 'TASK_STATE_FAILED'
@@ -183,7 +186,8 @@ async function redrive(task: Task, changes: Changes, requestId: string): Promise
 
 async function update(task: Task, changes: Changes, requestId: string): Promise<string> {
   const { url, payload, queue } = changes
-  // A type that somebody chose, such as that of XML, stays.
+  // Detect the content type again only if it looks auto-detected. An explicit type, such as XML, is
+  // kept.
   const isDetected = /^(?:application\/json|text\/plain; charset=utf-8)$/.test(
     task.contentType ?? '',
   )

@@ -1,5 +1,5 @@
-// The fields of a new task: the request and the command that they make, and their values for a copy
-// of an existing task.
+// Defines the fields of the form for a new task. It converts their values to an API request and a
+// schedctl command, and fills them in from an existing task to duplicate it.
 
 import type { Field, Values } from '../form.ts'
 import type { Task } from '../messages.ts'
@@ -61,10 +61,13 @@ export function createCommand(namespace: string, values: Values): string {
   return withPayload(payload || undefined, 'task create', [], all)
 }
 
-/** The id, the time and the dedupe key stay empty: with them the copy would be the same task. */
+/**
+ * Returns the form values for a copy of a task. The id, the time and the dedupe key are left empty,
+ * so that the copy becomes a new task.
+ */
 export function valuesOf(task: Task): Values {
   const values = table.valuesOf(settings, task)
-  // The API writes a time limit that is not set as 0.
+  // The API returns 0 for a time limit that is not set. Show it as an empty field.
   const unset = settings
     .filter(({ name, codec }) => codec === table.codecs.duration && values[name] === '0s')
     .map(({ name }) => [name, ''])

@@ -1,5 +1,5 @@
-// A task's life from top to bottom: waits, attempts and backoffs, each with a bar to scale. An
-// attempt opens to its request and response.
+// The timeline on a task's page. It lists the waits, attempts and backoffs in order, each with a
+// bar that shows its duration. An attempt can be expanded to show its request and response.
 
 import { type ComponentChildren, h } from 'preact'
 import { codeBlock, details, exactly, pill } from '../controls.ts'
@@ -18,9 +18,11 @@ interface Step {
   readonly title: string
   readonly fromMs: number
   readonly untilMs: number
-  /** Absent: the step is a wait. */
+  /** The step's attempt. It is absent if the step is a wait. */
   readonly attempt?: Attempt
-  /** It has not ended: `untilMs` is the present, or the planned end. */
+  /**
+   * Whether the step is still in progress. `untilMs` is then the current time or the planned end.
+   */
   readonly isOpen?: boolean
 }
 
@@ -85,7 +87,8 @@ function stepsOf(task: Task, ended: readonly Attempt[], nowMs: number): Step[] {
     steps.push({ title: `Attempt ${attemptNumber}`, fromMs, untilMs: atMs, attempt })
     before = attempt
   }
-  // One that has expired had its wait behind it.
+  // An expired task had already finished waiting for other tasks, so it did not end during that
+  // wait.
   const hasEndedWaiting = task.awaited && !before && endTime && task.state !== 'TASK_STATE_EXPIRED'
   if (waitOf(task) || hasRun(task) || hasEndedWaiting) {
     const untilMs = msOf(endTime) || nowMs

@@ -1,4 +1,4 @@
-// Why a task did or did not run, for the top of its page.
+// The banner at the top of a task's page, which explains why the task did or did not run.
 
 import { type ComponentChildren, h } from 'preact'
 import { callout, when } from '../controls.ts'
@@ -33,14 +33,14 @@ export function verdict(
   return callout(tone, text, remedyOf(route, task, explanations))
 }
 
-/** The cluster writes the times within its messages in UTC. */
+/** Converts the UTC times in a message from the server to the display time zone. */
 export function inDisplayZone(message: string): string {
   return message.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
     Number.isNaN(Date.parse(time)) ? time : dateTime(time),
   )
 }
 
-/** What the timeline tells, and the limits that the details show. */
+/** Matches the codes of explanations that the page's timeline and details already cover. */
 const toldElsewhere =
   /^(?:CREATED|ATTEMPT|LATE_SUCCESS|REDRIVEN|NOT_DUE|RETRY_BACKOFF|MAX_AGE|START_DEADLINE)/
 
@@ -86,7 +86,7 @@ function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
   }
 }
 
-/** For a task that waits for others, or has failed by them. */
+/** Explains a task that is waiting for other tasks, or that has failed because of them. */
 function waitVerdict(task: Task, explanations: readonly Explanation[]): Verdict {
   const told = explanations.filter(({ code = '' }) => /^AWAIT|^NOT_SEALED|_PAUSED$/.test(code))
   const reasons = told.map(({ message = '' }) => message)
@@ -102,7 +102,7 @@ function waitVerdict(task: Task, explanations: readonly Explanation[]): Verdict 
   return { tone: isTroubled ? 'warn' : 'busy', headline, reasons }
 }
 
-/** For a task that ended without success. */
+/** Explains a task that has ended without success. */
 function endOf(task: Task, explanation: string): Verdict {
   const { attemptCount = 0, endTime, startDeadline = '0s' } = task
   const error = task.lastError?.message ?? ''
@@ -123,7 +123,7 @@ function endOf(task: Task, explanation: string): Verdict {
       return { tone: 'warn', headline, reasons: [error] }
     }
     default: {
-      // Only the explanation has the reason that was given for cancelling.
+      // The reason that the user gave for cancelling is available only in the explanation's text.
       const given = /^[^:]*: (.*)/s.exec(explanation)?.[1]
       const what = attemptCount === 0 ? 'Did not run: it was cancelled ' : 'Was cancelled '
       const reasons = [why, given === undefined ? '' : `reason: ${given}`]
@@ -147,7 +147,7 @@ const endTexts: Readonly<Record<string, string>> = {
   'parent cancelled': 'its parent, or a task above that, was cancelled',
 }
 
-/** A link to the page on which the obstacle can be removed. */
+/** Renders a link to the page where the user can fix whatever is blocking the task. */
 function remedyOf(route: Route, task: Task, all: readonly Explanation[]): ComponentChildren {
   const codes = [...all.map(({ code }) => code), task.endReason].join(' ')
   const link = (label: string, to: Partial<Route>): ComponentChildren =>

@@ -1,4 +1,4 @@
-// Failures in plain words. Pure.
+// Formats failure causes and server messages for display.
 
 import { word } from '../format.ts'
 import { capitalized } from '../wording.ts'
@@ -17,12 +17,12 @@ const causes: Readonly<Record<string, string>> = {
   dependency: 'Awaited tasks failed or late',
 }
 
-/** Such as `HTTP 500` or `Timeout`. */
+/** Returns a short name for a failure's cause, such as `HTTP 500` or `Timeout`. */
 export function causeText(kind: string | undefined, httpStatus = 0): string {
   return httpStatus > 0 ? `HTTP ${httpStatus}` : (causes[word(kind, 'FAILURE_KIND')] ?? 'Error')
 }
 
-/** The cluster's messages begin in lower case and have no full stop. */
+/** Turns a message from the server into a sentence, by capitalizing it and adding a full stop. */
 export function sentence(text = ''): string {
   if (text === '') return ''
   return `${capitalized(text)}${/[.!?]$/.test(text) ? '' : '.'}`

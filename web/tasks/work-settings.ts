@@ -1,5 +1,6 @@
-// What the forms of tasks and schedules share beyond their rows: the target and the payload.
-// `at` is the path of the task in its resource: empty, or `taskTemplate.`.
+// The handling of targets and payloads that the task form and the schedule form share. In these
+// functions, `at` is the path prefix of the task's fields: '' for a task, and `taskTemplate.` for a
+// schedule.
 
 import type { Values } from '../form-fields.ts'
 import type { Message } from '../messages.ts'
@@ -23,7 +24,10 @@ const kindCodec: Codec = {
 
 const destinationHelp = 'The connection, then rabbitmq, nats, redis, kafka or sqs, then where to.'
 
-/** Adds the choice of a target, which shows only the settings of that kind. */
+/**
+ * Adds a drop-down for the kind of target, and shows each target setting only while its kind is
+ * selected.
+ */
 export function withTarget(settings: readonly Setting[], at = ''): Setting[] {
   const target = `${at}target`
   const kind: Setting = {
@@ -62,7 +66,7 @@ export function withTarget(settings: readonly Setting[], at = ''): Setting[] {
   })
 }
 
-/** Fills in an empty content type. */
+/** If the content type is empty, fills it in from the payload. */
 export function withContentType(values: Values, at = ''): Values {
   const given = values[`${at}contentType`]?.trim()
   return { ...values, [`${at}contentType`]: given || contentTypeOf(values[`${at}payload`] ?? '') }
@@ -78,7 +82,10 @@ export function contentTypeOf(text: string): string {
   }
 }
 
-/** The parts of a task or a template that the forms have no field for, and `more` that are true. */
+/**
+ * Lists the parts of a task or template that duplicating it loses, because the forms have no field
+ * for them. `more` maps the descriptions of further parts to whether they are present.
+ */
 export function uncopiedParts(task: Message<'TaskTemplate'>, more: object): string[] {
   const { kafka, sqs, redisStream, rabbitmq } = task.target?.queue ?? {}
   const parts = {
