@@ -1,4 +1,5 @@
-// If this breaks, a replica that lost what it promised votes under the name of the one before.
+// Tests Raft member ids, which combine a node id with a number. A failure means that a replica that
+// has lost its data could vote under its previous identity.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

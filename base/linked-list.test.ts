@@ -1,4 +1,4 @@
-// If this breaks: a cache evicts the wrong record, or keeps one for ever.
+// Tests the linked list. A failure means that a cache evicts the wrong record, or never evicts one.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a row is written with the bytes of another, or with its text garbled.
+// Tests the reusable write buffer. A failure means that a row is written with another row's bytes,
+// or with garbled text.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

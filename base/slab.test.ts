@@ -1,4 +1,5 @@
-// If this breaks: a task's payload becomes another one's, or large entries stay in memory for it.
+// Tests copying bytes into slabs. A failure means that one task's payload overwrites another's, or
+// that a payload keeps a large log entry in memory.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: something that comes and goes in great numbers is lost, found twice, or costs
-// what a Map would.
+// Tests the slot map, which replaces Map for large numbers of short-lived entries. A failure means
+// that entries are lost or duplicated, or cost as much garbage collection as in a Map.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -54,7 +54,7 @@ function movedBytes(values: Values<object>): number {
   let moved = 0
   let before = old()
   for (let at = 0; at < 6_000; at += 1) {
-    // V8 may collect the old heap meanwhile: only growth counts.
+    // V8 may collect the old heap during the loop, so count only growth.
     if (at % 100 === 0) {
       const now = old()
       moved += Math.max(0, now - before)
@@ -65,7 +65,7 @@ function movedBytes(values: Values<object>): number {
       Array.from({ length: 100 }, () => at + 0.5),
     )
     values.delete(at - 10)
-    // What else happens meanwhile: about a hundred entries between two collections.
+    // Simulate other allocations, so that about a hundred entries pass between two collections.
     for (let i = 0; i < 4; i += 1) garbage = sample.slice()
   }
   assert.equal(garbage.length, 4_000)

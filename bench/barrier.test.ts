@@ -1,4 +1,5 @@
-// If this breaks, two versions are measured at different times, or one waits for ever.
+// Tests the barrier that keeps two benchmark runs in step. A failure means that two versions are
+// measured at different times, or that a run waits forever.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If a test in here breaks, the table says that schedd is ahead where it is behind.
+// Tests the table that compares schedd with other systems. A failure means that it could show
+// schedd ahead where it is behind.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If the test in here breaks, a run that lost tasks counts, or one that lost none does not.
+// Tests the benchmarks' check for lost tasks. A failure means that a run that lost tasks is
+// accepted, or that a correct run is rejected.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// The witness of every run. If it broke, a run that lost tasks would be published as a good one.
+// Tests the bitmap that records which tasks a benchmark delivered. A failure means that a run that
+// lost tasks could be published as valid.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,6 @@
-// If a test in here breaks, a task or a run leaves more garbage than it did: longer pauses,
-// less throughput. Code that V8 does not optimise allocates the same in every run.
+// Checks how many bytes a task or a schedule's run allocates. More garbage means longer pauses and
+// less throughput. The figures are repeatable because code that V8 does not optimise always
+// allocates the same amount.
 // Run: quick, own process
 
 import assert from 'node:assert/strict'
@@ -15,7 +16,10 @@ setFlagsFromString('--no-opt')
 setFlagsFromString('--no-maglev')
 
 const tasks = 5_000
-/** Of one replica, from the bytes of its entries to a task that is done. 3 % above what it was. */
+/**
+ * The limit for one replica, from decoding a task's entries to completing it. It is 3% above the
+ * measured value.
+ */
 const bytesMax = 15_350
 
 test('what a replica allocates for the life of a task', () => {
@@ -25,7 +29,7 @@ test('what a replica allocates for the life of a task', () => {
 })
 
 const runs = 2_000
-/** The same for a run, with reading its schedule and planning its step. */
+/** The limit for one run, including reading its schedule and planning the next step. */
 const runBytesMax = 31_000
 
 test('what a leader allocates for a run of a stored schedule', () => {
@@ -36,7 +40,7 @@ test('what a leader allocates for a run of a stored schedule', () => {
 
 /** Few enough that no flush begins, whose progress would depend on the disk. */
 const requests = 10
-/** The same for a call of `createTask`, in the client and the leader together. */
+/** The limit for one call of `createTask`, in the client and the leader together. */
 const callBytesMax = 28_300
 
 test('what a client and a leader allocate for a call of createTask', async (t) => {

@@ -1,6 +1,7 @@
-// If a test in here breaks, a task costs more than it did: more log, rows, reads, rounds, messages.
-// The counts are the same in every run, however busy the machine is. A change that is worth its
-// price raises the bound, and its commit says why; one that saves lowers it.
+// Counts the log bytes, rows, reads, rounds and messages that a task costs. The counts do not
+// depend on the machine's load, so a failure means that a task has become more expensive. If a
+// change is worth the cost, raise the bound and explain why in the commit. If it saves work, lower
+// the bound.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -11,7 +12,7 @@ import { burst, cron, idle, midnight, scheduleCreations, type Share, trickle } f
 
 type Bounds = Partial<Record<keyof Counts, number>>
 
-/** What may be spent, of three nodes together. A tenth above what was counted. */
+/** The limits for three nodes together. Each is 10% above the measured count. */
 const bounds = {
   burst: { logSyncs: 0.74, logBytes: 970, rows: 9.7, reads: 4, messages: 2.3, rounds: 2.4 },
   trickle: { logSyncs: 10, logBytes: 2_330, rows: 15.3, messages: 24, rounds: 32 },
@@ -23,7 +24,10 @@ const bounds = {
   idle: { logSyncs: 0, logBytes: 0, rows: 0, messages: 75, rounds: 0 },
 } satisfies Record<string, Bounds>
 
-/** A task among ten times as many may cost so much more: caches, no searching. */
+/**
+ * The factor by which a task's cost may grow with ten times as many tasks. It allows for cache
+ * misses, but not for a search.
+ */
 const growthMax = 4
 
 function assertWithin(spent: Share, allowed: Bounds, per: string): void {

@@ -1,5 +1,5 @@
-// What `schedctl key`, `subject` and `whoami` send and print, and how a command shows who it is. If
-// a test in here breaks, a key has more rights than was written, or a command shows none.
+// Tests what `schedctl key`, `subject` and `whoami` send and print, and how commands authenticate.
+// A failure means that a key gets more rights than requested, or that a command sends no key.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -20,7 +20,8 @@ test('a new key has the roles that were written, and is printed once', async () 
     { namespace: 'shop', role: 'ROLE_EDITOR' },
     { namespace: '', role: 'ROLE_VIEWER' },
   ])
-  // The second is what a shell makes of "$SHOP=editor" without SHOP: not a role everywhere.
+  // A shell expands "$SHOP=editor" to the second value if SHOP is unset. That must not grant the
+  // role in every namespace.
   for (const grant of ['shop=king', '=editor']) {
     const wrong = await run(['key', 'create', '--grant', grant])
     assert.equal(wrong.code, exitCodes.usage)

@@ -11,7 +11,7 @@ import { schedctlOfFile } from '../testing/schedctl-process.ts'
 
 const { home, node } = schedctlOfFile()
 
-/** What they take is for this machine: no node hears of it. */
+/** The commands that use their arguments locally and do not send them to a node. */
 const local: ReadonlySet<string> = new Set([
   ...['certificate node', 'certificate client', 'completion', '__complete'],
   ...['context use', 'context set', 'context delete', 'backup verify', 'backup restore'],
@@ -20,7 +20,7 @@ const local: ReadonlySet<string> = new Set([
   'join',
 ])
 
-/** Without these a command has nothing to do, and says so. */
+/** The options that a command needs before it sends a request. */
 const needed: Readonly<Record<string, readonly string[]>> = {
   'task update': ['--priority', '3'],
   'group create': ['--worker', 'report'],
@@ -45,7 +45,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
   'shard add-replica': ['--on', '2'],
   'shard remove-replica': ['--from', '2'],
 }
-/** They go through their arguments one by one, as long as the node says yes. */
+/** The methods that are called once for each argument, until a call fails. */
 const oneByOne = [
   ...['CancelTask', 'RunTask', 'DeleteTask', 'RedriveDeadLetter', 'DeleteApiKey'],
   ...['PauseSchedule', 'ResumeSchedule', 'DeleteSchedule'],
@@ -72,7 +72,7 @@ function runsOf(command: Command, path: readonly string[], runs: Run[] = []): Ru
   return runs
 }
 
-/** In one thread, since a process for each would take a minute. */
+/** Runs all commands in one thread, because a process for each would take a minute. */
 async function runAll(runs: readonly Run[]): Promise<string> {
   const program = JSON.stringify(import.meta.resolve('../program.ts'))
   const code = `

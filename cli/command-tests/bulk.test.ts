@@ -1,5 +1,5 @@
-// What is done to many, as a script calls it: without a terminal, with variables that may be empty.
-// If a test in here breaks, something is cancelled or deleted that nobody meant.
+// Tests bulk commands as a script calls them: without a terminal, and with variables that may be
+// empty. A failure means that something is cancelled or deleted unintentionally.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -60,7 +60,7 @@ test('an operation with failed items, or for a queue that does not exist, says s
 })
 
 test('the operation runs even if counting fails', async () => {
-  // A script that worked goes on working.
+  // Existing scripts must keep working.
   node.answers = { PurgeDeadLetters: { operation } }
   const ran = await run(['dlq', 'purge', '--all'])
   assert.deepEqual([ran.code, ran.stderr], [exitCodes.ok, ''])
@@ -115,7 +115,7 @@ test('filters of schedules are joined by AND, and none of them is empty', async 
 })
 
 test('queue purge refuses a --max that is not a number', async () => {
-  // It would reach the server as 0, which means no limit.
+  // An invalid number would reach the server as 0, which means no limit.
   const ran = await run(['queue', 'purge', 'mail', '--max', 'ten'])
   assert.deepEqual([ran.code, methods()], [exitCodes.usage, []])
 })

@@ -1,5 +1,5 @@
-// What an update leaves alone. If a test in here breaks, a task that was moved to another URL is
-// sent without its headers, or a label that was added takes all others away.
+// Checks that an update changes only what it names. Otherwise, changing a task's URL could drop its
+// headers, or adding a label could remove the other labels.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -59,7 +59,8 @@ test('a create that is repeated with its --request-id sends the same request', a
     assert.match((await run(args)).stdout, /^(?:task\/t|schedule\/s) created/)
     await run(args)
     assert.deepEqual(node.calls.at(-1), node.calls.at(-2))
-    // As after an unconfirmed write, whose error prints the request id.
+    // A user repeats a command like this after an unconfirmed write, whose error prints the request
+    // id.
     await run([...create, '--worker'])
     await run([
       ...create,

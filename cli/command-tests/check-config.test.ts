@@ -1,4 +1,5 @@
-// If this breaks, an operator learns of a bad configuration only when the node fails to restart.
+// Tests the command that checks a node's configuration. A failure means that an operator discovers
+// a bad configuration only when the node fails to restart.
 // Run: core
 
 import assert from 'node:assert/strict'

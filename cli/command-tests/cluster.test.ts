@@ -1,5 +1,5 @@
-// What operators type about nodes and shards. If a test in here breaks, they see something else, or
-// do something else than they typed.
+// Tests the commands for nodes and shards. A failure means that they print wrong information or
+// send the wrong request.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -227,7 +227,7 @@ test('health reports each check, and sets the exit code', async () => {
   const lost = await run(['cluster', 'health'])
   assert.equal(lost.code, exitCodes.unavailable)
   assert.match(lost.stdout, /!! {2}majority {2}shard 1 has none/)
-  // The answers go by the number of calls so far.
+  // The fake node picks its answer by the number of calls so far.
   node.calls.length = 0
   node.answers = { GetClusterStatus: [ill, ill, well] }
   const waited = await run(['cluster', 'health', '--wait', '20s'])
@@ -236,7 +236,7 @@ test('health reports each check, and sets the exit code', async () => {
 })
 
 test('a node that is down is one line, and versions that differ are no trouble', async () => {
-  // If this breaks, an upgrade node by node waits for ever, and one cause hides among 17 lines.
+  // Otherwise a rolling upgrade would wait forever, and a single cause would be buried in 17 lines.
   const alive = { alive: true, diskUsedBytes: 1, diskFreeBytes: 2 ** 40 }
   const nodes = [
     { ...alive, nodeId: 1, version: '0.10.0' },

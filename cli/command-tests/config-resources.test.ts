@@ -1,5 +1,5 @@
-// What `schedctl export`, `apply` and `diff` send and print, as a process. If a test in here
-// breaks, a deployment that failed looks like one that worked, or a file is read otherwise.
+// Tests what `schedctl export`, `apply` and `diff` send and print. A failure means that a failed
+// deployment looks successful, or that a file is misread.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// If a test in here breaks, a command changes many things without saying how many first.
+// Checks that a command that changes many items first reports how many it will change.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// What people write and save, as it is: half numbers, lists, files of other programs. If a test in
-// here breaks, something else is done than what was typed, without a word.
+// Tests awkward input, such as fractions, lists and files saved by other programs. A failure means
+// that schedctl silently does something other than what was typed.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// What operators type about messages to brokers. If a test in here breaks, a message goes elsewhere
-// than the command says, or an update clears what it did not name.
+// Tests the commands for broker messages and connections. A failure means that a message goes to
+// the wrong destination, or that an update clears a field that it did not name.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

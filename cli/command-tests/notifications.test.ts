@@ -1,5 +1,5 @@
-// If this breaks: an option changes more of a rule or channel than was asked, or an operator cannot
-// see why notifications do not arrive.
+// Tests the commands for notification rules and channels. A failure means that an option changes
+// more than requested, or that an operator cannot see why notifications do not arrive.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// Every option of every command, with what scripts give by mistake: nothing, the same twice, the
-// next option. If a test in here breaks, `task cancel --queue "$Q"` cancels all tasks again.
+// Tests every option with the mistakes that scripts make: an empty value, a repeated option, and
+// the next option in place of a value. A failure means that `task cancel --queue "$Q"` could cancel
+// all tasks when Q is unset.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -14,7 +15,7 @@ interface Place {
   readonly option: Option
 }
 
-/** Options that take a value, of the whole tree. */
+/** Returns the options of all commands that take a value. */
 function valueOptions(): readonly Place[] {
   const found: Place[] = []
   const visit = (command: Command, path: readonly string[]): void => {
@@ -27,7 +28,7 @@ function valueOptions(): readonly Place[] {
   return found
 }
 
-/** Its commands do nothing, and it prints nothing. */
+/** A copy of the program whose commands do nothing and print nothing. */
 const disarmed = createProgram()
 const disarm = (command: Command): void => {
   command.configureOutput({ writeErr: () => undefined, outputError: () => undefined })
@@ -36,7 +37,7 @@ const disarm = (command: Command): void => {
 }
 disarm(disarmed)
 
-/** What comes of these arguments: 'run', or what was refused. */
+/** Returns 'run' if the arguments are accepted, and otherwise the error. */
 async function outcomeOf(args: readonly string[]): Promise<string> {
   try {
     await disarmed.parseAsync([...args], { from: 'user' })
@@ -48,7 +49,7 @@ async function outcomeOf(args: readonly string[]): Promise<string> {
   }
 }
 
-/** The arguments before the option: global ones stand before some command. */
+/** Builds a command line around the given option. A global option is placed before `version`. */
 function lineOf({ path, command }: Place, given: readonly string[]): string[] {
   if (path.length === 0) return [...given, 'version']
   const operands = command.registeredArguments.filter(({ required }) => required).map(() => '1')
@@ -59,12 +60,12 @@ const places = valueOptions()
 const nameOf = ({ option }: Place): string => option.long ?? option.flags
 
 test('an empty value is refused everywhere but where it clears or is a text', async () => {
-  // Whoever adds an option to this list says what empty means there.
+  // If you add an option to this list, document what its empty value means.
   const taken = new Set<string>()
   for (const place of places) {
     const outcome = await outcomeOf(lineOf(place, [nameOf(place), '']))
     const line = `${place.path.join(' ')} ${nameOf(place)}`
-    // Another option is missing: this one was taken.
+    // An error about another, missing option means that this option was accepted.
     if (outcome === 'run' || outcome === 'commander.missingMandatoryOptionValue') {
       taken.add(place.path.at(-1) === 'update' ? `update ${nameOf(place)}` : nameOf(place))
     } else assert.match(outcome, /is empty$/, line)
@@ -103,7 +104,7 @@ test('no option takes the next one for its value, unless it is joined to it', as
     const line = `${place.path.join(' ')} ${nameOf(place)}`
     for (const next of ['--dry-run', '--all', '-A', '--']) {
       const outcome = await outcomeOf(lineOf(place, [nameOf(place), next]))
-      // With an optional value the next option is the next option.
+      // An option with an optional value does not consume the next option.
       if (!place.option.required) assert.match(outcome, /^run$|unknownOption/, line)
       else assert.match(outcome, /has no value$|optionMissingArgument/, `${line} ${next}`)
     }

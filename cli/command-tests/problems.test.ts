@@ -1,5 +1,5 @@
-// If this breaks: a script takes a namespace in trouble for fine, a rule cannot be made during an
-// upgrade, or an event cannot be asked for.
+// Tests the commands that report problems. A failure means that a script considers a troubled
+// namespace healthy, a rule cannot be created during an upgrade, or an event cannot be queried.
 // Run: slow
 // Covers: cli/commands/problems.ts cli/commands/rule.ts cli/commands/events.ts
 

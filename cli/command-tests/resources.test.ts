@@ -1,5 +1,5 @@
-// What `schedctl queue`, `ns` and `op` send and print, as a process. If a test in here breaks, an
-// update clears what it did not name, or a script takes a failed operation for a good one.
+// Tests what `schedctl queue`, `ns` and `op` send and print. A failure means that an update clears
+// a field that it did not name, or that a failed operation looks successful to a script.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// What schedctl prints and sends, as a process. If a test in here breaks, a script that reads its
-// output gets something else, or the server does.
+// Runs schedctl against a fake node and checks its output and requests. A failure means that
+// scripts or the server receive something unexpected.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ describe('output', () => {
   const two = [task('a'), task('b', { state: 'TASK_STATE_FAILED', attemptCount: 3, priority: 9 })]
 
   test('a table for people', async () => {
-    // Golden: what people have learnt to read, and awk scripts to split.
+    // The exact layout matters, because people and awk scripts rely on it.
     node.answers = { ListTasks: { tasks: two } }
     const ran = await run(['task', 'list'])
     assert.deepEqual(lines(ran.stdout), [
@@ -28,7 +28,7 @@ describe('output', () => {
   })
 
   test('columns by name, without headers, in color only on a terminal', async () => {
-    // The output of a pipe is data.
+    // Piped output is parsed by programs, so it has no colours.
     node.answers = { ListTasks: { tasks: two } }
     const args = ['task', 'list', '--columns', 'state,priority,task', '--no-headers']
     assert.deepEqual(lines((await run(args)).stdout), ['PENDING  0  a', 'FAILED   9  b'])
@@ -37,8 +37,8 @@ describe('output', () => {
   })
 
   test('JSON is ProtoJSON, a line each as jsonl, and names alone', async () => {
-    // OUTPUT-1: part of the API's contract: 64-bit integers are texts, bytes base64, times RFC
-    // 3339.
+    // The JSON format is part of the API's contract: 64-bit integers are strings, bytes are base64,
+    // and times follow RFC 3339 (OUTPUT-1).
     node.answers = { ListTasks: { tasks: two } }
     const json = JSON.parse((await run(['task', 'list', '-o', 'json'])).stdout) as object[]
     assert.deepEqual(json[0], {
@@ -64,7 +64,7 @@ describe('output', () => {
   })
 
   test('YAML says the same as JSON', async () => {
-    // Two formats with two meanings would be one too many.
+    // YAML and JSON must contain the same data.
     node.answers = { GetTask: { task: task('a') } }
     const { parse } = await import('yaml')
     const yaml: unknown = parse((await run(['task', 'get', 'a', '-o', 'yaml'])).stdout)
@@ -73,7 +73,7 @@ describe('output', () => {
   })
 
   test('details of one task', async () => {
-    // Golden: everything that is set, in a fixed order.
+    // The output lists every field that is set, in a fixed order.
     node.answers = { GetTask: { task: task('a') } }
     const ran = await run(['task', 'get', 'a'])
     assert.deepEqual(lines(ran.stdout), [
@@ -104,7 +104,7 @@ describe('output', () => {
   })
 
   test('the cluster', async () => {
-    // Golden: who is alive, who leads.
+    // The output shows which nodes are alive and which lead shards.
     const nodes = [
       { nodeId: 1, alive: true, zone: 'a', clientAddress: 'h1:7400', leaderCount: 2 },
       { nodeId: 2, zone: 'b', clientAddress: 'h2:7400', clockOffset: { nanos: -3_000_000 } },
@@ -136,7 +136,7 @@ describe('output', () => {
 
 describe('writes', () => {
   test('everything that is typed arrives', async () => {
-    // An option that is dropped on the way is a task that does something else.
+    // A dropped option would change what the task does.
     node.answers = { CreateTask: { task: task('mine') } }
     const file = join(home, 'body.txt')
     writeFileSync(file, 'hello')
@@ -183,7 +183,7 @@ describe('writes', () => {
   })
 
   test('data from stdin, JSON by its form, a delay by the clock of the server', async () => {
-    // A delay made into a time here would be as wrong as the clock of this machine.
+    // The server resolves the delay, because this machine's clock may be wrong.
     node.answers = { CreateTask: { task: task('mine') } }
     const args = ['task', 'create', '--url', 'http://127.0.0.1:9/x', '--data', '-', '--in', '1m30s']
     await run(args, { input: '{"b":2}' })
@@ -196,7 +196,8 @@ describe('writes', () => {
   })
 
   test('an update names what was typed, and tells of the attempt in flight', async () => {
-    // After the answer the old definition must not start; one that has started is said.
+    // No attempt starts with the old definition after the answer, but one already in flight must be
+    // reported.
     const inFlightAttempt = { attemptNumber: 2, executor: 'node-1' }
     node.answers = { UpdateTask: { task: task('mine'), inFlightAttempt } }
     const ran = await run(['task', 'update', 'mine', '--priority', '9', '--etag', 'v1'])
@@ -248,7 +249,7 @@ describe('writes', () => {
   })
 
   test('several tasks are cancelled one by one', async () => {
-    // Each has its own answer; the first refusal ends it.
+    // Each id gets its own call, and the first error stops the command.
     node.answers = { CancelTask: { task: task('x') } }
     const ran = await run(['task', 'cancel', 'a', 'b', '--reason', 'no longer'])
     assert.equal(ran.stdout, 'task/a cancelled\ntask/b cancelled\n')
@@ -371,7 +372,7 @@ describe('writes', () => {
   })
 
   test('a dry run only asks', async () => {
-    // It must say so, or somebody believes that it happened.
+    // The output must mention the dry run, or the user would believe that the task exists.
     node.answers = { CreateTask: { task: null } }
     const ran = await run(['task', 'create', '--url', 'http://127.0.0.1:9/x', '--dry-run'])
     assert.equal(node.calls[0]?.request['validateOnly'], true)

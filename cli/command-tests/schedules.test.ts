@@ -1,5 +1,5 @@
-// `schedctl schedule …` as a process. If a test in here breaks, what an operator types about
-// schedules is not what is asked, or is answered with something else.
+// Tests the `schedctl schedule` commands. A failure means that they send the wrong request or print
+// the wrong answer.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -138,7 +138,7 @@ describe('definitions', () => {
     node.calls.length = 0
     await run(['schedule', 'update', 's', '--clear', 'overlap'])
     assert.deepEqual((sent()['updateMask'] as Fields)['paths'], ['overlap_policy'])
-    // The length of its jitter stays, and how many of its tasks are kept.
+    // The jitter's length and the number of retained tasks must not change.
     node.calls.length = 0
     await run(['schedule', 'update', 's', '--jitter-mode', 'random', '--retention', '1h'])
     const { updateMask: mask, schedule: other } = sent()
@@ -147,7 +147,8 @@ describe('definitions', () => {
   })
 
   test('validation errors name the option', async () => {
-    // Nobody types task_template.attempt_timeout.
+    // Errors name the option that the user typed, not a field path such as
+    // task_template.attempt_timeout.
     const fieldViolations = [
       { field: 'schedule.spec.cron[1]', description: 'has 4 fields' },
       { field: 'schedule.task_template.attempt_timeout', description: 'is too short' },
@@ -170,7 +171,7 @@ describe('definitions', () => {
   })
 
   test('details: all that an operator has to know, in a fixed order', async () => {
-    // Golden.
+    // This test pins the exact output.
     const more = {
       state: 'SCHEDULE_STATE_PAUSED',
       pause: { reason: '3 failures', pausedBy: 'auto', until: { seconds: dueMs / 1_000 } },

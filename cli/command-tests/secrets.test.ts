@@ -1,5 +1,5 @@
-// What `schedctl secret` and `credential` send and print, as a process. If a test in here breaks, a
-// secret would be read off the process list, or printed where nobody asked for it.
+// Tests what `schedctl secret` and `credential` send and print. A failure means that a secret is
+// visible in the process list, or is printed without being requested.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

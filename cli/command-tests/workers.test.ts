@@ -1,5 +1,5 @@
-// What operators type about workers and their tasks. If a test in here breaks, a task for workers
-// is sent elsewhere, or they do not see who takes it.
+// Tests the commands for workers and their tasks. A failure means that a task gets the wrong
+// target, or that operators cannot see which worker takes it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, the first thing a newcomer sees wraps, or shows downtime as dispatch delay.
+// Tests the demo's output, which is the first thing that a newcomer sees. A failure means that its
+// lines wrap, or that it shows downtime as dispatch delay.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

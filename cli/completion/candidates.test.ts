@@ -1,5 +1,5 @@
-// What the Tab key offers. If a test in here breaks, it offers what schedctl refuses, hides what it
-// takes, or gives a shell something that was not meant to be typed.
+// Tests the candidates for tab completion. A failure means that invalid words are offered, valid
+// ones are missing, or the shell receives text that was not meant to be typed.
 
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
@@ -8,7 +8,7 @@ import { createProgram } from '../program.ts'
 import { given, task } from '../testing/schedctl-process.ts'
 import { type Candidates, candidatesOf } from './candidates.ts'
 
-// Not whoever runs the tests says whom to ask.
+// Ignore the developer's own configuration, which may point at a real cluster.
 process.env['SCHEDCTL_CONFIG'] = '/nowhere/config.yaml'
 
 const node = new FakeNode()
@@ -20,7 +20,7 @@ beforeEach(() => {
   node.answers = {}
 })
 
-/** Of a line of words; what is behind the last space is being written. */
+/** Returns the candidates for the word after the last space of the line. */
 const offered = async (line: string): Promise<Candidates> =>
   await candidatesOf(createProgram(), line.split(' '))
 
@@ -30,7 +30,7 @@ async function texts(line: string): Promise<string[]> {
   return (found as Exclude<Candidates, 'files'>).map(({ text }) => text)
 }
 
-/** With a cluster to ask. */
+/** Completes the line with the fake node as its endpoint. */
 const ids = (line: string): Promise<string[]> => texts(`-e ${node.address} -n shop ${line}`)
 
 test('commands, also behind global options, an alias and help', async () => {

@@ -1,5 +1,5 @@
-// The Tab key in real shells. If a test in here breaks, people get a wrong line, or an error in the
-// middle of the one they are writing.
+// Tests tab completion in real shells. A failure means that users get a wrong command line, or an
+// error while they type.
 // Run: slow
 // Covers: cli/commands/ cli/completion/completion-command.ts cli/program.ts
 
@@ -16,7 +16,7 @@ const { home, node, run } = schedctlOfFile()
 const bin = join(home, 'bin')
 const main = join(import.meta.dirname, '../main.ts')
 mkdirSync(bin)
-// Not bin/schedctl, which needs more programs than a shell.
+// bin/schedctl is not used, because it needs other programs besides a shell.
 const launcher = `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`
 writeFileSync(join(bin, 'schedctl'), launcher, { mode: 0o755 })
 
@@ -44,7 +44,9 @@ function shell(name: string, args: readonly string[], input = '', env: object = 
   })
 }
 
-/** Ctrl-A goes to the begin of the line: it is not run but shown, word by word. */
+/**
+ * Uses Ctrl-A to put `printf` in front of the line, so that its words are printed instead of run.
+ */
 const shown = (typed: string): string => `${typed}\u0001printf '<%s>' \necho\n`
 
 async function bash(typed: readonly string[], env: object = {}): Promise<Ran> {
@@ -54,12 +56,15 @@ async function bash(typed: readonly string[], env: object = {}): Promise<Ran> {
   return await shell('bash', args, typed.map(shown).join(''), env)
 }
 
-/** What makes the machine's own shell run, or else Debian's. Rejects with MissingTool. */
+/**
+ * Returns the environment for the installed shell, or else for Debian's package. Rejects with
+ * MissingTool if neither is available.
+ */
 async function shellEnv(name: 'zsh' | 'fish'): Promise<object> {
   if (findInstalled(name) !== undefined) return {}
   const { root, env } = await debianPackages([name])
   if (name === 'zsh') {
-    // It looks for its modules and functions where it would be installed.
+    // By default, zsh looks for its modules and functions in the system's directories.
     const modules = globSync(`${root}/usr/lib/*/zsh/*`).join(' ')
     const functions = `${root}/usr/share/zsh/functions/**/*(/)`
     writeFileSync(join(home, '.zshenv'), `module_path=(${modules})\nfpath=(${functions})\n`)
@@ -102,11 +107,11 @@ test('bash shows no error if there is no cluster, or no schedctl any more', asyn
 test('zsh completes the same', async (t) => {
   const env = await orSkip(t, shellEnv('zsh'))
   if (env === undefined) return
-  // Without one, it asks a new user questions.
+  // Without a .zshrc, zsh starts its interactive setup.
   writeFileSync(join(home, '.zshrc'), 'PS1=\n')
   node.answers = { ListTasks: { tasks: [task('mail:1')] } }
   const typed = ['schedctl sched\tcrea\t--overl\tski\t', 'schedctl task get ma\t'].map(shown)
-  // Its line editor wants a terminal, and it has one to give.
+  // The line editor needs a terminal, which the zpty module provides.
   const script = `
     zmodload zsh/zpty
     zpty inner 'zsh -d -i'

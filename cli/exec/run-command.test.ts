@@ -1,5 +1,5 @@
-// If a test in here breaks, a command that was stopped runs on beside its next attempt, or one that
-// was not stopped dies with its worker.
+// Tests how a worker runs and stops external commands. A failure means that a stopped command
+// overlaps its next attempt, or that a command that was not stopped dies with its worker.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

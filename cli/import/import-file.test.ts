@@ -1,5 +1,5 @@
-// What each importer makes of its source. If a test in here breaks, a job that was moved to schedd
-// runs at other times or in another way than before, and nothing says so.
+// Tests the importers for other schedulers' files. A failure means that an imported job runs at
+// different times or behaves differently, without a warning.
 // Run: core
 
 import assert from 'node:assert/strict'

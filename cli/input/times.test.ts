@@ -1,4 +1,5 @@
-// If a test in here breaks, a task runs at another time than the one that was typed.
+// Tests parsing and formatting of times and durations. A failure means that a task runs at a
+// different time than the user typed.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -28,7 +29,7 @@ test('durations are the sum of their parts', () => {
 })
 
 test('what is no duration is refused, with an example', () => {
-  // A bare number is seconds to one and milliseconds to the next.
+  // A bare number is ambiguous: it could mean seconds or milliseconds.
   for (const text of ['', '5', 's', '-5s', '5x', '1m30', 'in 5m', '1e3s']) {
     assert.throws(
       () => parseDuration(text, '--in'),
@@ -48,7 +49,7 @@ test('relative times count from the clock of the server, absolute ones do not', 
 })
 
 test('what schedctl prints and other programs write is understood', () => {
-  // "2h ago" stands in every table; a script has `date +%s`.
+  // Users copy "2h ago" from tables, and scripts pass the output of `date +%s`.
   assert.deepEqual(parseMoment('5m', '--at'), { delayMs: 300_000 })
   assert.deepEqual(parseTime('1801386000', '--at'), new Date('2027-01-31T09:00:00Z'))
   const at = parseTime('2027-01-31T10:00:00+0100', '--at')
@@ -84,7 +85,7 @@ test('times read the same in every format', () => {
 })
 
 test('a printed duration is short, and never longer than the true one', () => {
-  // It is read as "at least so long".
+  // Readers take a formatted duration as a lower bound.
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 1e12 }), (ms) => {
       const text = formatDuration(ms)

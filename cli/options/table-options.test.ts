@@ -1,5 +1,5 @@
-// If this breaks, a row of proto/fields.ts has no working option, or a retry rule is read as
-// another than was written.
+// Tests the options that are derived from proto/fields.ts. A failure means that a field has no
+// working option, or that a retry rule is misread.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

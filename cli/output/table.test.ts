@@ -1,4 +1,5 @@
-// If a test in here breaks, columns are misaligned, or a label breaks the output of a script.
+// Tests table formatting. A failure means that columns are misaligned, or that a label corrupts
+// output that a script reads.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -8,7 +9,7 @@ import { formatPairs, formatTable } from './table.ts'
 const free = { headers: true, columns: undefined }
 
 test('columns are aligned, and the last one is not padded', () => {
-  // awk and eyes both count on it.
+  // Both people and awk scripts rely on the alignment.
   const { lines } = formatTable(
     ['A', 'LONG'],
     [
@@ -58,7 +59,7 @@ test('a line fits the terminal, and nothing is cut elsewhere', () => {
 })
 
 test('the URL is cut, and not the id', () => {
-  // Whoever reads an id in a table gives it to the next command.
+  // Users copy ids from the table into their next command.
   const id = '01MAGYP6YP8XEG5ERCYRBBDYX4'
   const rows = [[id, 'PENDING', `https://example.com/${'x'.repeat(60)}`]]
   const { lines } = formatTable(['TASK', 'STATE', 'TARGET'], rows, { headers: true, columns: 80 })
@@ -80,7 +81,7 @@ test('pages are aligned with the pages before', () => {
 })
 
 test('what is empty is left out of the details', () => {
-  // A page of "none" hides what there is.
+  // Many lines of "none" would bury the fields that are set.
   assert.deepEqual(
     formatPairs([
       ['a', '1'],

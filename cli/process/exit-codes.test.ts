@@ -1,5 +1,5 @@
-// The exit codes of schedctl, as a process. If a test in here breaks, a script that branches on
-// them does something wrong.
+// Tests the exit codes of schedctl. A failure means that a script that depends on them takes the
+// wrong branch.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -18,7 +18,7 @@ const refusal = (refuse: string, grpc: FakeRefusal['grpc'], tryAgain = 'no'): Fa
   message: `the node says ${refuse}`,
 })
 
-/** Not before an hour has passed: schedctl does not try again, whatever the machine is doing. */
+/** Adds a retry delay of an hour, so that schedctl never retries, however slow the machine is. */
 function later(one: FakeRefusal): FakeRefusal {
   return { ...one, details: [{ type: 'RetryInfo', retryDelayMs: 3_600_000 }] }
 }
@@ -57,7 +57,7 @@ describe('exit codes', () => {
   })
 
   test('a read that takes too long is 7', async () => {
-    // Nothing was changed: it is not the unknown outcome of a write.
+    // A read changes nothing, so it must not get the exit code for an unknown outcome.
     node.answers = { GetTask: 'hang' }
     const ran = await run(['task', 'get', 'a', '--timeout', '2s'])
     assert.equal(ran.code, exitCodes.deadline)
@@ -105,7 +105,7 @@ describe('wrong arguments', () => {
   ]
   for (const [args, message] of wrong) {
     test(`schedctl ${args.join(' ')}`, async () => {
-      // 2, nothing on stdout, nothing sent, and words that help.
+      // A usage error exits with 2 and a helpful message. It sends nothing and leaves stdout empty.
       node.answers = { ListTasks: { tasks: [task('a')] } }
       const ran = await run(args)
       assert.equal(ran.code, exitCodes.usage)
@@ -116,7 +116,7 @@ describe('wrong arguments', () => {
   }
 
   test('help and version are no errors', async () => {
-    // Package managers and people ask for them first.
+    // The help and the version are the first things that people and package managers request.
     const help = await run(['task', 'create', '--help'])
     assert.equal(help.code, exitCodes.ok)
     assert.match(help.stdout, /--at-most-once/)

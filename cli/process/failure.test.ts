@@ -1,5 +1,5 @@
-// If a test in here breaks, a script takes one kind of failure for another, or a person is left
-// without the next step.
+// Tests how errors become exit codes and messages. A failure means that a script confuses two kinds
+// of error, or that a user gets no advice on what to do next.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -42,7 +42,7 @@ const table: readonly [string, number][] = [
 ]
 
 test('each code has its exit code, and each failure its three lines', () => {
-  // The exit codes are a contract; a missing remedy leaves the reader alone.
+  // The exit codes are a contract, and every message must suggest a remedy.
   for (const [code, exitCode] of table) {
     const error = new SchedulerError(code, `what\nhappened`, {
       tryAgain: 'no',
@@ -67,7 +67,7 @@ test('an unknown outcome names the request id for an idempotent retry', () => {
 })
 
 test('all wrong fields are named', () => {
-  // One at a time is one run per mistake.
+  // Reporting one violation at a time would cost the user one run for each mistake.
   const violations = [
     { field: 'task.queue', description: 'is too long' },
     { field: 'task.priority', description: 'must be 0 to 9' },
@@ -85,7 +85,7 @@ test('UNAVAILABLE names the endpoints that were tried', () => {
 })
 
 test('wrong arguments and our own bugs differ', () => {
-  // A bug must not look like a mistake of the one who typed.
+  // A bug must not look like the user's mistake.
   const usage = failureOf(new UsageError('what', 'why', 'remedy'), endpoints)
   assert.deepEqual(usage, { what: 'what', why: 'why', remedy: 'remedy', exitCode: 2 })
   assert.equal(failureOf(new TypeError('oops'), endpoints).exitCode, exitCodes.failed)

@@ -1,4 +1,5 @@
-// The second beginning of a node's process, with real processes.
+// Checks, with real processes, that a node re-executes itself once with its malloc settings, and
+// keeps any that the operator has set.
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -1,5 +1,5 @@
-// If this breaks: a file as people write it becomes other resources than it says, without a word,
-// or a message sends whoever wrote it looking through a thousand of them.
+// Tests reading hand-written resource files. A failure means that a file is silently misread, or
+// that an error does not say which resource is wrong.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,7 +21,7 @@ const fileOf = (content: string | Uint8Array, name = 'a.yaml'): string => {
 const read = async (content: string | Uint8Array): Promise<object[]> =>
   (await readResources([fileOf(content)])).map(({ resource }) => resource)
 
-/** What is printed, without the folder. */
+/** Returns the error message for this content, without the folder's path. */
 async function refused(content: string | Uint8Array): Promise<string> {
   try {
     await read(content)

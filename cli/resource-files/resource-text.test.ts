@@ -1,4 +1,5 @@
-// If this breaks: an export that was kept as a file is other resources when it is applied.
+// Checks that resources are unchanged after being written to a file and read back. Otherwise,
+// applying an export would create different resources.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,7 +19,7 @@ after(() => rmSync(directory, { recursive: true, force: true }))
 const file = join(directory, 'all.yaml')
 
 const codec = apiCodec('Resource')
-/** With every default filled in. */
+/** Fills in every default value. */
 const whole = (resource: Resource) => codec.decode(codec.encode(resource))
 
 async function readAgain(resources: readonly Resource[], format: 'yaml' | 'json') {
@@ -59,7 +60,7 @@ test('payloads are readable where text or JSON is exactly the same bytes', async
       assert.deepEqual(await readAgain(resources, format), resources, String(payload))
     }
   }
-  // Without a type its base64 reads as a word, which `apply` refuses.
+  // Without a content type, this payload's base64 looks like a plain word, which `apply` rejects.
   const taskTemplate = { payload: Buffer.from('abcd', 'base64') }
   const untyped = [whole({ schedule: { scheduleId: 's', taskTemplate } })]
   assert.deepEqual(await readAgain(untyped, 'yaml'), untyped)

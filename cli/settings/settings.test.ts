@@ -1,5 +1,5 @@
-// Where settings come from. If a test in here breaks, a command reaches another cluster than the
-// one that was meant.
+// Tests where schedctl reads its settings from. A failure means that a command could reach the
+// wrong cluster.
 
 import assert from 'node:assert/strict'
 import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'

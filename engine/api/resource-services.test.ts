@@ -1,5 +1,6 @@
-// If this broke: a queue is made twice or not at all, a partial update forgets what it did not
-// name, two deployments overwrite each other, a pause that is over holds tasks back for ever.
+// Tests the services for queues, namespaces and calendars. A failure means that a queue is created
+// twice or not at all, a partial update clears other fields, two deployments overwrite each other,
+// or an expired pause still holds tasks back.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -115,7 +116,7 @@ test('an update changes what it names, also below a policy, and nothing else', a
   assert.equal(changed.retryPolicy?.maxAttempts, 7)
   assert.equal(changed.retryPolicy?.backoffMultiplier, 2)
   assert.deepEqual(changed.labels, { team: 'a' })
-  // Named and empty: cleared.
+  // A field that is in the mask but has no value is cleared.
   const cleared = queueOf(
     await queues.update(
       wire('UpdateQueueRequest', {
@@ -127,7 +128,7 @@ test('an update changes what it names, also below a policy, and nothing else', a
   )
   assert.deepEqual(cleared.labels, {})
   assert.equal(cleared.retryPolicy, null)
-  // Below a policy that the queue does not have: it gets one that says this alone.
+  // Setting a field of a missing policy creates a policy with only that field.
   for (const [path, queue] of [
     ['retry_policy.max_attempts', { retryPolicy: { maxAttempts: 7 } }],
     ['retention.max_count', { retention: { maxCount: 7 } }],
@@ -303,7 +304,7 @@ test('a namespace goes only when it is empty, and default never', async () => {
   assert.equal(await remove('default'), 'INVALID_ARGUMENT')
   assert.equal(await remove('test'), 'RESOURCE_BUSY')
   held.set('test', 0)
-  // S-13: the queue of test-1 is not one of test.
+  // A queue of the namespace test-1 must not count as a queue of the namespace test.
   assert.equal(await remove('test'), 'ok')
   assert.equal(await remove('test-1'), 'RESOURCE_BUSY')
 })

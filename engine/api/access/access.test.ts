@@ -1,5 +1,5 @@
-// If this breaks: somebody reads, changes or gives away what it may not; or a key that was revoked
-// or has expired goes on.
+// Tests authentication and roles. A failure means that a caller can read, change or grant something
+// without permission, or that a revoked or expired key still works.
 
 import assert from 'node:assert/strict'
 import { EventEmitter, once } from 'node:events'
@@ -32,7 +32,7 @@ import { ruleOf } from './roles.ts'
 const root = 'r'.repeat(32)
 const bearer = (key: string): Proof => ({ authorization: `Bearer ${key}` })
 
-/** Some methods that only say that they were called, behind a real guard. */
+/** Puts a real access guard in front of stub methods that only report being called. */
 function open() {
   const store = new SoloTable()
   const clock = new StandingClock()
@@ -196,7 +196,7 @@ test('a key that was revoked does not come back, however often it is asked for',
   const grants = [{ namespace: '', role: admin }]
   const first = await keyFor(grants, { requestId: 'one' })
   await ask('AccessService/DeleteApiKey', { apiKeyId: first.apiKey?.apiKeyId })
-  // Until the request is forgotten.
+  // Make enough changes to evict the remembered request id.
   for (let i = 1; i <= resourceLimits.requestsRememberedMax; i += 1) {
     await context.store.change({ changes: [], requestHash: i, atMs: 0 })
   }
@@ -237,7 +237,8 @@ test('ACCESS-3: nobody gives, sees or changes more than it may do itself', async
   const set = (subject: string, given: object[]) =>
     codeOf(ask('AccessService/SetSubjectGrants', { subject, grants: given }, by))
   assert.equal(await set('alice', subject.grants), 'PERMISSION_DENIED')
-  // What she may do elsewhere is not theirs to take away: she is an operator below.
+  // The caller must not be able to remove Alice's roles elsewhere, so she is still an operator
+  // below.
   assert.deepEqual([await set('alice', ofShop), await set('alice', [])], ['OK', 'OK'])
   const alice = { authorization: '', certificate: 'alice' }
   assert.equal(await codeOf(ask('ClusterService/DrainNode', { nodeId: 1 }, alice)), 'OK')

@@ -1,4 +1,5 @@
-// If this breaks: webhooks of a namespace go to hosts that it does not allow, or none go at all.
+// Tests a namespace's list of allowed hosts. A failure means that webhooks reach forbidden hosts,
+// or cannot reach allowed ones.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

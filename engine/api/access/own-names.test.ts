@@ -1,5 +1,6 @@
-// If this breaks: a page of a stranger can do everything on an open node, through the browser of
-// whoever looks at it; or people and programs who may are turned away.
+// Tests the check of the host name in browser requests. A failure means that a foreign web page
+// could control a node without authentication through a visitor's browser, or that legitimate
+// callers are rejected.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -43,7 +44,7 @@ test('ACCESS-6: a browser is answered under names that are ours, and under no ot
   for (const host of strange) assert.equal(await isAnswered(host), false, host)
   const inBrowsers = [{ origin: 'http://evil.example' }, { 'sec-fetch-site': 'same-origin' }]
   for (const headers of inBrowsers) assert.equal(await isAnswered('evil.example', headers), false)
-  // curl and most libraries; fetch of Node.
+  // The first headers are those of curl and most libraries, and the second those of Node's fetch.
   const programs = [{}, { 'accept-language': '*', 'sec-fetch-mode': 'cors' }]
   for (const headers of programs) assert.equal(await isAnswered('proxy.example', headers), true)
 })

@@ -1,5 +1,5 @@
-// If this breaks: somebody tries keys, or uses one that was revoked, and nobody hears of it; or the
-// log is filled with it, or holds a key.
+// Tests how rejected callers are counted and logged. A failure means that guessed or revoked keys
+// go unnoticed, flood the log, or appear in it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

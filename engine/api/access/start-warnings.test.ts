@@ -1,4 +1,5 @@
-// If this breaks: nobody hears that a key is open to all, or that there are none.
+// Checks that a node warns at startup if a key file is readable by everyone, or if it requires no
+// keys.
 
 import assert from 'node:assert/strict'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// If this breaks: a token that nobody signed, that was made for somebody else, or that has ended,
-// opens the cluster.
+// Tests the verification of an identity provider's tokens. A failure means that a token is accepted
+// although it is unsigned, expired, or meant for another audience.
 
 import assert from 'node:assert/strict'
 import { createSecretKey } from 'node:crypto'
@@ -140,7 +140,7 @@ test('a provider outage keeps verified tokens valid, and is not blamed on caller
   assert.equal((await tokens.subjectOf(known)).subject, 'alice')
   store.closeAllConnections()
   await once(store.close(), 'close')
-  // The keys that were fetched count for ten minutes.
+  // Fetched keys are cached for ten minutes.
   t.mock.timers.enable({ apis: ['Date'], now: systemClock.wallMs() + 11 * 60_000 })
   clock.monotonic += 11 * 60_000
   assert.equal((await tokens.subjectOf(known)).subject, 'alice')

@@ -1,5 +1,5 @@
-// If this breaks: the earlier values in the audit log show a secret or roles in another namespace,
-// or are stored while a node may still roll back.
+// Tests the previous values in audit records. A failure means that they reveal a secret or another
+// namespace's roles, or are stored while a node can still be rolled back.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// If this breaks: what somebody changed is not on record, or a secret is.
+// Tests the audit log. A failure means that a change is not recorded, or that a secret is.
 
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
@@ -33,7 +33,7 @@ async function recordsOf(
     records.push(record)
   }
   const warn = (message: string): void => assert.fail(message)
-  // As a node draws: it refuses what is out of its range.
+  // Use the same random function as a node, which throws if the range is too large.
   const context = {
     clock: new StandingClock(),
     random: randomInt,

@@ -1,4 +1,5 @@
-// If this breaks: a due time gets no backup or several, or a failing one is tried without a pause.
+// Tests scheduled backups. A failure means that a due time gets no backup or several, or that a
+// failed backup is retried without a pause.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -75,7 +76,7 @@ test('an archive whose chain has ended gets a backup before the next due time', 
   const options = { ...context, ...backups, leads: () => true, warn: () => {} }
   const scheduler = new BackupScheduler(options, () => config)
   createTicker(systemClock, scheduler.backgroundJobs())()
-  // The table is in memory, so the round waits for nothing but turns.
+  // The table is in memory, so the round needs only a few turns of the event loop.
   for (let turns = 0; turns < 20; turns += 1) await nextTurn(systemClock)
   assert.ok(backupScheduleOf(store.table)?.running)
 })

@@ -1,7 +1,7 @@
-// If this breaks: a run is lost because its day was a holiday once, runs on a day that has become
-// one, or runs twice because a calendar was changed.
-// Real services, router, machine and LevelDB, and the leader's schedule driver, on a clock
-// that the tests move.
+// Tests how schedules react when a calendar changes. A failure means that a run is skipped on a
+// former holiday, happens on a new holiday, or happens twice. The tests use the real services,
+// router, state machine and LevelDB, with a manual clock. They also run the leader's schedule
+// driver.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -17,7 +17,9 @@ const calendarId = 'free'
 const firstShard = 1 as RaftGroupId
 const noLeader = 'the shard has no leader'
 
-/** Days have numbers: the first one that is to come is 1. At nine o'clock of each it runs. */
+/**
+ * A schedule that runs daily at 09:00. Days are numbered from 1, which is the first upcoming day.
+ */
 class World {
   fixture: ScheduleFixture
   private readonly firstMs: number
@@ -59,7 +61,10 @@ class World {
     await this.fixture.ask('CalendarService/UpdateCalendar', { calendar, updateMask })
   }
 
-  /** The metadata leader looks, and that of the shard does what is due. */
+  /**
+   * Lets the metadata leader check for calendar changes, and then lets the shard's leader do its
+   * due work.
+   */
   async replan(): Promise<void> {
     await this.fixture.replanByCalendars()
     await this.fixture.lead()
@@ -73,7 +78,7 @@ class World {
     return this.fixture.shard.replica.machine.readSchedule('default/s')?.nextNominalMs ?? 0
   }
 
-  /** `day: state` of all that has come, the oldest first. */
+  /** Returns `day: state` for each past occurrence, oldest first. */
   async told(): Promise<string[]> {
     const all = await occurrences(this.fixture, this.nineOn(0))
     return all
@@ -181,7 +186,7 @@ test('a shard without a leader holds up no other, and is looked at when it has o
   await world.daily()
   const { calendarOptions, warnings } = world.fixture
   const { router } = calendarOptions
-  // The first of two has no leader at first; the other one is that of the fixture.
+  // The first of two shards starts without a leader. The second is the fixture's shard.
   let hasLeader = false
   const asked: RaftGroupId[] = []
   const leader = new CalendarChanges({
@@ -228,7 +233,7 @@ test('a step that could not be written is planned again', async (t) => {
   fixture.shard.clock.pass(calendarChangeLimits.againMs)
   await leader.round()
   await fixture.schedules('ResumeSchedule', { scheduleId: 's' })
-  // Both looks are over: that it waits is all that is known of it.
+  // Both checks have finished, so the shard is only known to be waiting.
   hasLeader = false
   await leader.round()
   assert.equal(fixture.warnings.length, 1)

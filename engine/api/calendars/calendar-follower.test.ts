@@ -1,6 +1,5 @@
-// If this breaks: schedules run on holidays that were published long ago, or a server that is down
-// takes the holidays away.
-// A real server gives the files; the clock is moved by hand.
+// Tests calendars that are downloaded from a URL, with a real HTTP server and a manual clock. A
+// failure means that published holidays are ignored, or that an outage of the server erases them.
 
 import assert from 'node:assert/strict'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -33,7 +32,7 @@ class Fixture {
   readonly store = new SoloTable()
   readonly view = new ResourceView(this.store)
   readonly warnings: string[] = []
-  /** What each request asked to be compared with. */
+  /** The cache validator that each request sent. */
   readonly asked: string[] = []
   readonly url: string
   serve: Serve = (_, response) => response.end(file('20270101'))
@@ -62,7 +61,7 @@ class Fixture {
     this.leader = this.newLeader()
   }
 
-  /** Another node leads from now on; it knows nothing but the calendars. */
+  /** Simulates a failover. The new leader knows only the stored calendars. */
   changeLeader(): void {
     this.leader = this.newLeader()
   }
@@ -78,7 +77,7 @@ class Fixture {
     return leader
   }
 
-  /** As it is answered: the call waits for the leader to read the file. */
+  /** Creates a calendar. The call returns once the leader has read the file. */
   create(calendar: MessageInputs['Calendar'] = {}): Promise<MessageOutputs['Calendar']> {
     const codec = apiCodec('CreateCalendarRequest')
     const request = { calendar: { calendarId: 'ch', icsUrl: this.url, ...calendar } }
@@ -104,7 +103,7 @@ class Fixture {
     return ((await settled) as { readonly calendar: MessageOutputs['Calendar'] }).calendar
   }
 
-  /** Time passes, and the leader looks. */
+  /** Advances the clock and lets the leader start the downloads that are due. */
   async pass(ms: number): Promise<void> {
     this.clock.pass(ms)
     this.leader.startDownloads()
@@ -248,7 +247,7 @@ test('ICAL-2: what was read for a calendar as it was before counts for nothing',
   const changed = Promise.withResolvers<void>()
   follower.serve = async ({ url }, response) => {
     if (url !== '/days.ics') return void response.end(file('20270202'))
-    // It arrives when the calendar follows another one.
+    // This response arrives after the calendar's URL has changed.
     await changed.promise
     response.end(file('20270101'))
   }

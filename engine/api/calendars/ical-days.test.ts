@@ -1,4 +1,5 @@
-// If this breaks: schedules run on holidays, or rest on days that are none.
+// Tests reading days from iCalendar files. A failure means that schedules run on holidays or skip
+// ordinary days.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

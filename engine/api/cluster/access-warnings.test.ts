@@ -1,11 +1,12 @@
-// If this breaks: a node that lets everybody in among others that do not is found by a stranger.
+// Tests the warnings about nodes' access settings. A failure means that a node without
+// authentication goes unnoticed in an otherwise protected cluster.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isLoopback } from '#engine/kernel/addresses'
 import { accessWarnings } from './access-warnings.ts'
 
-/** The ids of the root keys of nodes 1, 2 …; '' : everybody is let in. */
+/** Returns the warnings for nodes with these root key ids. An empty id means no authentication. */
 function warned(keys: readonly (string | undefined)[], host = '10.0.0.1'): readonly string[] {
   const addresses = [`${host}:7400`]
   return accessWarnings(keys.map((rootKeyId, at) => ({ id: at + 1, addresses, rootKeyId })))

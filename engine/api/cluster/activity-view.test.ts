@@ -1,4 +1,5 @@
-// If this breaks: the charts forget what happened when a leader dies, or count it twice.
+// Tests how the replicas' activity counts are merged. A failure means that charts lose or double
+// activity when a leader dies.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -51,7 +52,7 @@ function clusterOf(replicas: readonly Replica[], nowMs: number): ApiNode {
   } as unknown as ApiNode
 }
 
-/** Every second one attempt starts, 40 ms late, from the start of the book on. */
+/** Builds a tracker in which one attempt starts every second, 40 ms late. */
 function busyBook(sinceMs: number, untilMs: number): QueueRateTracker {
   const rates = new QueueRateTracker(sinceMs)
   for (let atMs = sinceMs; atMs < untilMs; atMs += 1_000) {
@@ -70,7 +71,7 @@ const startsOf = ({ steps }: Told): number[] => steps.map(({ startedCount }) => 
 test('each shard is counted once, by the replica that has counted longest', async () => {
   const nowMs = startMs + 10 * stepMs - 1
   const old = { leads: false, rates: busyBook(startMs, nowMs) }
-  // It leads since it started anew, and knows only the end.
+  // This leader restarted recently, so it has counted only the last steps.
   const young = { leads: true, rates: busyBook(startMs + 7 * stepMs, nowMs) }
   const told = (await activityOf(clusterOf([young, old, old], nowMs), 0)) as Told
   assert.deepEqual(

@@ -1,11 +1,15 @@
-// If this broke: a node that has joined would stay empty, or an operator's placement be undone.
+// Tests when a rebalance starts automatically. A failure means that a new node stays empty, or that
+// an operator's placement is undone.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { hasRoomToGrow } from './auto-rebalance.ts'
 
-/** Each letter is a node on the machine of that name; each number a shard on those nodes. */
+/**
+ * Each letter of `hosts` is a node on the machine of that name. The digits of each shard are the
+ * nodes that hold it.
+ */
 function grows(hosts: string, shards: readonly number[], down = 0): boolean {
   const nodes = hosts.split('').map((host, i) => {
     return { id: i + 1, zone: 'z', host, client: '', peer: '', admin: '' }

@@ -1,4 +1,5 @@
-// If this breaks, a cluster whose backups fail says that all is fine, or a sound one cries wolf.
+// Tests the reported health of backups. A failure means that failing backups go unreported, or that
+// working ones raise an alarm.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, an operator is told that an idle cluster is late, or not told that a busy one is.
+// Tests the reported lag of a shard's clock. A failure means that an idle cluster is reported as
+// late, or that a late one is not.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this broke: replicas that differ would be called equal, or healthy ones different.
+// Tests the comparison of replicas' state hashes. A failure means that diverged replicas are
+// reported as equal, or healthy ones as diverged.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -15,7 +16,7 @@ import { commonIndex, compareStateHashes } from './compare-state-hashes.ts'
 
 const raftGroup = 1 as RaftGroupId
 
-/** What a replica remembers that has applied everything up to `until`, from `from` on. */
+/** Builds the answer of a replica that has the hashes for the log indexes `from` to `until`. */
 function told(from: number, until: number, salt = 0): StateHashAnswer {
   const stateHashes: IndexedStateHash[] = []
   for (let index = from; index <= until; index += 1)

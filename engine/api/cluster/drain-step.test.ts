@@ -1,4 +1,5 @@
-// If this broke: an operator would be told that a node leads nothing, and stop a leader with it.
+// Tests when a node counts as drained. A failure means that an operator could stop a node that
+// still leads shards.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -7,7 +8,7 @@ import type { NodeReport } from '#engine/cluster/metadata/node-status'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { drainNodeStep } from './drain-step.ts'
 
-/** It does not wait. */
+/** A clock whose timers ignore their delay. */
 const clock: Clock = {
   ...systemClock,
   after: (_delayMs, act) => {
@@ -19,7 +20,7 @@ const clock: Clock = {
 const leads = (count: number): NodeReport =>
   ({ groups: Array.from({ length: 6 }, (_, i) => ({ leads: i < count })) }) as unknown as NodeReport
 
-/** What each look finds; undefined: no answer. Returns how many looks it took. */
+/** Returns how many polls the drain takes, given each poll's answer. Undefined means no answer. */
 async function looksUntilDone(
   answers: readonly (NodeReport | undefined)[],
   isAlive: boolean,

@@ -1,4 +1,5 @@
-// If this breaks: a cluster is said to be paused while a node goes on, or can not be resumed.
+// Tests pausing the whole cluster. A failure means that it is reported as paused while a node still
+// dispatches, or that it cannot be resumed.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

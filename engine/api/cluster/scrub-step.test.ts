@@ -1,5 +1,5 @@
-// If this breaks: damage on one node is taken for another's, or a scrub waits for ever for a node
-// that is gone.
+// Tests the scrub, which checks every node's files for damage. A failure means that damage is
+// attributed to the wrong node, or that the scrub waits forever for a dead one.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -9,7 +9,7 @@ import { StandingClock, until } from '#engine/testing/solo-raft-group'
 import type { PageResult } from '../operations/operation-runner.ts'
 import { scrubStep } from './scrub-step.ts'
 
-/** Waits are over in the next turn. */
+/** A clock whose timers fire in the next turn of the event loop. */
 const clock: Clock = Object.assign(new StandingClock(), {
   after: (_: number, act: () => void) => {
     setImmediate(act)

@@ -1,4 +1,5 @@
-// If this breaks: who follows the map of shards sends tasks to leaders of yesterday, or is flooded.
+// Tests watching the shard map. A failure means that clients send tasks to former leaders, or are
+// flooded with updates.
 
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
@@ -77,7 +78,7 @@ test('a known version gets only newer maps; a foreign version always gets one', 
   const { mapVersion } = known.shardMap
   assert.deepEqual(maps.get({ knownMapVersion: mapVersion }), { shardMap: null })
   const reader = new Reader(mapVersion)
-  // Of a node that has not heard of the leader yet, by the same clock.
+  // This node has the same clock, but does not know the leader yet.
   const behind = new ShardMaps({ self: 2, clock, read: () => ({ ...noShards, leader: 0 }) })
   const stale = behind.get({ knownMapVersion: '0' }) as typeof known
   const stranger = new Reader(stale.shardMap.mapVersion)

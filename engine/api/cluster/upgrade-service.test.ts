@@ -1,4 +1,5 @@
-// If this breaks: a cluster uses what one of its nodes does not know, or can not be told to use it.
+// Tests finalizing an upgrade. A failure means that the cluster enables features that one of its
+// nodes lacks, or cannot enable them at all.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -50,7 +51,7 @@ test('a version that all nodes can do is agreed on, and none before it again', a
   nodes[1] = undefined
   assert.deepEqual(await finalize('0.10.0', 'b'), { clusterVersion: '0.10.0' }, 'it is done')
   nodes[1] = runs('0.10.0', next)
-  // Somebody went back although it was too late.
+  // A node was rolled back after the upgrade had been finalized.
   nodes[0] = runs('0.9.1', commandLevel)
   await assert.rejects(finalize(), /older than 0\.10\.0: node 1/)
   assert.deepEqual(inForce(), { version: '0.10.0', level: next })

@@ -1,4 +1,5 @@
-// If this breaks, keys that were paused run after an export and apply.
+// Checks that a queue's keys survive an export and apply. Otherwise, the tasks of paused keys would
+// run.
 // Run: core
 
 import assert from 'node:assert/strict'

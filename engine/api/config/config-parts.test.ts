@@ -1,6 +1,6 @@
-// If this breaks: more resources than one call takes are refused, made though one of them is wrong,
-// or deleted because another part holds them.
-// The client's own parts against real services, router, machine and LevelDB.
+// Tests an apply that the client splits into several calls, against the real services, router,
+// state machine and LevelDB. A failure means that a large apply is rejected, proceeds despite an
+// invalid resource, or prunes resources that are in another call.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -17,7 +17,10 @@ const nothing = { namespace: '', dryRun: false, prune: '', maxDeletions: 0 }
 
 const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
 const labels = { from: 'git' }
-/** What uses others stands first, and most parts have none of the queues. */
+/**
+ * Builds resources that come before their dependencies, so that most calls contain none of the
+ * queues.
+ */
 const many = (count: number): Request['resources'][number][] => [
   ...Array.from({ length: count }, (_, i) => ({
     schedule: {
@@ -95,7 +98,7 @@ test('a part that fails later is reported by resource; nothing is deleted', asyn
   let calls = 0
   const ask = asking(fixture, (request) => {
     calls += (request as { dryRun?: boolean }).dryRun === true ? 0 : 1
-    // One lists queues, one schedules.
+    // One call lists the queues, and one lists the schedules.
     if (calls === 4) throw new ClientError('UNAVAILABLE', 'the node is gone', { tryAgain: 'yes' })
   })
   const changes = await applyResources(ask, { ...nothing, resources: many(500), prune: 'from=git' })

@@ -1,6 +1,6 @@
-// If this breaks: an export is no backup. What is applied elsewhere is not what was exported, or a
-// deployment of what is there changes it.
-// Random resources of every kind and state through real services, machine and LevelDB.
+// Exports and applies random resources of every kind and state, through the real services, state
+// machine and LevelDB. A failure means that an export does not reproduce the resources in another
+// cluster, or changes them in the same one.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -10,7 +10,7 @@ import { apply, exported, told } from '../testing/config-fixture.ts'
 import { resourcesArbitrary } from '../testing/random-resources.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
-/** What each cluster says for itself. */
+/** The fields that each cluster assigns itself. */
 const own = new Set(['etag', 'version', 'createTime', 'updateTime', 'pauseTime', 'shard'])
 
 const lists = {
@@ -20,7 +20,7 @@ const lists = {
   ConnectionService: ['ListConnections', 'connections'],
 } as const
 
-/** As its services tell it, not as it is exported. */
+/** Reads the resources through the list calls, independently of the export. */
 async function contentsOf(fixture: ScheduleFixture, namespace: string): Promise<unknown> {
   const found: Record<string, unknown>[] = []
   for (const [service, [method, field]] of Object.entries(lists)) {

@@ -1,4 +1,5 @@
-// If this breaks: an export that was edited and applied sends one receiver the secret of another.
+// Tests how apply fills in the secrets that an export hides. A failure means that an edited export
+// could send one receiver another's secret.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -13,7 +14,7 @@ const [a, b] = [
   to('https://b.example.com/x', 'Bearer B'),
 ]
 
-/** What is applied where `before` is, or the fields that are refused. */
+/** Returns the result of applying `message` over `before`, or the rejected fields. */
 function applied(message: object, before: object): unknown {
   const v = new Violations()
   const whole = withSecrets(message as never, before as never, { v, path: 'schedule' })

@@ -1,6 +1,6 @@
-// If this breaks: what is kept in version control is not what the cluster does, or a deployment
-// changes half of it, or overwrites what someone else did, or deletes what nobody meant.
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests exporting and applying resources. A failure means that the cluster differs from the applied
+// files, or that a deployment is half applied, overwrites a concurrent change, or deletes too much.
+// The tests use the real services, router, state machine and LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -24,7 +24,7 @@ const nightly = {
     taskTemplate: { queue: 'mail', target: { webhook: { url } }, payload: Buffer.from('{}') },
   },
 }
-/** What uses others stands first: the order is the server's. */
+/** Resources come before their dependencies here, because the server must sort them. */
 const all = [nightly, mail, holidays]
 
 const start = (t: TestContext): Promise<ScheduleFixture> => ScheduleFixture.start(t)
@@ -77,7 +77,7 @@ test('a change names its fields with both values; what is left out is cleared', 
   assert.deepEqual([queue.labels, queue.maxTasks], [{}, '0'])
 })
 
-// RESOURCE-5
+// All resources are validated before any is changed (RESOURCE-5).
 test('nothing happens if one is wrong; all that is wrong is named by its place', async (t) => {
   const fixture = await start(t)
   const wrong = [
@@ -102,7 +102,7 @@ test('nothing happens if one is wrong; all that is wrong is named by its place',
   assert.deepEqual(await wrongOf(apply(fixture, many)), ['resources'])
 })
 
-// RESOURCE-5
+// An etag protects against overwriting a concurrent change (RESOURCE-5).
 test('what is given with an etag is changed only if it is as it was then', async (t) => {
   const fixture = await start(t)
   await apply(fixture, [mail, nightly, holidays])
@@ -140,7 +140,7 @@ test('each of several concurrent deployments gets its own outcome', async (t) =>
       changes.filter(({ error }) => error !== null),
       [],
     )
-  // RESOURCE-5: who is not first does not overwrite.
+  // The second of two concurrent applies must not overwrite the first (RESOURCE-5).
   const unlike = await Promise.all([apply(fixture, to('6')), apply(fixture, to('7'))])
   const failed = unlike.flat().filter(({ error }) => error !== null)
   assert.equal(failed.length, 1)
@@ -153,7 +153,7 @@ test('pruning deletes only unlisted matches of the selector, up to a limit', asy
   }))
   await apply(fixture, [...all, ...old, { queue: { queueId: 'by-hand' } }])
   const prune = { pruneLabelSelector: 'from=git' }
-  // Blank is no choice, and would choose all that there is.
+  // A blank selector is rejected, because it would prune everything.
   await assert.rejects(apply(fixture, [mail], { pruneLabelSelector: ' ' }), /is blank/)
   const dry = await apply(fixture, [mail], { ...prune, dryRun: true })
   assert.deepEqual(told(dry), ['mail NONE', 'old-0 DELETE', 'old-1 DELETE', 'old-2 DELETE'])

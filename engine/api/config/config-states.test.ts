@@ -1,6 +1,6 @@
-// If this breaks: what was paused, drained or limited runs freely after an export was applied, or
-// one schedule that is over keeps everything else from being deployed.
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests how apply treats the states of resources. A failure means that applying an export lifts a
+// pause, drain or limit, or that one finished schedule blocks a deployment. The tests use the real
+// services, router, state machine and LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -88,7 +88,7 @@ test('what was held back is so again, also after it was deleted', async (t) => {
   assert.deepEqual(await exported(elsewhere), text)
 })
 
-// RESOURCE-7
+// Apply changes a pause only if the file mentions it (RESOURCE-7).
 test('what a file does not say of a pause stays; what it says is brought about', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const queue = { queueId: 'mail' }

@@ -1,5 +1,5 @@
-// If this broke: a connection changes its kind under the tasks that use it, goes away under them,
-// or two operators overwrite each other.
+// Tests the service for broker connections. A failure means that a connection is deleted or changes
+// its kind while tasks use it, or that two operators overwrite each other's changes.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
-// If this broke: a connection goes away under tasks that are still to be sent through it, or can
-// never be deleted because of tasks that ended long ago.
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests when a broker connection counts as in use. A failure means that it can be deleted while
+// unfinished tasks need it, or that finished tasks block its deletion. The tests use the real
+// services, router, state machine and LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -100,6 +100,6 @@ test('a dead letter can go on as a message, through a connection that there is',
     refusalOf(fixture.ask('QueueService/RedriveDeadLetter', { taskId: 'a', overrides: { target } }))
   assert.match(await redrive(), /overrides\.target\.queue\.connection: there is no connection mq/)
   await fixture.ask('ConnectionService/CreateConnection', { connection })
-  // It has not failed: that is all that is wrong now.
+  // The only remaining error is that the task has not failed.
   assert.match(await redrive(), /^TASK_NOT_FAILED/)
 })

@@ -1,6 +1,5 @@
-// If this breaks: who looks for what happened is told that nothing did, or finds it twice, or in
-// another order (EVENTLIST-1).
-// A real router, machine and LevelDB.
+// Tests listing events, with a real router, state machine and LevelDB. A failure means that events
+// are missing, duplicated or out of order (EVENTLIST-1).
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -19,7 +18,7 @@ const shardCount = 2
 
 type Request = Parameters<ReturnType<typeof apiCodec<'ListEventsRequest'>>['encode']>[0]
 
-/** One shard that stands for two: each event is told of each. */
+/** Starts one shard that poses as two, so each event is reported twice. */
 async function start(t: TestContext) {
   const fixture = await ScheduleFixture.start(t)
   const { clock, local } = fixture.shard
@@ -35,7 +34,7 @@ async function start(t: TestContext) {
   type Answer = MessageOutputs['ListEventsResponse']
   const page = async (request: Request): Promise<Answer> =>
     (await service.list(codec.decode(codec.encode(request)), call)) as Answer
-  /** Every page; how many there may be at most. */
+  /** Reads all pages, up to a limit. */
   const list = async (request: Request): Promise<string[]> => {
     const told: string[] = []
     let pageToken = ''
@@ -59,7 +58,7 @@ function creation(id: string): Command {
 test('EVENTLIST-1: an event that few others are like is found, however many lie before it', async (t) => {
   const { list, create } = await start(t)
   await create('rare')
-  // More than one page looks at.
+  // Create more events than one page scans.
   for (let batch = 0; batch < 21; batch += 1) {
     await create(...Array.from({ length: 1_000 }, (_, i) => `other-${batch}-${i}`))
   }

@@ -1,6 +1,6 @@
-// If this breaks: who takes a stream of events up again misses what happened meanwhile, or what was
-// under way to it (EVENT-2).
-// A real router, machine and LevelDB; the reader takes what it wants, when it wants.
+// Tests event streams, with a real router, state machine and LevelDB, and a reader whose pace the
+// test controls. A failure means that a resumed stream misses events that were in flight or
+// happened during the break (EVENT-2).
 
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
@@ -19,7 +19,7 @@ interface Message {
   readonly resumeToken: string
 }
 
-/** A reader of a stream. While it is slow, it has no room for more until it says so. */
+/** A stream reader. While it is slow, it applies backpressure until the test releases it. */
 class Reader extends EventEmitter {
   readonly messages: Message[] = []
   readonly request = {} as WatchCall['request']
@@ -38,7 +38,7 @@ class Reader extends EventEmitter {
     return this.messages.flatMap(({ events }) => events.map((e) => `${e.shard} ${e.taskId}`))
   }
 
-  /** Where it would go on. */
+  /** The positions from which the stream would resume. */
   get positions(): Positions {
     return readToken(new Violations(), 'token', this.messages.at(-1)?.resumeToken ?? '')
   }
@@ -47,7 +47,7 @@ class Reader extends EventEmitter {
 const shardCount = 3
 const url = 'http://127.0.0.1:9/hook'
 
-/** One shard that stands for three: each event is told of each. */
+/** Starts one shard that poses as three, so each event is reported three times. */
 async function start(t: TestContext) {
   const fixture = await ScheduleFixture.start(t)
   const { clock, local } = fixture.shard
@@ -59,7 +59,7 @@ async function start(t: TestContext) {
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
-  // No heartbeat comes: what a token says is then what was told with it.
+  // Suppress heartbeats, so that a resume token covers only the events that were sent.
   const timers = new Set<object>()
   const quiet: Clock = {
     monotonicMs: () => clock.monotonicMs(),
@@ -96,7 +96,7 @@ test('a stream resumes after the last event sent, however it broke off', async (
   await until(() => first.events.length === 2)
   first.emit('cancelled')
   await over
-  // The third waited behind the others when the connection broke: its reader knows nothing of it.
+  // The third shard's event was still queued when the connection broke, so the reader never saw it.
   const untold = raftGroupsWithout(first)
   assert.equal(untold.length, 1)
   for (const shard of untold) assert.deepEqual(first.positions.get(shard), before.get(shard))

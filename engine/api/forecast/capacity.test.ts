@@ -1,4 +1,5 @@
-// If this breaks, one slow night makes the forecast warn of delays for a week.
+// Tests the forecast's estimate of throughput. A failure means that one slow night could cause
+// warnings about delays for a week.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks, the forecast draws other runs than will happen, is wrong about delays, shows one
-// tenant the work of another, or its what-if differs from the change that it stands for.
+// Tests the load forecast. A failure means that it predicts the wrong runs or delays, shows one
+// tenant another's work, or simulates a change differently from its real effect.
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks, the history counts something twice, shows a gap as a quiet night, shows a tenant
-// the work of another, or grows without bound.
+// Tests the history of task counts. A failure means that it counts something twice, shows missing
+// data as zero, shows one tenant another's work, or grows without bound.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -81,7 +81,7 @@ class Node {
     this.#listener = listener
   }
 
-  /** From a state that was flushed at this index. */
+  /** Starts the node from a state that was flushed at this log index. */
   start(appliedIndex: number): void {
     const write = async (before: Uint8Array[], records: Iterable<Uint8Array>): Promise<void> => {
       const all = [...before, ...records]

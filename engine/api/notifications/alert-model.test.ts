@@ -1,5 +1,5 @@
-// If this breaks: after some order of outages, failovers and changes to a rule, a channel is left
-// believing something that is no longer true.
+// Runs random sequences of outages, failovers and rule changes. A failure means that the last
+// notification that a channel received is no longer true.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

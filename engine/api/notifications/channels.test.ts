@@ -1,5 +1,6 @@
-// If this breaks: a message has a form that its destination refuses, a user's text becomes markup
-// or a header, a secret is shown, or a channel reaches a server that webhooks may not reach.
+// Tests the notification channels. A failure means that a destination rejects a message, a user's
+// text becomes markup or a header, a secret leaks, or a channel reaches a server that is forbidden
+// to webhooks.
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'

@@ -1,5 +1,5 @@
-// If this breaks: nobody is told of a problem, people are told too often, or they are told that a
-// problem is over when it is not.
+// Tests when alerts fire and resolve. A failure means that a problem is not reported, is reported
+// too often, or is wrongly reported as resolved.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -248,7 +248,7 @@ test("a held task is found late behind another queue's backlog", async (t) => {
   await f.addTask('late', 'small')
   await f.cluster.pass(0)
   const { machine } = f.cluster.shard.replica
-  // As the leader's scheduler does while the namespace is paused.
+  // Hold the tasks back, as the leader's scheduler does while the namespace is paused.
   for (const { key } of machine.takeReady(10_000)) machine.holdReady(key, 'default/')
   await f.addRule({ queue: 'small', lateTasks: {} })
   assert.deepEqual(await f.toldAfter(5 * minuteMs), [])

@@ -1,5 +1,5 @@
-// If this breaks: a rule that can never notify is accepted in silence, rules are lost from exports,
-// or an older node meets a record that it does not know.
+// Tests the service for notification rules. A failure means that a rule that can never fire is
+// silently accepted, exports omit rules, or an older node receives a record that it cannot read.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

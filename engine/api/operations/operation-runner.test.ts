@@ -1,5 +1,5 @@
-// If this broke: a bulk cancel that was accepted stops in the middle for ever after a failover,
-// does more than it was allowed to, or goes on after it was cancelled (OPERATION-1–OPERATION-3).
+// Tests the runner of bulk operations. A failure means that an operation never finishes after a
+// failover, exceeds its limit, or continues after it was cancelled (OPERATION-1–OPERATION-3).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -24,12 +24,12 @@ function request(changes: Partial<OperationRequest> = {}): OperationRequest {
   return { kind, namespace: 'default', details: {}, ...bounds, ...changes }
 }
 
-/** Numbers from 1 on as resources: changed once, in pages of three. */
+/** Fake resources, numbered from 1. Each is changed once, in pages of three. */
 class Numbers {
   readonly changed = new Set<number>()
   readonly count: number
   pages = 0
-  /** Rejects the next pages with these. */
+  /** The errors with which the next pages fail. */
   readonly failures: Error[] = []
 
   constructor(count: number) {
@@ -54,7 +54,7 @@ class Numbers {
   }
 }
 
-/** As it was accepted, or as a runner has left it. */
+/** Stores an operation, either newly accepted or with an earlier runner's progress. */
 function accept(
   store: SoloTable,
   asked: OperationRequest,
@@ -165,7 +165,7 @@ test('a page that failed is tried again, one that can not be done ends it', asyn
   const store = new SoloTable()
   const numbers = new Numbers(6)
   numbers.failures.push(new SchedulerError('NO_LEADER', 'later'))
-  // The data of one node, here or behind a call, says nothing about the operation.
+  // Damaged data on one node, local or remote, is no reason to fail the operation.
   numbers.failures.push(new Error('the state on disk is damaged'))
   numbers.failures.push(new SchedulerError('INTERNAL', 'the state on disk is damaged'))
   accept(store, request())

@@ -1,5 +1,5 @@
-// If this breaks: a bulk cancellation goes on after it was stopped, or reports fewer tasks than it
-// cancelled (OPERATION-4).
+// Tests stopping a bulk cancellation. A failure means that it continues, or reports fewer tasks
+// than it cancelled (OPERATION-4).
 // Run: slow
 // Covers: engine/api/operations engine/api/tasks/task-steps.ts
 

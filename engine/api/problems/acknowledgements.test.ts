@@ -1,5 +1,5 @@
-// If this breaks: an acknowledgement hides a problem that is new or worse, or people are paged for
-// one that they know of, or not for runs that never started.
+// Tests acknowledging problems. A failure means that a new or worse problem stays hidden, a known
+// problem pages people, or runs that never started page nobody.
 // Run: slow
 // Covers: engine/api/problems/ engine/api/notifications/
 

@@ -1,5 +1,5 @@
-// If this breaks: the list says that everything is fine while work is lost or stuck, tells of one
-// cause many times, or shows a caller what is not its own.
+// Tests the list of problems. A failure means that it misses lost or stuck work, reports one cause
+// many times, or shows a caller problems that it may not see.
 // Run: slow
 // Covers: engine/api/problems/ engine/scheduler/backlog/ engine/shard/stats/
 
@@ -202,7 +202,7 @@ test('a handler that no worker has, and a worker whose handlers hang', async (t)
   await p.f.ask('TaskService/CreateTask', { task: { target: { worker: { handler: 'sned' } } } })
   await p.f.cluster.pass(2 * minuteMs)
   const { machine } = p.f.cluster.shard.replica
-  // As the leader's matcher does.
+  // Hold the tasks back, as the leader's worker matcher does.
   for (const { key } of machine.takeWork(10))
     machine.holdReady(
       key,

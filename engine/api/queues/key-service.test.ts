@@ -1,6 +1,6 @@
-// If this breaks: a tenant that an operator has paused goes on, or is paused for ever; or a key
-// that has tasks is not seen.
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests listing and pausing a queue's keys. A failure means that a paused tenant's tasks still run
+// or never resume, or that a key with tasks is not listed. The tests use the real services, router,
+// state machine and LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -57,7 +57,7 @@ test('keys are listed with their tasks, whatever they wait for; not with what en
     ['b/with slash', '1', '0', '0'],
   ])
   await assert.rejects(pageOf(fixture, { queueId: 'none' }), { code: 'RESOURCE_NOT_FOUND' })
-  // The key moves with its task, and is told with it.
+  // When a task's key changes, the task is reported under the new key.
   const moved = {
     task: { taskId: 'a-4', concurrencyKey: 'c' },
     updateMask: { paths: ['concurrency_key'] },

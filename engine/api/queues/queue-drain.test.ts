@@ -1,5 +1,5 @@
-// If this breaks: a queue that should run empty takes tasks, or a client that repeats a call whose
-// answer was lost is told that its task is not there.
+// Tests draining queues. A failure means that a draining queue accepts new tasks, or rejects the
+// retry of a create that had already succeeded.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks: an operator is told otherwise of a queue than what it does.
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests a queue's life cycle and statistics. A failure means that the API's description of a queue
+// differs from its behaviour. The tests use the real services, router, state machine and LevelDB,
+// with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -65,7 +66,7 @@ test('stats: each task is counted where it is, and the oldest that waits is name
 
 test('a list in the full view has the statistics of each queue, page by page', async (t) => {
   const fixture = await start(t)
-  // More than one page of them.
+  // Create more than one page of queues.
   for (let i = 0; i < 100; i += 1) {
     await fixture.ask('QueueService/CreateQueue', { queue: { queueId: `a-${i}` } })
   }
@@ -99,7 +100,7 @@ test('stats of more due tasks than one look reads are in proportion', async (t) 
     await fixture.ask('TaskService/BatchCreateTasks', { tasks })
   }
   await fixture.pass(1_000)
-  // As replicas do with each entry: what is due is moved into the lanes.
+  // Move the due tasks into the fair queue, as replicas do after each entry.
   fixture.shard.replica.machine.collectDue(count)
   const { readyCount } = await statsOf(fixture)
   const share = Number(readyCount) / count
@@ -136,7 +137,7 @@ async function operated(fixture: ScheduleFixture, operationId: string): Promise<
   return state
 }
 
-// RESOURCE-4
+// Deleting a queue must not strand its tasks (RESOURCE-4).
 test('a queue with tasks that have not ended is deleted by force only', async (t) => {
   const fixture = await start(t)
   await create(fixture, 'waits')
@@ -151,7 +152,7 @@ test('a queue with tasks that have not ended is deleted by force only', async (t
   await assert.rejects(create(fixture, 'late'), /there is no queue mail/)
 })
 
-// RESOURCE-4
+// The queue is removed only after its tasks have ended (RESOURCE-4).
 test('by force: DRAINING at once, tasks are cancelled, then the queue is gone', async (t) => {
   const fixture = await start(t)
   const { nowMs } = fixture

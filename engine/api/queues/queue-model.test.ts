@@ -1,7 +1,7 @@
-// If this breaks: some order of pauses, purges, deletions, bounds and crashes makes a queue hold
-// what it should not, or lose what it should hold.
-// The real services, operations, trimmer, machine and LevelDB on virtual time, against a naive
-// model; the node crashes in between. QUEUE_CASES=200 runs longer, QUEUE_SEED=n other ones.
+// Compares a queue with a naive model through random pauses, purges, deletions, limits and crashes.
+// A failure means that the queue keeps or loses the wrong tasks. The test uses the real services,
+// operations, trimmer, state machine and LevelDB on virtual time. Set QUEUE_CASES=200 to run
+// longer, or QUEUE_SEED=n for other cases.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -22,9 +22,9 @@ interface Model {
   isDraining: boolean
   maxTasks: number
   maxCount: number
-  /** In the order of their creation. */
+  /** The tasks in order of creation. */
   readonly tasks: Map<string, { state: 'PENDING' | 'COMPLETED' | 'CANCELLED'; endedMs: number }>
-  /** Dedupe key → its holder, until it has ended. */
+  /** Maps each dedupe key to the unfinished task that holds it. */
   readonly keys: Map<string, string>
 }
 
@@ -153,7 +153,10 @@ async function remove(w: World): Promise<void> {
   Object.assign(model, { state: 'none', isDraining: false, maxTasks: 0, maxCount: 0 })
 }
 
-/** What is kept beyond its bound goes, the first made first; what has just ended waits a minute. */
+/**
+ * Deletes finished tasks beyond the limit, oldest first. A task that has just ended is kept for a
+ * minute.
+ */
 async function trim(w: World): Promise<void> {
   const { model, fixture } = w
   await fixture.shard.replica.flush()

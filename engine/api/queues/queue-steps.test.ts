@@ -1,5 +1,6 @@
-// If this breaks: a queue goes while tasks are in it that came late, and they wait for ever
-// (RESOURCE-4). Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests tasks that arrive while their queue is being deleted. A failure means that they outlive the
+// queue and wait forever (RESOURCE-4). The tests use the real services, router, state machine and
+// LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -26,7 +27,8 @@ test('a task that comes when its queue is DRAINING already goes with it', async 
     force: true,
   })
   const id = operation?.operationId ?? ''
-  // All that was there is cancelled; what a service has let pass before is committed only now.
+  // A create that passed validation earlier commits only after all existing tasks have been
+  // cancelled.
   const write = local.write.bind(local)
   local.write = async (...asked) => {
     local.write = write

@@ -1,4 +1,4 @@
-// If this breaks: nobody hears of a queue that stands still, or that a paused one goes on.
+// Checks that a stalled queue raises an alarm, and that the end of a timed pause emits an event.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

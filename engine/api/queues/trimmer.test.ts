@@ -1,6 +1,5 @@
-// If this breaks: finished tasks fill the disks although their queue says how many it keeps, or
-// what somebody still wanted to look at is gone.
-// Real shards over LevelDB, each led by a lone replica; the clock is moved by hand.
+// Tests the limit on how many finished tasks are kept. A failure means that they fill the disks, or
+// are deleted too early. The tests use real single-replica shards on LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -66,7 +65,7 @@ test('TRIM-1: a queue keeps the newest of all shards, however they lie', async (
   const { clock, shards, trimmer } = await startShards(t, 8)
   const ids: string[] = []
   for (let i = 0; i < 30; i += 1) {
-    // Most of them on one shard, as those with one ordering key are.
+    // Put most tasks on one shard, as a shared ordering key would.
     const at = i % 5 === 0 ? i % 3 : 2
     clock.pass(1)
     ids.push(`t${i}`)

@@ -1,4 +1,5 @@
-// If this fails, a new field is accepted during an upgrade, and an older node drops it.
+// Checks that new request fields wait for their feature level. Otherwise, a field could be accepted
+// during an upgrade and then dropped by an older node.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -20,7 +21,10 @@ const since = new Map([
   ['CreateWebhookSecretRequest.secret', 10],
 ])
 
-/** One node of level `heard` (0: not heard yet), in a cluster that is finalized at `finalized`. */
+/**
+ * Sends a request to a node that knows of level `heard` (0 if none yet), in a cluster that is
+ * finalized at `finalized`.
+ */
 function send(
   path: string,
   request: object,

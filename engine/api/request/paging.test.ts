@@ -1,5 +1,6 @@
-// If this breaks: a gRPC client refuses a page of large items, or a page that ends early loses or
-// repeats one. Real services; the events and audit records that they read are made up.
+// Tests the size limit of list pages, using real services with fabricated events and audit records.
+// A failure means that a page is too large for a gRPC client, or that a shortened page loses or
+// repeats an item.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
-// If a test in here breaks, an ordinary outage costs work, or one run that fails for reasons of its
-// own costs a schedule its later ones.
+// Tests retry policies and their defaults. A failure means that tasks give up during an ordinary
+// outage, or that one failing run blocks its schedule's later runs.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -27,7 +27,7 @@ test('a task that says nothing is tried soon after an outage ends, for days', as
   assert.ok((triedMs.at(-1) ?? 0) > 3 * dayMs - 10 * minuteMs)
   for (const [at, ms] of triedMs.entries()) {
     const beforeMs = triedMs[at - 1] ?? 0
-    // Never later after the end of an outage than it had lasted, nor than ten minutes.
+    // The wait after an outage is at most as long as the outage, and at most ten minutes.
     assert.ok(ms - beforeMs <= Math.min(10 * minuteMs, beforeMs + 2_000), `${beforeMs} to ${ms}`)
   }
 })
@@ -42,7 +42,7 @@ test('a run that holds up later ones is tried until the next one is due', async 
   const ages: Record<string, readonly [schedule: object, maxAgeMs: number]> = {
     minutely: [cron('* * * * *'), 10 * minuteMs],
     hourly: [cron('0 * * * *'), hourMs],
-    // Whatever day it is: the shortest way from one to the next.
+    // The limit is the shortest gap between two runs, regardless of today's weekday.
     weekdays: [cron('0 9 * * 1-5'), dayMs],
     monthly: [cron('0 2 15 * *'), defaultRetryPolicy.maxAgeMs],
     beside: [{ overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' }, defaultRetryPolicy.maxAgeMs],

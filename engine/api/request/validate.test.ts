@@ -1,5 +1,5 @@
-// If this breaks, nodes of two versions take the repetition of a request for another one, and
-// refuse it as REQUEST_REUSED.
+// Checks that request hashes are stable across versions. Otherwise, a node would mistake a retry
+// for a different request and reject it with REQUEST_REUSED.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

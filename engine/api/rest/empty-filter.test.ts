@@ -1,5 +1,5 @@
-// If this breaks: a script that writes the value of a variable into the filter of a bulk call
-// cancels every task when the variable is not set.
+// Checks that bulk calls reject a filter whose values are all empty. Otherwise, a script with an
+// unset variable would cancel every task.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

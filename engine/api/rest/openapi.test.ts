@@ -1,5 +1,5 @@
-// If this breaks, a client that was generated from /v1/openapi.json cannot be built, or it sends
-// and expects other things than the gateway does.
+// Tests /v1/openapi.json. A failure means that a client that is generated from it does not build,
+// or disagrees with the REST gateway.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,5 @@
-// If this breaks: a call of the API can not be reached over REST, or a path means another one.
+// Tests the REST routes. A failure means that an API method is unreachable, or that a path leads to
+// the wrong method.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -34,7 +35,7 @@ describe('REST paths', () => {
     assert.equal(routes.find('GET', path)?.route.method, 'TaskService/GetTask')
     assert.equal(routes.find('POST', `${path}:cancel`)?.route.method, 'TaskService/CancelTask')
     assert.equal(routes.find('POST', `${path}:nothing`), undefined)
-    // Ids may have a colon: only what is no method is part of one.
+    // Ids may contain a colon. The suffix belongs to the id unless it names a method.
     const found = routes.find('GET', `${path}:17`)
     assert.deepEqual([...(found?.values.values() ?? [])], ['default', 'report:17'])
     const cancel = routes.find('POST', `${path}:17:cancel`)

@@ -1,6 +1,6 @@
-// If this breaks: a bulk pause, resumption or deletion changes schedules that nobody meant, leaves
-// some out, or counts other than it does. Real services, machine and runner on a clock that the
-// tests move.
+// Tests pausing, resuming and deleting schedules in bulk, with the real services, state machine and
+// runner, and a manual clock. A failure means that an operation changes the wrong schedules, misses
+// some, or miscounts them.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -21,7 +21,7 @@ interface Answer {
   readonly operation: Operation
 }
 
-/** To its end. */
+/** Runs a bulk operation to completion. */
 async function bulk(fixture: ScheduleFixture, method: string, request: object): Promise<Operation> {
   const asked = fixture.ask<Answer>(`OperationService/${method}`, request)
   let ended: Operation | undefined
@@ -30,7 +30,7 @@ async function bulk(fixture: ScheduleFixture, method: string, request: object): 
   for (let turn = 0; turn < 200_000 && ended === undefined; turn += 1) {
     fixture.operate()
     await nextTurn()
-    // So slow that no page runs out of time on a busy machine.
+    // Advance the clock slowly, so that no page times out on a busy machine.
     fixture.shard.clock.pass(10)
     if (id === undefined) continue
     const get = { operationId: id }
@@ -54,7 +54,7 @@ async function all(fixture: ScheduleFixture, filter: object = {}): Promise<Told[
 const idsOf = (schedules: readonly Told[]): string[] =>
   schedules.map(({ scheduleId }) => scheduleId)
 
-/** Every third in the queue `old`, every second `even`. */
+/** Creates schedules. Every third is in the queue `old`, and every second is labelled `even`. */
 async function makeMany(fixture: ScheduleFixture, count: number): Promise<void> {
   await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'old' } })
   for (let i = 0; i < count; i += 1) {
@@ -89,7 +89,7 @@ test('pause and resume what the filter means, exactly, and say how many', async 
   assert.deepEqual(idsOf(paused), meant)
   for (const one of paused)
     assert.deepEqual([one.pause?.reason, one.pause?.until], ['moving', until])
-  // The same once more changes nothing (OPERATION-2); another end does.
+  // Repeating the pause changes nothing (OPERATION-2), but a different end time does.
   const again = await bulk(fixture, 'BulkPauseSchedules', pause)
   assert.deepEqual([again.succeededCount, again.unchangedCount], ['0', '3'])
   const longer = { ...pause, until: null }
@@ -109,7 +109,7 @@ test('pause and resume what the filter means, exactly, and say how many', async 
 test('delete page by page, the runs of what is deleted, too, and nothing else', async (t) => {
   const { fixture } = await start(t)
   await makeMany(fixture, 12)
-  // More runs at once than a record names.
+  // Produce more concurrent runs than a schedule's record can list.
   await fixture.pass(130 * minuteMs)
   const catchup = { mode: 'CATCHUP_MODE_ALL', maxCatchupRuns: 10_000 }
   const scheduleId = 's-busy'

@@ -1,5 +1,5 @@
-// If this breaks: options that cannot do what they say are taken without a word, or sound ones are
-// warned of. test-cluster/pairs has the pairs that fit into its minute and a half.
+// Checks that conflicting schedule options cause a warning, and that valid ones do not.
+// test-cluster/pairs covers the combinations whose effect shows within its 90 seconds.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a schedule that is to make up all missed runs makes up one, or a program that
-// restarts during a pause loses the runs that the resume was to catch up with.
+// Tests catching up on missed runs. A failure means that only one missed run happens when all
+// should, or that a program that restarts during a pause loses the missed runs.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: during an upgrade a daily schedule runs twice a day or not at all, when its shard
-// is led by one version and then by the other; or an upgrade moves it by an hour.
+// Tests intervals of whole days across an upgrade. A failure means that a daily schedule runs twice
+// or not at all when leadership moves between versions, or that it shifts by an hour.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks: an expression copied from elsewhere is taken for other days, or a schedule that
-// was taken before can not be changed any more.
+// Tests the validation of schedule definitions. A failure means that an expression copied from
+// another system selects the wrong days, or that a previously accepted schedule can no longer be
+// updated.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -11,7 +12,7 @@ import { get, make, start } from '../testing/schedule-requests.ts'
 
 const quartz = '0 0 9 ? * 2-6'
 
-/** Changes the spec of schedule `s` as an older build would have taken it. */
+/** Changes the spec of schedule `s` without validation, as if an older version had accepted it. */
 async function storeUnchecked(fixture: ScheduleFixture, changes: object): Promise<void> {
   const { machine } = fixture.shard.replica
   const schedule = machine.readSchedule('default/s')
@@ -110,7 +111,7 @@ test('instances that start together can all create or update one schedule', asyn
   const all = { isOpen: true }
   const settled = Promise.all(calls).finally(() => (all.isOpen = false))
   settled.catch(() => {})
-  // The losers pause before they try again.
+  // The calls that lost the race pause before they retry.
   while (all.isOpen) await fixture.pass(20)
   await settled
   assert.equal(fixture.shard.replica.machine.readSchedule('default/s')?.version, 3)

@@ -1,6 +1,6 @@
-// If this breaks: a pause, a manual run or an outage makes other runs than the policies say.
-// Real services, router, machine and LevelDB, and the leader's scheduler about schedules, on a
-// clock that the tests move.
+// Checks that pauses, manual runs and outages produce the runs that a schedule's policies specify.
+// The tests use the real services, router, state machine and LevelDB, with a manual clock. They
+// also run the leader's planning of schedules.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -37,7 +37,7 @@ test('every occurrence of a pause is a SKIPPED one, also before it is over', asy
     '2: SKIPPED PAUSED',
     '1: READY',
   ])
-  // It resumes by itself, long before anybody looks.
+  // The schedule resumes automatically, long before the next query.
   await fixture.pass(60 * minuteMs)
   const all = await occurrences(fixture, startMs)
   assert.equal(all.length, 63)
@@ -45,7 +45,7 @@ test('every occurrence of a pause is a SKIPPED one, also before it is over', asy
   const { state, stats } = await get(fixture)
   assert.equal(state, 'SCHEDULE_STATE_ACTIVE')
   assert.deepEqual(stats.skipped[0], { reason: 'SKIP_REASON_PAUSED', count: '59' })
-  // Small pages bring the same; ranges are taken apart alike.
+  // Small pages return the same occurrences, even where they split a skipped range.
   assert.deepEqual(await occurrences(fixture, startMs, { pageSize: 7 }), all)
   const window = { from: at(startMs + 5 * minuteMs), until: at(startMs + 9 * minuteMs) }
   assert.deepEqual(await occurrences(fixture, startMs, { nominalTime: window, pageSize: 3 }), [
@@ -96,7 +96,7 @@ test('after a resumption the next run is told, not one of the pause', async (t) 
   await fixture.pass(10 * minuteMs + 30_000)
   const request = { scheduleId: 's' }
   const { schedule } = await fixture.schedules<{ schedule: Told }>('ResumeSchedule', request)
-  // Before the leader has put the ten of the pause on record.
+  // The leader has not yet recorded the ten occurrences that fell into the pause.
   const next = [at(startMs + 11 * minuteMs)]
   assert.deepEqual(JSON.stringify(schedule.nextTimes), JSON.stringify(next))
   assert.deepEqual(JSON.stringify([schedule.nextRunTime]), JSON.stringify(next))

@@ -28,7 +28,10 @@ const overlaps: readonly OverlapPolicy[] = [
 ]
 
 interface World extends RunWorld {
-  /** These may lie in a skipped range, which shows again when their own record is gone. */
+  /**
+   * The backfilled times. They may be inside a skipped range, which reappears once their own record
+   * is deleted.
+   */
   readonly backfilled: Set<number>
 }
 
@@ -56,7 +59,7 @@ function policyOf(prng: Prng): SchedulePolicy {
   }
 }
 
-/** As a client says it. */
+/** Builds the schedule as a client would send it. */
 function definitionOf(policy: SchedulePolicy, everyMs: number): object {
   return {
     scheduleId,
@@ -116,7 +119,7 @@ async function resume({ prng, model, fixture }: World): Promise<void> {
   model.resume(fixture.nowMs, { catchUp, isManual: true })
 }
 
-/** Beside the times of the schedule, so that none of them is taken. */
+/** Triggers a manual run at a time that does not collide with a regular occurrence. */
 async function trigger({ prng, model, fixture }: World): Promise<void> {
   const overlap = prng.pick(overlaps)
   const nominalMs = fixture.nowMs - (fixture.nowMs % 10_000) - prng.pick([1, 2, 998])
@@ -137,7 +140,7 @@ async function change({ prng, model, fixture }: World): Promise<void> {
   model.redefine(policy, everyMs, fixture.nowMs, everyMs === model.everyMs)
 }
 
-/** What is no matter of times changes none. */
+/** Updates only the description, which must not affect any run time. */
 async function describeIt({ prng, model, fixture }: World): Promise<void> {
   const schedule = { scheduleId, description: `d${prng.range(0, 9)}` }
   await fixture.schedules('UpdateSchedule', {
