@@ -42,7 +42,7 @@ export function verifyOffline(
       const say = (message: string): void => out.verbose(message)
       return tools.verifyByRestoring({ source, s3, secrets, manifest, identities, scratch, say })
     })
-    // A reader without the right to write has verified the backup all the same.
+    // The user may only have read access to the location. The verification has still succeeded.
     await tools.noteVerified(source, id, Date.now()).catch((error: unknown) => {
       out.note(`the verification was not recorded: ${errorMessage(error)}`)
     })
@@ -77,13 +77,16 @@ export async function openSource(options: SourceOptions) {
   const s3 = config?.backup.s3 ?? { addressing: 'path' }
   const { identity } = options
   const identities = identity === undefined ? undefined : tools.readIdentities(identity)
-  // What is restored holds secrets in task headers: keep other users out.
+  // Restored task headers may contain secrets, so other users must not be able to read the files.
   process.umask(0o077)
   const source = tools.openBackupStore(location, s3)
   return { tools, source, s3, identities, config }
 }
 
-/** Of the configuration's cluster, if there is one. A damaged manifest is an error, not skipped. */
+/**
+ * Finds the newest complete backup. If a configuration was given, only the backups of its cluster
+ * count. A damaged manifest causes an error instead of being skipped.
+ */
 async function newestId(opened: Awaited<ReturnType<typeof openSource>>): Promise<string> {
   const { tools, source, config } = opened
   const clusterName = config?.cluster.name
@@ -95,7 +98,10 @@ async function newestId(opened: Awaited<ReturnType<typeof openSource>>): Promise
   throw new Error(`there is no complete backup${whose} at ${source.location}`)
 }
 
-/** The directory holds decrypted data, so it is removed on a signal too. */
+/**
+ * Calls `use` with a new temporary directory and removes it afterwards. The directory holds
+ * decrypted data, so it is also removed if a signal ends the process.
+ */
 export async function withScratch<T>(
   parent: string,
   use: (scratch: string) => Promise<T>,

@@ -1,4 +1,5 @@
-// `schedctl backup restore`. It runs without a session: the new cluster does not exist yet.
+// `schedctl backup restore` writes a backup into a node's data directory. Unlike most commands, it
+// does not connect to a cluster, because the new cluster does not exist yet.
 
 import { tmpdir, userInfo } from 'node:os'
 import { createInterface } from 'node:readline'
@@ -36,15 +37,15 @@ export function registerRestore(backup: Command): void {
     .requiredOption('-c, --config <file>', 'configuration of the node that will be started')
     .option('-i, --identity <file>', 'private age key that opens an encrypted backup')
     .option('--to <time>', 'restore to this time (default: the end of the archive)')
-    .option('--no-archive', 'restore the backup alone')
+    .option('--no-archive', 'restore only the backup, without replaying the log archive')
     .option('--paused', 'deliver nothing until "schedctl cluster resume"')
-    .option('--stopped-at <time>', 'the old cluster delivered nothing after this time')
+    .option('--stopped-at <time>', 'time after which the old cluster delivered nothing')
     .option('--expire-overdue <time>', 'expire tasks due between the backup and this time')
     .option('--without-secrets', 'restore although the key of the secrets is lost')
     .option('--if-empty', 'succeed without restoring if the data directory has data')
-    .option('--confirm', 'say what is lost, overdue and may repeat, and ask before going on')
+    .option('--confirm', 'show what is lost, overdue or may run again, then ask for confirmation')
     .option('--dry-run', 'restore into a scratch node, and only report')
-    .option('--scratch <directory>', 'where that node goes (default: the temporary directory)')
+    .option('--scratch <directory>', 'directory for --dry-run (default: the temporary directory)')
     .addHelpText(
       'after',
       '\nWithout an id, it takes the newest backup. Give the cluster a new name, and run this\n' +
@@ -130,7 +131,7 @@ function printOutlook(outlook: Outlook, { expireOverdue }: RestoreOptions): void
   for (const id of lackedKeys) print(`  warning:    secrets under the key ${id} can not be opened`)
 }
 
-/** The end of the input is a no. */
+/** Asks the user whether to continue, and throws unless the answer is yes. EOF counts as no. */
 async function confirm(): Promise<void> {
   process.stdout.write('Restore so? [y/N] ')
   const lines = createInterface({ input: process.stdin })
@@ -151,7 +152,10 @@ function printResult(restored: Restored, nodeCount: number, { paused }: RestoreO
   )
 }
 
-/** A container's user may have no name. */
+/**
+ * Identifies who runs the restore. It falls back to the uid, because a user in a container may have
+ * no name.
+ */
 function localUser(): string {
   try {
     return `local:${process.env['SUDO_USER'] ?? userInfo().username}`
@@ -160,7 +164,10 @@ function localUser(): string {
   }
 }
 
-/** Accepts absolute times only: "now" would differ from node to node. */
+/**
+ * Parses an absolute time. A relative time such as "now" is refused, because every node runs its
+ * own restore and all of them must use the same time.
+ */
 function sameTime(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   const reading = readTime(text)

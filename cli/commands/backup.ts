@@ -1,4 +1,5 @@
-// `schedctl backup …`. What needs no running cluster is in backup-offline.ts and backup-restore.ts.
+// `schedctl backup …`. The parts that work without a running cluster are in backup-offline.ts and
+// backup-restore.ts.
 
 import { bytes } from '../views/cluster-kinds.ts'
 import { command } from '../session/command.ts'
@@ -14,7 +15,7 @@ const locationHelp = 'directory or s3://BUCKET/PREFIX (default: backup.location)
 const identityHelp = 'private age key that opens an encrypted backup'
 const locationOption = { '-d, --location <location>': locationHelp }
 const configOption = {
-  '-c, --config <file>': "a node's configuration: read the location from here, without a cluster",
+  '-c, --config <file>': 'read the backups directly, using this node configuration',
 }
 
 const backupKind: MessageKind = {
@@ -62,7 +63,7 @@ export const backupCommands = [
     options: {
       ...locationOption,
       ...configOption,
-      '--offline': 'read the location from here, without a cluster or a configuration',
+      '--offline': 'read --location directly, without a cluster or a configuration',
     },
     examples: ['backup list', 'backup list -c /etc/schedd/schedd.yaml'],
     run({ list, out }, options) {
@@ -79,7 +80,7 @@ export const backupCommands = [
       ...configOption,
       '-i, --identity <file>': identityHelp,
       '--scratch <directory>': 'where the scratch node goes (default: the temporary directory)',
-      '--offline': 'read the location from here, without a cluster or a configuration',
+      '--offline': 'read --location directly, without a cluster or a configuration',
       ...flags.wait,
       ...flags.requestId,
     },

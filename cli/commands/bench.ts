@@ -10,7 +10,7 @@ import { clientSecurity, openClient, type Session } from '../session/session.ts'
 import { durationOf } from '../input/times.ts'
 import { numberOf } from '../input/values.ts'
 
-/** Modest, because the cluster may be in use; `npm run bench` is the stress test. */
+/** The limit is low because the cluster may be in use. For a stress test, use `npm run bench`. */
 const perSecondMax = 5_000
 const forMsMax = 600_000
 const payloadBytesMax = 65_536
@@ -41,7 +41,7 @@ async function bench(session: Session, options: Options<typeof benchOptions>): P
     `namespace ${namespace}: ${perSecond} tasks a second for ${seconds} s, run by this process; ` +
       'deleted afterwards. Ctrl-C ends it and cleans up.',
   )
-  // A separate client, because the cleanup has to work after Ctrl-C.
+  // Ctrl-C aborts the session's calls, so the test needs its own client to clean up afterwards.
   const security = clientSecurity(session.settings)
   const client = await openClient({ ...session.settings, namespace })
   let isInterrupted = false

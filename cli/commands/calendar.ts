@@ -20,13 +20,20 @@ export const calendarCommands = [
     ],
   }),
   standard.update({ sampleOption: '--day', sampleClear: 'day,weekday' }),
-  command({ usage: 'refresh <id>', summary: 'read the subscribed file now', run: refresh }),
+  command({
+    usage: 'refresh <id>',
+    summary: 'fetch the subscribed iCalendar file now',
+    run: refresh,
+  }),
   standard.get(),
   standard.list(),
   standard.delete({ summary: 'delete a calendar that no schedule uses' }),
 ]
 
-/** A file that cannot be read is only a warning: the calendar exists, and the server retries. */
+/**
+ * Prints the outcome of a change to a calendar. If the server cannot read the iCalendar URL, that
+ * is only a warning, because the calendar is stored and the server will retry.
+ */
 async function report(
   { done, out }: Session,
   calendar: MessageOutputs['Calendar'] | null,
@@ -41,7 +48,10 @@ async function report(
   else if (readPending) out.note(`${icsUrl} is still being read: see "calendar get"`)
 }
 
-/** Any update makes the server read the file, so this sets the same URL again. */
+/**
+ * Makes the server fetch the iCalendar file again. Every update has that effect, so this sets the
+ * URL to its current value.
+ */
 async function refresh(session: Session, _: object, calendarId: string): Promise<void> {
   const { call, namespace } = session
   const current = await call('GetCalendar', { namespace, calendarId })

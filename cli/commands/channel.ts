@@ -1,4 +1,4 @@
-// `schedctl channel …`: where notifications are sent.
+// `schedctl channel …` manages channels, which are the destinations of notifications.
 
 import { findChoosablePart, offeredFields } from '#proto/fields'
 import { msOf } from '../input/times.ts'
@@ -103,7 +103,7 @@ function findSecretName(kind: string): string {
 function assertOptionsFitKind(kind: string, options: GivenOptions): void {
   for (const field of offeredFields('NotificationChannel')) {
     const owner = findChoosablePart(field) ?? kind
-    // All kinds share the option of the secret.
+    // `--secret-file` is valid for every kind of channel.
     if (owner === kind || field.syntax === 'secret' || !(optionKey(field) in options)) continue
     const why = `this channel is of the kind ${kind}`
     throw new UsageError(`--${field.option} is an option of ${owner} channels`, why, 'leave it out')

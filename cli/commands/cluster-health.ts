@@ -1,5 +1,5 @@
-// `schedctl cluster health`: the health checks on the cluster status, with an exit code for
-// scripts.
+// `schedctl cluster health` runs a list of checks on the cluster's status, and sets an exit code
+// for scripts. Operators use its `--wait` between the steps of a rolling restart.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MessageOutputs } from '#proto'
@@ -10,15 +10,17 @@ import type { Session } from '../session/session.ts'
 import { durationOf, formatDuration, msOf } from '../input/times.ts'
 import { noteProblems } from './problems.ts'
 
-/** A replica catches up with this many entries in a moment. */
+/**
+ * A replica that is at most this many log entries behind is healthy, since it catches up quickly.
+ */
 const lagMax = 10_000
-/** Clocks further apart than this are wrong. */
+/** A node whose clock is off by more than this fails the clock check. */
 const clockOffsetMsMax = 200
 /** A shard whose clock lags by more than this needs attention. */
 const shardLateMsMax = 5_000
 const diskFreeMin: number = 2 ** 30
 const pollMs = 500
-/** More shards with the same problem are counted instead of named. */
+/** If more shards than this have the same problem, only their number is printed. */
 const shardsNamedMax = 3
 
 type Status = MessageOutputs['GetClusterStatusResponse']
@@ -26,13 +28,13 @@ type Node = Status['nodes'][number]
 
 interface Check {
   readonly about: string
-  /** Empty if the check passes. */
+  /** The reasons why the check fails. The list is empty if it passes. */
   readonly problems: readonly string[]
-  /** Printed if the check passes. */
+  /** The text that is printed if the check passes. */
   readonly summary: string
-  /** Printed, but they neither fail the check nor prolong --wait. */
+  /** Warnings are printed, but they neither fail the check nor prolong --wait. */
   readonly warnings?: readonly string[]
-  /** Nodes of which the check knows nothing, so that `summary` does not speak for them. */
+  /** The nodes that could not be checked. `summary` does not apply to them. */
   readonly unknown?: readonly Node[]
 }
 
@@ -62,7 +64,7 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
     const checks = status === undefined ? [] : checksOf(status)
     const isHealthy = status !== undefined && checks.every(({ problems }) => problems.length === 0)
     if (status === undefined || (!isHealthy && !isLast)) {
-      // Once for each check, so that a long wait is explained without filling the screen.
+      // Report each failing check once, which explains a long wait without filling the screen.
       const { about, problems } = checks.find((check) => check.problems.length > 0) ?? noAnswer
       if (!reported.has(about)) out.note(`waiting: ${problems[0]}`)
       reported.add(about)
@@ -77,7 +79,10 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
   }
 }
 
-/** A healthy cluster says nothing of its tasks. The check does not fail with this remark. */
+/**
+ * Prints a note if a namespace has problems, since tasks can fail in a healthy cluster too. The
+ * note does not affect the exit code.
+ */
 async function noteTasks(session: Session): Promise<void> {
   const request = { namespace: '-', pageSize: 1 }
   const answer = await session.call('ListProblems', request).catch(() => undefined)
@@ -108,7 +113,7 @@ function checksOf(status: Status): readonly Check[] {
   const down = nodes.filter(({ alive }) => !alive)
   return [
     majorities(status),
-    replicas(status),
+    checkReplicas(status),
     {
       about: 'nodes',
       summary: `all ${nodes.length} are up`,
@@ -119,13 +124,16 @@ function checksOf(status: Status): readonly Check[] {
     },
     versions(status),
     clocks(status),
-    // Only warnings: --wait has to pass between the restarts that roll out access control.
+    // These are only warnings, because --wait has to pass between the restarts that roll out access
+    // control.
     ...warned('access', status.accessWarnings),
-    // Only warnings: a cluster on too few machines can still be upgraded node by node.
+    // These are only warnings, because a cluster on too few machines can still be upgraded node by
+    // node.
     ...warned('machines', status.placementWarnings),
-    // Only warnings: a restart may be what mends them.
+    // These are only warnings, because fixing the backups may itself require a rolling restart.
     ...warned('backups', status.backupWarnings),
-    // Not a problem: --wait has to pass between the restarts of a paused cluster.
+    // A pause does not fail the check, because --wait has to pass between the restarts of a paused
+    // cluster.
     ...(status.paused ? [{ about: 'dispatch', summary: pauseText(status), problems: [] }] : []),
     disks(status),
   ]
@@ -153,13 +161,16 @@ function disks({ nodes, warnings }: Status): Check {
   }
 }
 
-/** An upgrade under way passes, because it uses --wait between nodes. */
+/**
+ * Checks the nodes' versions. Mixed versions pass, because a rolling upgrade runs --wait after each
+ * node.
+ */
 function versions({ nodes, clusterVersion: inForce }: Status): Check {
   const about = 'versions'
   const running = nodes.filter(({ alive }) => alive)
   const all = versionsOf(running)
   const unknown = nodes.filter(({ alive }) => !alive)
-  // A node that is too old is refused, and so counts as down.
+  // Include the nodes that are down: the cluster refuses a node that is too old, so it looks down.
   const problems = nodes
     .filter(({ version }) => version !== '' && compareVersions(version, inForce) < 0)
     .map(
@@ -201,7 +212,7 @@ function pauseText({ pause }: Status): string {
 function majorities(status: Status): Check {
   const lost = groupsOf(status).filter(({ available }) => !available)
   const down = status.nodes.filter(({ alive }) => !alive)
-  // Most such outages pass, so the forced recovery, which can lose data, is left to the manual.
+  // Most such outages are temporary, so do not suggest a forced recovery, which can lose data.
   const remedy = (group: (typeof lost)[number]): string => {
     const voters = group.replicas.filter(({ role }) => role !== 'REPLICA_ROLE_LEARNER')
     const silent = voters.filter(({ nodeId }) => down.some((node) => node.nodeId === nodeId))
@@ -220,12 +231,13 @@ function majorities(status: Status): Check {
   }
 }
 
-function replicas(status: Status): Check {
+function checkReplicas(status: Status): Check {
   const wanted = status.nodes.length === 1 ? 1 : status.replicationFactor
   // A node that is down is reported once, under "nodes", and not for each of its replicas.
   const down = new Set(status.nodes.filter(({ alive }) => !alive).map(({ nodeId }) => nodeId))
   const groups = groupsOf(status)
-  // Nodes beyond the metadata group's voters are learners by design.
+  // Shard 0 is the metadata group. It is on every node, as a voter or a learner, so the replication
+  // factor does not apply to it.
   const few = groups.filter(({ shardId, replicas: all }) => shardId !== 0 && all.length < wanted)
   const found = groups.flatMap(({ shardId, replicas: all }) =>
     all
@@ -253,7 +265,7 @@ function replicas(status: Status): Check {
 
 type Replica = Status['shards'][number]['replicas'][number]
 
-/** Empty for a healthy replica. */
+/** Describes what is wrong with a replica, or returns an empty string if it is healthy. */
 function problemOf(shardId: number, replica: Replica): string {
   const { alive, role, lagEntries, installingSnapshot } = replica
   if (!alive) return 'not answering'

@@ -64,7 +64,8 @@ export const clusterCommands = [
       'Until then every node can be rolled back; this cannot be undone.\n' +
       'It is refused while a node is down or runs an older version.',
     async run({ call, write, out }, { to }) {
-      // Without a version, a node of 0.1.0 would finalize the oldest one instead of refusing.
+      // Always send a version. Given none, a node that runs 0.1.0 would finalize the oldest version
+      // in the cluster instead of refusing.
       const version = to ?? versionsOf((await call('GetClusterStatus', {})).nodes).at(-1) ?? ''
       const response = await write('FinalizeUpgrade', { version })
       if (await out.document(await jsonOf('FinalizeUpgradeResponse', response))) return

@@ -29,7 +29,8 @@ const fileOptions = {
     ...repeatable('YAML or JSON files, applied together; - for stdin'),
     isRequired: true,
   },
-  '--prune <labels>': 'delete unlisted resources that have these labels and a kind in the files',
+  '--prune <labels>':
+    'delete unlisted resources with these labels, of the kinds that the files use',
   '--max-deletions <count>': 'refuse to delete more than this many (default: 10)',
 } as const
 

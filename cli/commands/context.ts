@@ -1,4 +1,5 @@
-// `schedctl context …` and `schedctl config view`: named settings and where values come from.
+// `schedctl context …` manages contexts, which are named sets of global options such as endpoints.
+// `schedctl config view` shows the effective settings and where each comes from.
 
 import { resolve } from 'node:path'
 import { command } from '../session/command.ts'
@@ -59,7 +60,7 @@ async function use({ out }: Session, _: object, name: string): Promise<void> {
   out.line(`context/${name} is the current one`)
 }
 
-/** Settings that were not given keep their stored values. */
+/** Saves the given global options in a context. Its other settings keep their stored values. */
 async function set(session: Session, _: object, name: string): Promise<void> {
   const flags = session.parsed.optsWithGlobals<GlobalFlags>()
   if (!/^[A-Za-z0-9_.-]{1,63}$/.test(name)) {
@@ -96,7 +97,10 @@ async function set(session: Session, _: object, name: string): Promise<void> {
   session.out.note(`"schedctl context use ${name}" makes it the current one`)
 }
 
-/** Absolute, because a context is used from any working directory. */
+/**
+ * Makes a path absolute, because a context can be used from any working directory. The special
+ * value "system" is kept as it is.
+ */
 function pathOf(file: string | undefined): string | undefined {
   return file === undefined || file === 'system' ? file : resolve(file)
 }

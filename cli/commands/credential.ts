@@ -8,7 +8,10 @@ import { StandardCommands } from './standard-commands.ts'
 
 const standard = new StandardCommands('Credential', credentialKind)
 
-/** The other kinds are chosen by the option of one of their fields, such as `--basic <user>`. */
+/**
+ * Only a bearer token needs a flag to select its kind. The other kinds are selected by an option
+ * that sets one of their fields, such as `--basic <user>`.
+ */
 const bearerOption = { '--bearer': 'a bearer token' }
 
 export const credentialCommands = [
@@ -37,7 +40,7 @@ export const credentialCommands = [
   standard.get({ summary: 'show a credential, without its secret' }),
   standard.list(),
   standard.delete({
-    summary: 'delete a credential that no channel names; deliveries that use it will fail',
+    summary: 'delete a credential that no channel uses; deliveries that use it will fail',
   }),
 ]
 
@@ -48,7 +51,10 @@ function findKind(options: GivenOptions): string | undefined {
   throw new UsageError(`${both} are two kinds`, 'a credential has one', 'give one of them')
 }
 
-/** If the options name a kind, the material of the credential is replaced as a whole. */
+/**
+ * Builds a credential from the options. If they name a kind, an update replaces all of the
+ * credential's authentication data.
+ */
 async function readCredential(options: GivenOptions): Promise<Definition> {
   const kind = findKind(options) ?? 'none'
   const given = { secretFile: '-', ...options }

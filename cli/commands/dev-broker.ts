@@ -25,7 +25,10 @@ export interface DevMessage {
   readonly dueMs: number
 }
 
-/** Undefined if `redis-server` is not installed or does not start. */
+/**
+ * Starts Redis and registers it with the cluster. Returns undefined if `redis-server` is not
+ * installed or does not start.
+ */
 export async function startDevBroker(options: {
   readonly client: SchedulerClient
   readonly onMessage: (message: DevMessage) => void
@@ -33,7 +36,7 @@ export async function startDevBroker(options: {
   const port = await freePort()
   const args = ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no']
   const server = spawn('redis-server', args, { stdio: 'ignore' })
-  // A terminal's Ctrl-C reaches it too, so it may have ended before `stop`.
+  // Ctrl-C in a terminal also reaches Redis, which may then exit before `stop` is called.
   const closed = new Promise((resolve) => server.once('close', resolve))
   const isSpawned = await once(server, 'spawn').then(Boolean, () => false)
   if (!isSpawned) return undefined
@@ -73,7 +76,7 @@ async function connected(client: SchedulerClient, port: number): Promise<boolean
   return false
 }
 
-/** Uses `redis-cli`, which ships with the server: one process per message. */
+/** Follows the demo's stream by running `redis-cli`, which ships with Redis, once per message. */
 function readMessages(
   port: number,
   onMessage: (message: DevMessage) => void,
@@ -110,7 +113,7 @@ function readMessages(
   }
 }
 
-/** `{"demo": [["1-0", ["idempotency-key", "…", …]]]}` */
+/** Parses a reply to XREAD, such as `{"demo": [["1-0", ["idempotency-key", "…", …]]]}`. */
 function entryOf(text: string): { readonly id: string; readonly message: DevMessage } | undefined {
   if (text === '') return undefined
   const streams = JSON.parse(text) as Record<string, readonly [string, readonly string[]][]>

@@ -7,7 +7,9 @@ import { styleText } from 'node:util'
 import { SchedulerClient, type TaskInput, Worker } from '#sdk'
 import { type DevBroker, startDevBroker } from './dev-broker.ts'
 
-/** Tasks of the demo, one due every two seconds, for each kind of target in turn. */
+/**
+ * The demo creates this many tasks. They are due two seconds apart and rotate through the targets.
+ */
 const taskCount = 9
 const taskGapMs = 2_000
 const scheduleId = 'demo-every-5s'
@@ -15,7 +17,10 @@ const scheduleEveryMs = 5_000
 /** The endpoint that schedctl uses by default. */
 const defaultEndpoint = '127.0.0.1:7400'
 
-/** The header and the dashboard's address are repeated, so that they stay on screen. */
+/**
+ * The table's header and the dashboard's address are repeated after this many rows, so that they
+ * stay on screen.
+ */
 const rowsPerHead = 15
 
 export interface DemoOptions {
@@ -26,7 +31,10 @@ export interface DemoOptions {
   readonly pid: number | undefined
 }
 
-/** What it starts goes onto `started`, so that the caller can end it even if a later step fails. */
+/**
+ * Starts the demo. Every server and client is registered in `started`, so that the caller can stop
+ * them even if a later step fails.
+ */
 export async function runDemo(options: DemoOptions, started: AsyncDisposableStack): Promise<void> {
   const { say, receiverPort, endpoints } = options
   const url = `http://127.0.0.1:${receiverPort}/hook`
@@ -61,7 +69,7 @@ export async function runDemo(options: DemoOptions, started: AsyncDisposableStac
       : `a Redis listens on 127.0.0.1:${broker.port}, for tasks that end as messages`,
   )
   say(`registered ${taskCount} tasks, the first due in ${taskGapMs / 1_000} s`)
-  say(`the task ${groupId} runs when its three children are over`)
+  say(`the task ${groupId} runs when its three children have finished`)
   say(
     existed
       ? `the schedule "${scheduleId}" from an earlier run continues`
@@ -93,7 +101,10 @@ async function createTasks(
   if (failed?.error !== undefined) throw failed.error
 }
 
-/** Returns its id, which is short enough for those of its children to fit their column. */
+/**
+ * Creates a parent task with three children, and returns its id. The id is short so that the
+ * children's ids, which are derived from it, fit their column.
+ */
 async function createGroup(client: SchedulerClient, url: string): Promise<string> {
   const taskId = `all-${Math.floor(Date.now() / 1_000)
     .toString(36)
@@ -145,13 +156,13 @@ function nextSteps(
   ]
 }
 
-/** As it is typed in a checkout, in an npm project, or with a system package. */
+/** Returns how the user runs schedctl: from a checkout, an npm project or a system package. */
 function schedctlCommand(): string {
   if (extname(import.meta.filename) === '.ts') return 'bin/schedctl'
   return process.env['npm_command'] === undefined ? 'schedctl' : 'npx schedctl'
 }
 
-/** Fits 80 columns, of which the dispatch delay takes the last nine. */
+/** The widths of the table's columns. They leave nine of 80 characters for the dispatch delay. */
 const widths = [14, 9, 37, 9, 0] as const
 
 function row(cells: readonly string[]): string {

@@ -7,9 +7,12 @@ import { jsonOf } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import { optionalSpan, timestampOf, zoneOf } from '../input/times.ts'
 
-/** Of a chart that does not go to a terminal. */
+/** The width of the chart when the output is not a terminal. */
 const columnsDefault = 100
-/** While it is still counting, the cluster answers each call after two seconds. */
+/**
+ * The maximum number of calls for one forecast. While the cluster is still counting tasks, it
+ * answers each call after two seconds with a partial result.
+ */
 const asksMax = 15
 
 const forecastOptions = {
@@ -17,13 +20,14 @@ const forecastOptions = {
   '--step <duration>': 'length of a step, in whole minutes (default: 1m)',
   '--queue <queue>': 'only this queue',
   '-A, --all-namespaces': 'all namespaces together',
-  '--late-after <duration>': "a longer delay is late (default: the queue's overdue-after, or 1m)",
+  '--late-after <duration>':
+    "delay that counts as late (default: the queue's overdue-after, or 1m)",
   '--at <time>': 'show what is due in this step in place of the peak',
   '--tz, --time-zone <name>': 'zone of the times shown, and of --at (default: the local one)',
-  '--jitter <duration>': 'what if the schedules had this jitter',
-  '--cron <expression>': 'what if they had this cron expression',
-  '--schedule <id>': repeatable('the what-if is about this schedule'),
-  '--times <times>': 'the what-if is about the schedules with these times, as the peak shows them',
+  '--jitter <duration>': 'simulate this jitter on the schedules',
+  '--cron <expression>': 'simulate this cron expression on the schedules',
+  '--schedule <id>': repeatable('simulate the change only for this schedule'),
+  '--times <times>': 'simulate it only for schedules with these times, as listed for the peak',
 } as const
 
 type ForecastOptions = Options<typeof forecastOptions>
@@ -38,7 +42,7 @@ export const forecastCommand = command({
     "forecast --times '0 3 * * *' --jitter 15m",
     "forecast --schedule report --cron '20 3 * * *'",
   ],
-  notes: 'A what-if changes nothing. Apply it with "schedctl schedule update".',
+  notes: '--jitter and --cron only simulate a change. Apply it with "schedctl schedule update".',
   run: forecast,
 })
 

@@ -1,5 +1,6 @@
-// `schedctl group create|add|seal|get`. A group is made open, so that the options of one command
-// describe either the parent or its children.
+// `schedctl group create|add|seal|get`. A group is a parent task that waits for its children.
+// `create` makes only the parent, `add` adds children, and `seal` declares that no more will come.
+// That way the task options of each command describe either the parent or a child, never both.
 
 import type { MessageOutputs } from '#proto'
 import { command, type Options } from '../session/command.ts'
@@ -21,24 +22,24 @@ const policyOptions = {
 }
 
 const addOptions = {
-  '--name <name>': 'unique among its siblings; adding it again changes nothing',
+  '--name <name>': 'name of the child, unique in the group; adding it again changes nothing',
   '--after <names>': 'run it after these earlier siblings, comma-separated',
-  '--run-if-failed': 'with --after: even if they did not succeed',
-  '--group': 'make it an open group of its own',
+  '--run-if-failed': 'with --after: run even if those siblings did not succeed',
+  '--group': 'make the child an open group itself',
   ...fileOptions,
-  '--seal': 'then seal the group, unless something was refused',
+  '--seal': 'seal the group afterwards, unless a child was refused',
   '--lease-token <token>': 'start the children from this attempt of a running task',
   ...policyOptions,
   ...memberOptions,
 }
 
-/** Children that `group get` shows. */
+/** The maximum number of children that `group get` shows. */
 const shownMax = 20
 
 export const groupCommands = [
   command({
     usage: 'create <id>',
-    summary: 'create a task that runs when its group is sealed and all children are over',
+    summary: 'create a task that runs when its group is sealed and all children have finished',
     options: { ...policyOptions, ...memberOptions, ...flags.requestId },
     examples: ['group create billing --worker report --tolerate 10 --if-exists keep'],
     async run({ write, done, out, namespace }, options, taskId) {
@@ -56,7 +57,7 @@ export const groupCommands = [
   }),
   command({
     usage: 'add <id>',
-    summary: 'add a child, or those of a file, to an open group or a running task',
+    summary: 'add a child, or a file of children, to an open group or a running task',
     options: addOptions,
     examples: [
       'group add billing --name mail --worker mail --after charge',
@@ -64,12 +65,12 @@ export const groupCommands = [
     ],
     notes:
       'A file has the column "name", and may have "after" and "run-if-failed". --tolerate and\n' +
-      '--wait-timeout are those of the new --group, or else of the task with the --lease-token.',
+      '--wait-timeout apply to the new --group, or else to the task with the --lease-token.',
     run: addChildren,
   }),
   command({
     usage: 'seal <id>',
-    summary: 'take no more children, so that the parent can run',
+    summary: 'close a group to new children, so that the parent can run',
     async run({ call, done, namespace }, _, taskId) {
       const { task } = await call('AddChildren', { namespace, taskId, seal: true })
       await done(taskKind, task, `task/${taskId} sealed`)
@@ -130,7 +131,11 @@ async function addChildren(
   }
   assertNoColumns(options)
   if (name === undefined) {
-    throw new UsageError('a child needs a name', 'its id follows from it', 'add --name or --file')
+    throw new UsageError(
+      'a child needs a name',
+      'its id is derived from its name',
+      'add --name or --file',
+    )
   }
   assertTarget('a child', options)
   const { task } = await taskOf(options, { isNew: true })

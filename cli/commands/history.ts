@@ -6,7 +6,7 @@ import { jsonOf } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import { optionalSpan, timestampOf, zoneOf } from '../input/times.ts'
 
-/** Of a chart that does not go to a terminal. */
+/** The width of the chart when the output is not a terminal. */
 const columnsDefault = 100
 
 const historyOptions = {
@@ -27,7 +27,7 @@ export const historyCommand = command({
     "history --from '7d ago' --queue mail",
     "history --from '1h ago' --receiver https://example.com",
   ],
-  notes: 'A "?" marks a time that was not counted, or not in full. -o json has every step.',
+  notes: 'A "?" marks a period with missing or incomplete counts. -o json has every step.',
   run: history,
 })
 

@@ -9,7 +9,7 @@ import type { Session } from '../session/session.ts'
 const queue = {
   '--queue <queue>': 'an existing queue for the tasks (default: one named for the source)',
 }
-const zone = { '--tz, --time-zone <name>': 'zone of entries that name none (default: UTC)' }
+const zone = { '--tz, --time-zone <name>': 'time zone for entries that have none (default: UTC)' }
 const cloud = { '--to-workers': 'turn targets that schedd cannot call into tasks for workers' }
 
 const notes =
@@ -36,9 +36,9 @@ export const importCommands = group(
       summary: 'translate a crontab into schedules for "worker exec"',
       options: {
         ...queue,
-        '--tz, --time-zone <name>': "zone of the crontab's machine (default: that of this one)",
-        '--system': 'lines name a user (default for /etc/crontab and /etc/cron.d)',
-        '--no-system': 'lines name no user, whatever they look like',
+        '--tz, --time-zone <name>': "time zone of the crontab's machine (default: the local one)",
+        '--system': 'lines have a user field (default for /etc/crontab and /etc/cron.d)',
+        '--no-system': 'lines have no user field, even if they seem to',
         '--container': 'as in busybox or supercronic: "%" is text, variables are inherited',
       },
       examples: ['import crontab jobs.cron > schedules.yaml'],
@@ -127,7 +127,7 @@ export const importCommands = group(
       options: {
         '--repository <owner/name>': required('repository of the workflows'),
         '--ref <branch>': 'its default branch (default: main)',
-        '--credential <name>': 'credential with a token of GitHub (default: github)',
+        '--credential <name>': 'credential with a GitHub token (default: github)',
         '--api-url <url>': 'for GitHub Enterprise (default: https://api.github.com)',
         ...queue,
       },

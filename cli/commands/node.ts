@@ -116,7 +116,7 @@ export const nodeCommands = [
   }),
 ]
 
-/** The node with this id, or those of a machine but for any that is being removed. */
+/** Returns the given node id, or the ids of all nodes on `host` that are not being removed. */
 async function nodesMeant(
   { call }: Session,
   { id, host }: Readonly<Record<'id' | 'host', string | undefined>>,
@@ -143,7 +143,7 @@ function nodeFieldsOf({ name, zone, host, client, peer, admin }: Options<typeof 
   return withoutUndefined({ name, zone, host, ...addresses })
 }
 
-/** An omitted id is 0, which the API reads as "not specified". */
+/** Parses a node id. An omitted id becomes 0, which the API reads as "not specified". */
 export function nodeIdOf(text: string | undefined): number {
   if (text === undefined) return 0
   const id = Number(text)

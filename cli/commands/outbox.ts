@@ -25,7 +25,7 @@ export const outboxCommands = group(
         '--database-file <file>': 'read that URL, which may have a password, from a file',
         ...table,
         '--poll <duration>': { help: 'how often to look at an empty table', default: '200ms' },
-        '--batch-size <count>': { help: 'rows of one transaction', default: '500' },
+        '--batch-size <count>': { help: 'maximum rows per transaction', default: '500' },
       },
       examples: ['outbox relay --database postgres://shop@localhost/shop'],
       notes:
@@ -46,7 +46,7 @@ export const outboxCommands = group(
   ],
 )
 
-/** Refuses a name that is not safe in SQL. */
+/** Returns the SQL that creates the outbox table. Throws if the name is not safe to use in SQL. */
 async function schemaOf(name: string): Promise<string> {
   const { outboxSchema } = await import('#sdk')
   try {

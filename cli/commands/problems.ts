@@ -1,5 +1,5 @@
-// `schedctl problems`, `acknowledge` and `unacknowledge`: what needs a person, with an exit code
-// for scripts.
+// `schedctl problems` lists the problems that need an operator's attention, and sets an exit code
+// for scripts. `acknowledge` silences a known problem for a while, and `unacknowledge` undoes that.
 
 import type { MessageOutputs } from '#proto'
 import { command, type Options } from '../session/command.ts'
@@ -13,7 +13,7 @@ import { nameOf } from '../input/values.ts'
 type Problem = MessageOutputs['Problem']
 type Summary = MessageOutputs['ProblemSummary']
 
-/** The gravest first. */
+/** The severities, from the most to the least severe. */
 export const problemSeverities = ['CRITICAL', 'ERROR', 'WARNING'] as const
 
 const severityOf = (problem: Json): string => enumName('ALERT_SEVERITY_', problem['severity'])
@@ -37,7 +37,8 @@ const problemKind: MessageKind = {
 
 const listOptions = {
   ...flags.allNamespaces,
-  '--fail-on <severity>': 'exit 1 only from this severity on: warning (default), error, critical',
+  '--fail-on <severity>':
+    'lowest severity that gives exit code 1: warning (default), error, critical',
 }
 
 export const problemCommands = [
@@ -54,7 +55,7 @@ export const problemCommands = [
   command({
     usage: 'acknowledge <problem>',
     alias: 'ack',
-    summary: 'take a problem out of the verdict and the alerts, until it gets worse',
+    summary: 'silence a known problem and its alerts, until it gets worse',
     options: {
       '--note <text>': 'why, or what is being done',
       '--until <time>': 'end at this time',
@@ -126,7 +127,10 @@ function verdictOf(namespace: string, openCount: number, acknowledgedCount: numb
   return `${openCount === 0 ? 'No new problems' : counted(openCount)}${where}${known}.`
 }
 
-/** For a verdict that does not cover these namespaces. */
+/**
+ * Prints a note if any of the summarized namespaces has problems. Commands whose own result does
+ * not cover those namespaces use it, so that users do not conclude that all is well.
+ */
 export function noteProblems({ out }: Session, summaries: readonly Summary[]): void {
   const troubled = summaries.filter(
     ({ namespace, problemCount }) => namespace !== '' && problemCount > 0,

@@ -53,7 +53,10 @@ function check(option: keyof typeof forms, value: string | undefined): void {
   )
 }
 
-/** A project's own copy of one of Google's files stays: ours have only what schedd needs. */
+/**
+ * Writes one file, and returns whether it did. If the user's project has its own copy of one of
+ * Google's files, that copy is kept, because ours contain only the parts that schedd needs.
+ */
 function tryWrite({ path, text, isGoogles }: ProtoFile, directory: string): boolean {
   const file = join(directory, path)
   try {

@@ -1,4 +1,4 @@
-// `schedctl rule …`: what the cluster sends notifications about.
+// `schedctl rule …` manages the rules that decide which conditions trigger a notification.
 
 import type { MessageInputs } from '#proto'
 import { listChoosableParts } from '#proto/fields'
@@ -65,7 +65,10 @@ export const ruleCommands = [
   }),
 ]
 
-/** `current` is absent for a new rule. A condition that stays watched keeps its thresholds. */
+/**
+ * Builds a rule and its update mask from the options. `current` is the stored rule, and is absent
+ * for a new one. A condition that stays enabled keeps its thresholds.
+ */
 async function readRule(options: Options<typeof onOption>, current?: Rule): Promise<Definition> {
   const isNew = current === undefined
   const { message: rule, paths } = await readDefinition('NotificationRule', options, { isNew })
@@ -82,14 +85,16 @@ async function readRule(options: Options<typeof onOption>, current?: Rule): Prom
     if (isOn) rule[property] ??= {}
     paths.push(name)
   }
-  // --on alone may name just what is watched already.
+  // If --on only names the conditions that are already enabled, send them unchanged, because an
+  // update without any field would be refused.
   if (on !== undefined && paths.length === 0) return { message: { ...current }, paths: on }
   return { message: rule, paths }
 }
 
 /**
- * By default a rule watches all conditions. Until an upgrade is finalized, the cluster may not have
- * missed runs yet, so they are left out unless the user asked for them.
+ * Handles a refusal to create a rule during an upgrade. A rule watches all conditions by default,
+ * but the cluster may not support `missed-runs` until the upgrade is finalized. Returns a change
+ * that drops this condition, unless the user chose the conditions explicitly.
  */
 function dropMissedRunsDuringUpgrade(
   error: unknown,

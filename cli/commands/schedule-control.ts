@@ -127,7 +127,7 @@ export const scheduleControlCommands = [
   command({
     usage: 'trigger <id>',
     summary: 'run a schedule now, even if it is paused',
-    options: { ...runOptions, '--nominal-time <time>': 'time the run stands for (default: now)' },
+    options: { ...runOptions, '--nominal-time <time>': 'nominal time of the run (default: now)' },
     examples: [`schedule trigger report --data '{"again":true}'`],
     notes: 'Exit code 1 if the overlap policy skips the run.',
     async run({ write, done, namespace }, options, scheduleId) {

@@ -99,7 +99,10 @@ function printSection(out: Output, kind: Kind, items: readonly Json[]): void {
   out.table(kind, items)
 }
 
-/** The unsaved definition in the options, or undefined if an id was given. */
+/**
+ * Returns the times that options such as --cron define, or undefined if the id of a stored schedule
+ * was given instead.
+ */
 function unsavedOf(id: string | undefined, options: object, what: string) {
   const given = timesOf(options)
   if (id !== undefined && Object.keys(given).length > 0) {

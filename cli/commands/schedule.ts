@@ -127,7 +127,7 @@ async function create(session: Session, options: Options<typeof createOptions>):
   const { requestId, id: newId } = await newIdsOf(options.requestId)
   const scheduleId = options.id ?? newId
   const { dryRun = false, allowExisting = false, paused: initialPauseReason = '' } = options
-  // A jitter without a length leaves the queue's in force.
+  // Omit a jitter whose maximum is zero or missing, so that the queue's jitter applies.
   const { seconds, nanos } = given.jitter?.max ?? {}
   if (!seconds && !nanos) given.jitter = null
   const wire = { ...given, namespace, scheduleId, initialPauseReason }

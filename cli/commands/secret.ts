@@ -45,11 +45,11 @@ export const secretCommands = [
     },
   }),
   standard.delete({
-    summary: 'delete a secret that no channel names; tasks that use it will fail',
+    summary: 'delete a secret that no channel uses; tasks that use it will fail',
   }),
 ]
 
-/** The only code that prints a secret, and only to its creator. */
+/** Prints a new signing secret to the user who created it. It is not shown anywhere else. */
 async function reveal(
   out: Output,
   { webhookSecret, secret }: MessageOutputs['CreateWebhookSecretResponse'],

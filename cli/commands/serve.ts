@@ -12,10 +12,12 @@ interface ServeOptions {
   readonly checkConfig?: boolean
 }
 
-/** Where the Debian package puts it. */
+/** The path at which the Debian package installs the configuration. */
 const packagedConfig = '/etc/schedd/schedd.yaml'
 const needsConfig = 'error: a node needs -c, --config <file>; "schedd dev" runs a local cluster'
-/** A hanging shutdown is cut short after this, or by a later signal. */
+/**
+ * The process exits if a graceful shutdown takes longer than this, or if another signal arrives.
+ */
 const stopMaxMs = 30_000
 
 export function registerServe(program: Command): void {
@@ -23,10 +25,11 @@ export function registerServe(program: Command): void {
     .command('serve')
     .description('run a node of a cluster')
     .option('-c, --config <file>', 'configuration, YAML or JSON')
-    .option('--check-config', `check the file (default: ${packagedConfig}), print what is in force`)
+    .option('--check-config', `check and print the configuration (default: ${packagedConfig})`)
     .action(async ({ config, checkConfig }: ServeOptions, command: Command) => {
       if (checkConfig === true) process.exitCode = await check(config ?? packagedConfig)
-      // No default here: a bare `sudo schedd` would leave files of root in the service's data.
+      // Do not default to the packaged configuration. A bare `sudo schedd` would then create files
+      // owned by root in the service's data directory.
       else if (config === undefined) command.error(needsConfig)
       else process.exitCode = await serve(config)
     })
@@ -50,7 +53,8 @@ async function check(path: string): Promise<number> {
 
 async function serve(path: string): Promise<number> {
   restartWithTunedMalloc()
-  // Node does not leave it ignored under nohup, and loading the engine takes a while.
+  // Ignore SIGHUP while the engine loads, which takes a while. Node.js restores the default action
+  // even under nohup, so the signal would end the process.
   process.on('SIGHUP', () => {})
   const { exitCodeOf, loadConfig, restartExit, startNode } = await import('#engine')
   // A node keeps running when the reader of its output exits.
@@ -67,7 +71,7 @@ async function serve(path: string): Promise<number> {
       later: () => process.exit(1),
     })
     const onSignal = (): void => {
-      // Still starting, perhaps waiting to be admitted: there is nothing to shut down.
+      // The node is still starting, or waiting to join, so there is nothing to shut down.
       if (running === undefined) process.exit(0)
       requestStop()
     }
@@ -108,7 +112,7 @@ function reportRefusal(error: unknown, outlook = ''): void {
   process.stdout.write(`${JSON.stringify({ event: 'refused', error: errorMessage(error) })}\n`)
 }
 
-/** The error, and advice if a port is taken. */
+/** Formats the reason why the node cannot start, with advice if a port is in use. */
 function refusal(error: unknown): string {
   const message = errorMessage(error)
   const code = (error as { code?: string }).code ?? ''

@@ -1,4 +1,5 @@
-// `schedd init`, `schedd join` and `schedd join-token`: one command a machine. cli/setup/ does it.
+// Declares `schedd init`, `schedd join` and `schedd join-token`, which set up a cluster with one
+// command on each machine. They are implemented in cli/setup/.
 
 import { command } from '../session/command.ts'
 import { directoryOption, initOptions, machineOptions } from '../setup/options.ts'
@@ -8,7 +9,7 @@ const again = 'It can be run again at any time: it finishes what is missing and 
 export const setupCommands = [
   command({
     usage: 'init',
-    summary: 'found a cluster on this machine, with TLS, access control and a secrets key',
+    summary: 'create a cluster on this machine, with TLS, access control and a secrets key',
     options: initOptions,
     examples: ['init --zone a --address 10.0.0.1'],
     notes: again,
@@ -32,7 +33,7 @@ export const setupCommands = [
     usage: 'join-token',
     summary: 'on a machine of the cluster: print a token that lets one more machine join',
     options: {
-      '--expires-in <duration>': { help: 'at most 24h', default: '1h' },
+      '--expires-in <duration>': { help: 'lifetime of the token, at most 24h', default: '1h' },
       ...directoryOption,
     },
     async run({ out }, options) {

@@ -82,7 +82,7 @@ export const shardCommands = [
   }),
   command({
     usage: 'compare <id>',
-    summary: "compare the digests of a shard's replicas; exit code 1 if they differ",
+    summary: "compare the state hashes of a shard's replicas; exit code 1 if they differ",
     async run({ call, out }, _, id) {
       const shardId = shardIdOf(id)
       const { equal, index, replicas } = await call('CompareShardDigests', { shardId })

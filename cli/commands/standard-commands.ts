@@ -31,7 +31,7 @@ interface Help {
 }
 
 interface WriteSpec<Table> extends Help {
-  /** Options that no row declares. */
+  /** Additional options, which the field table does not declare. */
   readonly options?: Table
   readonly hasDryRun?: boolean
   /** Replaces the usual reading of the options, for rules that involve several of them. */
@@ -45,7 +45,7 @@ interface WriteSpec<Table> extends Help {
 interface CreateSpec<Table> extends WriteSpec<Table> {
   /** Returns a remark for the user, which is printed after a success. */
   readonly advise?: (options: GivenOptions, namespace: string, id: string) => string | undefined
-  /** Returns changes with which a refused resource is sent once more, or rethrows the error. */
+  /** Handles a failed create. It returns changes for one more try, or rethrows the error. */
   readonly recover?: (error: unknown, options: GivenOptions, session: Session) => object
 }
 
@@ -59,7 +59,10 @@ interface UpdateSpec<Table> extends WriteSpec<Table> {
 /** Prints the outcome of a `create` or an `update`. */
 type Report<Resource> = (session: Session, resource: Resource, summary: string) => Promise<void>
 
-/** A secret has no `create` and `update` here, because its own message has no rows. */
+/**
+ * The commands of a resource that has rows in the field table. Webhook secrets have none, so they
+ * cannot use the standard `create` and `update`.
+ */
 type Editable = StandardCommands<ResourceName & DefinedMessage>
 
 export class StandardCommands<Name extends ResourceName> {

@@ -69,8 +69,7 @@ export const taskBulkCommands = [
     summary: 'make waiting tasks due now',
     options: idOrFilterOptions,
     examples: ['task run order-1', 'task run -l team=a --rate 50 --wait'],
-    notes:
-      'With its id, a task that waits for others goes on without them. A filter leaves it out.',
+    notes: 'A task that waits for other tasks stops waiting if you give its id. Filters skip it.',
     async run(session, options, ids) {
       const { call, write, done, namespace } = session
       if (isByFilter(ids, options, selection)) {

@@ -1,4 +1,4 @@
-// `schedctl task logs`: what a task's handler has logged, and with --follow what it goes on to log.
+// `schedctl task logs` prints the log of a task's handler. With --follow it also prints new lines.
 
 import { stripVTControlCharacters } from 'node:util'
 import type { MessageOutputs } from '#proto'
@@ -10,7 +10,7 @@ import { spanOf } from '../input/times.ts'
 
 type LogLine = MessageOutputs['LogLine']
 
-/** One long poll; well below the default timeout of a call. */
+/** The duration of one long poll, which is well below the default timeout of a call. */
 const pollMs = 3_000
 
 const lineKind: Kind = { name: 'line', plural: 'lines', idField: 'lineNumber', columns: [] }
@@ -49,7 +49,7 @@ async function followLog({ call, out, namespace, signal }: Session, taskId: stri
       if (ended) return
     }
   } catch (error) {
-    // Ctrl-C is a normal end.
+    // Ctrl-C is the normal way to stop following, and not an error.
     if (!signal.aborted) throw error
   }
 }
@@ -70,7 +70,10 @@ function printLines(out: Output, lines: readonly LogLine[], last: LogLine | unde
   }
 }
 
-/** A handler may log its input, which must not steer the reader's terminal. */
+/**
+ * Removes control characters. A handler may log untrusted input, which must not be able to send
+ * escape sequences to the user's terminal.
+ */
 function printable(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/[^\P{Cc}\t\n]/gu, '')
 }

@@ -24,7 +24,7 @@ import {
 import { parseDuration, spanOf } from '../input/times.ts'
 import { nameOf } from '../input/values.ts'
 
-/** One long poll; well below the default timeout of a call. */
+/** The duration of one long poll, which is well below the default timeout of a call. */
 const pollMs = 3_000
 
 const orders = { NEWEST: 'create_time desc', NEXT: 'next_attempt_time' } as const
@@ -45,7 +45,7 @@ export const taskReadCommands = [
       ...taskFilterOptions,
       ...flags.limit('500'),
       '--order <order>':
-        'newest: the last created first; next: those with a next attempt, by its time',
+        'newest (by creation time), or next (only tasks with a next attempt, soonest first)',
       '--full': 'include payloads, headers, metadata and results',
     },
     examples: [
@@ -80,7 +80,7 @@ export const taskReadCommands = [
     summary: 'count failed, retrying and expired tasks by cause',
     options: failureFilterOptions,
     examples: ['task failures --ended-from "1h ago"'],
-    notes: 'To retry a group, give its CAUSE to "dlq redrive --cause".',
+    notes: 'To retry the tasks of a row, give its CAUSE to "dlq redrive --cause".',
     async run({ call, out, checkNamespace, namespace }, options) {
       const filter = await taskFilterOf(options)
       const { groups, lowerBound } = await call('CountFailures', {

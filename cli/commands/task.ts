@@ -17,9 +17,9 @@ const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validat
 
 export const fileOptions = {
   '-f, --file <file>':
-    'a task for each row of CSV or JSON Lines (- is stdin); options are defaults',
+    'create a task for each row of CSV or JSON Lines (- is stdin); options are defaults',
   '--payload-columns <names>': 'columns for the JSON payload: id,total:number,paid:boolean',
-  '--other-columns <use>': 'payload or ignore, for the columns that are no option or field',
+  '--other-columns <use>': 'what to do with unknown columns: payload or ignore',
 }
 
 const reportOptions = {
@@ -51,7 +51,8 @@ export const taskCommands = [
       const { task } = await taskOf(options, { isNew: true })
       const { requestId, id } = await newIdsOf(options.requestId)
       const { dedupe, orderingKey } = task
-      // With a key the server picks the id, so that the task lands on the key's shard.
+      // With a dedupe or ordering key the server picks the id, so that the task is stored on the
+      // key's shard.
       const taskId = options.id ?? (dedupe || orderingKey ? '' : id)
       const validateOnly = options.dryRun === true
       const request = { task: { ...task, namespace, taskId }, validateOnly }

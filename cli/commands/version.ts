@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { command } from '../session/command.ts'
 import { withoutUndefined } from '../input/values.ts'
 
-/** Two directories up, both in the sources and in dist/. */
+/** package.json is two directories up, both in the sources and in dist/. */
 const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')
 
 export const version = (JSON.parse(manifest) as { readonly version: string }).version

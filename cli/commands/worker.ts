@@ -26,12 +26,12 @@ export const workerCommands = [
         'queue to pull from (default: crontab with --crontab, else default)',
       ),
       '--crontab <file>': 'allow the lines of this crontab, as "import crontab" names them',
-      '--system': 'its lines name a user (default for /etc/crontab and /etc/cron.d)',
-      '--no-system': 'its lines name no user, whatever they look like',
-      '--container': 'its "%" is text; commands get the variables and directory of the worker',
+      '--system': 'crontab lines have a user field (default for /etc/crontab and /etc/cron.d)',
+      '--no-system': 'crontab lines have no user field, even if they seem to',
+      '--container': 'take "%" literally, and inherit the environment and working directory',
       '--command <name=command>': repeatable('allow this command; the payload is its input'),
       '--concurrency <count>': 'commands at the same time (default: 100)',
-      '--stop-timeout <duration>': 'how long commands may go on after SIGTERM (default: 30s)',
+      '--stop-timeout <duration>': 'how long commands may still run after SIGTERM (default: 30s)',
     },
     examples: [
       'worker exec --crontab jobs.cron',
@@ -47,7 +47,8 @@ export const workerCommands = [
         ...options,
         queues: options.queue ?? [options.crontab === undefined ? 'default' : 'crontab'],
         concurrency: countOf(options.concurrency, '--concurrency', { min: 1, max: 10_000 }) ?? 100,
-        // No attempt lasts longer than a day, and a timer of many days would fire at once.
+        // Cap the timeout at a day. No attempt lasts longer, and a timer of many days would
+        // overflow and fire at once.
         stopTimeoutMs: Math.min(stopTimeoutMs, 86_400_000),
       })
     },

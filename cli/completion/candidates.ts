@@ -1,5 +1,6 @@
-// Shell completion candidates: commands, options and their values, taken from the command tree.
-// Whatever a cluster's tasks are called, the shell is never given text that it would execute.
+// Finds shell completion candidates: commands, options and their values, taken from the command
+// tree. Ids come from the cluster and are untrusted, so candidates that a shell could expand or
+// execute are dropped.
 
 import type { Argument, Command, Option } from 'commander'
 import type { TaskState } from '#sdk'
@@ -11,10 +12,13 @@ import { ancestryOf, type Cursor, cursorOf } from './cursor.ts'
 import { wordsOf } from './known-words.ts'
 import { type Candidate, isLiveKind, liveIds, type LiveKind, type Wanted } from './live-ids.ts'
 
-/** `files`: the shell completes file names itself. */
+/** The value 'files' asks the shell to complete file names itself. */
 export type Candidates = 'files' | readonly Candidate[]
 
-/** Bash inserts a word verbatim, and expands a leading "~" to a home directory. */
+/**
+ * Matches the words that are safe to offer. Bash inserts a word without quoting it, and expands a
+ * leading "~" to a home directory.
+ */
 const harmless = /^[\w.:@%+,/-][\w.:~@%+,=/-]*$/
 const aboutLengthMax = 80
 
@@ -39,7 +43,10 @@ const inOneLine = (about: string): string =>
     .trim()
     .slice(0, aboutLengthMax)
 
-/** `--state failed,re`: only the part after the last comma is completed. */
+/**
+ * Adjusts the cursor for options that take a list. In `--state failed,re`, only the part after the
+ * last comma is completed.
+ */
 function asList(cursor: Cursor): Cursor {
   const { option, prefix, typed } = cursor
   if (option === undefined || !option.flags.endsWith('s>')) return cursor
@@ -122,7 +129,8 @@ async function operandsOf(cursor: Cursor, operand: Argument): Promise<readonly C
   if (!isId || !isLiveKind(group)) return []
   const states = (statesOfCommands[verb] ?? []).map((state) => `TASK_STATE_${state}` as const)
   const found = await lookUp(cursor, group, states)
-  // A task may be called "--force".
+  // A task may have an id such as "--force", which would be read as an option unless it follows
+  // `--`.
   const isTaken = (id: string): boolean => cursor.isPastOptions || !id.startsWith('-')
   return found.filter(({ text }) => isTaken(text) && !cursor.operands.includes(text))
 }

@@ -4,7 +4,7 @@ import type { Command, Option } from 'commander'
 
 export interface Cursor {
   readonly command: Command
-  /** Command names without the program's: `['schedule', 'list']`. */
+  /** The names of the subcommands so far, such as `['schedule', 'list']`. */
   readonly path: readonly string[]
   readonly given: ReadonlyMap<Option, string | true>
   /** Positional arguments so far. */
@@ -64,7 +64,7 @@ function writtenOf(
   return { option: undefined, prefix: '', typed: word }
 }
 
-/** Returns the option if its value is the next word. */
+/** Records an option in `given`, and returns the option if the next word is its value. */
 function takeOption(
   command: Command,
   word: string,
@@ -78,7 +78,7 @@ function takeOption(
   return takesNext ? option : undefined
 }
 
-/** The command and all above it, the program first. */
+/** Returns the chain of commands from the program down to this command. */
 export function ancestryOf(command: Command): readonly Command[] {
   return command.parent === null ? [command] : [...ancestryOf(command.parent), command]
 }

@@ -42,7 +42,10 @@ const resourceWords = Object.entries<ResourceNames>(resources).flatMap(
     ]),
 )
 
-/** Keyed by the option's flags, optionally prefixed with a group or a command. */
+/**
+ * The values of each option. A key is the option's flags, optionally prefixed with the command or
+ * command group to which the entry is limited.
+ */
 export const knownWords: Readonly<Record<string, readonly string[]>> = {
   '--output <format>': outputFormats,
   '--time-format <format>': timeFormats,
@@ -62,7 +65,10 @@ export const knownWords: Readonly<Record<string, readonly string[]>> = {
   'export --kind <kind>': written(resourceKinds),
 }
 
-/** The most specific entry wins: command, then group, then global. */
+/**
+ * Returns the values of an option. The most specific entry wins: that of the command, then that of
+ * its command group, then the global one.
+ */
 export function wordsOf(path: readonly string[], flags: string): readonly string[] {
   const long = flags.replace(/^-\w, /, '')
   const scopes = [...path.map((_, index) => path.slice(0, path.length - index)), []]

@@ -22,7 +22,10 @@ export interface Wanted {
 
 type States = NonNullable<NonNullable<RequestOf<'ListTasks'>['filter']>['states']>
 
-/** Users do not wait longer than this for a completion, unless their cluster is far away. */
+/**
+ * The timeout is short because the user is typing. An environment variable can raise it for a
+ * distant cluster.
+ */
 const timeoutDefault = '700ms'
 const timeoutVariable = 'SCHEDCTL_COMPLETION_TIMEOUT'
 const idsMax = 200
@@ -41,7 +44,7 @@ const stale = { ...few, consistency: 'READ_CONSISTENCY_STALE' } as const
 const short = (prefix: string, name: string): string =>
   name.replace(prefix, '').toLowerCase().replaceAll('_', ' ')
 
-/** Keyed by command group. */
+/** For each command group, the function that lists the ids of its resources. */
 const lists = {
   async task({ client, namespace, typed: taskIdPrefix, states }) {
     const filter = { taskIdPrefix, states }
@@ -95,7 +98,7 @@ export type LiveKind = keyof typeof lists
 
 export const isLiveKind = (name: string): name is LiveKind => Object.hasOwn(lists, name)
 
-/** Empty if the cluster refuses or does not respond in time. */
+/** Fetches ids from the cluster. Returns none if the call fails or times out. */
 export async function liveIds(
   settings: Settings,
   kind: LiveKind,

@@ -50,7 +50,7 @@ export function allowedCommands(
   )
 }
 
-/** The worker's own API key is not for its commands. */
+/** Returns the worker's environment without SCHEDCTL_ variables, which may hold its API key. */
 function inheritedEnvironment(): ShellCommand['environment'] {
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('SCHEDCTL_'))
   return Object.fromEntries(inherited)
@@ -94,7 +94,7 @@ function crontabCommands(
 
 type Setting = Pick<ShellCommand, 'shell' | 'directory' | 'environment'>
 
-/** What cron sets, and nothing of the worker's own. */
+/** Builds the environment that cron would give the job. Nothing is inherited from the worker. */
 function cronSetting(job: CrontabJob): Setting {
   const { username, homedir } = userInfo()
   const environment = {
@@ -108,7 +108,10 @@ function cronSetting(job: CrontabJob): Setting {
   return { shell: environment.SHELL, directory: environment.HOME, environment }
 }
 
-/** Does not look the user up: in a container it may have no name. */
+/**
+ * Builds the environment for --container, which inherits the worker's. It does not look up the
+ * user, who may have no name in a container.
+ */
 function containerSetting({ environment }: CrontabJob): Setting {
   return {
     shell: environment.get('SHELL') ?? '/bin/sh',

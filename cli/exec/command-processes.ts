@@ -1,5 +1,6 @@
-// Ends all processes of a command, whose shell leads a session of its own. Signalling its process
-// group is not enough: `timeout` and shells with job control make further groups.
+// Stops all processes that a shell command has started. The shell is the leader of its own POSIX
+// session. Signalling its process group is not enough, because `timeout` and shells with job
+// control create further process groups.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,7 +16,7 @@ export class CommandProcesses {
     this.groups = new Set([shellPid])
   }
 
-  /** SIGTERM, and SIGKILL for what is left after `graceMs`. */
+  /** Sends SIGTERM, and then SIGKILL to the processes that are still running after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     const untilMs = performance.now() + graceMs
     this.findGroups()
@@ -31,12 +32,13 @@ export class CommandProcesses {
 
   private isRunning(): boolean {
     if (this.signal(0)) return true
-    // What was started to clean up gets the rest of the time too.
+    // A SIGTERM handler may have started new processes to clean up. They get the rest of the grace
+    // period too.
     this.findGroups()
     return this.signal(0)
   }
 
-  /** False if no process is left that we may signal. */
+  /** Signals all known process groups. Returns false if no process is left that we may signal. */
   private signal(signal: NodeJS.Signals | 0): boolean {
     return [...this.groups].filter((group) => signalGroup(group, signal)).length > 0
   }
@@ -72,17 +74,22 @@ interface ProcessIds {
   readonly session: number
 }
 
-/** Empty without Linux's /proc; only the shell's own group is known then. */
+/**
+ * Lists all processes from Linux's /proc. On other systems the list is empty, and only the shell's
+ * own process group gets signalled.
+ */
 function listProcesses(): ProcessIds[] {
   const pids = unlessGone(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []
   return pids.flatMap((pid) => {
     const stat = unlessGone(() => readFileSync(`/proc/${pid}/stat`, 'latin1')) ?? ''
-    // The program's name comes before these, in parentheses, and may hold any character.
+    // These fields follow the program's name, which is in parentheses and may contain any
+    // character.
     const [, parent, group, session] = stat
       .slice(stat.lastIndexOf(')') + 2)
       .split(' ', 4)
       .map(Number)
-    // A group of 0 is outside our namespace, and to kill(2) it would mean our own.
+    // A process group of 0 is outside our PID namespace. Skip it, because kill(2) would take 0 to
+    // mean our own process group.
     return parent === undefined || !group || !session
       ? []
       : { pid: Number(pid), parent, group, session }
