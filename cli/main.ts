@@ -4,8 +4,8 @@
 import { enableCompileCache } from 'node:module'
 import { join } from 'node:path'
 
-// Measured: `schedctl --version` takes 200 ms without the cache, 70 ms with it. Cached code is
-// executed, so it lives in the user's own directory, never in the shared temporary one.
+// The compile cache reduces `schedctl --version` from 200 ms to 70 ms. Cached code is executed, so
+// it is stored in the user's own directory, never in the shared temporary one.
 const { XDG_CACHE_HOME: cacheHome, HOME: home } = process.env
 if (cacheHome) enableCompileCache(join(cacheHome, 'schedctl'))
 else if (home) enableCompileCache(join(home, '.cache', 'schedctl'))

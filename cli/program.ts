@@ -1,5 +1,5 @@
-// The command tree of schedctl and its global options.
-// Does not: load gRPC, the SDK or the engine; commands load them when they run.
+// Defines the command tree of schedctl and its global options. This file does not load gRPC, the
+// SDK or the engine. Commands load them when they run.
 
 import { Command, CommanderError } from 'commander'
 import { guardArguments } from './input/argument-guards.ts'
@@ -52,7 +52,7 @@ import { taskCommands } from './commands/task.ts'
 import { version, versionCommand } from './commands/version.ts'
 import { workerCommands } from './commands/worker.ts'
 
-/** In --help order. */
+/** All commands, in the order in which --help lists them. */
 const commands: readonly Registration[] = [
   group({ usage: 'task', summary: 'create, inspect, change and cancel tasks' }, [
     ...taskCommands,
@@ -60,7 +60,7 @@ const commands: readonly Registration[] = [
     ...taskReadCommands,
     taskLogsCommand,
   ]),
-  group({ usage: 'group', summary: 'run a task when its children are over' }, groupCommands),
+  group({ usage: 'group', summary: 'run a task when its children have finished' }, groupCommands),
   group({ usage: 'schedule', summary: 'manage recurring tasks' }, [
     ...scheduleCommands,
     ...scheduleControlCommands,
@@ -103,7 +103,7 @@ const commands: readonly Registration[] = [
   ...eventCommands,
   group({ usage: 'cluster', summary: 'inspect and operate the cluster' }, clusterCommands),
   group({ usage: 'node', summary: 'manage the nodes of the cluster' }, nodeCommands),
-  group({ usage: 'worker', summary: 'list workers, or be one for commands' }, workerCommands),
+  group({ usage: 'worker', summary: 'list workers, or run a shell worker' }, workerCommands),
   group({ usage: 'shard', summary: 'manage shards; shard 0 is the metadata group' }, shardCommands),
   group({ usage: 'backup', summary: 'back up and restore the whole cluster' }, backupCommands),
   benchCommand,

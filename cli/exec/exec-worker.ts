@@ -16,7 +16,7 @@ export interface ExecOptions extends Allowed {
   readonly stopTimeoutMs: number
 }
 
-/** Between SIGTERM and SIGKILL; less if the attempt's timeout is short. */
+/** The longest time between SIGTERM and SIGKILL. An attempt with a short timeout gets less. */
 const graceMsMax = 5_000
 const progressEveryMs = 5_000
 const progressCharsMax = 250
@@ -36,7 +36,9 @@ export async function runExecWorker(session: Session, options: ExecOptions): Pro
         throw error
       }
     }
-    // A command that exits with 0 before it is signalled has succeeded, however late we see that.
+    // `throwsIfStopped` makes the SDK count a normal return as a success even after the abort
+    // signal has fired. A command that exited with 0 before it was signalled has succeeded, however
+    // late we notice the exit.
     return [name, Object.assign(handler, { throwsIfStopped: true })] as const
   })
   const { queues, concurrency, stopTimeoutMs } = options
@@ -47,12 +49,13 @@ export async function runExecWorker(session: Session, options: ExecOptions): Pro
     concurrency,
     handlers: Object.fromEntries(handlers),
     onError: (error) => note(`warning: ${error.message}`),
-    // Each handler has noted its failure, and its stack is only ours.
+    // The handler above has already printed the failure, and the stack would show only our code.
     onHandlerError: () => {},
   })
-  // The session turns the first SIGINT into its signal, and exits at a later one.
+  // Treat other signals like SIGINT: the first aborts `session.signal`, and a later one exits.
   const interrupt = (): boolean => process.emit('SIGINT', 'SIGINT')
-  // Node does not leave SIGHUP ignored under nohup, but nohup leaves no output on a terminal.
+  // Node.js receives SIGHUP even under nohup. nohup redirects output away from the terminal, so
+  // ignore the signal unless stdout or stderr is a terminal.
   const onHangUp = [1, 2].some(isatty) ? interrupt : () => note('SIGHUP is ignored')
   process.on('SIGTERM', interrupt).on('SIGHUP', onHangUp).on('exit', killRunningCommands)
   const interrupted = Promise.resolve<unknown>(
@@ -104,7 +107,7 @@ async function runTask(
   const { exitCode, output, outputBytes, wasStopped } = ran
   if (wasStopped && signal.reason === timeout.reason) {
     const error = failure('Timeout', `stopped at the timeout of ${timeoutMs / 1_000}s`, ran)
-    // This cause makes the attempt TIMED_OUT, as on every other path.
+    // This cause makes the SDK report the attempt as TIMED_OUT, like any other timeout.
     throw Object.assign(error, { cause: new AttemptAborted('TIMED_OUT') })
   }
   if (wasStopped) throw failure('Stopped', `stopped: ${errorMessage(signal.reason)}`, ran)
@@ -113,7 +116,10 @@ async function runTask(
   return { exitCode, output, outputBytes }
 }
 
-/** `name` is the error type that retry rules match. The worker's own stack would only mislead. */
+/**
+ * Builds the error for a failed command. `name` is the error type that retry rules match. The stack
+ * is removed, because it describes the worker and not the command.
+ */
 function failure(name: string, summary: string, { output }: Ran): Error {
   const message = `${summary}\n${output.slice(-failureOutputCharsMax).toWellFormed()}`.trimEnd()
   return Object.assign(new Error(message), { name, stack: '' })

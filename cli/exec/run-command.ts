@@ -1,5 +1,5 @@
-// Runs one shell command in a session of its own, and keeps the end of its output.
-// Does not: decide what may run (allowed-commands.ts).
+// Runs one shell command for `schedctl worker exec` in its own POSIX session, and keeps the end of
+// its output. allowed-commands.ts decides which commands may run.
 //   EXEC-2. When a run that was stopped returns, all its processes have ended or were killed.
 
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process'
@@ -13,14 +13,14 @@ export interface ShellCommand {
   readonly text: string
   readonly directory: string
   readonly environment: Readonly<Record<string, string | undefined>>
-  /** Undefined: the task's payload. */
+  /** The command's stdin. If it is undefined, the command gets the task's payload. */
   readonly input: string | undefined
 }
 
 export interface RunOptions {
   readonly input: string | Uint8Array
   readonly signal: AbortSignal
-  /** Between SIGTERM and SIGKILL. */
+  /** The time between SIGTERM and SIGKILL when the command is stopped. */
   readonly graceMs: number
   readonly onOutput?: (output: string) => void
 }
@@ -34,19 +34,23 @@ export interface Ran {
   readonly outputBytes: number
 }
 
-/** Fits into a task's result even if JSON needs six characters for each byte. */
+/** This much output fits into a task's result, even if JSON needs six characters for each byte. */
 export const outputBytesMax = 10 * 1024
-/** A process left in the background may hold the pipe open for ever. */
+/**
+ * How long to wait for more output after the shell exits. The wait is limited because a background
+ * process may keep the pipe open forever.
+ */
 const lastOutputWaitMs = 500
 /**
- * Copies the output to the worker, and discards it once the worker is gone. Writing to the worker
- * directly, a command or a service that it has started would then die of SIGPIPE.
+ * The script of a relay process, which copies the command's output to the worker and discards it
+ * once the worker has exited. Without the relay, the command, or a service that it has started,
+ * would then die of SIGPIPE.
  */
 const relayScript = 'cat || exec cat > /dev/null'
 
 const running = new Set<CommandProcesses>()
 
-/** For a worker that has to exit at once. */
+/** Kills all running commands without a grace period. The worker calls it as it exits. */
 export function killRunningCommands(): void {
   for (const processes of running) processes.kill()
 }
@@ -72,7 +76,8 @@ export async function runShellCommand(command: ShellCommand, options: RunOptions
   const closed = new Promise((resolve) => output.once('close', resolve))
   let stopping: Promise<void> | undefined
   const stop = (): void => {
-    // After a stall of this process, timers fire before it learns that the command has exited.
+    // If this process was stalled, the timeout can fire before the command's exit is delivered.
+    // Wait one turn of the event loop, so that a finished command is not reported as stopped.
     setImmediate(() => {
       if (child.exitCode === null && child.signalCode === null) stopping = processes.stop(graceMs)
     })
@@ -115,7 +120,10 @@ async function start(command: ShellCommand): Promise<{ child: ChildProcess; outp
   }
 }
 
-/** On a busy machine, a short command could otherwise be over long before its output is read. */
+/**
+ * Waits until the relay has echoed a newline, which proves that it is running. On a busy machine, a
+ * short command could otherwise finish long before its output is read.
+ */
 function untilCopying(relay: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     relay.on('error', reject).once('exit', () => reject(new Error('"cat" cannot be run')))

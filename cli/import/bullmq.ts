@@ -26,7 +26,7 @@ const scheduler = z.object({
   key: z.string().min(1),
   name: z.string().nullish(),
   pattern: z.string().nullish(),
-  /** The pattern's name in Bull, and in BullMQ before version 3. */
+  /** Bull, and BullMQ before version 3, use this field instead of `pattern`. */
   cron: z.string().nullish(),
   every: count.nullish(),
   tz: z.string().nullish(),
@@ -60,7 +60,8 @@ export function importBullmq(text: string, options: ImportOptions): Imported {
 function draftOf(given: Scheduler, options: ImportOptions, notes: string[]): Draft {
   const { key, template, limit } = given
   const name = given.name || key
-  // The key of a repeatable job is a digest, or a list, of its options.
+  // BullMQ generates the key of a repeatable job from its options, as a hash or as a list with
+  // colons. Such a key would not make a readable id.
   const isGenerated = /^[0-9a-f]{32}$|^([^:]*:){4}/.test(key)
   const handler = idOf(name)
   if (handler !== name) notes.push(`Its handler is ${handler}: the job's name is not a valid one.`)
@@ -72,7 +73,7 @@ function draftOf(given: Scheduler, options: ImportOptions, notes: string[]): Dra
   const { attempts: _, backoff: __, ...others } = template?.opts ?? {}
   const lost = Object.keys(others)
   if (lost.length > 0) notes.push(`These options are not kept: ${lost.join(', ')}.`)
-  // The count includes the job that waits for the next time.
+  // `iterationCount` includes the next job, which is queued but has not run yet.
   const maxRuns = limit ? limit - Math.max((given.iterationCount ?? 0) - 1, 0) : undefined
   if (maxRuns !== undefined && maxRuns < 1) refuse('it has reached its limit', 'leave it out')
   if (maxRuns !== undefined) notes.push(`${maxRuns} of its ${limit} runs were left in this file.`)
@@ -98,7 +99,8 @@ function timingOf(given: Scheduler, options: ImportOptions, notes: string[]): Ti
     typeof value === 'string' ? timeOf(value) : value || undefined
   const startMs = msOf(given.startDate)
   const nextMs = nextOf(given)
-  // A scheduler stays in the list after its last run, with that run as its next.
+  // BullMQ still lists a scheduler that has reached its limit, with its last run in `next`. End the
+  // schedule at that time, so that the run is not repeated.
   const isLast = Boolean(given.limit) && given.iterationCount === given.limit
   const endMs = (isLast ? nextMs : undefined) ?? msOf(given.endDate)
   const pattern = given.pattern || given.cron || ''
@@ -118,7 +120,10 @@ function timingOf(given: Scheduler, options: ImportOptions, notes: string[]): Ti
   }
 }
 
-/** Some releases of BullMQ 5 list the start of the interval, and run the job `offset` later. */
+/**
+ * Returns the time of the next run. Some releases of BullMQ 5 list the start of the interval in
+ * `next`, and run the job `offset` later.
+ */
 function nextOf({ next, every, offset }: Scheduler): number | undefined {
   if (!next) return undefined
   return every && next % every === 0 ? next + (offset ?? 0) : next

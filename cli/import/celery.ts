@@ -11,10 +11,10 @@ import { dialects, translateCron } from './foreign-cron.ts'
 const entry = z.object({
   name: z.string().min(1),
   task: z.string().min(1),
-  /** Null: Celery's default queue. */
+  /** Null stands for Celery's default queue. */
   queue: z.string().nullish(),
   schedule: z.object({
-    /** The values of each field, in the order of cron. */
+    /** The values that each of the five cron fields matches, starting with the minute. */
     crontab: z.array(z.array(z.int()).min(1)).length(5).optional(),
     zone: z.string().default(''),
     seconds: z.number().positive().max(1e9).optional(),
@@ -38,7 +38,7 @@ const entry = z.object({
 
 type BeatEntry = z.infer<typeof entry>
 
-/** Beat adds it by itself, to delete old results. */
+/** Celery beat adds this task itself to delete old results, so it is not imported. */
 const cleanupTask = 'celery.backend_cleanup'
 
 export function importCelery(text: string, options: ImportOptions): Imported {
@@ -87,7 +87,7 @@ function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Dra
     id: idOf(`celery.${given.name}`),
     timing: timingOf(given, options, notes),
     wasDisabled: !given.enabled,
-    // Beat does not wait for a run, and makes up for its downtime with one.
+    // Celery beat does not wait for the previous run, and catches up after downtime with one run.
     schedule: {
       overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
       catchup: { mode: 'CATCHUP_MODE_ONCE', window: longestWindow },
@@ -107,7 +107,10 @@ function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Dra
   }
 }
 
-/** It is not defined here: the application declares the queues of its jobs, with their settings. */
+/**
+ * Validates the name of a queue, and notes that it must exist. The import does not create it,
+ * because the application declares the queues of its jobs, with their settings.
+ */
 function checkedQueue(queue: string, notes: string[]): string {
   if (!namePatterns.resourceId.test(queue)) {
     refuse(`its queue "${queue}" is not a valid name`, 'use letters, digits, "_", "." and "-"')
@@ -121,7 +124,7 @@ function timingOf(given: BeatEntry, options: ImportOptions, notes: string[]): Ti
   const { expires } = given.options
   const msOf = (time: unknown): number | undefined =>
     typeof time === 'string' ? timeOf(time, options.timeZone) : undefined
-  // After an "expires" that is a time, workers drop every run.
+  // If "expires" is an absolute time, Celery drops all later runs, so it acts as an end time.
   const bounds = { startMs: msOf(given.start), endMs: msOf(given.end ?? expires) }
   if (at !== undefined) return { atMs: timeOf(at, options.timeZone), timeZone: 'UTC', ...bounds }
   if (seconds !== undefined) {
@@ -136,7 +139,7 @@ function timingOf(given: BeatEntry, options: ImportOptions, notes: string[]): Ti
     )
   }
   const fields = crontab.map((values) => values.join())
-  // Without a setting, Celery may use the zone of its machine, which has no name.
+  // If no time zone is configured, Celery may use the machine's, and then reports no IANA name.
   const isNamed = /^[A-Za-z][\w/+-]*$/.test(zone) && zone !== 'None'
   const timeZone = isNamed ? zone : assumedZone("beat's machine", options, notes)
   return { ...translateCron(fields, dialects.celery, notes), timeZone, ...bounds }

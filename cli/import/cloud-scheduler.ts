@@ -103,7 +103,10 @@ function draftOf(given: Job, options: ImportOptions, notes: string[]): Draft {
   }
 }
 
-/** No credential of schedd opens Google's own APIs, and none should be sent there. */
+/**
+ * Whether the job calls one of Google's own APIs with a Google token. Such a job cannot become a
+ * webhook: those APIs accept no credential of schedd, and none should be sent to them.
+ */
 function callsGoogle({ uri, oauthToken, oidcToken }: HttpTarget): boolean {
   const host = URL.parse(uri)?.hostname ?? ''
   return Boolean(oauthToken ?? oidcToken) && host.endsWith('.googleapis.com')
@@ -147,7 +150,7 @@ function retryPolicyOf(config: Job['retryConfig'], notes: string[]): Json {
   }
 }
 
-/** Set by the sender, there as here. */
+/** These headers are not copied, because the sending scheduler generates them. */
 const computedHeader =
   /^(user-agent|content-(length|type)|host|x-cloudscheduler.*|x-(google|appengine)-.*)$/i
 const reservedHeader = new RegExp(
@@ -197,7 +200,7 @@ function webhookOf(http: HttpTarget, id: string, options: ImportOptions, notes: 
   const headers = plain.length > 0 ? Object.fromEntries(plain) : undefined
   const [, contentType] = all.find(([name]) => /^content-type$/i.test(name)) ?? []
   const webhook = { url, method: `HTTP_METHOD_${method}`, headers, credential }
-  // The header is sent even without a body, and receivers check it.
+  // Keep the content type even if there is no body, because receivers may check the header.
   const payload = payloadOf(body, contentType ?? 'application/octet-stream')
   return { target: { webhook }, contentType, ...payload }
 }

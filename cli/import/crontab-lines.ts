@@ -1,6 +1,6 @@
-// Reads a crontab as cron does. The importer and `worker exec` both use it, so they agree on the
-// name of each line.
-// Does not: judge the time fields (foreign-cron.ts).
+// Parses a crontab as cron does, and gives each line a name. `schedctl import crontab` and
+// `schedctl worker exec` both use this parser, so they agree on the names. The time fields are
+// validated later, in foreign-cron.ts.
 
 import { resolve } from 'node:path'
 import { userAndCommand, type UserColumn, userColumnOf } from './crontab-users.ts'
@@ -9,17 +9,20 @@ import { digestOf } from './draft.ts'
 export interface CrontabJob {
   readonly type: 'job'
   readonly line: number
-  /** From the user and the command, so it stays when lines move or times change. */
+  /**
+   * The name is derived from the user and the command, so it stays the same when the line moves or
+   * its times change.
+   */
   readonly name: string
   readonly when: string
-  /** Only in a system crontab. */
+  /** The user who runs the command. Only system crontabs have this field. */
   readonly user: string | undefined
-  /** The first word of the command, if that may be meant as a user. */
+  /** The first word of the command, if it looks as if it could be a user name instead. */
   readonly possibleUser: string | undefined
   readonly command: string
-  /** What follows the first unescaped `%`. */
+  /** The command's stdin, which is the text after the first unescaped `%`. */
   readonly input: string | undefined
-  /** The assignments above the line. */
+  /** The environment variables that are assigned above this line. */
   readonly environment: ReadonlyMap<string, string>
 }
 
@@ -31,9 +34,12 @@ export interface CrontabFault {
 }
 
 export interface CrontabForm {
-  /** Whether its lines name a user. Undefined: they do not, unless the file suggests otherwise. */
+  /**
+   * Whether the lines have a user field. If this is undefined, they are assumed to have none, but a
+   * file that seems to have one is refused.
+   */
   readonly isSystem?: boolean | undefined
-  /** For the crons of containers, busybox and supercronic, to which `%` is text. */
+  /** Whether `%` is an ordinary character, as it is for busybox and supercronic in containers. */
   readonly isContainer?: boolean | undefined
 }
 
@@ -78,7 +84,7 @@ export function readCrontab(text: string, form: CrontabForm = {}): (CrontabJob |
 
 type Fault = Pick<CrontabFault, 'reason' | 'nearest'>
 
-/** Faults never quote the command, which may hold a password. */
+/** Parses one job line. An error never quotes the command, which may contain a password. */
 function jobOf(
   content: string,
   { isSystem = false, isContainer = false }: CrontabForm,
@@ -129,10 +135,14 @@ function splitAtPercent(text: string): Pick<CrontabJob, 'command' | 'input'> {
 
 const preparations = /^(cd|test|\[|sleep|source|\.|export|command|umask)$/
 
-/** A word for people to recognise the line by. It is never an argument, except a script's name. */
+/**
+ * Finds the name of the program or script that a command runs, so that people can recognise the
+ * line. It never returns any other argument.
+ */
 function programOf(command: string): string {
   const programs = command.split(/&&|\|\||;/).flatMap((part) => {
-    // The value of a leading assignment may be quoted, and then any word could be part of it.
+    // Do not look past a leading `NAME=value`. The value may be quoted, so any later word could be
+    // part of it.
     const [first = '', second = ''] = part.replace(/^[\s({]+/, '').split(/\s+/)
     if (preparations.test(first)) return []
     const isInterpreter = /(^|\/)(python[\d.]*|php[\d.]*|node|ruby|perl|bash|sh)$/.test(first)

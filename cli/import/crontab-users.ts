@@ -1,14 +1,17 @@
-// Guesses whether the lines of a crontab name a user, if nobody has said so. Read as an ordinary
-// crontab, such lines would run the user's name as their command.
+// Guesses whether a crontab has a user column, when neither --system nor --no-system was given. If
+// a system crontab were read as an ordinary one, each line would run the user name as its command.
 
-/** `likely`: the file is refused until an option decides. `possible`: a note says so. */
+/**
+ * The result of the guess. If a user column is `likely`, the file is refused until the user gives
+ * --system or --no-system. If it is `possible`, the user only gets a note.
+ */
 export type UserColumn = 'likely' | 'possible' | 'none'
 
-/** A user's name, and a command that does not begin like an option. */
+/** Matches a user name followed by a command that does not begin with a dash. */
 export const userAndCommand: RegExp = /^(\w[\w.-]*\$?)[ \t]+([^\s-].*)$/s
 
 const usualUsers = /^(root|www-data|nobody|apache|ubuntu|ec2-user|pi)$/
-/** These are programs too. */
+/** These user names are weaker evidence, because they are also the names of programs. */
 const serviceUsers = /^(nginx|daemon)$/
 const usualPrograms = new RegExp(
   String.raw`^(cd|test|sleep|source|export|command|umask|exec|if|for|env|echo|date|cat|cp|mv|rm|` +
@@ -16,14 +19,14 @@ const usualPrograms = new RegExp(
     String.raw`systemctl|service|logrotate|certbot|make|npm|(ba|z)?sh|node|ruby|perl|` +
     String.raw`(python|php)[\d.]*|.*\.(sh|py|php|rb|js|pl))$`,
 )
-/** Debian's header, and Red Hat's. */
+/** Matches the column headings in the system crontabs of Debian and Red Hat. */
 const header = /^[ \t]*#.*\buser(-?name)?[ \t]+command\b/im
 
-/** `commands` is what follows the time in each line. */
+/** `commands` holds the text after the time fields of each line. */
 export function userColumnOf(text: string, commands: readonly string[]): UserColumn {
   const parts = commands.map((command) => userAndCommand.exec(command) ?? [])
   const words = parts.map(([, word = '']) => word)
-  // One known user gives the whole file away.
+  // A single well-known user name is enough evidence for the whole file.
   if (words.some((word) => usualUsers.test(word))) return 'likely'
   // In a system crontab every line has a user.
   if (words.includes('')) return 'none'

@@ -1,12 +1,16 @@
 // Turns the lines of a crontab into schedules for `schedctl worker exec`. Commands and variables
-// stay in the crontab: a schedule only names its line (EXEC-1).
+// stay in the crontab on the worker's machine. A schedule only names its line, so that a task can
+// never supply a command of its own (EXEC-1).
 
 import { type CrontabJob, readCrontab } from './crontab-lines.ts'
 import { type Draft, duration, type Entry, entryOf, idOf } from './draft.ts'
 import { type Imported, type ImportOptions, longestAttempt, refuse } from './draft.ts'
 import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
 
-/** A run that no worker takes in this time is dropped, as on a machine that is off. */
+/**
+ * A run expires if no worker starts it within this time, just as cron misses a run while its
+ * machine is off.
+ */
 const startWithinMs = 60_000
 
 export function importCrontab(text: string, options: ImportOptions): Imported {
@@ -46,7 +50,8 @@ function draftOf(
   const cron = translateCron(fields, dialects.vixie, notes)
   const timeZone = job.environment.get('CRON_TZ') || options.timeZone
   notes.push(...notesOf(job, timeZone), ...(options.isContainer ? [] : unsetNotes(job)))
-  // Cron follows the clock as it is, without regard to its changes, if either field has a star.
+  // If the minute or the hour begins with a star, cron makes no correction for daylight saving
+  // time: a skipped time does not run, and a repeated time runs twice.
   const isWild = fields.slice(0, 2).some((field) => field.startsWith('*'))
   const delayMs = 60_000 * Number(/^\d{1,3}$/.exec(job.environment.get('RANDOM_DELAY') ?? '') ?? 0)
   if (delayMs > 0) notes.push('RANDOM_DELAY became jitter, which the next times do not include.')
@@ -91,11 +96,11 @@ function notesOf(job: CrontabJob, timeZone: string): string[] {
   return notes
 }
 
-/** What the worker or the shell sets. */
+/** The environment variables that the worker or the shell sets. */
 const givenVariables = /^(SHELL|PATH|HOME|USER|LOGNAME|PWD|RANDOM|UID|HOSTNAME|TASK_\w+)$/
 
 function unsetNotes({ command, input = '', environment }: CrontabJob): string[] {
-  // With the input, since a "%" that was meant as text moves the rest of the command there.
+  // Search the input too, since a "%" that was meant literally moves the rest of the command there.
   const text = `${command} ${input}`.replaceAll(/\\.|"[^"]*"|'[^']*'/g, (part) =>
     part.startsWith('"') ? part : '',
   )
@@ -104,7 +109,7 @@ function unsetNotes({ command, input = '', environment }: CrontabJob): string[] 
     givenVariables.test(name) ||
     new RegExp(String.raw`\b${name}=|\{${name}:?[=-]|\b(for|read)( -r)? ${name}\b`).test(text)
   const used = [...text.matchAll(/\$\{?([A-Za-z_]\w*)/g)].map(([, name = '']) => name)
-  // Only names in capitals: after another "$" may come part of a password.
+  // Report only upper-case names. Other text after a "$" could be part of a password.
   const unset = [...new Set(used)].filter((name) => /^[A-Z][A-Z\d_]+$/.test(name) && !isSet(name))
   if (unset.length === 0) return []
   const names = unset.map((name) => `$${name}`).join(', ')

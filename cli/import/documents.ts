@@ -11,7 +11,10 @@ import { refuse } from './draft.ts'
 export const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** All entries. A document is an entry, a list, or has a list under one of `keys`. */
+/**
+ * Parses the text and returns its entries. Each document in it may be one entry, a list of entries,
+ * or an object with such a list under one of `keys`.
+ */
 export function itemsOf(
   text: string,
   keys: readonly string[],
@@ -37,13 +40,16 @@ function jsonValuesOf(text: string): unknown[] | undefined {
       from = index + 1
     }
   } catch {
-    // It may be YAML, whose parser also names the line of a fault.
+    // Let the YAML parser try. If the text is invalid there too, its error has a line number.
     return undefined
   }
   return text.slice(from).trim() === '' ? values : undefined
 }
 
-/** What `console.log` prints for data that it leaves out. As YAML it would be read as text. */
+/**
+ * Matches the placeholders that `console.log` prints for omitted data, such as `[Object]`. The YAML
+ * parser would silently accept them as text.
+ */
 const consoleMarks =
   /\[(Object|Array|Circular|Function)\b[^\]\n]*\]|\.{3} \d+ more \w+|\b(undefined|NaN)\b|<Buffer/
 const quoted = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|'[^'\\\n]*(?:\\.[^'\\\n]*)*'/g
@@ -70,7 +76,10 @@ function yamlValuesOf(text: string, options: SourceOptions): unknown[] {
   }
 }
 
-/** Refuses an entry of another shape. `tool` is the command that prints the right one. */
+/**
+ * Validates an entry against `schema`, and refuses it if it does not match. `tool` is the command
+ * that prints the expected format, and is named in the error.
+ */
 export function shaped<T>(schema: z.ZodType<T>, value: unknown, tool: string): T {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
@@ -81,7 +90,7 @@ export function shaped<T>(schema: z.ZodType<T>, value: unknown, tool: string): T
   )
 }
 
-/** Names an entry before its shape is known. */
+/** Returns a label for messages about an unvalidated entry: its name, or else its position. */
 export function originOf(item: unknown, keys: readonly string[], at: number): string {
   const names = keys.map((key) => (isObject(item) ? item[key] : undefined))
   return (
@@ -107,7 +116,10 @@ export function timeOf(text: string, timeZone?: string): number {
   return read.ok ? read.value : refuse(read.wrong, read.mend)
 }
 
-/** A payload that arrives as the same bytes. */
+/**
+ * Builds the payload fields of a task template, as text or base64, so that the target receives
+ * exactly these bytes.
+ */
 export function payloadOf(bytes: Buffer, contentType?: string): Json {
   if (bytes.length === 0) return {}
   const text = bytes.toString()

@@ -1,5 +1,6 @@
-// What every importer makes of another scheduler's entry: a draft of a schedule, or a refusal.
-// Does not: read a format, compute times or print (report.ts).
+// Types and helpers that all importers of `schedctl import` share. An importer turns each entry of
+// another scheduler (the source) into either a draft of a schedule or a refusal. A refusal has a
+// reason and, in `nearest`, the closest alternative. report.ts validates and prints the results.
 //   IMPORT-1. An entry keeps its meaning, or a note names the difference, or it is refused.
 //   IMPORT-2. A draft depends on the file and the options alone, never on the time of the import.
 
@@ -8,18 +9,18 @@ import type { Json } from '../output/output.ts'
 
 export interface ImportOptions {
   readonly queue: string
-  /** For entries that name no zone and used that of their machine. */
+  /** The time zone for entries that have none, and so ran in the zone of their machine. */
   readonly timeZone?: string | undefined
   readonly isSystem?: boolean | undefined
   readonly isContainer?: boolean | undefined
   /** Targets without an equivalent become tasks for workers, instead of being refused. */
   readonly toWorkers?: boolean | undefined
   readonly credential?: string | undefined
-  /** Without its folder. Stdin has none. */
+  /** The base name of the imported file. It is undefined for stdin. */
   readonly fileName?: string | undefined
-  /** Of the site that Vercel calls. */
+  /** The address of the site that Vercel's cron jobs call. */
   readonly url?: string | undefined
-  /** Where GitHub has the workflows. */
+  /** The GitHub repository that contains the workflows. */
   readonly repository?: string | undefined
   readonly ref?: string | undefined
   readonly apiUrl?: string | undefined
@@ -28,7 +29,7 @@ export interface ImportOptions {
 export interface Timing {
   readonly cron?: string
   readonly excludeCron?: string
-  /** Counted from 1970, so that the day of the import does not matter. */
+  /** The phase is relative to the Unix epoch, so that the day of the import does not matter. */
   readonly interval?: { readonly everyMs: number; readonly phaseMs: number }
   readonly atMs?: number
   readonly startMs?: number | undefined
@@ -54,12 +55,15 @@ export type Entry = { readonly origin: string } & (
 )
 
 export interface Imported {
-  /** Differences that hold for all entries. */
+  /** The differences in behaviour from the source that apply to all entries. */
   readonly notes: readonly string[]
   readonly entries: readonly Entry[]
 }
 
-/** Ends the translation of one entry or, outside {@link entryOf}, of the whole file. */
+/**
+ * Thrown when something cannot be imported. Inside {@link entryOf} it refuses one entry, and
+ * elsewhere the whole file.
+ */
 export class Refusal extends Error {
   override readonly name = 'Refusal'
   readonly nearest: string
@@ -87,10 +91,13 @@ export function entryOf(origin: string, translate: (notes: string[]) => Draft): 
 export const digestOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 10)
 
-/** Fits the id of a schedule and the name of a handler, with room for the digest. */
+/** A name of this length plus a hash suffix still fits in a schedule id and in a handler name. */
 const nameCharsMax = 110
 
-/** A name that had to be changed gets a digest, so that different names stay different. */
+/**
+ * Converts a name to a valid id. If that changes the name, a hash of the original is appended, so
+ * that different names get different ids.
+ */
 export function idOf(name: string): string {
   const words = name.normalize().replaceAll(/[^A-Za-z0-9_.:~-]+/g, '-')
   // On a command line, an id that begins with "-" would be taken for an option.
@@ -100,7 +107,7 @@ export function idOf(name: string): string {
 
 export const duration = (ms: number): string => `${Math.round(ms) / 1_000}s`
 
-/** The nearest duration that schedd allows. */
+/** Clamps a duration to schedd's limits and formats it. Adds a note if the value had to change. */
 export function bounded(
   what: string,
   ms: number,
@@ -112,25 +119,34 @@ export function bounded(
   return duration(nearest)
 }
 
-/** In UTC, where a day always has 24 hours, as it has in the intervals of all sources. */
+/**
+ * Builds the timing of a fixed interval. It uses UTC, because all sources count a day in an
+ * interval as exactly 24 hours.
+ */
 export function intervalTiming(everyMs: number, anchorMs: number): Timing {
   const phaseMs = everyMs > 0 ? Math.round(anchorMs) % everyMs : 0
   return { interval: { everyMs, phaseMs }, timeZone: 'UTC' }
 }
 
-/** The zone of an entry that names none, and so ran in that of `owner`. */
+/**
+ * Chooses the time zone for an entry that has none: --time-zone, or else UTC with a note. `owner`
+ * names the process or machine whose zone the source used.
+ */
 export function assumedZone(owner: string, options: ImportOptions, notes: string[]): string {
   if (options.timeZone !== undefined) return options.timeZone
   notes.push(`It ran in the time zone of ${owner}. UTC is assumed; --time-zone names another.`)
   return 'UTC'
 }
 
-/** For sources without a timeout: the longest that schedd allows. */
+/** The longest attempt timeout that schedd allows, which is used if the source has no timeout. */
 export const longestAttempt = '86400s'
-/** For sources that make up for a missed run however old it is. */
+/** A window of 366 days, which is used if the source catches up on missed runs of any age. */
 export const longestWindow = '31622400s'
 
-/** By default schedd gives up on some statuses, and disables the URL on 410. */
+/**
+ * Retry rules that treat all failing HTTP statuses alike. By default schedd gives up on some
+ * statuses, and disables the URL on 410.
+ */
 export const sameForAllStatuses = [
   { httpStatuses: [{ first: 300, last: 599 }], action: 'RETRY_ACTION_RETRY' },
 ]

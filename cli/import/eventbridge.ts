@@ -105,7 +105,10 @@ function draftOf(given: Definition, options: ImportOptions, notes: string[]): Dr
   }
 }
 
-/** EventBridge repeats the call of a target, but never the work that the call has started. */
+/**
+ * Chooses the maximum number of attempts. EventBridge retries only the invocation of a target,
+ * whereas schedd also retries a handler whose work fails. Notes explain that difference.
+ */
 function attemptsOf({ Target }: Definition, isForWorker: boolean, notes: string[]): number {
   const retries = Target?.RetryPolicy?.MaximumRetryAttempts ?? retriesDefault
   const attempts = Math.min(retries + 1, apiLimits.attemptsMax)

@@ -6,15 +6,21 @@ import { refuse, type Timing } from './draft.ts'
 
 export interface Dialect {
   readonly sunday: 0 | 1
-  /** `22-2` goes past the end of the field. */
+  /** Whether a range such as `22-2` wraps around the end of the field. */
   readonly wraps: boolean
-  /** It has `L` and `#`. */
+  /** Whether the dialect supports `L` (last) and `#` (nth weekday). */
   readonly hasLast: boolean
-  /** What a day field means beside the other one when it has a star with a step. */
+  /**
+   * Whether a date must match both day fields (day of month and day of week) or either of them,
+   * when one is written as a star with a step.
+   */
   readonly steppedStar: 'both' | 'either' | 'undocumented'
   /** One of the day fields must be `?`. */
   readonly needsQuestionMark: boolean
-  /** When the clocks change, a step in the hours behaves like a list of hours, not like a star. */
+  /**
+   * Set if, at a daylight saving change, a step in the hour field behaves like a fixed list of
+   * hours and not like a star.
+   */
   readonly hasFixedSteps?: true
   /** A day must match both day fields, however they are written. */
   readonly needsBothDays?: true
@@ -59,7 +65,10 @@ const aliases = new Map([
   ['@hourly', '0 * * * *'],
 ])
 
-/** Splits an expression, or its alias, that may have one of these numbers of fields. */
+/**
+ * Splits an expression into its fields, after expanding an alias such as `@daily`. Refuses it
+ * unless the number of fields is in `counts`.
+ */
 export function fieldsOf(expression: string, counts: readonly number[]): string[] {
   const text = expression.trim()
   const fields = (aliases.get(text.toLowerCase()) ?? text).split(/\s+/)
@@ -75,7 +84,10 @@ interface Context {
   readonly notes: string[]
 }
 
-/** `fields`: five, or six with the second first, or seven with the year last. */
+/**
+ * Translates an expression into schedd's dialect. It has five fields, or six with the seconds
+ * first, or seven with the year at the end as well.
+ */
 export function translateCron(
   fields: readonly string[],
   dialect: Dialect,
@@ -103,7 +115,8 @@ function plainField(field: Field, text: string, context: Context): string {
   if (values.length === field.max - field.min + 1) return '*'
   const isPlainStep = /^(\*|\d+|\d+-\d+)\/\d+$/.test(text) && values.length > 1
   const [from = 0, to = Infinity] = (text.split('/')[0] ?? '').split('-').map(Number)
-  // To schedd any step in the hours means what a star means when the clocks change.
+  // At a daylight saving change, schedd treats any step in the hour field like a star. If the
+  // source treats the step as fixed hours, they must be written as a list.
   const isFixed = context.dialect.hasFixedSteps === true || !text.startsWith('*')
   const changesMeaning = from > to || (field === hours && isFixed)
   return isPlainStep && !changesMeaning ? text : written(values, String)
@@ -129,7 +142,8 @@ function dayFields(dayText: string, weekdayText: string, context: Context): Days
   if (texts.some((text) => /(^|,)[*?](\/1)?(,|$)/.test(text) && isStar(text, dialect))) {
     return { day, weekday }
   }
-  // Up to BullMQ 5, a field with all values counts as a star. The weekdays need their 7 for that.
+  // Up to BullMQ 5, a field that lists all values counts as a star. The day of week counts only if
+  // its values include 7, the second number for Sunday.
   const isFull = day === '*' ? weekday !== '*' : weekday === '*' && /[*7/]/.test(weekdayText)
   if (dialect === dialects.bullmq && isFull) {
     refuse(
@@ -156,13 +170,19 @@ function dayFields(dayText: string, weekdayText: string, context: Context): Days
   return day === '*' || weekday === '*' ? { day: '*', weekday: '*' } : { day, weekday }
 }
 
-/** Vixie cron looks only at the first character, and cron-parser only at the whole field. */
+/**
+ * Whether the dialect treats a day field that contains a star as unrestricted. Vixie cron looks
+ * only at the first character, and BullMQ's cron-parser needs the star to be the whole field.
+ */
 function isStar(text: string, dialect: Dialect): boolean {
   if (dialect === dialects.bullmq) return text.length === 1
   return dialect.steppedStar !== 'both' || /^[*?]/.test(text)
 }
 
-/** Never begins with a star unless it is one, because that would turn OR into AND. */
+/**
+ * Translates the day of month. The result is either `*` or an explicit list. A star with a step
+ * would change how the two day fields combine, from OR to AND.
+ */
 function dayField(text: string, context: Context): string {
   if (context.dialect.hasLast && /W|L-/.test(text)) {
     const nearest = /^L-\d+$/.test(text)
@@ -188,10 +208,10 @@ function weekdayField(text: string, context: Context): string {
 
 const dayName = (day: number): string => dayNames[day] ?? ''
 
-/** With Sunday as 0. */
+/** Expands the day of week into numbers, with Sunday as 0. */
 function weekdayValues(text: string, context: Context): number[] {
   const { sunday } = context.dialect
-  // Where 7 is a second Sunday, "1/2" reaches it.
+  // In dialects where 7 also means Sunday, "1/2" includes Sunday. Kubernetes stops at 6.
   const max = context.dialect === dialects.kubernetes ? 6 : 7
   const field = { name: 'day of week', min: sunday, max, names: dayNames }
   const ended =
@@ -236,7 +256,7 @@ function itemValues(field: Field, item: string, { dialect, notes }: Context): nu
   return Array.from({ length }, (_, at) => min + ((from - min + at * step) % size))
 }
 
-/** `1,2,3,7` → `1-3,7` */
+/** Formats sorted values as ranges, so that `1,2,3,7` becomes `1-3,7`. */
 function written(values: readonly number[], nameOf: (value: number) => string): string {
   const has = new Set(values)
   const runs = values

@@ -10,7 +10,7 @@ const time = z.object({ cron: z.string(), timezone: z.string().default('UTC') })
 const input = z.object({ required: z.boolean().optional(), default: z.unknown().optional() })
 const dispatch = z.object({ inputs: z.record(z.string(), input.nullable()).nullish() }).nullish()
 
-/** GitHub starts a scheduled workflow no more often. */
+/** The shortest interval at which GitHub starts a scheduled workflow. */
 const intervalMinutesMin = 5
 
 export function importGithubActions(text: string, options: ImportOptions): Imported {
@@ -66,7 +66,10 @@ function timingOf({ cron, timezone }: z.infer<typeof time>, notes: string[]): Ti
   return timing
 }
 
-/** What a dispatched run sees that a scheduled one did not. */
+/**
+ * Returns notes on how a run started by `workflow_dispatch` differs from one started by `schedule`.
+ * Refuses a workflow that could not work that way.
+ */
 function differencesOf(events: Readonly<Record<string, unknown>>, text: string): string[] {
   if (/\bgithub\.event\.schedule\b/.test(text)) {
     refuse(

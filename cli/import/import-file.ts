@@ -47,7 +47,10 @@ export function importText(
   return reported(source, translated(source, text, given), given, nowMs)
 }
 
-/** Jobs in Python use the queue `default` unless they name another, and it always exists. */
+/**
+ * Chooses the queue of the imported schedules. Celery's entries go to `default`, which always
+ * exists, because the Python client's jobs use that queue unless they name another.
+ */
 const queueOf = (source: SourceName, { queue }: GivenOptions): string =>
   queue ?? (source === 'celery' ? 'default' : source)
 
@@ -77,7 +80,10 @@ async function translatedFile(source: SourceName, file: string, given: GivenOpti
   return translated(source, text.value, { ...given, isSystem, fileName })
 }
 
-/** A repository or its folder of workflows. A file that cannot be read does not stop the others. */
+/**
+ * Translates all GitHub workflows in a repository or in its folder of workflows. A file that is
+ * refused does not stop the others.
+ */
 async function translatedWorkflows(path: string, given: GivenOptions): Promise<Imported> {
   const folder = [join(path, '.github/workflows'), join(path, 'workflows')].find(existsSync) ?? path
   const names = readdirSync(folder).filter((name) => /\.ya?ml$/.test(name))

@@ -1,12 +1,15 @@
-// Makes Kubernetes manifests readable that kubectl accepts although they are not strict YAML.
-// Every line keeps its number.
+// Repairs Kubernetes manifests that kubectl accepts but a strict YAML parser does not. Line numbers
+// are preserved, so that errors still point to the right place.
 
 import { parseDocument } from 'yaml'
 
 /** Each repair parses its document again; this bounds the work on one that is beyond repair. */
 const parsedCharsMax = 2_000_000
 
-/** Of an object that is no CronJob only the kind is kept, so its faults do not matter. */
+/**
+ * Repairs the CronJobs in the text. All other objects are reduced to their `kind` line, so that
+ * syntax errors in them do not matter.
+ */
 export function readableManifests(text: string): string {
   const documents = text.replaceAll(/\r\n?/g, '\n').split(/(?<=^---(?:[ \t].*)?\n)/m)
   return documents
@@ -18,7 +21,10 @@ export function readableManifests(text: string): string {
     .join('')
 }
 
-/** YAML wants the later lines of `[…]`, `{…}` or a quoted text indented. kubectl does not. */
+/**
+ * Indents the continuation lines of `[…]`, `{…}` and quoted strings. YAML requires that
+ * indentation, but kubectl does not.
+ */
 function withIndentedContinuations(document: string): string {
   let text = document
   for (let parsedChars = 0; parsedChars < parsedCharsMax; parsedChars += text.length) {
@@ -28,7 +34,8 @@ function withIndentedContinuations(document: string): string {
     const [at] = error.pos
     const isQuoted = error.code === 'MISSING_CHAR' && error.message.includes('quote')
     if (!isQuoted && !error.message.includes('sufficiently indented')) break
-    // A quoted text is reported where it was cut off, a list at the line that follows.
+    // For a quoted string the error points to the line before the unindented one. For a list it
+    // points to the unindented line itself.
     const lineAt = isQuoted ? text.indexOf('\n', at) + 1 : text.lastIndexOf('\n', at) + 1
     const [before, after] = [text.slice(0, lineAt), text.slice(lineAt)]
     if (lineAt === 0 || /^\s*(---|$)/.test(after)) break

@@ -1,4 +1,5 @@
-// Recognises files that define schedules but have no importer, to say so and name the way on.
+// Recognises file formats that define schedules but have no importer, so that the error can name
+// the format and suggest what to do instead.
 
 import { refuse } from './draft.ts'
 
@@ -30,7 +31,10 @@ const formats: readonly (readonly [marks: RegExp, name: string, nearest: string]
   ],
 ]
 
-/** Only for a text of which nothing could be imported: a payload may hold these marks too. */
+/**
+ * Refuses the text if it is in one of these formats. Call it only if nothing could be imported,
+ * because a payload in a valid file may match the patterns too.
+ */
 export function refuseOtherFormat(text: string): void {
   for (const [marks, name, nearest] of formats) {
     if (text.search(marks) >= 0) refuse(`it is ${name}, which has no importer`, nearest)

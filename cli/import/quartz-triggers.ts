@@ -1,5 +1,5 @@
-// Reads Quartz's triggers, from its XML files or from rows of its tables, into one form: that of
-// the rows, with column names in lower case.
+// Reads Quartz's triggers from its XML files or from an export of its database tables. Both are
+// returned as table rows, with column names in lower case.
 
 import { CsvError, parse } from 'csv-parse/sync'
 import type { Json } from '../output/output.ts'
@@ -21,7 +21,9 @@ export function readTriggers(text: string): Json[] {
   )
 }
 
-/** With commas, semicolons or tabs, whichever the header has. */
+/**
+ * Parses CSV into objects. The separator is a comma, semicolon or tab, whichever the header has.
+ */
 function rowsOfCsv(written: string): Json[] {
   const text = written.trimStart()
   const [header = ''] = text.split(/[\r\n]/, 1)
@@ -92,7 +94,7 @@ function triggersOfXml(root: XmlElement): Json[] {
   const schedules = childrenOf([root], 'schedule')
   const keyOf = (element: XmlElement, prefix = ''): string =>
     `${textOf(element, `${prefix}group`) ?? 'DEFAULT'}\n${textOf(element, `${prefix}name`)}`
-  // Reversed, so that the first job of a name counts.
+  // The list is reversed so that, if two jobs have the same name, the first one wins.
   const jobs = new Map(
     childrenOf(schedules, 'job')
       .toReversed()

@@ -1,8 +1,9 @@
-// Translates the zones of Quartz into IANA names: Java's own ids, and Windows' in Quartz.NET.
+// Translates Quartz's time zones into IANA names. Quartz uses Java's zone ids, and Quartz.NET uses
+// those of Windows.
 
 import { refuse } from './draft.ts'
 
-/** Any other name is returned as it is. */
+/** Returns the IANA name for a Java or Windows zone. Any other name is returned unchanged. */
 export function ianaZoneOf(name: string, notes: string[]): string {
   const [, sign, hours, minutes = '00'] = /^GMT([+-])(\d\d?)(?::?(\d\d))?$/.exec(name) ?? []
   // Java's `GMT+08:00` is `Etc/GMT-8`: those names have the opposite sign.
@@ -29,7 +30,9 @@ const offsetZones = tableOf(`
   -9:30=Pacific/Marquesas, +3:30=Asia/Tehran, +4:30=Asia/Kabul, +5:30=Asia/Kolkata
   +5:45=Asia/Kathmandu, +6:30=Asia/Yangon, +8:45=Australia/Eucla, +9:30=Australia/Darwin`)
 
-/** `ZoneId.SHORT_IDS`. Several are not what they look like: BST is Bangladesh. */
+/**
+ * Java's `ZoneId.SHORT_IDS`. Several are surprising: BST is Bangladesh, not British Summer Time.
+ */
 const javaZones = tableOf(`
   ACT=Australia/Darwin, AET=Australia/Sydney, AGT=America/Argentina/Buenos_Aires, ART=Africa/Cairo
   AST=America/Anchorage, BET=America/Sao_Paulo, BST=Asia/Dhaka, CAT=Africa/Harare
@@ -39,7 +42,7 @@ const javaZones = tableOf(`
   NST=Pacific/Auckland, PLT=Asia/Karachi, PNT=America/Phoenix, PRT=America/Puerto_Rico
   PST=America/Los_Angeles, SST=Pacific/Guadalcanal, VST=Asia/Ho_Chi_Minh`)
 
-/** Without " Standard Time". Each has the zone that Unicode's CLDR gives as its default. */
+/** The Windows zone names without " Standard Time", mapped to their defaults in Unicode's CLDR. */
 const windowsZones = tableOf(`
   Dateline=Etc/GMT+12, UTC-11=Etc/GMT+11, Aleutian=America/Adak, Hawaiian=Pacific/Honolulu
   Marquesas=Pacific/Marquesas, Alaskan=America/Anchorage, UTC-09=Etc/GMT+9

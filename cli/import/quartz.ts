@@ -97,7 +97,10 @@ function draftOf(given: Trigger, options: ImportOptions, notes: string[]): Draft
   }
 }
 
-/** Quartz.NET stores ticks of 100 ns since the year 1, which are too long to pass for numbers. */
+/**
+ * Quartz.NET stores times as ticks of 100 ns since the year 1. They exceed the safe integer range,
+ * so they arrive as strings.
+ */
 const ticksAt1970 = 621_355_968_000_000_000n
 
 function timingOf(given: Trigger, options: ImportOptions, notes: string[]): Timing {

@@ -1,5 +1,7 @@
-// Checks drafts with the server's own evaluator, and writes them as a resource file whose comments
-// hold the next times, the differences and the refusals. JSON has those under a key instead.
+// Builds the output of `schedctl import`. It validates the drafted schedules with the server's own
+// evaluator, and writes them as a resource file for `schedctl apply`. YAML comments list the next
+// run times, the differences from the old scheduler, and the entries that were refused. In JSON,
+// that information is under the key `x-import`.
 
 import { stringify } from 'yaml'
 import { compileSpec, type PlainSpec, SpecError } from '#engine'
@@ -13,14 +15,17 @@ const nextTimesCount = 3
 export interface ReportOptions {
   readonly source: string
   readonly queue: string
-  /** A queue that the user named is theirs, and a definition here would clear its settings. */
+  /**
+   * Whether the file also defines the queue. It must not if the user named an existing queue,
+   * because applying the definition would clear that queue's settings.
+   */
   readonly definesQueue: boolean
   readonly nowMs: number
 }
 
 export interface Report {
   readonly text: string
-  /** The same as JSON. `apply` passes over `x-import`, which stands in for the comments. */
+  /** The report as JSON. The key `x-import` replaces the comments, and `apply` ignores it. */
   readonly document: Json
   readonly entries: readonly Entry[]
 }
@@ -79,7 +84,10 @@ export function refusalLines(entry: Entry & { readonly type: 'refused' }): strin
   return [`not imported: ${origin}`, `  why: ${reason}`, `  try: ${nearest}`].map(oneLine)
 }
 
-/** A line break in a name would end the comment, and what follows would be applied. */
+/**
+ * Replaces line breaks and control characters. A line break in an imported name would end the YAML
+ * comment, and the rest of the name would be applied as configuration.
+ */
 const oneLine = (text: string): string => text.replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, ' ')
 const comment = (text: string, indent = ''): string => `${indent}# ${oneLine(text)}`
 
@@ -108,7 +116,8 @@ function scheduleOf(draft: Draft, { source, queue }: ReportOptions): Json {
         ? description.slice(0, apiLimits.descriptionCharsMax).toWellFormed()
         : undefined,
     labels: { 'imported-from': source, ...(draft.wasDisabled ? { 'was-disabled': 'yes' } : {}) },
-    // Unlike a state, this leaves a schedule running that was resumed after an earlier import.
+    // This pauses the schedule only when it is created, so a repeated import does not pause a
+    // schedule that the user has since resumed.
     initialPauseReason: `imported from ${source}`,
     spec: specOf(draft.timing),
     ...policies,
@@ -134,7 +143,7 @@ function specOf(timing: Timing): Json {
   }
 }
 
-/** Refuses a timing that is invalid or over. */
+/** Computes the next run times. Refuses a timing that is invalid or has no future runs. */
 export function nextTimes(timing: Timing, fromMs: number, count: number): number[] {
   const listed = <T>(value: T | undefined): T[] => (value === undefined ? [] : [value])
   const spec: PlainSpec = {
@@ -154,7 +163,8 @@ export function nextTimes(timing: Timing, fromMs: number, count: number): number
     if (times.length > 0) return times
   } catch (error) {
     if (!(error instanceof SpecError)) throw error
-    // People write "0 0 31 2 *" for "never". The evaluator's advice would make it run.
+    // People write "0 0 31 2 *" to mean "never". Replace the evaluator's message, because following
+    // its advice would make such a job run.
     if (error.message.includes('never comes in these months')) {
       refuse(
         'it never runs: its months have no such day',
@@ -179,7 +189,7 @@ function checkPayload({ payloadText, payload, target }: Json): string[] {
   return [`"${secret[1]}" in its payload or URL may be a secret. Check before you share this file.`]
 }
 
-/** Making a format takes far longer than using it. */
+/** The formatters are cached, because creating one takes far longer than using it. */
 const formatsByZone = new Map<string, { day: Intl.DateTimeFormat; time: Intl.DateTimeFormat }>()
 
 function localTime(ms: number, timeZone: string): string {

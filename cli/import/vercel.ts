@@ -8,7 +8,7 @@ import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
 
 const cron = z.object({ path: z.string().startsWith('/'), schedule: z.string() })
 
-/** The longest that a function of Vercel commonly may run. */
+/** The usual upper limit on the duration of a Vercel function. */
 const functionTimeout = '800s'
 
 export function importVercel(text: string, options: ImportOptions): Imported {
@@ -55,7 +55,7 @@ function draftOf(
       'write "*" for one of them',
     )
   }
-  // Handlers tell the schedules of one path apart by this header.
+  // Users' handlers read this header to distinguish several schedules of the same path.
   const headers = { 'x-vercel-cron-schedule': schedule.trim().replaceAll(/\s/g, ' ') }
   const webhook = { url: origin + path, method: 'HTTP_METHOD_GET', headers, credential }
   return {

@@ -1,5 +1,5 @@
-// Reads the elements and text of an XML file, which is all that Quartz's files use.
-// Does not: keep attributes or namespaces, or read a DTD, so no entity can name a file or a URL.
+// Parses the elements and text of an XML file, which is all that Quartz's files use. Attributes and
+// namespaces are dropped. DTDs are not read, so an entity cannot load a file or a URL.
 
 import { refuse } from './draft.ts'
 

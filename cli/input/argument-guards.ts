@@ -14,7 +14,10 @@ export const collect = (value: string, before: readonly string[] = []): string[]
 /** The parser that marks an option as accepting an empty value. */
 export const orEmpty = (value: string): string => value
 
-/** Remembered here, because the guard replaces the parser. */
+/**
+ * The repeatable options. `guardOption` replaces the parser that marks them, so it records them
+ * here.
+ */
 const repeatable = new WeakSet<Option>()
 
 export const isRepeatable = (option: Option): boolean => repeatable.has(option)
@@ -35,10 +38,10 @@ export function guardArguments(program: Command): void {
   guard(program)
 }
 
-/** Shells call the hidden command with incomplete lines. */
+/** Whether this is the command for shell completion, which must accept empty arguments. */
 const isHidden = (command: Command): boolean => command.name().startsWith('__')
 
-/** A token with a space in its name is text, not an option. */
+/** Matches an argument that looks like an option. Text with a space before any "=" does not. */
 const optionShape = /^(?:-[A-Za-z]|--(?:[A-Za-z][\w-]*(?:=.*)?)?)$/s
 
 function guardOption(command: Command, option: Option, rawArgs: () => readonly string[]): void {
@@ -63,7 +66,7 @@ function guardOption(command: Command, option: Option, rawArgs: () => readonly s
   })
 }
 
-/** `--tz, --time-zone` are two names of one option. */
+/** Lists the long names of an option. Some have two, such as `--tz, --time-zone`. */
 const longNames = ({ flags }: Option): string[] => flags.match(/--[\w-]+/g) ?? []
 
 function swallowed(name: string, value: string): UsageError {
@@ -101,7 +104,10 @@ const kindsOfGroups: Readonly<Record<string, string>> = {
   op: 'operation',
 }
 
-/** The prefix before the slash that `-o name` prints for this argument. */
+/**
+ * Returns the kind of resource that an argument names, such as the "task" in `task/abc`. `-o name`
+ * prints that prefix, and the argument's parser strips it.
+ */
 function namedBy(group: string, argument: string): string | undefined {
   if (argument === 'queue') return 'queue'
   const isOfGroup = ['id', 'ids', 'name', 'url', 'host'].includes(argument)

@@ -6,7 +6,7 @@ import { UsageError } from '../process/failure.ts'
 
 interface Pair {
   readonly name: string
-  /** Undefined: remove the name. */
+  /** The value is undefined if the name is to be removed. */
   readonly value: string | undefined
 }
 
@@ -24,7 +24,9 @@ function pairOf(text: string, option: string): Pair {
   )
 }
 
-/** `x-source=cli`, or as curl takes it: `Authorization: Basic dXNlcjpwdw==`. */
+/**
+ * Parses a header written as `x-source=cli`, or as in curl: `Authorization: Basic dXNlcjpwdw==`.
+ */
 function headerOf(text: string): Pair {
   const [, name = '', sign, rest = ''] = /^([^:=\s]+)([:=])(.*)$/s.exec(text) ?? []
   if (sign === '=') return { name, value: rest }
@@ -36,7 +38,7 @@ function headerOf(text: string): Pair {
   )
 }
 
-/** For creating or adding: refuses removals. */
+/** Parses pairs for a command that creates or adds something, and so refuses removals. */
 export function mapOf(texts: Texts, option: string): Record<string, string> | undefined {
   for (const text of texts ?? []) {
     const { name, value } = pairOf(text, option)

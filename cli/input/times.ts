@@ -3,7 +3,7 @@
 import { readDuration, readMoment } from '#proto/read'
 import { UsageError } from '../process/failure.ts'
 
-/** `1m30s`, `500ms`, `2h`, `7d`, `2w`, `PT10M` → milliseconds. */
+/** Parses a duration such as `1m30s`, `500ms`, `2h`, `7d`, `2w` or `PT10M` into milliseconds. */
 export function parseDuration(text: string, option: string): number {
   const read = readDuration(text)
   if (read.ok) return read.value
@@ -24,7 +24,10 @@ export function readTimesIn(timeZone: string | undefined): void {
   zoneOfCommand = timeZone
 }
 
-/** RFC 3339, `now`, `in 5m`, `+90s`, `5m`, `2h ago`, seconds since 1970. */
+/**
+ * Parses an RFC 3339 time, Unix seconds, or a relative time such as `now`, `in 5m`, `+90s`, `5m` or
+ * `2h ago`.
+ */
 export function parseMoment(text: string, option: string): Moment {
   const read = readMoment(text, { timeZone: zoneOfCommand })
   if (!read.ok) {
@@ -85,7 +88,7 @@ function localText(time: Date): string {
   return `${date} ${two(time.getHours())}:${two(time.getMinutes())}:${two(time.getSeconds())}`
 }
 
-/** Clocks of two machines differ by more than this. */
+/** A time this close to the present is shown as "now", since clocks can differ by that much. */
 const nowishMs = 100
 
 function relativeText(ms: number): string {
@@ -94,7 +97,7 @@ function relativeText(ms: number): string {
   return ms >= 0 ? `in ${span}` : `${span} ago`
 }
 
-/** At most two units, the smaller ones cut: `3m12s`, `2d4h`, `850ms`. */
+/** Formats a duration with at most two units and drops the rest: `3m12s`, `2d4h`, `850ms`. */
 export function formatDuration(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)}ms`
   const parts = [
@@ -113,7 +116,9 @@ export function optionalSpan(text: string | undefined, option: string): Span | n
   return ms === undefined ? null : spanOf(ms)
 }
 
-/** The name of a --time-zone; without one, of the local zone. */
+/**
+ * Validates the value of --time-zone and returns the zone's name. The default is the local zone.
+ */
 export function zoneOf(timeZone: string | undefined): string {
   try {
     return new Intl.DateTimeFormat('en', timeZone ? { timeZone } : {}).resolvedOptions().timeZone

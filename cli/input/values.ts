@@ -7,7 +7,7 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 
 type Given<T> = { [K in keyof T]?: Exclude<T[K], undefined> }
 
-/** An omitted option must not look like one that was set to undefined. */
+/** Drops the properties whose value is undefined, so that omitted options leave no key behind. */
 export function withoutUndefined<T extends object>(fields: T): Given<T> {
   const given = Object.entries(fields).filter(([, value]) => value !== undefined)
   return Object.fromEntries(given) as Given<T>
@@ -17,7 +17,7 @@ export function numberOf(text: string | undefined, option: string): number | und
   return text === undefined ? undefined : valueOf(readNumber(text), option)
 }
 
-/** An integer: 3.7 is refused, not rounded. */
+/** Parses an integer within `bounds`. A value such as 3.7 is refused, not rounded. */
 export function countOf(
   text: string | undefined,
   option: string,
@@ -31,7 +31,10 @@ function valueOf(read: Reading<number>, option: string): number {
   throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a number', read.mend)
 }
 
-/** `mail,reports`. Commas alone are refused, because an empty filter would match everything. */
+/**
+ * Splits a list such as `mail,reports`. An empty list is refused, because an empty filter would
+ * match everything.
+ */
 export function listOf(text: string, option: string): string[] {
   const names = text
     .split(',')
@@ -94,11 +97,11 @@ export async function inputBytes(path: string, option: string): Promise<Buffer> 
   return path === '-' ? await buffer(process.stdin) : fileBytes(path, option)
 }
 
-/** Literal text, `@file`, or `-` for stdin. */
+/** Reads a payload that is given as literal text, as `@file`, or as `-` for stdin. */
 export async function payloadOf(data: string, option = '--data'): Promise<Buffer> {
   if (data !== '-' && !data.startsWith('@')) return Buffer.from(data)
   const bytes = data === '-' ? await buffer(process.stdin) : fileBytes(data.slice(1), option)
-  // Usually the command that should have written it has failed.
+  // Warn about empty input, which usually means that the command that produced it has failed.
   if (bytes.length === 0) {
     const source = data === '-' ? 'standard input' : data.slice(1)
     process.stderr.write(`${option}: ${source} is empty, so nothing is sent as content\n`)

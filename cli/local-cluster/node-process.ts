@@ -1,5 +1,5 @@
-// One real schedd process: started, awaited by its events, killed, restarted.
-// Owns: the child and its output.  Does not: know the cluster (process-cluster.ts).
+// Runs one schedd node as a child process. Callers can start, stop, kill and restart it, and wait
+// for events in its JSON log. process-cluster.ts combines several of these into a cluster.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createWriteStream, mkdirSync, writeFileSync, type WriteStream } from 'node:fs'
@@ -18,15 +18,18 @@ export interface NodeProcessOptions {
   readonly directory: string
   readonly config: object
   readonly env?: Readonly<Record<string, string>>
-  /** A program that becomes the node, with its arguments before those of the node. */
+  /** A wrapper program and its arguments, which are put in front of the node's command line. */
   readonly launcher?: readonly string[]
-  /** The folder of the schedd that it runs, asked at each start; this one when not given. */
+  /**
+   * Returns the root folder of the schedd version to run. It is called at every start. The default
+   * is the version that this file belongs to.
+   */
   readonly program?: () => string
-  /** Told each line of its log that names an event. */
+  /** Called for each log line that has an `event` field. */
   readonly onLine?: (line: NodeLine) => void
   /** Further arguments for the JavaScript engine, for example `--cpu-prof`. */
   readonly execArguments?: readonly string[]
-  /** Where its log goes, a descriptor; read here when not given. */
+  /** A file descriptor for the node's stdout. By default this class reads and parses the output. */
   readonly stdout?: number
 }
 
@@ -74,7 +77,7 @@ export class NodeProcess {
     this.seen = []
     const output = createWriteStream(this.logPath, { flags: 'a' })
     this.output = output
-    // Sources and what is built of them lie alike, but for the end of the name.
+    // The build has the same layout as the sources. Only the file extension differs.
     const folder = this.options.program?.() ?? root
     const main = join(folder, 'cli', `main${extname(import.meta.filename)}`)
     const args = [...(this.options.execArguments ?? []), main, 'serve', '--config', this.configPath]
@@ -87,7 +90,8 @@ export class NodeProcess {
         SCHEDD_STOP_ON_STDIN_END: '1',
         ...this.options.env,
       },
-      // The pipe ends with this process, whatever ends it: no node is left behind.
+      // The node stops when its stdin closes, so it never outlives this process, even after a
+      // crash.
       stdio: ['pipe', this.options.stdout ?? 'pipe', 'pipe'],
     })
     child.stdin?.on('error', () => {})
@@ -124,7 +128,8 @@ export class NodeProcess {
   }
 
   /**
-   * The first line since the start that matches, already seen or still to come. Rejects on an exit.
+   * Waits for the first matching log event since the last start, which may already have been
+   * logged. Rejects if the process exits first.
    */
   async event(name: string, matches: (line: NodeLine) => boolean = () => true): Promise<NodeLine> {
     const isIt = (line: NodeLine): boolean => line.event === name && matches(line)
@@ -140,7 +145,7 @@ export class NodeProcess {
     throw new Error(`node ${this.id} ended before "${name}":\n${this.lastLines()}`)
   }
 
-  /** How many lines of an event there were since the start. */
+  /** Counts the matching log events since the last start. */
   count(name: string, matches: (line: NodeLine) => boolean): number {
     return this.seen.filter((line) => line.event === name && matches(line)).length
   }
@@ -158,13 +163,15 @@ export class NodeProcess {
     this.child?.kill(signal)
   }
 
-  /** kill -9: nothing is flushed, nobody is told. */
+  /** Kills the process with SIGKILL, so that it can neither flush data nor notify its peers. */
   async kill(): Promise<void> {
     this.signal('SIGKILL')
     await this.exited
   }
 
-  /** SIGTERM, as an init system does. */
+  /**
+   * Stops the process with SIGTERM, as an init system does, and returns its exit code or signal.
+   */
   async stop(): Promise<number | string> {
     this.signal('SIGTERM')
     return await this.exited

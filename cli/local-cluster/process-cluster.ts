@@ -1,5 +1,5 @@
-// N real schedd processes on loopback, each in a zone and a data directory of its own.
-// Owns: ports, directories, the processes it started.  Does not: talk to them (the SDK does).
+// Runs a cluster of real schedd processes on this machine. It manages their ports, configuration
+// and data directories. To make API calls, give its `endpoints` to the SDK.
 
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,32 +14,35 @@ export interface ClusterOptions {
   readonly nodes?: number
   readonly shards?: number
   readonly replicationFactor?: number
-  /** Where the data lies; a temporary directory, removed at the end, when not given. */
+  /** The directory for all nodes' data. The default is a temporary one, which `close` removes. */
   readonly directory?: string
   /**
-   * Ports of node i are base + 10 i and the two after it; free ones are looked for when not given.
+   * Node i, counted from 0, uses port `basePort + 10 * i` and the next two. By default, free ports
+   * are chosen.
    */
   readonly basePort?: number
-  /** Where nodes are not on loopback: one address for each, with the ports 7400 to 7402. */
+  /**
+   * One address for each node, instead of loopback. Every node then uses the ports 7400 to 7402.
+   */
   readonly hosts?: readonly string[]
-  /** One for each node; a zone of its own for each when not given. */
+  /** The zone of each node. By default every node is in a different zone. */
   readonly zones?: readonly string[]
-  /** The `host` of each node, where several are to count as one machine. */
+  /** The `host` setting of each node. Nodes with the same value count as sharing a machine. */
   readonly machines?: readonly string[] | undefined
   readonly name?: string
   readonly timing?: object
   readonly webhook?: object
   readonly log?: object
-  /** Instead of a key that is made here. */
+  /** Overrides for the configuration's `secrets` section. By default a key file is generated. */
   readonly secrets?: object
   readonly access?: object
-  /** The section `tls` of each node. */
+  /** Returns the `tls` section of a node's configuration. */
   readonly tls?: (id: number) => object
   readonly env?: Readonly<Record<string, string>>
   readonly execArguments?: readonly string[]
-  /** What is different for one node. */
+  /** Returns the process options that are specific to one node. */
   readonly of?: (id: number) => Pick<NodeProcessOptions, OfOneNode>
-  /** A descriptor that all nodes log to; their events are not seen then. */
+  /** A file descriptor to which all nodes log. If it is set, their log events cannot be awaited. */
   readonly stdout?: number
 }
 
@@ -73,7 +76,7 @@ export class ProcessCluster {
     this.options = parts.options
   }
 
-  /** Makes configuration and directories; starts nothing yet. */
+  /** Writes the nodes' configuration files and directories, but does not start the nodes. */
   static async create(options: ClusterOptions = {}): Promise<ProcessCluster> {
     const count = options.nodes ?? 3
     const temporary = options.directory === undefined
@@ -91,13 +94,16 @@ export class ProcessCluster {
     return new ProcessCluster({ nodes, processes, directory, temporary, options })
   }
 
-  /** Addresses for a node that is to join. */
+  /** Finds free loopback addresses for an additional node. */
   static async freeAddresses(): Promise<Pick<ClusterNode, 'client' | 'peer' | 'admin'>> {
     const [client, peer, admin] = (await choosePorts(1, undefined)).map((p) => `127.0.0.1:${p}`)
     return { client: client ?? '', peer: peer ?? '', admin: admin ?? '' }
   }
 
-  /** A node that was added to the running cluster: it knows one other node. Starts nothing. */
+  /**
+   * Prepares, but does not start, the process of a node that has been added to the running cluster.
+   * Its configuration lists only itself and the first node.
+   */
   joining(node: ClusterNode, joinToken: string): NodeProcess {
     const [first] = this.nodes
     const nodes = first === undefined ? [node] : [first, node]
@@ -121,7 +127,10 @@ export class ProcessCluster {
     return found
   }
 
-  /** Starts what does not run and waits until every node says that all its shards have a leader. */
+  /**
+   * Starts the nodes that are not running, and waits until every node reports that all its shards
+   * have a leader.
+   */
   async start(): Promise<void> {
     for (const process of this.processes) if (!process.running) process.start()
     await this.ready()
@@ -141,7 +150,10 @@ export class ProcessCluster {
     await Promise.all(this.processes.map((process) => process.kill()))
   }
 
-  /** Stops all (SIGTERM, then SIGKILL after `graceMs`) and removes a temporary directory. */
+  /**
+   * Stops all nodes with SIGTERM, and with SIGKILL after `graceMs`. Then removes the data directory
+   * if it is a temporary one.
+   */
   async close(graceMs = 10_000): Promise<void> {
     const force = setTimeout(() => {
       for (const process of this.processes) process.signal('SIGKILL')
@@ -154,7 +166,10 @@ export class ProcessCluster {
   }
 }
 
-/** What the nodes seal secrets with: made once, and kept as long as the data. */
+/**
+ * Returns the path of the key with which the nodes encrypt secrets. The key is created on first use
+ * and stored next to the data.
+ */
 function ensureKeyFile(directory: string): string {
   const path = join(directory, 'secrets.key')
   mkdirSync(directory, { recursive: true })
@@ -171,7 +186,7 @@ function clusterShape(options: ClusterOptions, nodes: number) {
 
 interface ConfiguredNode {
   readonly directory: string
-  /** Those that its configuration names. */
+  /** The nodes that are listed in this node's configuration. */
   readonly nodes: readonly ClusterNode[]
   readonly node: ClusterNode
   readonly joinToken?: string

@@ -9,7 +9,9 @@ export const clearOption = (example: string) => ({
   '--clear <options>': `options to unset, for example ${example}`,
 })
 
-/** The update mask: the paths that are `set`, and those that `--clear a,b` unsets. */
+/**
+ * Returns the update mask, which has the paths in `set` and the paths that `--clear a,b` unsets.
+ */
 export function withCleared(
   set: readonly string[],
   text: string | undefined,

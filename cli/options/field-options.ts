@@ -14,11 +14,14 @@ export interface FieldOption extends OptionSpec {
   /** The field's path in an update mask. */
   readonly path: string
   readonly read: Read
-  /** The message that is replaced as a whole, and its option that the others need. */
+  /**
+   * Set if the field is part of a nested message that an update can only replace as a whole.
+   * `first` is that message's main option, without which its other options are refused.
+   */
   readonly whole?: { readonly path: string; readonly first: string; readonly example: string }
 }
 
-/** By their flags. */
+/** A table of options, keyed by their flags, such as `--queue <queue>`. */
 export type FieldOptions = Readonly<Record<string, FieldOption>>
 
 export interface Purpose {
@@ -30,7 +33,7 @@ export const asGiven = (value: unknown): unknown => value
 export const needsOption = (option: string, other: string, example: string): UsageError =>
   new UsageError(`${option} needs ${other}`, 'it has no effect alone', `add ${other} ${example}`)
 
-/** Only the fields that were given. */
+/** Converts the given options to a message and its update mask. Omitted options set no field. */
 export function fieldsOf(
   fields: FieldOptions,
   options: object,
@@ -46,7 +49,7 @@ export function fieldsOf(
     const name = option.long ?? flags
     if (read === setOf) {
       const texts = given as readonly string[]
-      // A new resource has no labels to remove.
+      // This call only validates: it refuses removals, since a new resource has nothing to remove.
       if (isNew) mapOf(texts, name)
       for (const one of namesIn(texts, name)) named.push(`${path}.${one}`)
     } else if (whole === undefined) named.push(path)
@@ -59,7 +62,7 @@ export function fieldsOf(
   return { message, paths: named }
 }
 
-/** A file of tasks would parse the same flags for each of its rows. */
+/** Caches parsed flags, which `task create --file` would otherwise parse again for every row. */
 const parsed = new Map<string, { readonly option: Option; readonly key: string }>()
 
 function parsedFlags(flags: string): { readonly option: Option; readonly key: string } {
@@ -70,7 +73,7 @@ function parsedFlags(flags: string): { readonly option: Option; readonly key: st
   return parsedFlags(flags)
 }
 
-/** For `--clear`. */
+/** Maps each option's name to the field path that `--clear` unsets for it. */
 export function optionPathsOf(fields: FieldOptions): OptionPaths {
   const paths = Object.entries(fields).flatMap(([flags, { path, whole }]) => {
     const option = new Option(flags)

@@ -1,8 +1,9 @@
 // The id of a task or a schedule that is created without one.
 
 /**
- * The id follows from the request id, so a command that is repeated with --request-id names the
- * same task (CLIENT-14). For a request id of the user's it is empty, and the server derives it.
+ * Chooses the request id and the new resource's id. The id is derived from the request id, so a
+ * command that is repeated with --request-id refers to the same task (CLIENT-14). If the user made
+ * up the request id, the returned id is empty and the server derives it.
  */
 export async function newIdsOf(
   given: string | undefined,

@@ -49,7 +49,10 @@ export const flags = {
   },
 }
 
-/** When a pause ends automatically (null: never), and the suffix that reports it. */
+/**
+ * Parses --until or --for. Returns when the pause ends (null for never), and a suffix that adds
+ * this time to the confirmation message.
+ */
 export function pauseEndOf(options: Options<typeof flags.pauseEnd>): {
   until: Span | null
   suffix: string
@@ -75,13 +78,13 @@ export function dueOf({ at, in: delay }: Options<typeof flags.due>): Moment | un
   return { delayMs: parseDuration(delay.replace(/^(in +|\+)/, ''), '--in') }
 }
 
-/** For requests that accept only an absolute time. */
+/** Parses --at or --in into a timestamp, for requests that accept only an absolute time. */
 export function dueTimestampOf(options: Options<typeof flags.due>): Span | null {
   const due = dueOf(options)
   return due === undefined ? null : spanOf(dateOf(due).getTime())
 }
 
-/** Null if none of the options was given. */
+/** Parses --rate, --burst and --concurrency. Returns null if none of them was given. */
 export function rateLimitOf({ rate, burst, concurrency }: Options<typeof flags.rateLimit>) {
   if ((rate ?? burst ?? concurrency) === undefined) return null
   return {

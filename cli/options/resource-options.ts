@@ -24,11 +24,11 @@ export interface Definition {
 export interface ReadContext extends Purpose {
   /** The kind of a channel or a credential. The options of other kinds are not read. */
   readonly kind?: string
-  /** What needs the secret, for the error if there is none. By default this is its option. */
+  /** The subject of the error "… needs a secret". The default is "--secret-file". */
   readonly secretUser?: string
 }
 
-/** `events-url` is `eventsUrl` among the given options. */
+/** Returns the key under which Commander stores an option, such as `eventsUrl` for `events-url`. */
 export const optionKey = ({ option }: OfferedField): string =>
   camelCase(option.replaceAll('-', '_'))
 
@@ -54,8 +54,8 @@ export async function readDefinition(
 }
 
 /**
- * The options that `--clear` can name. A file is no stored value that could be unset, and the
- * fields of a oneof are left out because the resource may be of another kind.
+ * Lists the options that `--clear` accepts. Options that read a file are left out, because the file
+ * is not a stored value. So are the fields of a oneof, because the resource may be of another kind.
  */
 export function listClearablePaths(name: DefinedMessage): OptionPaths {
   const fields = offeredFields(name).filter(

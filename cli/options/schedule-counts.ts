@@ -26,7 +26,7 @@ export async function announceCancelledTasks(
   })
 }
 
-/** Stops once there are more than will be counted. */
+/** Lists the ids of the matching schedules, and stops once it has more than will be counted. */
 async function idsOf({ call, namespace }: Session, filter: ScheduleFilter): Promise<string[]> {
   const ids: string[] = []
   const pageSize = countedSchedulesMax + 1
@@ -45,13 +45,16 @@ export async function announceUpdatedTasks(session: Session, scheduleId: string)
   )
 }
 
-/** "Up to", because a dry run also counts the occurrences that have run already. */
+/**
+ * Prints how many occurrences a backfill will run. The number is an upper bound, because the dry
+ * run also counts the occurrences that have already run.
+ */
 export async function announceBackfill(
   session: Session,
   request: RequestOf<'BackfillSchedule'>,
 ): Promise<void> {
   await announce(session, { verb: 'runs up to', noun: 'occurrence' }, async () => {
-    // Not under --request-id, or the real backfill would be taken for a repeat of this call.
+    // This call must not use --request-id, or the real backfill would be taken for a repeat of it.
     const { operation } = await session.call('BackfillSchedule', { ...request, dryRun: true })
     if (operation?.state === 'OPERATION_STATE_SUCCEEDED') return { count: operation.succeededCount }
     throw new Error(operation?.error?.message ?? 'the dry run has not finished')

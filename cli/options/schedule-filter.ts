@@ -24,7 +24,7 @@ export const filterHelp = `Filters are field=value; several are joined by AND. T
   overdue=10m (the next run is at least this late)
   next-from=<time>, next-until=<time> (time of the next run)`
 
-/** Undefined if no filter was given. */
+/** Parses the filter options. Returns undefined if none was given. */
 export function scheduleFilterOf(
   options: Options<typeof scheduleFilterOptions>,
 ): ScheduleFilter | undefined {

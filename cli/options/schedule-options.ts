@@ -27,7 +27,7 @@ export const scheduleOptions = {
 
 type ScheduleOptions = Options<typeof scheduleOptions>
 
-/** Only the fields that were given. */
+/** Parses the options that say when a schedule runs. Omitted options set no field. */
 export const timesOf = (options: object): ScheduleSpec => fieldsOf(timesOptions, options).message
 
 export const hasTimes = (spec: ScheduleSpec | null | undefined): boolean =>
@@ -40,7 +40,8 @@ export async function scheduleOf(
   const template = await definitionOf(templateOptions, options, purpose)
   const { message, paths } = fieldsOf(ownOptions, options, purpose)
   const schedule: Schedule = { spec: {}, catchup: {}, pausePolicy: {}, ...message }
-  // As the SDK sends them, so that --allow-existing takes the two for identical.
+  // Fill in the same defaults as the SDK, so that --allow-existing recognises a schedule that the
+  // SDK created as identical.
   schedule.jitter &&= { mode: 'JITTER_MODE_STABLE', ...schedule.jitter }
   schedule.taskTemplate = template.task
   schedule.callbacks = callbacksOf(options)
@@ -59,7 +60,10 @@ function callbacksOf({ onFailures, onFailuresCount, onRecovery }: ScheduleOption
   ].map((callback) => ({ ...callback, consecutiveFailures }))
 }
 
-/** What `--clear` unsets for each option, and which of the server's errors are about it. */
+/**
+ * The field path of each option. `--clear` uses it, and so does the mapping of the server's
+ * validation errors back to options.
+ */
 export const pathsOfOptions: OptionPaths = {
   ...optionPathsOf(fieldOptions),
   url: 'task_template.target',
@@ -79,7 +83,7 @@ export function blameOptions(error: unknown): never {
   throw new UsageError(first, [from, ...others].join('; '), 'correct the option; see --help')
 }
 
-/** `schedule.spec.cron[0]` → `--cron`. */
+/** Finds the option that sets a request field, such as `--cron` for `schedule.spec.cron[0]`. */
 function optionOfField(field: string): string | undefined {
   const plain = field.replace(/^schedule\.(?=.)/, '').replaceAll(/\[\d+\]/g, '')
   let best = ''

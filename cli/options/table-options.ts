@@ -1,4 +1,5 @@
-// The options for the rows of proto/fields.ts. The type of a field decides how its value is read.
+// Builds command-line options from the field table in proto/fields.ts, which describes each field
+// of the API's resources. The type of a field decides how its option's value is parsed.
 
 import {
   fieldAt,
@@ -15,7 +16,10 @@ import { repeatable } from '../session/command.ts'
 import { asGiven, type FieldOption, type FieldOptions, type Read } from './field-options.ts'
 import { statusesOf } from './task-filter.ts'
 
-/** With `below`, such as `spec.`: only the fields there, by their paths from there on. */
+/**
+ * Builds an option for each field. If `below` is a path prefix such as `spec.`, only the fields
+ * under it are included, and their paths are made relative to it.
+ */
 export function tableOptions(fields: readonly OfferedField[], below = ''): FieldOptions {
   const pathOf = ({ path }: ListedField): string => snakeCase(path.slice(below.length))
   const optionOf = (field: OfferedField): FieldOption => {
@@ -62,7 +66,7 @@ const syntaxReaders: Readonly<Record<Syntax, Read>> = {
 
 function listReaderOf(field: ListedField): Read {
   const read = readerOf(field)
-  // Texts and messages may hold commas of their own.
+  // Split only simple values at commas. Strings and messages may contain commas themselves.
   const isPlain = ['Duration', 'enum', 'double', 'int32', 'int64'].includes(field.type)
   return (texts: readonly string[], option) =>
     texts
@@ -125,7 +129,7 @@ const destinations: Readonly<Record<string, (rest: string) => object>> = {
   sqs: (queueUrl) => ({ sqs: { queueUrl } }),
 }
 
-/** `orders:kafka:new-orders`. */
+/** Parses a broker destination, such as `orders:kafka:new-orders`. */
 export function destinationOf(text: string): object {
   const [, connection = '', kind = '', rest = ''] = /^([^:]+):([^:]+):(.+)$/s.exec(text) ?? []
   if (Object.hasOwn(destinations, kind)) return { connection, ...destinations[kind]?.(rest) }
@@ -136,7 +140,7 @@ export function destinationOf(text: string): object {
   )
 }
 
-/** `5m`, `1h,anchor=start,phase=10s`. */
+/** Parses an interval, such as `5m` or `1h,anchor=start,phase=10s`. */
 function intervalOf(text: string): object {
   const [every = '', ...more] = text.split(',')
   const parts = more.map((part) => {
@@ -155,13 +159,13 @@ function intervalOf(text: string): object {
   return { ...plain, ...Object.fromEntries(parts) }
 }
 
-/** `holidays`, `holidays=next-day`. */
+/** Parses a calendar's id with an optional mode, such as `holidays` or `holidays=next-day`. */
 function calendarOf(text: string, option: string): object {
   const [calendarId, mode = 'exclude'] = text.split('=')
   return { calendarId, mode: enumOf(fieldAt('CalendarUse', 'mode'), mode, option) }
 }
 
-/** `404,5xx,timeout,type:QuotaError=fail`, `429=retry:30s`. */
+/** Parses a retry rule, such as `404,5xx,timeout,type:QuotaError=fail` or `429=retry:30s`. */
 function ruleOf(text: string, option: string): object {
   const [, when, action = '', backoff] = /^(.+)=([^=:]+)(?::(.+))?$/.exec(text) ?? []
   if (when === undefined) {

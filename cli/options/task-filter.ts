@@ -13,13 +13,13 @@ export const taskFilterOptions = {
   '--queue <queues>': 'filter by queues, comma-separated',
   ...flags.selector,
   '--schedule <id>': 'only occurrences of this schedule',
-  '--parent <id>': 'only children of this task, and theirs',
+  '--parent <id>': 'only descendants of this task',
   '--prefix <text>': 'filter by id prefix',
   '--source <sources>': 'filter by origin: api,schedule,backfill,…',
   '--target <host>': 'filter by webhook host with its port, connection or handler',
   '--target-kind <kinds>': 'filter by the kind of target: webhook, queue, worker',
   '--error <text>': 'only tasks whose last error or response contains this text',
-  '--cause <id>': 'only the tasks of one group of "task failures"',
+  '--cause <id>': 'only tasks with this CAUSE, as listed by "task failures"',
   '--failure <kinds>': 'filter by the kind of the last failure: timeout,connect,…',
   '--status <statuses>': 'filter by the last HTTP status, for example 429,500-599,none',
   '--attempts <count>': 'only tasks with at least this many attempts',
@@ -33,7 +33,7 @@ export const taskFilterOptions = {
 }
 
 const { '--state <states>': _, '--overdue <duration>': __, ...ofFailures } = taskFilterOptions
-/** For commands about tasks that failed, whose state is given. */
+/** The filters without --state and --overdue, for commands that already imply a failed state. */
 export const failureFilterOptions = ofFailures
 
 export async function taskFilterOf(

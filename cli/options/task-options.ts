@@ -1,5 +1,6 @@
 // The options that define a task or a schedule's task template, and their conversion to a message
-// and its update mask. Most come from proto/fields.ts; here is what a row cannot say.
+// and its update mask. Most are built from the field table in proto/fields.ts. This file adds the
+// options and rules that the table cannot express.
 
 import type { Callback, Target, Task } from '#proto'
 import { fieldAt, offeredFields } from '#proto/fields'
@@ -17,7 +18,7 @@ const fieldOptions = tableOptions(fields)
 
 const otherOptions = {
   '--on-success <url>': 'webhook, or worker:HANDLER, to notify when the task is COMPLETED',
-  '--on-failure <url>': 'the same when it is FAILED, EXPIRED or SKIPPED',
+  '--on-failure <url>': 'like --on-success, for a task that is FAILED, EXPIRED or SKIPPED',
   ...flags.due,
 }
 
@@ -26,7 +27,7 @@ export const taskOptions = {
   ...otherOptions,
 }
 
-/** For a new group or child. */
+/** The options for the parent or a child of a group, which take no dedupe or ordering key. */
 export const memberOptions = {
   ...tableOptions(fields.filter(({ path }) => !/^(dedupe|orderingKey)/.test(path))),
   ...otherOptions,
@@ -35,7 +36,7 @@ export const memberOptions = {
 export const newTaskOptions = tableOptions(fields.filter(({ isImmutable }) => isImmutable))
 
 interface Definition {
-  /** Only the fields that were given. */
+  /** The task, with only the fields that were given. */
   readonly task: Task
   readonly paths: string[]
 }
@@ -76,7 +77,7 @@ interface HandledOptions {
   readonly maxAttempts?: string
 }
 
-/** The part that tasks and templates share. */
+/** Parses the options that tasks and the task templates of schedules have in common. */
 export async function definitionOf(
   table: FieldOptions,
   options: HandledOptions & object,
@@ -85,7 +86,8 @@ export async function definitionOf(
   assertOneTarget(options)
   const { message, paths } = fieldsOf(table, options, purpose)
   const task: Task = message
-  // It looks like "never", but selects the queue's policy, which retries for days.
+  // Refuse 0. It looks like "never retry", but selects the queue's policy, which may retry for
+  // days.
   if (task.retryPolicy?.maxAttempts === 0) {
     throw new UsageError(
       `--max-attempts: "${options.maxAttempts}" is not a valid number of attempts`,
@@ -124,7 +126,10 @@ export function assertTarget(
   )
 }
 
-/** The table reads --header as a webhook's, but the messages of brokers have headers too. */
+/**
+ * Keeps only the chosen kind of target. The field table stores --header in the webhook, so for a
+ * broker the headers are moved to its message. Other webhook options are then refused.
+ */
 function targetOf({ webhook, queue, worker }: Target): Target {
   if (!queue && !worker) return { webhook: webhook ?? null }
   const stray = Object.keys(webhook ?? {}).find((name) => !queue || name !== 'headers')
@@ -141,7 +146,10 @@ function targetOf({ webhook, queue, worker }: Target): Target {
 /** Setting one of the two unsets the other. */
 const signingPaths = ['target.webhook.signing_secret', 'target.webhook.unsigned']
 
-/** An update keeps the parts of a target that its options do not name. */
+/**
+ * Adjusts a path of the update mask to the kind of target, so that an update keeps the parts of the
+ * target that no option names.
+ */
 function targetPaths(path: string, { queue }: Target): string[] {
   if (path === 'target.worker') return ['target']
   if (signingPaths.includes(path)) return [path, ...signingPaths]
@@ -160,7 +168,7 @@ function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: st
     if (isLatin1(bytes)) note(`it is text, but not UTF-8; it is sent as it is, without a type`)
     return untyped
   }
-  // Without a byte-order mark, which strict readers of JSON refuse.
+  // Encoding the text again drops a byte-order mark, which strict JSON parsers refuse.
   const payload = Buffer.from(read.value)
   if (payload.length < bytes.length - 3) note('it was UTF-16, and is sent as UTF-8')
   try {
@@ -168,7 +176,7 @@ function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: st
     return { payload, contentType: 'application/json' }
   } catch (error) {
     const why = errorMessage(error)
-    // On any line: pasted JSON often follows a comment or a Markdown fence.
+    // Check every line, because pasted JSON often follows a comment or a Markdown fence.
     if (/^[ \t]*[{[]/m.test(read.value)) note(`it looks like JSON, but is sent as text: ${why}`)
     return { payload, contentType: 'text/plain; charset=utf-8' }
   }

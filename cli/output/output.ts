@@ -35,22 +35,27 @@ export interface Show {
 export interface Column<Item = Json> {
   readonly header: string
   readonly cell: (item: Item, show: Show) => string
-  /** Never truncated, because it is an id. Applies to the first column if none sets it. */
+  /**
+   * Marks a column, such as an id, that is never truncated. By default only the first one is not.
+   */
   readonly isWhole?: true
-  /** Only with -o wide, or when named by --columns. */
+  /** The column is shown only with -o wide, or when --columns names it. */
   readonly wide?: boolean
 }
 
 /** How one kind of resource is printed. */
 export interface Kind<Item = Json> {
-  /** As in `task/abc`. */
+  /** The singular name, as in `task/abc`. */
   readonly name: string
-  /** As in "no tasks found". */
+  /** The plural name, as in "no tasks found". */
   readonly plural: string
-  /** Belongs to no namespace. */
+  /** Set if these resources belong to the whole cluster and not to a namespace. */
   readonly ofCluster?: true
   readonly idField: string
-  /** Ids may contain slashes, so a `name/` prefix would be ambiguous. */
+  /**
+   * Set if ids may contain slashes. `-o name` then omits the `name/` prefix, which would be
+   * ambiguous.
+   */
   readonly hasFreeIds?: true
   /** The nested message that holds `idField`, if any. */
   readonly idIn?: string
@@ -66,7 +71,10 @@ export interface MessageKind extends Kind {
   readonly message: keyof MessageOutputs
 }
 
-/** Types the cells by the message; `Session` gives them the ProtoJSON of just that message. */
+/**
+ * Defines how an API message is printed, with cell functions that are typed for that message. The
+ * cast is safe because `Session` passes them only the ProtoJSON of `message`.
+ */
 export function kindOf<Name extends keyof MessageOutputs>(
   message: Name,
   kind: Kind<Message<Name>>,
@@ -101,7 +109,7 @@ export class Output {
     process.stdout.write(`${text}\n`)
   }
 
-  /** A remark for people, kept out of the data that scripts read. */
+  /** Prints a remark to stderr, which keeps it out of the data that scripts read. */
   note(text: string): void {
     process.stderr.write(`${text}\n`)
   }
@@ -126,7 +134,10 @@ export class Output {
     else await this.plain(kind, item)
   }
 
-  /** As `done`, for a new secret: only it goes to stdout, so that `> file` makes a usable file. */
+  /**
+   * Prints a new secret. In the table formats only the secret goes to stdout, so that `> file`
+   * produces a usable file.
+   */
   async reveal(kind: Kind, item: Json, summary: string, secret: string): Promise<void> {
     if (this.isTable) this.note(summary)
     await this.done(kind, item, secret)
@@ -168,7 +179,10 @@ export class Output {
     if (count === 0) await this.noteNone(kind, none)
   }
 
-  /** Checks the namespace, because a misspelt one looks as empty as a new one. */
+  /**
+   * Reports an empty list. It first checks that the namespace exists, because a misspelt one would
+   * also look empty.
+   */
   private async noteNone({ plural, ofCluster }: Kind, words?: string): Promise<void> {
     if (words !== undefined || ofCluster === true) {
       this.note(words ?? `no ${plural} found`)

@@ -3,9 +3,9 @@
 
 import { stripVTControlCharacters } from 'node:util'
 
-/** Between two columns. */
+/** The space between two columns. */
 const gap = '  '
-/** No cell is cut below this. */
+/** No column is truncated to fewer characters than this. */
 const cellMin = 8
 
 export interface TableOptions {
@@ -47,11 +47,14 @@ export function formatTable(
   return { lines, widths }
 }
 
-// Colours are ours; whatever else moves a cursor or breaks a line came with the data.
+// Matches colour codes, which we add ourselves, and other control characters, which come from data.
 // oxlint-disable-next-line no-control-regex
 const controls = /\u001b\[[\d;]*m|[\u0000-\u001f\u007f-\u009f]+/g
 
-/** A label or an error with a line break, or worse an escape sequence, must not break the table. */
+/**
+ * Removes control characters except colours, so that a line break or an escape sequence in a label
+ * or an error cannot break the table.
+ */
 function safeCell(cell: string): string {
   return cell.replace(controls, (found) => {
     if (found.startsWith('\u001b[') && found.endsWith('m')) return found
@@ -81,7 +84,7 @@ function pad(cell: string, width: number, isLast: boolean): string {
   return isLast ? cell : cell + ' '.repeat(width - length)
 }
 
-/** `name:  value` lines, the values below each other; rows without a value are left out. */
+/** Formats `name:  value` lines with aligned values. Pairs with an empty value are left out. */
 export function formatPairs(pairs: readonly (readonly [string, string])[]): string[] {
   const shown = pairs.filter(([, value]) => value !== '')
   const width = Math.max(0, ...shown.map(([name]) => name.length)) + 1

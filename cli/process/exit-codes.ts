@@ -55,13 +55,13 @@ const byCode: Readonly<Record<string, number>> = {
   PROPOSAL_DROPPED: exitCodes.unavailable,
   STOPPING: exitCodes.unavailable,
   OVERLOADED: exitCodes.unavailable,
-  // From gRPC itself, for an oversized message: a retry would fail too.
+  // gRPC itself returns this for an oversized message, so a retry would fail too.
   RESOURCE_EXHAUSTED: exitCodes.usage,
   DEADLINE_EXCEEDED: exitCodes.deadline,
   OUTCOME_UNKNOWN: exitCodes.unknownOutcome,
 }
 
-/** `wasSent`: a write was sent and its outcome is unknown. */
+/** Maps an error code to an exit code. `wasSent` says that a write was sent before the error. */
 export function exitCodeOf(code: string, wasSent: boolean): number {
   if (code === 'CANCELLED') return wasSent ? exitCodes.unknownOutcome : exitCodes.interrupted
   return byCode[code] ?? exitCodes.failed

@@ -102,7 +102,7 @@ const remedies: Readonly<Record<string, string>> = {
   PROPOSAL_DROPPED: waitForLeader,
   STOPPING: waitForLeader,
   OVERLOADED: 'retry in a moment, with fewer requests at a time',
-  // From gRPC itself; the server uses OVERLOADED.
+  // Only gRPC itself returns this code. An overloaded server returns OVERLOADED.
   RESOURCE_EXHAUSTED: 'requests and responses are limited to 4 MiB: send or request less at a time',
   DEADLINE_EXCEEDED: 'retry with a longer --timeout; "schedctl cluster status" shows what is slow',
   UNAUTHENTICATED: useAnotherContext,
@@ -113,7 +113,7 @@ const remedies: Readonly<Record<string, string>> = {
   UNIMPLEMENTED: 'the server is older than schedctl or lacks this feature; see "schedctl version"',
 }
 
-/** By the rule that a GROUP_REFUSED names. */
+/** More specific advice for GROUP_REFUSED, keyed by the `rule` in the error's metadata. */
 const groupRemedies: Readonly<Record<string, string>> = {
   NO_GROUP: 'make one with "group create", or add --lease-token while the task runs',
   SEALED: 'put them into a new group; give --seal only with the last children',
@@ -121,7 +121,7 @@ const groupRemedies: Readonly<Record<string, string>> = {
   STILL_NEEDED: 'see what is left with "group get"; "task cancel --parent ID" stops the children',
 }
 
-/** Quotas on what is stored: unlike a rate, they do not clear by themselves in a moment. */
+/** Matches the quotas on stored data. Unlike with a rate limit, retrying soon does not help. */
 const storageQuota = /^max_(queues|schedules|tasks|live_tasks|payload_bytes)$/
 
 const endedStates = /^(FAILED|CANCELLED|EXPIRED|SKIPPED|COMPLETED)$/

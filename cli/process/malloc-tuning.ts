@@ -1,7 +1,9 @@
 // Tunes glibc's malloc for a node's process. V8 is tuned in engine/node/heap.ts.
-// The first touch of a page is expensive, above all on virtual machines (measured: 9 µs, a tenth of
-// the cost of a task), and LevelDB and Node allocate new pages all the time. So memory comes in
-// huge pages of 2 MiB, and all threads share one arena: a third less CPU for libuv's threads.
+//
+// The first access to a memory page is expensive, especially on virtual machines: we measured 9 µs,
+// a tenth of the cost of a task. LevelDB and Node.js allocate new pages all the time. These
+// settings make malloc use huge pages of 2 MiB and one arena for all threads, which saves a third
+// of the CPU time of libuv's threads.
 
 const variable = 'GLIBC_TUNABLES'
 const settings = 'glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1'

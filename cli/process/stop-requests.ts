@@ -1,9 +1,13 @@
-// Tells a second request to stop, of someone who cannot wait, from one signal that arrives twice.
+// Distinguishes a user's second Ctrl-C, which asks for an immediate exit, from a single Ctrl-C that
+// is delivered twice.
 
-/** A terminal signals the whole group, and a wrapper such as `npm run` passes the signal on too. */
+/**
+ * Signals within this time of the first are duplicates. A terminal signals the whole process group,
+ * and a wrapper such as `npm run` forwards the signal as well.
+ */
 const signalDebounceMs = 2_000
 
-/** A listener for SIGINT and SIGTERM. It ignores those that closely follow the first. */
+/** Returns a listener for SIGINT and SIGTERM that ignores signals closely following the first. */
 export function stopRequests(
   on: { readonly first: () => void; readonly later: () => void },
   nowMs: () => number = () => performance.now(),

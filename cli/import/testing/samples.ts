@@ -1,4 +1,4 @@
-// One file for each source, in the form that its tool prints: for tests.
+// Sample input for the importers' tests: one file for each scheduler, as its own tools print it.
 
 import type { SourceName } from '../import-file.ts'
 
@@ -184,7 +184,7 @@ jobs:
     runs-on: ubuntu-latest
 `
 
-/** What some sources need to be told besides their file. */
+/** The options that some importers require in addition to the file. */
 export const sampleOptions = {
   url: 'https://shop.example.com',
   repository: 'acme/shop',
