@@ -1,6 +1,6 @@
-// The `bundleDependencies` of a library: only the files that Node or TypeScript loads.
-// Their sources, maps, browser builds and command-line tools would be most of an installation.
-// Owns: which files those are.  Does not: choose versions (package-lock.json).
+// Copies a library's `bundleDependencies` into its npm package, but only the files that Node.js or
+// TypeScript loads. Their sources, source maps, browser builds and command-line tools would
+// otherwise make up most of an installation.
 
 import { globSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -11,10 +11,16 @@ import { nameOf } from './package-dependencies.ts'
 import { copy, dist, filesIn, readJson, runTool } from './package-files.ts'
 import { root } from './steps.ts'
 
-/** What no import names: licences, the module type of a subfolder, and the schemas of grpc-js. */
+/**
+ * Files that are needed although nothing imports them: licences, the package.json that sets a
+ * subfolder's module type, and the schemas of grpc-js.
+ */
 const notImported = ['{LICENSE,NOTICE}*', '*/package.json', 'proto/**/{*.proto,LICENSE}']
 
-/** Also deletes the library's own code and declarations that none of its exports leads to. */
+/**
+ * Bundles the dependencies, and also deletes the library's own code and declarations that are not
+ * reachable from its exports.
+ */
 export async function bundleDependencies(library: Library): Promise<string> {
   const home = join(dist, library.folder)
   const entries = exportsOf(library).flatMap((file) =>
@@ -27,7 +33,8 @@ export async function bundleDependencies(library: Library): Promise<string> {
   }
   const ofOthers = (files: readonly string[]): string[] =>
     files.filter((file) => !file.startsWith(home)).map((file) => relative(root, file))
-  // Those with code: the types of Node and of peers are the application's.
+  // Bundle only packages whose code is loaded. The application supplies the types of Node.js and of
+  // peer dependencies.
   const folders = new Set(ofOthers(code).map(packageFolder))
   for (const file of ofOthers(loaded)) {
     if (folders.has(packageFolder(file))) copy(join(root, file), join(home, file))
@@ -49,7 +56,7 @@ async function loadedCode(entryPoints: string[], external: string[]): Promise<st
     bundle: true,
     format: 'esm',
     platform: 'node',
-    // As Node resolves: by default, esbuild prefers what is meant for bundlers.
+    // Resolve as Node.js does. By default, esbuild prefers exports that are meant for bundlers.
     conditions: [],
     outdir: dist,
     write: false,
@@ -62,14 +69,17 @@ async function loadedCode(entryPoints: string[], external: string[]): Promise<st
 async function loadedDeclarations(entries: readonly string[]): Promise<string[]> {
   const files = entries.map((file) => file.replace(/\.js$/, '.d.ts'))
   const tsc = join(root, 'node_modules/.bin/tsc')
-  // Projects for Node and for a bundler are given different files by some packages.
+  // Some packages have different declarations for Node.js projects and for bundlers, so list both.
   const lists = ['nodenext', 'esnext'].map((module) =>
     runTool(tsc, ['--ignoreConfig', '--listFilesOnly', '--module', module, ...files]),
   )
   return (await Promise.all(lists)).flatMap((list) => list.trim().split('\n'))
 }
 
-/** npm would miss the commands and dependencies that are left out, if the manifest named them. */
+/**
+ * Adds a bundled package's remaining files and its manifest. The commands and dependencies that
+ * were left out are removed from the manifest, or npm would report them as missing.
+ */
 function completePackage(from: string, to: string, bundled: readonly string[]): void {
   for (const file of globSync(notImported, { cwd: from })) copy(join(from, file), join(to, file))
   const manifest = readJson(join(from, 'package.json')) as { readonly dependencies?: object }

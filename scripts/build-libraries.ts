@@ -1,6 +1,6 @@
-// The libraries that applications import, each as an npm package in a folder of dist/.
-// Owns: which there are, their CommonJS form, and which files of dist/ go into each.
-// Does not: compile TypeScript (build.ts), pack (package-npm.ts).
+// Assembles the libraries that applications import, each as an npm package in a folder of dist/,
+// with both ES modules and CommonJS. build.ts compiles the TypeScript beforehand, and
+// package-npm.ts packs the folders afterwards.
 
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,19 +13,19 @@ import { root } from './steps.ts'
 type Imports = Readonly<Record<string, string>>
 
 export interface Library {
-  /** Its package.json, with one ES module for each of its `exports`. */
+  /** The path of the library's package.json, in which each of the `exports` is one ES module. */
   readonly manifest: string
   readonly readme: string
-  /** In dist/. */
+  /** The package's folder in dist/. */
   readonly folder: string
-  /** The files that its modules read when they run. */
+  /** A glob for the data files that the library reads at run time. */
   readonly data: string
-  /** Subpath imports that it takes from another package instead of holding a copy. */
+  /** Subpath imports, such as `#sdk`, that resolve to another package instead of being copied. */
   readonly from?: Imports
 }
 
 const schemaFiles = 'proto/{gen/schema.json,google/**/*.proto,sched/v1/*.proto}'
-/** A node also describes its API. */
+/** The testing library contains a node, which also needs the JSON files that describe the API. */
 const protoFiles = schemaFiles.replace('schema.json', '*.json')
 
 export const testingLibrary: Library = {
@@ -58,17 +58,19 @@ export const manifestOf = (library: Library): Manifest =>
 
 const fromDist = (file: string): string => file.replace(/^(\.\/)?dist\//, '')
 
-/** The modules that it exports, as paths in dist/. */
+/** Lists the modules that a library exports, as paths in dist/. */
 export const exportsOf = (library: Library): string[] =>
   Object.values(manifestOf(library).exports).map(fromDist)
 
-/** Those, and its programs. */
+/** Lists a library's exported modules and its executables, as paths in dist/. */
 export const entriesOf = (library: Library): string[] => [
   ...exportsOf(library),
   ...Object.values(manifestOf(library).bin ?? {}).map(fromDist),
 ]
 
-/** Writes dist/cjs/: what the libraries export, with the same types and files beside it. */
+/**
+ * Writes CommonJS versions of the libraries' modules to dist/cjs/, with their types and data files.
+ */
 export function writeCommonJs(imports: Imports): string {
   const modules = reachedModules(dist, libraries.flatMap(exportsOf), imports)
   const to = join(dist, commonJsFolder)
@@ -120,7 +122,7 @@ function copyModules(
   { from, to, data }: Readonly<Record<'from' | 'to' | 'data', string>>,
 ): void {
   const code = modules.flatMap((module) => [`${module}.js`, `${module}.d.ts`])
-  // A library's program has no CommonJS form.
+  // Skip missing files, because a library's executables have no CommonJS version.
   const present = code.filter((file) => existsSync(join(from, file)))
   for (const file of [...present, ...globSync(data, { cwd: from })]) {
     copy(join(from, file), join(to, file))

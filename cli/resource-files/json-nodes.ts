@@ -1,8 +1,12 @@
-// Reads JSON into the nodes of the YAML library, whose own parser needs many times the memory.
+// Parses JSON into the syntax tree of the YAML library. The library's own parser could read JSON
+// too, but needs many times more memory.
 
 import { type Node, Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml'
 
-/** Undefined if the text is not a JSON object or list. Nodes keep their offset and their source. */
+/**
+ * Parses a JSON object or list, and returns undefined for any other text. Each node records its
+ * offset, and each scalar its source text.
+ */
 export function jsonNodeOf(text: string): Node | undefined {
   if (!/^\s*[[{]/.test(text) || !isJson(text)) return undefined
   const top = new YAMLSeq<Node>()

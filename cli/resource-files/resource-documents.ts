@@ -1,5 +1,6 @@
-// The text of a resource file, as `export` writes it and `apply` reads it.
-// The dashboard runs this in the browser, so it needs neither Node nor the API's schema.
+// Parses and formats the resource files that `schedctl export` writes and `schedctl apply` reads.
+// The dashboard runs this code in the browser, so it must not depend on Node.js or the API's
+// schema.
 
 import { isMap, isSeq, type Node, stringify } from 'yaml'
 import { type MeantAt, Source, SourceError, type Value } from './yaml-source.ts'
@@ -11,7 +12,10 @@ type Json = Readonly<Record<string, unknown>>
 export interface Written {
   /** A resource in the API's JSON. */
   readonly value: Value
-  /** `a.yaml:12 schedule nightly: taskTemplate.payload`, for a path in either spelling. */
+  /**
+   * Describes where a field is in the file, as in `a.yaml:12 schedule nightly:
+   * taskTemplate.payload`. The path may be in camelCase or snake_case.
+   */
   readonly locationOf: (path: string) => string
 }
 
@@ -23,7 +27,7 @@ interface Item {
 
 const kinds = ['queue', 'calendar', 'connection', 'schedule', 'namespace', 'rule'] as const
 
-/** In the order of the text. Throws a SourceError. */
+/** Parses the resources in a file, in order. Throws a SourceError if the file is malformed. */
 export function resourcesWritten(
   { file, text }: { readonly file: string; readonly text: string },
   meantAt: MeantAt,
@@ -36,14 +40,14 @@ export function resourcesWritten(
   )
 }
 
-/** `resources:` with all of them, which are given in the API's JSON. */
+/** Formats resources, given in the API's JSON, as one document with a `resources` list. */
 export function documentOf(
   resources: readonly unknown[],
   format: 'yaml' | 'json' | 'jsonl',
 ): string {
   const all = { resources: resources.map(readable) }
   if (format !== 'yaml') return JSON.stringify(all, null, format === 'json' ? 2 : 0)
-  // Equal objects do not become aliases, so each can be edited alone.
+  // Do not turn equal objects into YAML aliases, so that users can edit each one separately.
   return stringify(all, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd()
 }
 
@@ -70,7 +74,10 @@ function nodesOf(source: Source): readonly Node[] {
     : refuse('"resources" is not a list: start each item with "-"', resources.key)
 }
 
-/** The line of the deepest existing part of the path, with names spelled as in the file. */
+/**
+ * Formats the location of a field for an error message. If the field is missing, the line is that
+ * of its nearest existing parent. Names are spelled as in the file.
+ */
 function locationIn({ file, source, node }: Item, path: string): string {
   const steps = stepsOf(path)
   const names: string[] = []
@@ -97,7 +104,7 @@ function kindOf({ source, node }: Pick<Item, 'source' | 'node'>): string | undef
   return isMap(found) ? kinds.find((kind) => source.membersOf(found).has(kind)) : undefined
 }
 
-/** `a.b[0]["c.d"]` → a, b, 0, c.d */
+/** Splits a path such as `a.b[0]["c.d"]` into `a`, `b`, `0` and `c.d`. */
 function stepsOf(path: string): string[] {
   return [...path.matchAll(/\["((?:[^"\\]|\\.)*)"\]|([^.[\]]+)/g)].map(
     ([, key, name]) => key ?? name ?? '',
@@ -138,9 +145,13 @@ function readable(value: unknown): unknown {
   return Object.fromEntries(members) as unknown
 }
 
-/** Uses text or JSON only if it reads back as exactly these bytes and this content type. */
+/**
+ * Chooses how to write a base64 payload. It becomes text or JSON only if `apply` would read that
+ * back as exactly the same bytes and content type.
+ */
 function readablePayload(payload: string, { contentType }: Json): [string, unknown] {
-  // Without a type, `apply` would mistake base64 that consists of letters for plain text.
+  // Append a space to base64 that consists only of letters. Without a content type, `apply` would
+  // otherwise mistake it for plain text.
   if (contentType === undefined) return ['payload', payload.replace(/^[A-Za-z]+$/, '$& ')]
   const text = textIn(payload)
   if (text === undefined) return ['payload', payload]
@@ -148,7 +159,7 @@ function readablePayload(payload: string, { contentType }: Json): [string, unkno
   return json === undefined ? ['payloadText', text] : ['payloadJson', json]
 }
 
-/** Undefined if the bytes are not UTF-8. */
+/** Decodes base64 as UTF-8, or returns undefined if the bytes are not valid UTF-8. */
 function textIn(base64: string): string | undefined {
   const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
   try {
@@ -158,7 +169,7 @@ function textIn(base64: string): string | undefined {
   }
 }
 
-/** Undefined if parsing would lose whitespace or digits. */
+/** Parses a JSON object or list, or returns undefined if that would lose whitespace or digits. */
 function jsonOf(text: string): object | undefined {
   try {
     const value: unknown = JSON.parse(text)

@@ -1,5 +1,5 @@
 // Reads the resource files of `schedctl apply`, and maps errors to their file and line.
-// Does not: parse them (resource-documents.ts) or validate resources (the server does).
+// resource-documents.ts parses the text, and the server validates the resources.
 
 import { readFile } from 'node:fs/promises'
 import { fromJson, JsonProblems, meantAt, type MessageOutputs, readText } from '#proto'
@@ -30,7 +30,7 @@ export async function readResources(files: readonly string[]): Promise<FileResou
     } catch (error) {
       if (!(error instanceof JsonProblems)) throw error
       for (const { field, description } of error.problems) {
-        // Finding a location takes time, and most of many are never shown.
+        // Finding a location is slow, so skip it for errors that will not be shown.
         const location = wrong.length > problemsShownMax ? '' : locationOf(field)
         wrong.push({ location, description })
       }

@@ -2,13 +2,13 @@
 
 import { type MessageInputs, toJson } from '#proto'
 
-/** `resources:` with all of them, as YAML or JSON. */
+/** Formats the resources as one YAML or JSON document with a `resources` list. */
 export async function textOfResources(
   resources: readonly MessageInputs['Resource'][],
   format: 'yaml' | 'json' | 'jsonl',
 ): Promise<string> {
   const json = resources.map((resource) => toJson('Resource', resource))
-  // Only these commands need the YAML library.
+  // Import lazily, so that other commands do not load the YAML library.
   const { documentOf } = await import('./resource-documents.ts')
   return documentOf(json, format)
 }

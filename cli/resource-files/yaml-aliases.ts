@@ -3,13 +3,13 @@
 
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node } from 'yaml'
 
-/** Far below the depth at which a recursive reader overflows its stack. */
+/** The nesting limit is far below the depth at which a recursive reader overflows its stack. */
 const depthMax = 256
-/** What the aliases of one file may stand for. */
+/** The maximum number of values to which the aliases of one file may expand. */
 const aliasedValuesMax = 5_000_000
-/** A text counts as one more value for each so many characters. */
+/** A long string counts as one additional value per this many characters. */
 const charsPerValue = 64
-/** Enough to reach the payload of a schedule. */
+/** The number of keys that an error shows, which is enough to reach a schedule's payload. */
 const pathShownMax = 4
 
 interface Extent {
@@ -17,13 +17,13 @@ interface Extent {
   readonly depth: number
 }
 
-/** The extent is unknown until the end of the node has been reached. */
+/** A node with an anchor. Its extent is undefined while its children are still being measured. */
 interface Anchor {
   readonly node: Node
   extent: Extent | undefined
 }
 
-/** Of one file. */
+/** Resolves the aliases of one file, and enforces the limits across all its documents. */
 export class Aliases {
   private readonly refuse: (at: Node, why: string) => never
   private readonly targets = new Map<Alias, Node>()
@@ -42,7 +42,7 @@ export class Aliases {
     this.measure(root)
   }
 
-  /** Undefined: no anchor of its name comes before it. */
+  /** Returns the node that an alias refers to, or undefined if no such anchor precedes it. */
   targetOf(alias: Alias): Node | undefined {
     return this.targets.get(alias)
   }

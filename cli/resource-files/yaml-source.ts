@@ -37,26 +37,31 @@ export class SourceError extends Error {
   }
 }
 
-/** Reading a file of either size takes one or two GiB of memory. */
+/** At these size limits, parsing a file already takes one or two GiB of memory. */
 const yamlBytesMax = 8 << 20
 const jsonBytesMax = 32 << 20
 
-/** What programs print for a value that JSON lacks. YAML would read each as a text. */
+/**
+ * Matches what programs print for values that JSON cannot express. YAML would read them as strings.
+ */
 const notJson = /^(NaN|-?Infinity|undefined|None)$/
 
 export interface SourceOptions {
-  /** Default: a key that is repeated is refused. With this, its last value counts. */
+  /**
+   * If this is set, a repeated key is reported here and its last value wins. Otherwise it is an
+   * error.
+   */
   readonly onRepeatedKey?: (line: number, name: string) => void
 }
 
-/** What the documents of a text share. */
+/** The state that all documents of one file share. */
 interface SourceFile extends SourceOptions {
   readonly lines: LineCounter
   readonly aliases: Aliases
   readonly looksLikeJson: boolean
 }
 
-/** One document of a text. Throws a SourceError. */
+/** One parsed document of a file. Its methods throw a SourceError for invalid content. */
 export class Source {
   readonly root: Node
   private readonly file: SourceFile
@@ -66,7 +71,7 @@ export class Source {
     this.root = root
   }
 
-  /** Skips empty documents, such as the one after a trailing `---`. */
+  /** Parses all documents in a text. Empty ones, such as after a trailing `---`, are skipped. */
   static allOf(written: string, options: SourceOptions = {}): Source[] {
     checkSize(written, jsonBytesMax, 'split it into several files')
     // In YAML a lone carriage return ends a line too, but the parser only handles CRLF.
@@ -164,11 +169,12 @@ function checkSize(text: string, bytesMax: number, remedy: string): void {
 
 function yamlRootsOf(text: string, { lines, aliases }: SourceFile): Node[] {
   checkSize(text, yamlBytesMax, `split it, or give valid JSON of up to ${jsonBytesMax >> 20} MiB`)
-  // The parser's own check of keys takes quadratic time, so membersOf makes it.
+  // The parser's check for duplicate keys takes quadratic time, so `membersOf` checks instead.
   const documents = parseAllDocuments(text, { prettyErrors: false, uniqueKeys: false })
   // Input without documents yields an empty array-like object.
   return (Array.isArray(documents) ? documents : []).flatMap(({ contents, errors, warnings }) => {
-    // First, because the parser has only "Maximum call stack size exceeded" for a deep document.
+    // Check the depth before reporting parse errors. For a document that is too deep, the parser
+    // only says "Maximum call stack size exceeded".
     aliases.addDocument(contents)
     const [wrong] = [...errors, ...warnings]
     if (wrong !== undefined) {
@@ -183,7 +189,10 @@ function yamlRootsOf(text: string, { lines, aliases }: SourceFile): Node[] {
 const isMergeKey = (key: Node): boolean =>
   isScalar(key) && key.type === 'PLAIN' && key.source === '<<'
 
-/** Undefined: a number that JSON cannot hold. */
+/**
+ * Converts a scalar to the expected type. Returns undefined for an integer that would lose digits
+ * as a JSON number.
+ */
 function scalarOf({ value, source }: Scalar, meant: ReturnType<MeantAt>): Value | undefined {
   // A label without a value is an empty string; an explicit "null" is not.
   if (value === null && !source && meant === 'text') return ''

@@ -17,7 +17,8 @@ export async function followOperation(
   let operation = response.operation as Operation__Output
   const { operationId, detail } = operation
   const name = `operation/${operationId}`
-  // It counts before it changes anything, and only then is it known whether `--max` refuses it.
+  // An operation counts its matches before it changes anything. Even without --wait, wait for that
+  // count, so that the user learns if `--max` refuses the operation.
   while (max !== undefined && !wait && !isOver(operation) && !hasBegun(operation)) {
     const polled = await call('WaitOperation', { operationId, timeout })
     operation = polled.operation as Operation__Output
@@ -47,12 +48,16 @@ export async function followOperation(
     out.note(`first failure: ${why}; "op get" shows more`)
   }
   if (operation.dryRun && !hasBegun(operation)) await checkNamespace()
-  // An operation succeeds when it has been through all its items, whatever became of each.
+  // An operation is SUCCEEDED once it has processed all its items, even if some of them failed. The
+  // exit code must still report those failures.
   const isDamaged = operation.kind === 'OPERATION_KIND_SCRUB' && first !== undefined
   if (state !== 'succeeded' || isPartial || isDamaged) process.exitCode = exitCodes.failed
 }
 
-/** What a cancellation came to: it may have been too late, or still be under way. */
+/**
+ * Describes the result of cancelling an operation, which may have ended earlier or still be
+ * stopping.
+ */
 export function stopText(operation: Operation__Output | null): string {
   if (operation === null || !isOver(operation)) return 'is stopping; "op wait" shows what it did'
   const progress = progressOf(operation)

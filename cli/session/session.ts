@@ -18,10 +18,13 @@ import { type Settings, settingsOf, type Sourced } from '../settings/settings.ts
 import { stopRequests } from '../process/stop-requests.ts'
 import { countOf, fileBytes, withoutUndefined } from '../input/values.ts'
 
-/** The API's limit. */
+/** The largest page size that the API allows. */
 const pageSizeMax = 1_000
 
-/** The functions are properties, so that commands can destructure them. */
+/**
+ * The context in which a command runs. Its functions are arrow properties, so that commands can
+ * destructure them.
+ */
 export class Session {
   readonly parsed: Command
   /** The options that mean the same in every command that has them. */
@@ -47,7 +50,7 @@ export class Session {
     this.signal = signal
   }
 
-  /** Loads the SDK on first use. */
+  /** Returns the client. The SDK is loaded on first use. */
   readonly connect = async (): Promise<SchedulerClient> =>
     (this.client ??= await openClient(this.settings))
 
@@ -65,7 +68,7 @@ export class Session {
     })
   }
 
-  /** Like `call`, under the command's --request-id. */
+  /** Works like `call`, but sends the command's --request-id, so that a rerun is idempotent. */
   readonly write = <M extends MethodName>(method: M, request: RequestOf<M>) =>
     this.call(method, request, this.given)
 
@@ -109,8 +112,9 @@ export class Session {
   }
 
   /**
-   * For a result that is empty. Rejects if the namespace does not exist, and notes a `--queue` that
-   * does not: it may come later. A caller without the right to check gets neither.
+   * Checks whether an empty result is due to a misspelt name. It rejects if the namespace does not
+   * exist. An unknown `--queue` is only a warning, since the queue may be created later. If the
+   * user has no permission to check, nothing is reported.
    */
   readonly checkNamespace = async (): Promise<void> => {
     const { namespace } = this
@@ -143,7 +147,9 @@ function notFoundIn(call: Promise<unknown>): Promise<Error | undefined> {
   )
 }
 
-/** Sets the exit code; never throws. */
+/**
+ * Runs a command in a new session. Errors are printed and set the exit code, and are never thrown.
+ */
 export async function runCommand(
   command: Command,
   action: (session: Session) => Promise<void>,
@@ -182,7 +188,10 @@ export async function openClient(settings: Settings): Promise<SchedulerClient> {
 
 const warningsRememberedMax = 1_000
 
-/** Prints each warning once: all tasks of a file or an outbox may have the same. */
+/**
+ * Returns a function that prints each distinct warning once. Every task of a file or an outbox may
+ * cause the same warning.
+ */
 function warningPrinter(): (warning: Warning) => void {
   const printed = new Set<string>()
   return ({ field, message }) => {
@@ -197,7 +206,7 @@ export function clientSecurity({ origins }: Settings): SecurityOptions {
   const read = ({ value, origin }: Sourced): string | undefined =>
     value === '' || value === 'system' ? undefined : fileBytes(value, origin).toString().trim()
   const apiKey = process.env['SCHEDCTL_API_KEY'] || read(origins.apiKeyFile)
-  // gRPC would refuse it too, but with the key in its message.
+  // gRPC would refuse such a key too, but its error message would reveal the key.
   if (apiKey !== undefined && /[^ -~]/.test(apiKey)) {
     const source = process.env['SCHEDCTL_API_KEY'] ? 'SCHEDCTL_API_KEY' : origins.apiKeyFile.value
     throw new UsageError(

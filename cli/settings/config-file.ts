@@ -1,5 +1,5 @@
-// The configuration of schedctl: named contexts in one YAML file.
-// Owns: $XDG_CONFIG_HOME/schedctl/config.yaml, its format and its permissions (0600).
+// Reads and writes schedctl's own configuration, $XDG_CONFIG_HOME/schedctl/config.yaml. It holds
+// contexts, which are named sets of connection settings.
 
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -11,7 +11,7 @@ export interface Context {
   readonly namespace?: string
   readonly output?: string
   readonly timeout?: string
-  /** File paths, like the settings of the same names. */
+  /** This and the next three fields are file paths, like the global options of the same names. */
   readonly authority?: string
   readonly certificate?: string
   readonly certificateKey?: string
@@ -30,7 +30,10 @@ export function configPath(): string {
   return join(home, 'schedctl', 'config.yaml')
 }
 
-/** Empty if there is no file: the defaults reach a local cluster. */
+/**
+ * Reads the configuration. A missing file counts as empty, since the defaults reach a local
+ * cluster.
+ */
 export async function readConfiguration(): Promise<Configuration> {
   const path = configPath()
   if (!existsSync(path)) return { contexts: {} }
@@ -43,7 +46,10 @@ export async function readConfiguration(): Promise<Configuration> {
   }
 }
 
-/** Atomic, and readable by the owner only, because contexts may come to hold keys. */
+/**
+ * Replaces the file atomically and returns its path. Only the owner can read it, in case contexts
+ * hold keys in the future.
+ */
 export async function writeConfiguration(configuration: Configuration): Promise<string> {
   const { stringify } = await import('yaml')
   const path = configPath()

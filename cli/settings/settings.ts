@@ -21,7 +21,10 @@ export interface GlobalFlags extends Omit<Context, 'endpoints'> {
 
 export interface Sourced {
   readonly value: string
-  /** `flag --endpoint`, `SCHEDCTL_ENDPOINTS`, `context prod`, `default`. */
+  /**
+   * Where the value comes from, such as `flag --endpoint`, `SCHEDCTL_ENDPOINTS`, `context prod` or
+   * `default`.
+   */
   readonly origin: string
 }
 

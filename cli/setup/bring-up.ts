@@ -1,5 +1,9 @@
-// What `init` and `join` share once the machine's first node has a configuration: further nodes,
-// the services, and the context of schedctl. Each step looks at what is there before it acts.
+// The steps that `schedd init` and `schedd join` share once the machine's first node is configured:
+// adding further nodes, starting their services, and saving a context for schedctl. Each step
+// checks what already exists, so the commands can be run again.
+//
+// A node is "invited" if the cluster has registered it but it has not joined yet. Its "ordinal" is
+// its number on this machine, counted from 1.
 
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,11 +21,14 @@ import { hasServices, startService, unitOf } from './services.ts'
 const { machineCount } = setupTools
 
 const startMsMax = 90_000
-/** For one question to a cluster that may not be running. */
+/** The timeout of one status call to a cluster that may not be running. */
 const askMs = 3_000
 const pollMs = 300
 
-/** Returns how many machines the cluster is known to have. `invited` have fresh invitations. */
+/**
+ * Configures and starts this machine's nodes, and returns how many machines the cluster is known to
+ * have. `invited` lists the nodes that this run has just invited, which need no new join token.
+ */
 export async function bringUp(
   out: Output,
   files: MachineFiles,
@@ -76,7 +83,7 @@ function hasNotJoined({ nodes }: Status, { node: { id, dataDirectory } }: NodeCo
   )
 }
 
-/** Its invitation lasts an hour, and may be over. */
+/** Gives a node that has not joined a new join token, because the old one expires after an hour. */
 async function inviteAgain(
   files: MachineFiles,
   registry: Registry,
@@ -89,7 +96,7 @@ async function inviteAgain(
   files.rewriteConfig(ordinal, document)
 }
 
-/** It gets the settings of the machine's first node. */
+/** Registers another node on this machine, with the settings of the machine's first node. */
 async function addNode(
   files: MachineFiles,
   registry: Registry,
@@ -107,13 +114,15 @@ async function addNode(
   return files.writeConfig(ordinal, { ...written, node, cluster: { ...written.cluster, nodes } })
 }
 
-/** Undefined: no node answers, or the cluster is still being founded. */
+/**
+ * Returns the cluster's status, or undefined if no node answers or the cluster is still forming.
+ */
 async function ask(registry: Registry): Promise<Status | undefined> {
   const status = await registry.status(askMs).catch(() => undefined)
   return status?.nodes.length === 0 ? undefined : status
 }
 
-/** Until the cluster answers, and these nodes are in it. */
+/** Waits until the cluster answers, and the given nodes have joined it and are alive. */
 async function waitFor(registry: Registry, ids: readonly number[]): Promise<Status> {
   const untilMs = performance.now() + startMsMax
   while (performance.now() < untilMs) {
@@ -130,7 +139,10 @@ async function waitFor(registry: Registry, ids: readonly number[]): Promise<Stat
   )
 }
 
-/** A context of that name for another cluster, and the choice of the current one, are kept. */
+/**
+ * Saves a schedctl context that is named after the cluster. It does not overwrite a context of that
+ * name for another cluster, and makes it the current one only if there is none yet.
+ */
 export async function storeContext(
   out: Output,
   { cluster: { name }, tls, access }: NodeConfig,

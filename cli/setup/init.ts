@@ -1,5 +1,6 @@
-// `schedd init`: makes the keys and the first node's files. The configuration comes last, so a
-// machine that has one has everything else (SETUP-1).
+// `schedd init` creates a new cluster's keys and the files of its first node. The configuration is
+// written last. Its presence thus proves that the other files are complete, and an interrupted run
+// can be repeated (SETUP-1).
 
 import { createPrivateKey, randomBytes } from 'node:crypto'
 import { parseConfig, setupTools } from '#engine'
@@ -50,7 +51,8 @@ export async function init(out: Output, options: InitOptions): Promise<void> {
 
 async function found(files: MachineFiles, options: InitOptions): Promise<void> {
   const { name = 'prod', shards = '16', allowNetwork: allowNetworks = [], forRestore } = options
-  // Two clusters with one CA and one root key would take each other's nodes for their own.
+  // An interrupted `schedd join` has left another cluster's keys here. If we reused its CA and root
+  // key, the two clusters would accept each other's nodes.
   if (files.has(claimName) && files.has(keyFileNames.authority)) {
     throw new UsageError(
       'this machine has begun to join a cluster',
@@ -79,7 +81,8 @@ async function found(files: MachineFiles, options: InitOptions): Promise<void> {
     const why = `${files.directory} lacks ${missing.join(', ')}`
     throw new UsageError('a restore needs the keys of the lost cluster', why, 'copy them there')
   }
-  // New keys would not open what is there. With all keys, it is from an earlier run.
+  // New keys could not decrypt existing data. If all keys are present, any data is from an earlier
+  // run of this command and may stay.
   if (forRestore === true || missing.length > 0) assertNoData(dataDirectory)
   await makeKeys(files, name)
   if (forRestore !== true) {

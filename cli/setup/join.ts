@@ -1,5 +1,6 @@
-// `schedd join`: trades the token for the cluster's keys, and registers the machine's first node.
-// The configuration comes last, so a machine that has one has everything else (SETUP-1).
+// `schedd join` exchanges a join token for the cluster's keys, and registers the machine's first
+// node. The configuration is written last. Its presence thus proves that the other files are
+// complete, and an interrupted run can be repeated (SETUP-1).
 
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'

@@ -1,4 +1,5 @@
-// The files of a machine that `init` or `join` sets up: their places, owners and modes.
+// Manages the paths, owners and permissions of the files that `schedd init` and `schedd join`
+// write.
 //   SETUP-1. A file appears whole or not at all, and no key and no data is ever replaced. So a
 //       command that was interrupted can be run again.
 
@@ -12,26 +13,36 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 
 const { keyFileNames } = setupTools
 
-/** The Debian package installs a copy of it as the configuration. */
+/** The example configuration, which the Debian package installs in place of a real one. */
 const exampleFile = join(import.meta.dirname, '..', '..', 'deploy', 'schedd.yaml')
 const heading = ' Yours to edit. "schedd --check-config" checks it and shows every setting.'
 
-/** Makes a token this machine's own, until the machine has joined (TLS-4). */
+/**
+ * The file with a random value that this machine sends along with its join token. It binds the
+ * token to this machine, so that only this machine can retry with it (TLS-4). It is deleted after
+ * the join.
+ */
 export const claimName = 'join.claim'
 
-/** A machine's nodes are counted from 1, whatever their ids are. */
+/**
+ * Returns the suffix for a node's file names. `ordinal` numbers the nodes of one machine from 1,
+ * regardless of their ids.
+ */
 export const suffixOf = (ordinal: number): string => (ordinal === 1 ? '' : `-${ordinal}`)
 
 export class MachineFiles {
   readonly directory: string
-  /** The user `schedd`. Undefined: all files are the caller's. */
+  /**
+   * The system user `schedd`. If it is undefined, all files belong to the user who runs the
+   * command.
+   */
   readonly user = serviceUser()
 
   constructor(directory: string) {
     this.directory = resolve(directory)
   }
 
-  /** Fails early if the caller may not write there. */
+  /** Creates the directory, and fails early if it is not writable. */
   prepare(): void {
     try {
       if (fs.mkdirSync(this.directory, { recursive: true })) fs.chmodSync(this.directory, 0o755)
@@ -54,7 +65,10 @@ export class MachineFiles {
     return fs.readFileSync(this.pathOf(name), 'utf8')
   }
 
-  /** Writes the file unless it exists, and returns what it holds (SETUP-1). */
+  /**
+   * Writes a file unless it exists, and returns its contents. A key is thus never replaced
+   * (SETUP-1).
+   */
   keep(name: string, text: string): string {
     if (this.has(name)) this.#protect(this.pathOf(name), name)
     else this.#write(name, text)
@@ -65,7 +79,10 @@ export class MachineFiles {
     return this.pathOf(`schedd${suffixOf(ordinal)}.yaml`)
   }
 
-  /** Undefined: there is none, or only the package's example. */
+  /**
+   * Loads a node's configuration. Returns undefined if the file is missing or is the package's
+   * unchanged example.
+   */
   config(ordinal: number): NodeConfig | undefined {
     const file = this.configFile(ordinal)
     if (!fs.existsSync(file)) return undefined
@@ -98,7 +115,7 @@ export class MachineFiles {
     this.#write(`schedd${suffixOf(ordinal)}.yaml`, document.toString({ lineWidth: 0 }))
   }
 
-  /** The sections that name the key files. */
+  /** Builds the sections of a configuration that refer to the key files. */
   keySettings(names: readonly string[] | undefined) {
     const authorityFile = this.pathOf(keyFileNames.authority)
     const authorityKeyFile = this.pathOf(keyFileNames.authorityKey)
@@ -116,7 +133,9 @@ export class MachineFiles {
     }
   }
 
-  /** Gives the directory and what lies directly in it to the service's user. */
+  /**
+   * Creates a data directory, and makes the service's user the owner of it and its direct entries.
+   */
   makeDataDirectory(path: string): void {
     fs.mkdirSync(dirname(path), { recursive: true })
     fs.mkdirSync(path, { recursive: true, mode: 0o700 })
@@ -138,7 +157,7 @@ export class MachineFiles {
     fs.closeSync(folder)
   }
 
-  /** The service can read its keys, but not change them. */
+  /** Sets a file's owner and mode so that the service can read it but not change it. */
   #protect(path: string, name: string): void {
     if (this.user !== undefined) fs.chownSync(path, 0, this.user.gid)
     const secretMode = this.user === undefined ? 0o600 : 0o640
@@ -157,7 +176,10 @@ export function assertNoData(path: string): void {
   )
 }
 
-/** Reports settings and directories that the engine refuses as the caller's mistake. */
+/**
+ * Calls `read`, and turns the engine's errors about a configuration or a data directory into usage
+ * errors.
+ */
 export function checked<T>(read: () => T): T {
   try {
     return read()
@@ -165,7 +187,7 @@ export function checked<T>(read: () => T): T {
     if (!/^(Config|DataDirectory)Error$/.test((error as Error).name)) throw error
     throw new UsageError(
       errorMessage(error),
-      'a node could not start so',
+      'a node could not start with this setup',
       'correct it and run this again',
     )
   }

@@ -3,7 +3,10 @@
 import { type Options, repeatable } from '../session/command.ts'
 
 export const directoryOption = {
-  '--directory <path>': { help: 'of the configuration and the keys', default: '/etc/schedd' },
+  '--directory <path>': {
+    help: 'directory for the configuration and the keys',
+    default: '/etc/schedd',
+  },
 }
 
 export const machineOptions = {
@@ -15,13 +18,13 @@ export const machineOptions = {
   '--tls-name <host>': repeatable("a further host for the certificate, such as a load balancer's"),
   ...directoryOption,
   '--data-directory <path>':
-    'of the first node; the others add -2, -3, … (default: /var/lib/schedd)',
+    'data of the first node; further nodes append -2, -3, … (default: /var/lib/schedd)',
   '--no-start': 'do not start the service',
 }
 
 export const initOptions = {
   '--name <name>': 'name of the cluster (default: prod)',
-  '--shards <count>': 'fixed for the life of the cluster (default: 16)',
+  '--shards <count>': 'number of shards, fixed for the life of the cluster (default: 16)',
   '--allow-network <network>': repeatable('private network that webhooks and brokers may be in'),
   ...machineOptions,
   '--for-restore': 'use the keys in --directory, leave the data directory empty and start nothing',

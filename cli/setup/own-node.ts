@@ -16,9 +16,9 @@ export type Member = NodeConfig['cluster']['nodes'][number]
 export type Place = Omit<Member, 'id'>
 
 const portDefault = 7_400
-/** Between the client ports of two nodes of a machine. */
+/** The distance between the client ports of consecutive nodes on one machine. */
 const portStep = 10
-/** As `cluster.nodes` holds at most 101, on at least three machines. */
+/** `cluster.nodes` holds at most 101 nodes, which should be spread over at least three machines. */
 export const nodesPerMachineMax = 32
 
 export const dataDirectoryOf = ({ dataDirectory = '/var/lib/schedd' }: MachineOptions): string =>
@@ -55,7 +55,7 @@ export function ownMember({ node, cluster }: NodeConfig): Member {
   )
 }
 
-/** Of a further node on the machine of `first`. */
+/** Derives the zone and addresses of a further node from those of the machine's first node. */
 export function nextPlace(first: NodeConfig, ordinal: number): Place {
   const { zone, host, client, peer, admin } = ownMember(first)
   if (host === undefined) {
@@ -72,7 +72,10 @@ export function nextPlace(first: NodeConfig, ordinal: number): Place {
 const addressOf = (host: string, port: number): string =>
   isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 
-/** A wrong guess would be written into the cluster, so with several addresses it asks. */
+/**
+ * Returns this machine's only non-loopback IPv4 address. If there are several, the user has to
+ * choose, because a wrong guess would be stored in the cluster.
+ */
 export function onlyAddress(): string {
   const addresses = Object.values(networkInterfaces())
     .flatMap((each) => each ?? [])
@@ -95,7 +98,9 @@ export async function assertCanListen({ client, peer, admin }: Place): Promise<v
   }
 }
 
-/** An option that contradicts the existing configuration must not be ignored in silence. */
+/**
+ * Refuses options that contradict the existing configuration, instead of silently ignoring them.
+ */
 export function assertAgrees(config: NodeConfig, options: InitOptions, file: string): void {
   const own = ownMember(config)
   const { host: address, port } = hostAndPort(own.client)

@@ -1,4 +1,6 @@
-// The client of a node's `/join` (engine/api/cluster/join-route.ts).
+// Exchanges a join token for the cluster's keys, by calling a node's `/join` endpoint
+// (engine/api/cluster/join-route.ts). The token contains a hash of the cluster's CA, called the
+// pin.
 //   SETUP-2. The token is sent, and keys are accepted, only over a connection that is verified
 //       against the one CA that the token pins.
 
@@ -12,15 +14,17 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 const { certificatesIn, claimHeader, hostAndPort, joinPath, pinOf } = setupTools
 
 const timeoutMs = 30_000
-/** Long enough for an election, or for a node that has just joined to report its version. */
+/** Retry long enough for an election, or for a node that has just joined to report its version. */
 const retryForMs = 10_000
 const retryEveryMs = 500
 const unauthorized = 401
-/** The first answer comes from a server that is not verified yet. */
+/**
+ * Responses are limited in size, because the first comes from a server that is not verified yet.
+ */
 const answerCharsMax = 1 << 20
 
 export interface PinnedNode {
-  /** The address of this machine on the way to the node. */
+  /** The local address of this machine's connection to the node. */
   readonly localAddress: string
   redeem(token: string, claim: string): Promise<setupTools.JoinBundle>
 }
@@ -33,7 +37,8 @@ export function pinnedIn(pem: string, { pin }: setupTools.JoinToken): string | u
 
 export async function findPinnedNode(token: setupTools.JoinToken): Promise<PinnedNode> {
   const { address } = token
-  // Unverified, so it sends nothing and its answer counts only if it has the pinned hash.
+  // This request only fetches the CA. The connection is not verified, so it carries no secret, and
+  // the CA is trusted only if it matches the token's pin.
   const { body, localAddress } = await ask(address, { rejectUnauthorized: false })
   const ca = pinnedIn(String((body as { authority?: unknown }).authority), token)
   if (ca === undefined) {
@@ -47,7 +52,8 @@ export async function findPinnedNode(token: setupTools.JoinToken): Promise<Pinne
     localAddress,
     async redeem(text, claim) {
       const headers = { authorization: `Bearer ${text}`, [claimHeader]: claim }
-      // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED can not turn it off.
+      // Set `rejectUnauthorized` explicitly, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn it
+      // off.
       const options = { method: 'POST', headers, ca, rejectUnauthorized: true }
       return (await ask(address, options)).body as setupTools.JoinBundle
     },
@@ -73,7 +79,7 @@ async function ask(
   throw new UsageError(
     `${address} does not let this machine join`,
     message,
-    'mend that and run this again',
+    'fix that and run this again',
   )
 }
 

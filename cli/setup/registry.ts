@@ -1,4 +1,5 @@
-// The cluster's list of nodes, read and extended with the root key through the public API.
+// Reads and extends the cluster's list of nodes for `schedd init` and `schedd join`, through the
+// public API and with the root key. To "invite" a node is to register it and get its join token.
 
 import { readFileSync } from 'node:fs'
 import { setupTools } from '#engine'
@@ -19,7 +20,7 @@ interface Keys {
 export interface Invitation {
   readonly id: number
   readonly joinToken: string
-  /** For `cluster.nodes`, with the new one. */
+  /** The value for the new node's `cluster.nodes`, which includes that node. */
   readonly nodes: readonly Member[]
 }
 
@@ -45,7 +46,10 @@ export class Registry implements Disposable {
     return this.#client.call('GetClusterStatus', { omitShards: true }, { deadlineMs })
   }
 
-  /** Takes over an invitation that an interrupted run left at the same address. */
+  /**
+   * Registers a new node. If an interrupted run has registered one at this address, its id is
+   * reused.
+   */
   async invite(place: Place): Promise<Invitation> {
     const { peer } = place
     const { nodes } = await this.status()
@@ -63,7 +67,9 @@ export class Registry implements Disposable {
     return { id, joinToken, nodes: [...others, { id, ...place }] }
   }
 
-  /** A new `node.joinToken`. Undefined: the node has joined meanwhile. */
+  /**
+   * Returns a new `node.joinToken` for an invited node, or undefined if it has joined meanwhile.
+   */
   async inviteAgain(member: Member): Promise<string | undefined> {
     try {
       return (await this.#add(member)).joinToken
@@ -78,7 +84,10 @@ export class Registry implements Disposable {
     return this.#client.call('AddNode', { node: { nodeId, zone, host, ...addresses } })
   }
 
-  /** Machines cloned from one image may have one name, and would then count as one. */
+  /**
+   * Refuses a machine name that a node at another address already has. Machines cloned from one
+   * image may share a host name, and the cluster would treat them as one machine.
+   */
   async assertOwnHost({ host, peer }: Place): Promise<void> {
     const addressOf = (address: string): string => setupTools.hostAndPort(address).host
     const twin = (await this.status()).nodes.find(

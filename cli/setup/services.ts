@@ -8,12 +8,16 @@ import { type MachineFiles, suffixOf } from './machine-files.ts'
 export const unitOf = (ordinal: number): string =>
   ordinal === 1 ? 'schedd.service' : `schedd@${ordinal}.service`
 
-/** The units run as the user `schedd`, and know only the package's directory. */
+/**
+ * Whether systemd can run the nodes. The units need the user `schedd`, and read only /etc/schedd.
+ */
 export function hasServices({ directory, user }: MachineFiles): boolean {
   return directory === '/etc/schedd' && user !== undefined && existsSync('/run/systemd/system')
 }
 
-/** A node that runs is left alone, unless its configuration has changed. */
+/**
+ * Enables and starts a node's unit. A running node is restarted only if its configuration changed.
+ */
 export function startService(
   ordinal: number,
   { dataDirectory, hasChanged }: { readonly dataDirectory: string; readonly hasChanged: boolean },
@@ -25,7 +29,7 @@ export function startService(
     mkdirSync(folder, { recursive: true })
     writeFileSync(`${folder}/data-directory.conf`, `[Service]\nReadWritePaths=${path}\n`)
   }
-  // It also makes systemd read the unit's files again.
+  // `enable` also makes systemd reload the unit's files.
   systemctl('enable', unit)
   systemctl(hasChanged ? 'restart' : 'start', unit)
 }
@@ -34,5 +38,5 @@ function systemctl(verb: string, unit: string): void {
   const { status, stderr, error } = spawnSync('systemctl', [verb, unit], { encoding: 'utf8' })
   if (status === 0) return
   const why = error?.message ?? stderr.trim()
-  throw new UsageError(`"systemctl ${verb} ${unit}" failed`, why, 'mend that and run this again')
+  throw new UsageError(`"systemctl ${verb} ${unit}" failed`, why, 'fix that and run this again')
 }

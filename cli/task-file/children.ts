@@ -1,4 +1,5 @@
-// `schedctl group add --file`: each row is a child, whose name makes a rerun harmless.
+// `schedctl group add --file` adds one child task to a group for each row of a file. Children are
+// identified by name, so running the command again creates no duplicates.
 //   TASKFILE-2. The group is sealed only if every row of the file is in it. Otherwise its parent
 //       would report on a part of the work as if it were all.
 
@@ -16,10 +17,10 @@ import { firstBatch, type Outcome } from './send.ts'
 type Request = RequestOf<'AddChildren'>
 type Child = NonNullable<Request['children']>[number]
 
-/** What the command line says beside the children's tasks. */
+/** The options of `group add`, apart from those that define the children's tasks. */
 export interface Addition {
   readonly parent: Pick<Request, 'taskId' | 'leaseToken' | 'policy'>
-  /** The defaults of a row. */
+  /** The defaults for each child, which a row can override. */
   readonly child: Child
   readonly seal: boolean
 }
@@ -58,7 +59,7 @@ export async function addFromFile(
 }
 
 const nameless = (what: string): UsageError =>
-  new UsageError(what, "a child's id follows from its name", 'name each after what it works on')
+  new UsageError(what, "a child's id is derived from its name", 'name each after what it works on')
 
 function childOf({ task, roughBytes }: RowTask, cells: Cells, defaults: Child): RowChild {
   const [name, after, runIfFailed] = ownColumns.map((own) => {
@@ -76,12 +77,15 @@ function childOf({ task, roughBytes }: RowTask, cells: Cells, defaults: Child): 
   return { child: { ...link, task }, roughBytes: roughBytes + linkBytes }
 }
 
-/** A call adds all or none, so one that is refused is halved. The order stays, for `after`. */
+/**
+ * Adds the rows as children. A call adds all or none, so a refused batch is split in half until the
+ * bad rows are isolated. The order is preserved, because `after` refers to earlier rows.
+ */
 async function add(session: Session, to: Request, rows: readonly RowChild[]): Promise<Outcome[]> {
   try {
     const children = rows.map(({ child }) => child)
     const { addedCount } = await session.call('AddChildren', { ...to, children })
-    // Only their numbers are known, and shown.
+    // The response does not say which children are new. That is fine, since only counts are shown.
     return rows.map((_, at) => (at < addedCount ? 'created' : 'existing'))
   } catch (error) {
     if (!isFaultOfRows(error)) throw error

@@ -1,5 +1,5 @@
-// What each column of a file of tasks stands for: an option of `task create`, or a part of the
-// payload.  Does not: read values (row-task.ts).
+// Decides what each column means in the file of `schedctl task create --file`: an option of the
+// command, or a part of the payload. row-task.ts parses the values.
 
 import { Option } from 'commander'
 import { listFields, offeredFields } from '#proto/fields'
@@ -8,9 +8,9 @@ import { listOf, nameOf } from '../input/values.ts'
 
 export interface OptionColumn {
   readonly type: 'option'
-  /** As on the command line: `--max-attempts`. */
+  /** The option's name on the command line, such as `--max-attempts`. */
   readonly option: string
-  /** As among the parsed options: `maxAttempts`. */
+  /** The option's key among the parsed options, such as `maxAttempts`. */
   readonly key: string
   readonly path: string
   readonly shape: 'text' | 'flag' | 'list' | 'map'
@@ -24,9 +24,9 @@ export type ValueType = (typeof valueTypes)[number]
 export type Column =
   | OptionColumn
   | { readonly type: 'payload'; readonly name: string; readonly as: ValueType }
-  /** An object of JSON whose members are fields, such as `retryPolicy`. */
+  /** A nested JSON object, such as `retryPolicy`, whose members are treated as columns. */
   | { readonly type: 'group' }
-  /** The command reads it itself. */
+  /** A column that the command handles itself, such as `name` for `group add`. */
   | { readonly type: 'own'; readonly option: string }
   | { readonly type: 'ignored' }
 
@@ -35,10 +35,12 @@ export interface ColumnOptions {
   readonly otherColumns?: string
 }
 
-/** `Max Attempts`, `max_attempts` and `--max-attempts` are one name. */
+/** Normalizes a name, so that `Max Attempts`, `max_attempts` and `--max-attempts` are equal. */
 export const plain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
 
-/** `target.webhook.url` is also `webhook.url`. */
+/**
+ * Lists the accepted names for a field path. `target.webhook.url` may be written as `webhook.url`.
+ */
 const spellings = (path: string): string[] => [path, path.replace(/^target\./, '')].map(plain)
 
 function columnOf(flags: string, path: string, shape?: 'list' | 'map'): OptionColumn {
@@ -85,14 +87,19 @@ const groups = new Set(
     .flatMap(spellings),
 )
 
-/** In the payload they would look as if they had an effect. A lost delay would fire early. */
+/**
+ * Task fields that are refused as columns unless an option reads them. If they were ignored or put
+ * in the payload, users would assume that they apply, and a task would fire without its delay.
+ */
 const unreadFields = new Set(
   [...listFields('Task').map(({ path }) => path), 'delayMs', 'payloadJson', 'payloadBase64'].map(
     plain,
   ),
 )
 
-/** The names of JSON Lines may differ from row to row. */
+/**
+ * The cache of column names is limited, because each row of JSON Lines may have different names.
+ */
 const rememberedMax = 1_000
 
 export class Columns {
@@ -102,7 +109,7 @@ export class Columns {
   private readonly ownNames: readonly string[]
   private readonly onNew: (text: string) => void
 
-  /** `onNew` is told the meaning of each column when it is first seen. */
+  /** `onNew` is called with a description of each column when it is first seen. */
   constructor(
     { payloadColumns, otherColumns }: ColumnOptions,
     ownNames: readonly string[],
@@ -121,7 +128,7 @@ export class Columns {
     this.onNew = onNew
   }
 
-  /** Throws a UsageError for a name without a meaning. */
+  /** Returns the meaning of a column. Throws a UsageError if the name is unknown. */
   of(name: string, isObject: boolean): Column {
     if (isObject && groups.has(plain(name)) && !this.named.has(plain(name)))
       return { type: 'group' }

@@ -1,4 +1,5 @@
-// The option `--file`: runs through a file of tasks, names the refused rows and counts the others.
+// Implements `--file` for `task create` and `group add`. It streams the rows to the cluster,
+// reports each refused row with its line, and counts the others.
 
 import { createReadStream, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
@@ -17,15 +18,15 @@ export interface FileOptions extends ColumnOptions {
   readonly data?: string
 }
 
-/** What the rows become, and how they are sent. */
+/** Describes how a command converts rows to items, and how it sends them. */
 interface Destination<Item> {
-  /** Columns that are no part of a task. */
+  /** The columns that the command reads itself, and that are not fields of a task. */
   readonly ownColumns: readonly string[]
   readonly existedNote: readonly string[]
   readonly checkHeader?: (names: readonly string[]) => void
-  /** A UsageError refuses the row. */
+  /** Converts a row. It throws a UsageError to refuse the row. */
   readonly itemOf: (task: RowTask, cells: Cells) => Item
-  /** Settles at least the first item. */
+  /** Sends one or more items from the start of the list, and returns their outcomes. */
   readonly sendSome: (items: readonly Item[]) => Promise<Outcome[]>
 }
 
@@ -46,7 +47,10 @@ export async function createTasks(
   })
 }
 
-/** True: all rows are in the cluster. A file without even a header is taken for a failed export. */
+/**
+ * Sends a file, and returns whether all its rows are now in the cluster. A file that does not even
+ * have a header returns false, because the export that wrote it has probably failed.
+ */
 export async function sendFile<Item>(
   session: Session,
   file: string,
@@ -105,7 +109,7 @@ async function* bytesOf(file: string, signal: AbortSignal, tally: Tally): AsyncG
   }
 }
 
-/** What is wrong with the header would be wrong with every row. */
+/** Validates a CSV header up front, so that one mistake in it is not reported for every row. */
 function checkHeader(names: readonly string[], columns: Columns, defaults: Defaults): void {
   columns.assertPayloadIn(names)
   const keys = names.flatMap((name) => {
@@ -170,14 +174,16 @@ function stopOf(error: unknown, { signal, settings }: Session): Failure {
     return { what: 'interrupted', why: 'Ctrl-C', remedy, exitCode: exitCodes.interrupted }
   }
   const failure = failureOf(error, settings.endpoints)
-  // The usual advice, to add --request-id, would here create every row again.
+  // Do not give the usual advice to add --request-id, which here would create every row again.
   return failure.remedy.includes('--request-id') ? { ...failure, remedy } : failure
 }
 
-/** The counts, and all that is printed. On a terminal, the last line shows the progress. */
+/**
+ * Counts the outcomes of rows and prints all messages. On a terminal it also shows a progress line.
+ */
 class Tally {
   readonly counts = { created: 0, existing: 0, refused: 0 }
-  /** Unknown for a pipe. */
+  /** The fraction of the file that has been read. It is undefined for a pipe. */
   doneShare: number | undefined
   private readonly session: Session
 
@@ -204,7 +210,7 @@ class Tally {
     const { created, existing, refused } = this.counts
     const { out, given } = this.session
     this.replaceLine('')
-    // Often the export that should have written it has failed.
+    // An empty file often means that the export that should have written it has failed.
     if (!failure && created + existing + refused === 0) this.note('warning: the file has no rows')
     if (existing > 0) for (const line of existedNote) this.note(line)
     if (failure === undefined || created + existing + refused > 0) {

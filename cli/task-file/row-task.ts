@@ -1,8 +1,9 @@
-// Makes a task of one row: its cells become options, which take the place of the command line's.
-//   TASKFILE-1. A row's request id depends on its options and payload alone, not on its line or on
-//       other rows. So a file that was interrupted, mended or sorted can be run again. A row
-//       that replaces a task is the exception: going back to an earlier file must not pass for a
-//       repetition.
+// Converts one row of `task create --file` into a task. The row's cells are read as options, which
+// override those on the command line.
+//   TASKFILE-1. A row's request id depends only on its options and payload, not on its line or on
+//       other rows. So a file can be run again after it was interrupted, corrected or sorted. A row
+//       that replaces a task gets a new request id in each run, because going back to an earlier
+//       file must not be mistaken for a repeated request.
 
 import { createHash, randomUUID } from 'node:crypto'
 import type { Task } from '#proto'
@@ -15,11 +16,11 @@ type Values = Record<string, string | true | string[] | undefined>
 
 export interface Defaults {
   readonly values: Readonly<Values>
-  /** Of --data, which is read once. */
+  /** The payload from --data, which is read once for all rows. */
   readonly payload: Pick<Task, 'payload' | 'contentType'> | undefined
   readonly payloadDigest: string
   readonly requestId: string | undefined
-  /** Differs from run to run. */
+  /** A random id of this run of the command. */
   readonly runId: string
 }
 
@@ -29,7 +30,7 @@ export interface RowTask {
   readonly roughBytes: number
 }
 
-/** The command line is wrong, so every row would be refused. */
+/** An error in a command-line option. It ends the run, because every row would be refused. */
 export class DefaultError extends UsageError {}
 
 export async function defaultsOf(options: Readonly<Record<string, unknown>>): Promise<Defaults> {
@@ -46,13 +47,18 @@ export async function defaultsOf(options: Readonly<Record<string, unknown>>): Pr
   }
 }
 
-/** Of each group a task has one, so a row's own also replaces the others of the command line. */
+/**
+ * Sets of mutually exclusive options. If a row has one option of a set, the command line's values
+ * for that whole set are ignored.
+ */
 const alternatives = [
   ['at', 'in'],
   ['url', 'message', 'worker'],
 ]
 
-/** Throws a UsageError that names the column. */
+/**
+ * Builds a row's task and request id. For a bad cell it throws a UsageError that names the column.
+ */
 export async function rowTaskOf(cells: Cells, columns: Columns, base: Defaults): Promise<RowTask> {
   const read: Read = { values: {}, columnOf: new Map(), payload: new Map() }
   columns.assertPayloadIn(cells.map(([name]) => name))
@@ -77,7 +83,8 @@ export async function rowTaskOf(cells: Cells, columns: Columns, base: Defaults):
   } else {
     Object.assign(task, base.payload, contentType && { contentType })
   }
-  // TASKFILE-1. Options that are not given are left out, so a later release computes the same.
+  // Hash only the options that are set, so that a later release with more options computes the same
+  // request id (TASKFILE-1).
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   const sorted = given.sort(([a], [b]) => (a < b ? -1 : 1))
   const replaces = /REPLACE|DEBOUNCE/.test(`${task.ifExists} ${task.dedupe?.onConflict}`)
@@ -108,7 +115,10 @@ function merged(base: Readonly<Values>, own: Readonly<Values>): Values {
   return values
 }
 
-/** The readers of options begin their messages with the option's name. */
+/**
+ * Rewrites an error that begins with an option's name to name the column instead. If the value came
+ * from the command line, it returns a DefaultError.
+ */
 function blamed(error: UsageError, columnOf: ReadonlyMap<string, string>): UsageError {
   const [, option] = /^(--[\w-]+):/.exec(error.message) ?? []
   if (option === undefined) return error
@@ -133,7 +143,7 @@ function contentTypeOf(text: string, column: string | undefined): string {
 
 interface Read {
   readonly values: Values
-  /** By option. */
+  /** Maps each option to the name of the column that set it. */
   readonly columnOf: Map<string, string>
   readonly payload: Map<string, unknown>
 }
@@ -188,7 +198,7 @@ function itemsOf(name: string, { key, shape, entry }: OptionColumn, value: unkno
     return Object.entries(value).map(([one, text]) => `${one}=${textOf(name, text)}`)
   }
   const texts = [value].flat().map((one) => textOf(name, one))
-  // Other values may hold commas.
+  // Only labels are split at commas, because other values may contain commas.
   return key === 'label' ? texts.flatMap((text) => text.split(/\s*,\s*(?=[^,=]+=)/)) : texts
 }
 
@@ -204,7 +214,10 @@ export function booleanOf(name: string, value: unknown): boolean {
   throw wrong(name, value, 'true or false', 'write true or false')
 }
 
-/** Nothing is guessed, so 007 and long ids stay as written. Values of JSON have their own type. */
+/**
+ * Converts a text cell to its declared type. Types are never guessed, so 007 and long ids stay as
+ * written. JSON values other than strings are returned unchanged.
+ */
 function typed(name: string, value: unknown, as: ValueType): unknown {
   if (typeof value !== 'string' || as === 'text') return value
   if (isBlank(value)) return null
@@ -213,7 +226,7 @@ function typed(name: string, value: unknown, as: ValueType): unknown {
   try {
     parsed = exactJson(value)
   } catch {
-    // Refused below.
+    // `parsed` stays undefined, which is refused below.
   }
   if (as === 'json' ? parsed !== undefined : isRawJSON(parsed)) return parsed
   if (as === 'json') throw wrong(name, value, 'JSON', 'put names and texts in "double quotes"')

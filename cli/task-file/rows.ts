@@ -1,25 +1,29 @@
-// Reads CSV or JSON Lines as a stream of rows, each with its line.
-// Does not: know what a column means (columns.ts).
+// Reads CSV or JSON Lines as a stream of rows with line numbers, for the `--file` option.
+// columns.ts decides what the columns mean.
 
 import { finished } from 'node:stream/promises'
 import { CsvError, Parser } from 'csv-parse'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
-/** Of CSV always text. A number of JSON is a `JSON.rawJSON`, so that it keeps its digits. */
+/**
+ * The cells of a row. CSV cells are always strings. JSON numbers are `JSON.rawJSON` objects, so
+ * that they keep all their digits.
+ */
 export type Cells = readonly (readonly [column: string, value: unknown])[]
 
 export type Row =
   | { readonly line: number; readonly cells: Cells }
   | { readonly line: number; readonly fault: string }
 
-/** A quote that is never closed would make the rest of the file one row. */
+/** Rows are limited in size, because an unclosed quote would make the rest of the file one row. */
 const rowCharsMax = 2_000_000
 
 type Texts = AsyncIterable<string>
 
 /**
- * Yields the rows of each chunk together. Throws a UsageError where it cannot go on, after the rows
- * before. `onHeader` is called for CSV, before the first row.
+ * Yields the rows in one batch per input chunk. If the rest of the file cannot be parsed, it yields
+ * the rows up to that point and then throws a UsageError. For CSV, `onHeader` is called before the
+ * first row.
  */
 export async function* readRows(
   bytes: AsyncIterable<Uint8Array>,
@@ -27,7 +31,8 @@ export async function* readRows(
 ): AsyncGenerator<Row[]> {
   const rest = decoded(bytes)
   let head = ''
-  // Excel's "sep=" may come before the header.
+  // Read enough to detect the format: a "{", or a whole CSV header, which may follow Excel's "sep="
+  // line.
   while (!/^\s*(\{|"?sep=.*[\r\n]+.+[\r\n]|(?!"?sep=)\S.*[\r\n])/i.test(head)) {
     const next = await rest.next()
     if (next.done) break
@@ -49,7 +54,10 @@ export async function* readRows(
   yield* /^\s*\{/.test(head) ? jsonRows(texts) : csvRows(texts, delimiterOf(head), onHeader)
 }
 
-/** As `readText`, but bytes that are not valid become U+FFFD, so that only their row is refused. */
+/**
+ * Decodes UTF-8, or UTF-16 with a byte-order mark. Invalid bytes become U+FFFD instead of an error,
+ * so that only their row is refused.
+ */
 async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   let start = Buffer.alloc(0)
@@ -124,7 +132,7 @@ function jsonRow(text: string, line: number): Row[] {
 
 const separatorLine = /^\s*"?sep=([^\r\n])/i
 
-/** The one that the file names, or else the commonest in its header. */
+/** Returns the delimiter from a "sep=" line, or else the most frequent one in the header. */
 function delimiterOf(head: string): string {
   const [header = ''] = /.+/.exec(head.trimStart().replaceAll(/"[^"]*"/g, '')) ?? []
   const countOf = (delimiter: string): number => header.split(delimiter).length
@@ -170,7 +178,7 @@ interface CsvRecord {
   readonly fault: string | undefined
 }
 
-/** Without those that are blank. */
+/** Parses CSV into batches of records, and skips blank ones. */
 async function* csvRecords(texts: Texts, delimiter: string): AsyncGenerator<CsvRecord[]> {
   const records: CsvRecord[] = []
   let line = 1
@@ -178,7 +186,7 @@ async function* csvRecords(texts: Texts, delimiter: string): AsyncGenerator<CsvR
     const text = values.join('')
     const fault = text.includes('\uFFFD') ? notUtf8 : undefined
     if (text !== '') records.push({ line, values, fault })
-    // The parser's own count takes a quoted CRLF for two lines.
+    // Count lines here, because the parser counts a CRLF inside quotes as two lines.
     line += 1 + (text.match(/\r\n?|\n/g)?.length ?? 0)
     return null
   }
@@ -191,7 +199,7 @@ async function* csvRecords(texts: Texts, delimiter: string): AsyncGenerator<CsvR
     trim: true,
     relax_column_count: true,
     max_record_size: rowCharsMax,
-    // A stream that fails drops what it has buffered, so the records bypass it.
+    // Collect the records in a callback, because a stream that fails drops what it has buffered.
     on_record: onRecord,
   })
   const ended = finished(parser.resume()).catch((error: unknown) => error)

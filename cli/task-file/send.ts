@@ -8,15 +8,21 @@ import type { RowTask } from './row-task.ts'
 export type Outcome = 'created' | 'existing' | SchedulerError
 
 const batchCountMax = 500
-/** Beyond this many tasks in a call, the server counts those that exist against a quota too. */
+/**
+ * The batch size after an OVERLOADED error. In larger batches, the server counts even tasks that
+ * already exist against a quota.
+ */
 const batchCountNearQuota = 100
-/** Half of what a request may have. */
+/** Half of the maximum size of a request. */
 const batchBytesMax = 2 << 20
-/** Only the call for a single task can check without creating. */
+/** The number of parallel calls in a dry run. The batch call cannot validate without creating. */
 const checksAtOnce = 32
 const retryMs = 200
 
-/** These are the fault of a row. Any other error would meet the next rows too, and ends the run. */
+/**
+ * These errors are caused by a single row. Any other error would also hit the following rows, and
+ * so ends the run.
+ */
 const refusals =
   /^(INVALID_ARGUMENT|OUT_OF_RANGE|TASK_\w+|DEDUPE_KEY_HELD|REQUEST_REUSED|QUEUE_DRAINING)$/
 
@@ -43,8 +49,9 @@ export class Sender {
   }
 
   /**
-   * Settles as many of the first tasks as fit one request. One request at a time keeps the order of
-   * the file for tasks with an ordering key.
+   * Sends as many tasks from the start of the list as fit in one request, and returns their
+   * outcomes. Sending one request at a time preserves the file's order for tasks with an ordering
+   * key.
    */
   async sendSome(all: readonly RowTask[]): Promise<Outcome[]> {
     const tasks = firstBatch(all, this.countMax)
@@ -76,7 +83,8 @@ export class Sender {
     } catch (error) {
       if (!isRefusal(error)) throw error
       if (tasks.length === 1) return [error]
-      // A draining queue refuses the whole request, with the tasks of other queues.
+      // Split the batch to isolate the refused rows. A draining queue, for example, fails the whole
+      // request, including the tasks of other queues.
       const half = tasks.length >> 1
       return [
         ...(await this.create(tasks.slice(0, half))),
@@ -85,7 +93,10 @@ export class Sender {
     }
   }
 
-  /** The client repeats a call that fails as a whole, but not single tasks that found no leader. */
+  /**
+   * Creates a batch, and retries the tasks that failed temporarily, for example because their shard
+   * had no leader. The SDK retries only calls that fail as a whole.
+   */
   private async createTogether(tasks: readonly RowTask[]): Promise<Outcome[]> {
     const { call, namespace, settings, interrupted } = this.session
     const untilMs = performance.now() + settings.timeoutMs

@@ -1,5 +1,5 @@
-// For the environment of a program that a test starts with variables of its own choice.
-// Without the cache, each start strips the types of all sources again, which takes seconds.
+// Tests that start a process with a custom environment add this variable to it. Without the compile
+// cache, each start strips the types from all sources again, which takes seconds.
 
 import { join } from 'node:path'
 

@@ -1,6 +1,7 @@
-// Runs one command line of schedctl after the other, each as a message from the parent asks.
-// Starting a process and loading the protos takes thirty times as long as a command.
-// A command is over when its process would have ended, so one that leaves a handle open hangs.
+// A child process for tests, which runs the schedctl command lines that its parent sends, one after
+// another. Starting a new process and loading the protos would take thirty times as long as a
+// command. A command counts as finished when the event loop is empty, so one that leaks a handle
+// hangs, as it would for a user.
 
 import { once } from 'node:events'
 import { runProgram } from '../program.ts'

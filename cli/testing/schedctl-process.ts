@@ -1,5 +1,5 @@
-// Runs schedctl as a process, in a home of its own, against a node with scripted answers: for
-// tests. Owns: the environment of that process.  Does not: judge what it did.
+// A test helper that runs schedctl as a child process, with a temporary home directory, against a
+// fake node with scripted responses.
 
 import { type ChildProcess, fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -28,7 +28,7 @@ export interface RunOptions {
 
 export class Schedctl {
   readonly node = new FakeNode()
-  /** Gone with stop(). */
+  /** The temporary home directory, which `stop` removes. */
   readonly home: string = mkdtempSync(join(tmpdir(), 'schedctl-test-'))
   #repeater: ChildProcess | undefined
   #lastRun: Promise<unknown> = Promise.resolve()
@@ -43,7 +43,7 @@ export class Schedctl {
     rmSync(this.home, { recursive: true })
   }
 
-  /** With options it is a process of its own; without, it shares one with the other commands. */
+  /** Runs a command. With `options` it gets its own process. Otherwise it reuses a shared one. */
   run(args: readonly string[], options?: RunOptions): Promise<Ran> {
     if (options !== undefined) return this.#runAlone(args, options)
     const ran = this.#lastRun.then(() => this.#runShared(args))
@@ -92,7 +92,7 @@ export class Schedctl {
   }
 }
 
-/** For all tests of a file: begun before the first, and as new before each. */
+/** Sets up one Schedctl for a test file, and resets the fake node before each test. */
 export function schedctlOfFile(): Pick<Schedctl, 'home' | 'node' | 'run'> {
   const schedctl = new Schedctl()
   const { home, node } = schedctl
@@ -110,7 +110,7 @@ export const lines = (text: string): string[] => text.replace(/\n$/, '').split('
 
 export const dueMs = Date.UTC(2027, 0, 31, 9)
 
-/** A task as a node answers it. */
+/** Builds a task as it appears in a node's response. */
 export const task = (taskId: string, more: object = {}): object => ({
   namespace: 'default',
   taskId,
@@ -127,7 +127,10 @@ export const task = (taskId: string, more: object = {}): object => ({
   ...more,
 })
 
-/** What is set of a request, with payloads as text; the rest has its default. */
+/**
+ * Simplifies a request for assertions: it drops fields with default values, and turns bytes into
+ * text.
+ */
 export function given(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return value.toString()
   if (Array.isArray(value)) return value.map(given)

@@ -19,9 +19,9 @@ export interface LoadResult {
   readonly created: number
   readonly lost: number
   readonly doubled: number
-  /** From a batch's planned send time to its response. */
+  /** For each batch, the time from when it should have been sent until its response. */
   readonly ackMs: readonly number[]
-  /** From a task's due time to its start here, both on this machine's clock. */
+  /** For each task, the time from when it was due until it started, on this machine's clock. */
   readonly dispatchDelayMs: readonly number[]
   readonly readMs: readonly number[]
   readonly errors: readonly string[]

@@ -1,5 +1,5 @@
-// The process of `schedctl outbox relay`: its connection to PostgreSQL, its log and its signals.
-// Does not: forward rows (the SDK's relay does).
+// Runs `schedctl outbox relay`, which turns the rows of a PostgreSQL table into tasks. This file
+// handles the database connection, logging and signals. The SDK's relay forwards the rows.
 
 import { Socket } from 'node:net'
 import { DatabaseError, Pool } from 'pg'
@@ -38,7 +38,7 @@ export async function runRelay(session: Session, options: RelayOptions): Promise
   const warn = (error: unknown): void => log(`warning: ${causeOf(error)}; trying again`)
   pool.on('error', warn)
   pool.on('connect', ({ database, host, port }) => log(`connected to ${host}:${port}/${database}`))
-  // The session turns the first SIGINT into its signal, and exits at a later one.
+  // Treat SIGTERM like SIGINT: the first signal aborts `session.signal`, and a later one exits.
   process.on('SIGTERM', () => process.emit('SIGINT', 'SIGINT'))
   const counted = counting(client, log)
   const timer = setInterval(counted.report, countEveryMs)
@@ -67,7 +67,7 @@ export async function runRelay(session: Session, options: RelayOptions): Promise
   }
 }
 
-/** Undefined: `pg` reads PGHOST and the other variables of libpq. */
+/** Returns the database's URL. If there is none, `pg` reads PGHOST and libpq's other variables. */
 async function urlOf(options: RelayOptions, log: Log): Promise<string | undefined> {
   const { database, databaseFile } = options
   if (database !== undefined && databaseFile !== undefined) {
@@ -77,7 +77,8 @@ async function urlOf(options: RelayOptions, log: Log): Promise<string | undefine
   const inFile = databaseFile && (await secretFrom(databaseFile, '--database-file')).trim()
   const url = database ?? inFile ?? (process.env['DATABASE_URL'] || undefined)
   if (url === undefined) return undefined
-  // A socket's URL has no host. The message must not quote the URL, which may have a password.
+  // The URL of a Unix socket has no host, so add one for parsing. The error must not quote the URL,
+  // which may contain a password.
   const parsed = URL.parse(url.replace('@/', '@localhost/'))
   if (parsed === null || !/^postgres(ql)?(\+\w+)?:$/.test(parsed.protocol)) {
     throw new UsageError(
@@ -92,7 +93,7 @@ async function urlOf(options: RelayOptions, log: Log): Promise<string | undefine
   return url
 }
 
-/** By the start of the SQLSTATE: what is wrong in the setup, so that waiting would not help. */
+/** Advice for setup mistakes that retrying would not fix, keyed by the prefix of their SQLSTATE. */
 const remedies: readonly (readonly [state: string, remedy: string])[] = [
   ['28', 'check the user, and the password in PGPASSWORD, DATABASE_URL or --database-file'],
   ['3D', 'check the name of the database'],
@@ -101,14 +102,17 @@ const remedies: readonly (readonly [state: string, remedy: string])[] = [
   ['25006', 'connect to the primary, not to a replica'],
 ]
 
-/** False while the database cannot be reached: it may be starting too. */
+/**
+ * Checks that the table can be used. Returns false if the database is unreachable, since it may
+ * still be starting, and throws for a setup mistake.
+ */
 async function isReady(pool: Pool, table: string, warn: (error: unknown) => void) {
   try {
     await pool.query(`select id, request_id, task from ${table} limit 0;
       update ${table} set refused = null where false; delete from ${table} where false`)
     return true
   } catch (error) {
-    // `pg` itself notices that the server asks for a password and that there is none.
+    // A missing password has no SQLSTATE, because `pg` detects it on the client side.
     const lacksPassword = errorMessage(error).startsWith('SASL')
     const code = error instanceof DatabaseError ? error.code : lacksPassword ? '28' : undefined
     const [, remedy] = remedies.find(([state]) => code?.startsWith(state)) ?? []
@@ -125,7 +129,7 @@ function causeOf(error: unknown): string {
   return `PostgreSQL: ${errors.map(errorMessage).join(', ')}`
 }
 
-/** The part of the client that the relay uses, and a function that logs what it has created. */
+/** Wraps the client to count the tasks that it creates. `report` logs and resets the count. */
 function counting(client: SchedulerClient, log: Log) {
   let count = 0
   const batchCreateTasks: SchedulerClient['batchCreateTasks'] = async (tasks, options) => {

@@ -1,19 +1,21 @@
-// The public .proto files in the form that users generate code from.
-// Owns: their paths and package options.  Does not: change a name on the wire; write files.
-// The sources cannot have these options: adding one would rename code that users have generated.
+// Prepares the public .proto files for `schedctl proto export`. It changes their paths and adds
+// package options for Go, Java and C#, but no name on the wire changes. The source files cannot
+// have these options, because adding one would rename code that users have already generated.
 
 import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
 export interface Packages {
-  /** Without it, the Go package is a folder below the output folder. */
+  /**
+   * The user's Go module. If it is undefined, the Go package is a subfolder of the output folder.
+   */
   readonly goModule: string | undefined
   readonly javaPackage: string
   readonly csharpNamespace: string
 }
 
 export interface ProtoFile {
-  /** As it is imported. */
+  /** The path by which other .proto files import this one. */
   readonly path: string
   readonly text: string
   readonly isGoogles: boolean
@@ -23,7 +25,10 @@ type FileOptions = Readonly<Record<string, string | boolean>>
 
 const sources = join(import.meta.dirname, '..', '..', 'proto')
 
-/** Python names its modules after this folder, and has a module `sched` of its own. */
+/**
+ * Replaces `sched/v1`, because Python names modules after the folder, and its standard library
+ * already has a module `sched`.
+ */
 export const apiFolder = 'schedd_api/v1'
 
 /** The first line of each file, by which a later export knows that it may replace it. */
@@ -50,7 +55,10 @@ function ownOptions({ goModule = '.', javaPackage, csharpNamespace }: Packages):
   }
 }
 
-/** As Google publishes them, so that generated code uses the classes that grpc-java brings. */
+/**
+ * Returns the options with which Google publishes a file, so that generated code uses the classes
+ * that come with grpc-java.
+ */
 function googlesOptions(path: string): FileOptions {
   const words = basename(path, '.proto').split('_')
   const name = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('')
@@ -61,7 +69,7 @@ function googlesOptions(path: string): FileOptions {
   }
 }
 
-/** Inserts them after the package, the imports and the options that the file has. */
+/** Inserts options after the file's last `package`, `import` or `option` line. */
 function withOptions(text: string, options: FileOptions): string {
   const last = [...text.matchAll(/^(?:package|import|option) .*;\n/gm)].at(-1)
   if (last === undefined) throw new Error('a .proto file of schedd names no package')

@@ -6,7 +6,9 @@ import type { Json, Kind, MessageKind } from '../output/output.ts'
 
 const roles = ['viewer', 'editor', 'admin', 'operator', 'worker'] as const
 
-/** `shop=editor`, or `editor` in all namespaces. */
+/**
+ * Parses a grant such as `shop=editor`. A bare role, such as `editor`, applies to all namespaces.
+ */
 export function grantOf(written: string) {
   const [role = '', namespace = ''] = written.split('=').toReversed()
   const known = roles.find((one) => one === role)
@@ -53,7 +55,7 @@ export const apiKeyKind: MessageKind = {
   ],
 }
 
-/** An identity that has roles and no other fields. */
+/** Defines the view of an identity that has roles and no other fields. */
 function grantedKind(name: string, idField: string, label: string): Kind {
   return {
     name,

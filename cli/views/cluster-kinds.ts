@@ -41,7 +41,7 @@ function atMost(p99: unknown): string {
   return p99 === undefined ? '' : `99% within ${milliseconds(p99)}`
 }
 
-/** Two significant digits, because most values are below 1 ms. */
+/** Formats a duration with two significant digits, because most values are below 1 ms. */
 function milliseconds(value: unknown): string {
   if (value === undefined) return ''
   return `${Number((Number.parseFloat(text(value)) * 1_000).toPrecision(2))} ms`
@@ -117,7 +117,7 @@ function healthOf(shard: Json): string {
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
-/** Empty if the size is unknown. */
+/** Formats a size with a binary unit. An unknown size gives an empty string. */
 export function bytes(value: unknown): string {
   let size = Number(value ?? 0)
   if (!(size > 0)) return ''

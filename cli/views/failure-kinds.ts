@@ -1,4 +1,4 @@
-// Table columns of failure groups and receivers.
+// Table columns for failures grouped by cause, and for receivers, the hosts that tasks are sent to.
 
 import { enumName, text } from './task-kinds.ts'
 import type { Json, MessageKind } from '../output/output.ts'
@@ -24,7 +24,10 @@ export const failureGroupKind: MessageKind = {
   ],
 }
 
-/** The receiver's own words say more than "the receiver answered 500". */
+/**
+ * Formats the last error. It prefers the response body, which says more than "the receiver answered
+ * 500".
+ */
 function errorOf({ lastResponse, lastError, errorType, queue, otherCauses }: Json): string {
   const words = Buffer.from(text(lastResponse), 'base64').toString() || text(lastError)
   const prefixes = [otherCauses && 'various', queue && `in queue ${text(queue)}`, errorType]
@@ -48,7 +51,9 @@ export const receiverKind: MessageKind = {
   ],
 }
 
-/** What is allowed now, and what is set if that differs. */
+/**
+ * Formats the number of connections allowed now, followed by the configured limit if that differs.
+ */
 function allowedOf({ connections, allowedConnections }: Json): string {
   const [set, now] = [connectionsOf(connections), text(allowedConnections)]
   return set !== '' && now !== '' && set !== now ? `${now} (${set})` : now || set

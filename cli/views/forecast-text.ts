@@ -1,4 +1,5 @@
-// Draws a forecast for a terminal: the verdict, a chart, the peak and what to try. No I/O.
+// Formats the output of `schedctl forecast`: a summary of what will be late, a chart of due tasks,
+// the sources of the peak, and the limits. A "what-if" is a simulated change to schedules.
 
 import type { MessageOutputs } from '#proto'
 import type { Show } from '../output/output.ts'
@@ -13,15 +14,15 @@ export interface Screen {
   readonly columns: number
   readonly timeZone: string
   readonly colour: Show['colour']
-  /** Queues are shown with their namespace. */
+  /** Whether the forecast covers all namespaces, so that queues are shown with their namespace. */
   readonly isAllNamespaces: boolean
 }
 
 const chartRows = 8
 const eighths = ' ▁▂▃▄▅▆▇█'
-/** Left of the chart, for the scale. */
+/** The number of characters left of the chart that are reserved for its scale. */
 const scaleWidth = 10
-/** Minutes that one column of the chart may stand for. */
+/** The durations, in minutes, that one column of the chart may cover. */
 const columnMinutes = [1, 2, 5, 10, 15, 20, 30, 60, 120, 180, 240, 360, 720, 1_440]
 const labelEvery = 12
 const rowsMax = 8
@@ -39,7 +40,7 @@ export function forecastLines(forecast: Forecast, screen: Screen): string[] {
     .flatMap((lines, at) => (at === 0 ? lines : ['', ...lines]))
 }
 
-/** What a what-if changes, in two lines. */
+/** Compares the longest delay and the busiest step before and after a what-if. */
 export function comparisonLines(before: Forecast, after: Forecast): string[] {
   const delay = ({ delaySeconds }: Forecast): string => formatSeconds(Math.max(0, ...delaySeconds))
   const step = formatDuration(msOf(after.step))
@@ -51,7 +52,9 @@ export function comparisonLines(before: Forecast, after: Forecast): string[] {
   ]
 }
 
-/** The options of a what-if that would flatten the worst peak, if schedules make it. */
+/**
+ * Suggests options for a what-if whose jitter would flatten the worst peak, if schedules cause it.
+ */
 export function suggestionOf({ latePeriods, peak }: Forecast): string | undefined {
   const worst = latePeriods.find(({ cause }) => cause !== 'FORECAST_BASIS_PAUSED')
   const source = peak?.sources.find(
@@ -59,7 +62,7 @@ export function suggestionOf({ latePeriods, peak }: Forecast): string | undefine
       Number(scheduleCount) > 1 && [queue, ''].includes(worst?.queue ?? ''),
   )
   if (worst === undefined || source === undefined || worst.rate === 0) return undefined
-  // Half as long again as the limit needs, because jitter does not spread quite evenly.
+  // Take 1.5 times as long as the tasks need at this rate, because jitter is not perfectly even.
   const minutes = Math.min(1_440, Math.ceil((1.5 * Number(worst.taskCount)) / worst.rate / 60))
   return `--queue ${source.queue} --times '${source.times}' --jitter ${minutes}m`
 }
@@ -108,7 +111,10 @@ const bases: Readonly<Record<LatePeriod['cause'], string>> = {
   FORECAST_BASIS_PAUSED: 'paused',
 }
 
-/** A column shows its busiest step, so that a peak keeps its height however long the period is. */
+/**
+ * Draws the chart. A column that covers several steps shows the busiest one, so that a peak keeps
+ * its height however long the period is.
+ */
 function chartLines(forecast: Forecast, screen: Screen): string[] {
   const due = dueOf(forecast)
   const most = Math.max(...due)
@@ -154,7 +160,7 @@ function isLateIn({ latePeriods }: Forecast, fromMs: number, lengthMs: number): 
   )
 }
 
-/** A label begins under the column that it is about. */
+/** Draws the time axis. Each label begins under the column whose time it shows. */
 function axisText(
   { firstMs, columnMs, count }: Readonly<Record<'firstMs' | 'columnMs' | 'count', number>>,
   screen: Screen,
@@ -214,7 +220,7 @@ function scopeText(of: Pick<LatePeriod, 'namespace' | 'queue'>, screen: Screen):
   return `queue ${screen.isAllNamespaces ? `${of.namespace}/` : ''}${of.queue}`
 }
 
-/** `Sat 03:00`. */
+/** Formats a time such as `Sat 03:00`. */
 function timeText(ms: number, { timeZone }: Screen): string {
   const clock = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
   return new Intl.DateTimeFormat('en-GB', { timeZone, weekday: 'short', ...clock }).format(ms)

@@ -1,4 +1,5 @@
-// Draws a history for a terminal: a line of bars for each count, then queues and receivers. No I/O.
+// Formats the output of `schedctl history`: a sparkline for each counter, then tables of queues and
+// receivers.
 
 import type { MessageOutputs } from '#proto'
 import { formatTable } from '../output/table.ts'
@@ -89,7 +90,7 @@ function tableLines(
   return ['', ...formatTable(header, rows, { headers: true, columns: undefined }).lines, ...more]
 }
 
-/** `Sat 03:00`. */
+/** Formats a time such as `Sat 03:00`. */
 function timeText(ms: number, { timeZone }: HistoryView): string {
   const clock = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
   return new Intl.DateTimeFormat('en-GB', { timeZone, weekday: 'short', ...clock }).format(ms)

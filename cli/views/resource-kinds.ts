@@ -13,7 +13,7 @@ function pauseOf(item: Pick<Message<'Queue'>, 'pause'>, show: Show): string {
   return [text(pause.reason), until].filter(Boolean).join(', ')
 }
 
-/** Why a queue takes no new tasks. */
+/** Returns the reason why a queue is draining, or an empty string if it is not. */
 function drainOf(queue: Message<'Queue'>): string {
   if (queue.drain === undefined) return ''
   return text(queue.drain?.reason) || 'no reason given'
@@ -34,13 +34,13 @@ export function rateOf(value: unknown): string {
 
 const numberOf = (value: unknown): string => text(value ?? 0)
 
-/** A rate, rounded to its significant digits. */
+/** Formats a rate with two significant digits, or as an integer from 100 on. */
 function perSecond(value: unknown): string {
   const number = Number(value ?? 0)
   return `${number >= 100 ? Math.round(number) : Number(number.toPrecision(2))}/s`
 }
 
-/** Usage, followed by the quota if one is set. */
+/** Formats a usage count, followed by its quota if one is set. */
 function ofQuota(item: Json, used: string, max: string): string {
   const bound = object(item['quotas'])[max]
   const count = numberOf(object(item['usage'])[used])
@@ -243,7 +243,7 @@ export const connectionKind: MessageKind = {
   ],
 }
 
-/** As `--connections` takes it. */
+/** Formats a connection limit in the syntax of `--connections`. */
 export function connectionsOf(value: unknown): string {
   const { adaptive, maxPerNode } = object(value)
   return [adaptive === true && 'auto', text(maxPerNode)].filter(Boolean).join(':')
@@ -327,7 +327,7 @@ export const eventKind: MessageKind = {
   idField: 'eventId',
   columns: [
     { header: 'TIME', cell: (event, show) => show.time(event['time']) },
-    // A watch fixes its columns with the first rows.
+    // Pad the type, because a watch prints its first rows before it has seen the longer types.
     { header: 'EVENT', cell: (event) => enumName('EVENT_TYPE_', event['type']).padEnd(16) },
     {
       header: 'ABOUT',

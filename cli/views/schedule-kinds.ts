@@ -72,7 +72,7 @@ export const scheduleKind: MessageKind = kindOf('Schedule', {
   ],
 })
 
-/** `OVERLAP_POLICY_BUFFER_ONE` → `buffer-one`, as the options take it. */
+/** Formats an enum value as options spell it: `OVERLAP_POLICY_BUFFER_ONE` becomes `buffer-one`. */
 function wordOf(prefix: string, value: unknown): string {
   return kebabCase(enumName(prefix, value))
 }

@@ -9,7 +9,10 @@ export function nameView(message: ResourceName): Omit<MessageKind, 'columns'> {
   return { message, name: noun, plural: `${noun}s`, idField }
 }
 
-/** The last lines of `get`. They include each field that has `since`, so it needs no line here. */
+/**
+ * Returns the last lines of a resource's `get` output. They include every field that has a `since`
+ * in proto/fields.ts, so a newly added field is shown without a change to its view.
+ */
 export function listClosingDetails(message: DefinedMessage, item: Json, show: Show): Details {
   return [
     ...newerDetails(message, item),

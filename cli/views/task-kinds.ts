@@ -34,7 +34,7 @@ export function enumName(prefix: string, value: unknown): string {
   return short === 'UNSPECIFIED' ? '' : short
 }
 
-/** A ProtoJSON duration, `90s` or `1.500s`, for people. */
+/** Formats a ProtoJSON duration, such as `90s` or `1.500s`, for display. */
 export function duration(value: unknown): string {
   return value === undefined ? '' : formatDuration(Number.parseFloat(text(value)) * 1_000)
 }
@@ -45,7 +45,10 @@ export function map(value: unknown): string {
     .join(',')
 }
 
-/** A line for each field with `since`, named like its option. The others have hand-written ones. */
+/**
+ * Returns a detail line, labelled like its option, for each field that has a `since` in
+ * proto/fields.ts. Older fields have hand-written lines in the views.
+ */
 export function newerDetails(message: DefinedMessage, item: object): Details {
   const newer = offeredFields(message).filter(({ since }) => since !== undefined)
   return newer.map(({ path, option, type, prefix }) => {
@@ -82,7 +85,7 @@ export function state(prefix: string, value: unknown, show: Show): string {
   return style === undefined ? name : show.colour(style, name)
 }
 
-/** In the syntax of `--message`. */
+/** Formats a broker destination in the syntax of `--message`. */
 function messageOf(queue: Message<'QueueTarget'>): string {
   const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue
   const { exchange, routingKey } = rabbitmq ?? {}
@@ -131,7 +134,7 @@ export const taskKind: MessageKind = kindOf('Task', {
   details: taskDetails,
 })
 
-/** Among siblings the name says more than the id, which is a hash. */
+/** The view of a group's children. It adds their names, because their ids are hashes. */
 export const childKind: MessageKind = {
   ...taskKind,
   columns: [
@@ -152,7 +155,10 @@ export const groupKind: MessageKind = {
 
 const waitOf = ({ awaited, started }: Task) => [awaited, started].find((one) => one?.deadlineTime)
 
-/** Empty unless the task waits for others. It is not due then, whatever its time. */
+/**
+ * Describes what a task is waiting for, or returns an empty string if it does not wait for other
+ * tasks. Callers show this instead of the due time, which a waiting task may pass without running.
+ */
 export function waitText(task: Task): string {
   const wait = waitOf(task)
   if (wait === undefined) return ''
@@ -172,7 +178,7 @@ function familyDetails(task: Task, show: Show): Details {
   ]
 }
 
-/** `48 of 50 completed, 2 failed; 5 may fail`. */
+/** Formats a group's progress, such as `48 of 50 completed, 2 failed; 5 may fail`. */
 function countsText(group: Message<'GroupProgress'> | undefined): string {
   if (group === undefined) return ''
   const { completedCount = 0, totalCount = 0, toleratedFailures = 0, sealed } = group
@@ -235,7 +241,7 @@ function attemptsText(count: number, max: number): string {
   return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
 }
 
-/** `12 of 50, reading orders`; empty if nothing was reported. */
+/** Formats an attempt's progress, such as `12 of 50, reading orders`, if any was reported. */
 export function progressText(
   attempt: Partial<Record<'progress' | 'done' | 'total', unknown>>,
 ): string {
@@ -351,7 +357,7 @@ export const deadLetterKind: MessageKind = kindOf('DeadLetter', {
     { header: 'ATTEMPTS', cell: (letter) => text(letter.task?.attemptCount ?? 0) },
     {
       header: 'ERROR',
-      // The id of a group's member is a hash.
+      // Add the name of a group's child, because its id is only a hash.
       cell: ({ task }) =>
         [text(task?.parent?.name), errorText(task?.lastError ?? {})].filter(Boolean).join(': '),
     },
