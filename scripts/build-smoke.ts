@@ -1,5 +1,5 @@
-// Smoke tests: the build runs from dist/, and refers to nothing outside it.
-// Owns: the checks of a finished dist/.  Does not: build it.
+// Smoke tests that build.ts runs on the finished dist/. They check that the code runs from there
+// and refers to nothing outside it.
 
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -25,7 +25,8 @@ export function smokeSteps(dist: string): Step[] {
 }
 
 /**
- * The compiler rewrites imports, not strings: `new URL('./worker.ts', …)` would point to nothing.
+ * Checks that no string in dist/ names a .ts file. The compiler rewrites imports but not other
+ * strings, so `new URL('./worker.ts', …)` would point to a missing file.
  */
 function noSourcesNamed(dist: string): StepResult {
   const findings = javascript(dist).flatMap((path) =>
@@ -36,8 +37,8 @@ function noSourcesNamed(dist: string): StepResult {
   return findings.length === 0 ? { ok: true } : { ok: false, output: findings.join('\n') }
 }
 
-// Faces of the folders: loading them loads all the rest, over the subpath imports of
-// dist/package.json.
+// Loading the index modules of these folders loads all other modules, and exercises the subpath
+// imports of dist/package.json.
 const faces = [
   'raft/core',
   'raft/host',
@@ -84,7 +85,7 @@ function packageName(specifier: string): string {
   return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
 }
 
-/** As a browser asks for it: its page, and the script that this names. */
+/** Checks that the dashboard can serve its page, script and style sheet. */
 async function dashboardLoads(dist: string): Promise<StepResult> {
   const script = `
     const { Dashboard } = await import(${JSON.stringify(join(dist, 'engine/node/dashboard.js'))})
@@ -96,7 +97,10 @@ async function dashboardLoads(dist: string): Promise<StepResult> {
   return ran.code === 0 ? { ok: true } : { ok: false, output: ran.output }
 }
 
-/** OpenAPI and reflection read generated files, and only at their first call. */
+/**
+ * Checks the generated files that OpenAPI and gRPC reflection need. They are read only on first
+ * use, so loading the modules would not reveal a missing one.
+ */
 async function apiIsDescribed(dist: string): Promise<StepResult> {
   const script = `
     const proto = await import(${JSON.stringify(join(dist, 'proto/index.js'))})
@@ -106,7 +110,10 @@ async function apiIsDescribed(dist: string): Promise<StepResult> {
   return ran.code === 0 ? { ok: true } : { ok: false, output: ran.output }
 }
 
-/** Its node is a bundle, which finds its data files in another way. */
+/**
+ * Checks `@schedd/testing` separately, because its node is a bundle that locates data files
+ * differently.
+ */
 async function testClusterRuns(dist: string): Promise<StepResult> {
   const script = `
     const { testCluster } = await import(${JSON.stringify(join(dist, 'testkit/index.js'))})

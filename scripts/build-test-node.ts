@@ -1,7 +1,6 @@
-// Bundles the node behind `@schedd/testing` into one file, with the packages that it uses.
-// As dependencies they would install native modules, and some refuse Node 20.
-// Owns: that file, what is left out of it, and its notices.  Does not: build the rest of the
-// package (build-libraries.ts).
+// Bundles the in-memory node of `@schedd/testing` and the packages that it uses into one file. As
+// ordinary dependencies, those packages would install native modules, and some refuse Node 20.
+// build-libraries.ts builds the rest of the package.
 
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -15,7 +14,7 @@ const folder = 'testkit'
 const bundle = 'node-bundle.cjs'
 const thread = 'node/node-thread-main'
 
-/** A test cluster has no disk, no brokers and no backups, and never calls these. */
+/** These packages are replaced by stubs, because a test cluster has no disk, brokers or backups. */
 const leftOut =
   /^(level|age-encryption|ioredis|rabbitmq-client|(@aws-sdk|@nats-io|@platformatic)\/.*)$/
 
@@ -32,7 +31,7 @@ export async function writeTestNode(): Promise<string> {
     logLevel: 'error',
     minifyWhitespace: true,
     lineLimit: 200,
-    // Its entry for Node would look for the native addon.
+    // msgpackr's entry point for Node.js would look for its native addon.
     alias: { msgpackr: './node_modules/msgpackr/index.js' },
     plugins: [withoutUnused, withOwnPaths],
   })
@@ -57,7 +56,10 @@ const withoutUnused: Plugin = {
   },
 }
 
-/** Our modules find their data files as in dist/, and the health service beside the bundle. */
+/**
+ * Rewrites paths so that our bundled modules still find their data files in dist/, and the gRPC
+ * health service finds its .proto file next to the bundle.
+ */
 const withOwnPaths: Plugin = {
   name: 'with own paths',
   setup(builder) {
@@ -75,7 +77,7 @@ const withOwnPaths: Plugin = {
   },
 }
 
-/** The licences of the bundled packages, which ask to be passed on with their code. */
+/** Collects the licences of the bundled packages, which must be distributed with their code. */
 function noticesOf({ inputs }: Metafile): string {
   const homes = Object.keys(inputs).map(
     (file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0],

@@ -1,5 +1,5 @@
-// Builds dist/: plain JavaScript that an operator installs, and the libraries as npm packages of
-// their own. Owns: the layout of dist/ and its package.json.  Does not: publish.
+// `npm run build` writes dist/: the server and CLI as plain JavaScript, and each library as a
+// separate npm package. package.ts turns the result into installable archives.
 
 import { execFileSync } from 'node:child_process'
 import {
@@ -104,7 +104,7 @@ function bundleDashboard(): string {
   return 'dist/web'
 }
 
-// Read at run time next to the code that reads them.
+// These folders contain data files, which the code next to them reads at run time.
 const assetFolders = ['cli/completion', 'proto']
 const notShipped = /\.(m?ts|md)$|tsconfig[.\w]*\.json$|baseline\.binpb$|(^|\/)buf[.\w]*\.yaml$/
 
@@ -120,7 +120,10 @@ function copyAssets(): string {
   return `${files.length} files`
 }
 
-/** Under node_modules too, this is the package.json that the modules in dist/ belong to. */
+/**
+ * Writes dist/package.json and the start files. The modules in dist/ resolve their subpath imports
+ * through this package.json, also when they are installed under node_modules.
+ */
 function writePackage(): string {
   const source = readJson('package.json') as PackageJson
   const { name, version, description, license, type, engines, dependencies } = source
@@ -133,7 +136,7 @@ function writePackage(): string {
     engines,
     bin: Object.fromEntries(commands.map((command) => [command, `bin/${command}.js`])),
     imports: compiledImports(),
-    // The dashboard is shipped bundled.
+    // esbuild is not needed at run time, because the dashboard is already bundled.
     dependencies: { ...dependencies, esbuild: undefined },
     optionalDependencies: source.optionalDependencies,
   }

@@ -1,4 +1,4 @@
-// `npm run check`: the static checks alone. Stops at the first that fails.
+// `npm run check` runs the static checks without any tests, and stops at the first failure.
 
 import { staticChecks, typeAwareLint } from './static-checks.ts'
 import { runSteps } from './steps.ts'

@@ -1,5 +1,5 @@
-// `npm run generate`: runs every generator, each after those whose output it reads.
-// One whose interpreter is missing is skipped, and its line says so.
+// `npm run generate` runs all code and page generators in dependency order. If a generator's
+// interpreter is not installed, it is skipped with a message.
 
 import { globSync } from 'node:fs'
 import { root, runCommand, runSteps, type Step } from './steps.ts'
@@ -11,7 +11,7 @@ const patterns = [
   'scripts/pages/list-*.ts',
 ]
 
-/** The list of invariants is printed, not kept. */
+/** list-invariants.ts only prints its list and writes no file. */
 const exclude = ['**/*.test.ts', '**/list-invariants.ts']
 
 async function stepOf(path: string): Promise<Step[]> {

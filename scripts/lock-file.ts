@@ -1,7 +1,8 @@
-// Completes package-lock.json. Packages with binaries list one optional package per platform; npm
-// leaves out those that the registry in reach did not have, and then refuses its own lock file in
-// `npm ci`. Owns: the entries of platforms we do not run on.  Does not: choose versions; npm does.
-// Run it after every change of dependencies: `npm install`, then `node scripts/lock-file.ts`.
+// Adds missing platform packages to package-lock.json. A package with binaries lists one optional
+// dependency per platform. npm omits those that the configured registry lacks, and `npm ci` then
+// refuses the lock file.
+//
+// After every change of dependencies, run `npm install` and then `node scripts/lock-file.ts`.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +23,7 @@ interface LockFile {
   readonly packages: Readonly<Record<string, LockEntry>>
 }
 
-/** What a lock file lacks, by its path in node_modules, in the order of the paths. */
+/** Returns entries for the optional dependencies that the lock file lacks, keyed by their path. */
 export function missingEntries(lock: LockFile): Record<string, LockEntry> {
   const missing: Record<string, LockEntry> = {}
   for (const [path, entry] of Object.entries(lock.packages)) {
@@ -37,7 +38,10 @@ export function missingEntries(lock: LockFile): Record<string, LockEntry> {
   return missing
 }
 
-/** A lock that `npm ci` takes, and that proves what it downloads. */
+/**
+ * Checks that the lock file is complete, and has an integrity hash for each package that we
+ * install.
+ */
 export function checkLockFile(): StepResult {
   const lock = readLock()
   const missing = Object.keys(missingEntries(lock)).map((path) => `${path} is missing`)
@@ -52,7 +56,9 @@ export function checkLockFile(): StepResult {
   return { ok: false, output: `package-lock.json\n  ${problems.join('\n  ')}\n${remedy}` }
 }
 
-/** Whether it is installed on the platform that CI and the pinned Node are for. */
+/**
+ * Whether a package is installed on Linux x64 with glibc, the platform of CI and the pinned Node.
+ */
 function isForUs(entry: LockEntry): boolean {
   const has = (list: readonly string[] | undefined, value: string): boolean =>
     list === undefined || list.includes(value)
@@ -62,7 +68,9 @@ function isForUs(entry: LockEntry): boolean {
 const systems = ['android', 'darwin', 'freebsd', 'linux', 'openharmony', 'win32', 'aix', 'sunos']
 const processors = ['arm64', 'arm', 'ia32', 'ppc64', 'riscv64', 's390x', 'x64', 'loong64']
 
-/** The platform, read from the name: without it npm would try to install the package here. */
+/**
+ * Derives a package's platform from its name. Without one, npm would try to install it everywhere.
+ */
 function platformOf(name: string): Pick<LockEntry, 'os' | 'cpu' | 'libc'> {
   const words = name.split(/[-/]/).map((word) => (word.startsWith('armv') ? 'arm' : word))
   const os = words.filter((word) => systems.includes(word))

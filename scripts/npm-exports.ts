@@ -1,5 +1,5 @@
-// How Node, bundlers and TypeScript find the modules of an npm package of ours.
-// Owns: the entry fields of a package.json.  Does not: read or write files.
+// Computes the fields of a package.json (`main`, `exports` and `typesVersions`) through which
+// Node.js, bundlers and TypeScript find the modules of our npm packages.
 
 /** Subpaths, and their ES modules: `{ './receiver': './dist/sdk/receiver/index.js' }`. */
 export type Entries = Readonly<Record<string, string>>
@@ -15,8 +15,9 @@ export interface EntryFields {
 
 export function entryFields(entries: Entries): EntryFields {
   const subpaths = Object.entries(entries)
-  // A Node that can require an ES module matches `module-sync`. So a process that both imports and
-  // requires the package loads it once, and `instanceof` works. The others, and Jest, get CommonJS.
+  // Versions of Node.js that can `require` an ES module match `module-sync`. A process that both
+  // imports and requires the package then loads it only once, so `instanceof` works. In older
+  // versions and in Jest, `require` gets CommonJS.
   const exports = subpaths.map(([subpath, file]) => [
     subpath,
     { 'module-sync': file, import: file, require: asCommonJs(file) },

@@ -1,5 +1,5 @@
-// The Debian package.
-// Owns: the place of each file on a machine, and the control files.  Does not: gather the files.
+// Builds the Debian package. It puts the files that package.ts has gathered at their installed
+// paths, and adds the control files.
 
 import { createHash } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, statSync, symlinkSync } from 'node:fs'
@@ -57,7 +57,10 @@ export async function makeDebianPackage(target: Target): Promise<string> {
   return nameAndSize(file)
 }
 
-/** `/usr/lib/schedd` and the two commands, without the manuals. */
+/**
+ * Installs `/usr/lib/schedd` and links to the two commands, but no manuals, under the root folder
+ * `machine`.
+ */
 export function installProgram({ home }: Target, machine: string): void {
   copy(home, join(machine, 'usr/lib/schedd'), (file) => file !== join(home, 'share'))
   mkdirSync(join(machine, 'usr/bin'), { recursive: true })

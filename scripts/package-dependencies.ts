@@ -1,6 +1,6 @@
-// Node and the npm packages that a machine of one architecture needs, without what it never loads.
-// Owns: which packages and which of their files; fetching those of another architecture.
-// Does not: choose versions (package-lock.json).
+// Gathers Node.js and the npm dependencies for the release packages of one CPU architecture. It
+// uses the versions in package-lock.json, downloads the binaries for other architectures, and
+// leaves out the files that are never loaded.
 
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
@@ -27,10 +27,13 @@ export interface Locked {
   readonly libc?: string | readonly string[]
 }
 
-/** By the path in `node_modules`. */
+/** The packages of the lock file, keyed by their path in `node_modules`. */
 export type Lock = Readonly<Record<string, Locked>>
 
-/** Not in the lock file: npm refuses to install a second package with a `node` command. */
+/**
+ * Node.js for arm64 is pinned here and not in the lock file, because npm refuses to install a
+ * second package with a `node` command.
+ */
 export const arm64Node: Locked = {
   version: '24.21.0',
   integrity:
@@ -57,7 +60,10 @@ export async function gatherNode(target: Target): Promise<string> {
   return `${locked.version}${note}`
 }
 
-/** Symbols are a sixth of Node. Native stack traces use the dynamic ones, which stay. */
+/**
+ * Strips symbols, which make up a sixth of the Node.js binary. The dynamic symbols, which native
+ * stack traces use, are kept. Returns a note if stripping failed.
+ */
 async function strip(files: readonly string[], architecture: Architecture): Promise<string> {
   const tool = `${architectures[architecture].triplet}-strip`
   const { code } = await runCommand(tool, ['--strip-unneeded', ...files])
@@ -79,7 +85,7 @@ export async function gatherDependencies(target: Target): Promise<string> {
   return `${wanted.length} packages${await strip(addons, target.architecture)}`
 }
 
-/** The dependencies of production for Linux with glibc, without types, Node and the bundler. */
+/** Selects the production dependencies for Linux with glibc, except types, Node.js and esbuild. */
 export function shipped(lock: Lock, architecture: Architecture): Lock {
   const allows = (list: Locked['os'], value: string): boolean =>
     [list ?? value].flat().includes(value)
@@ -100,20 +106,26 @@ export const nameOf = (path: string): string => path.replace(/^.*node_modules\//
 
 const notices = /(^|\/)(licen[cs]e|notice|copying)[^/]*$/i
 const notLoaded = [
-  // What is nested in a package has its own entry in the lock file.
+  // A nested node_modules is skipped, because its packages have their own entries in the lock file.
   /^(node_modules|tests?|docs?|examples?|bench(marks?)?|coverage)$/,
   /(^|\/)\.[^/]+$/,
   /\.([cm]?ts|map|md|markdown|html|sh|tsbuildinfo|cc|cpp|h|gypi?)$/,
   /\.(musl|abi\d+\.glibc)\.node$/,
 ]
-/** Builds for bundlers and browsers, and the sources of LevelDB; as `package:file`. */
+/**
+ * Patterns for `package:file` that match builds for bundlers and browsers, and unneeded sources
+ * such as LevelDB's.
+ */
 const otherBuilds = [
   /^@opentelemetry\/[^:]+:build\/(esm|esnext)$/,
   /^@(aws-sdk|smithy)\/[^:]+:dist-(es|types)$/,
   /^(protobufjs:dist|luxon:src|yaml:browser|zod:src|classic-level:deps)$/,
 ]
 
-/** `file` is a file or folder of the package `name`; what is in a dropped folder is not asked. */
+/**
+ * Whether to ship a file or folder of the package `name`. Rejecting a folder drops all its
+ * contents.
+ */
 function isLoaded(name: string, file: string, architecture: Architecture): boolean {
   if (notices.test(file)) return true
   if (/^prebuilds\/[^/]+$/.test(file)) return file === `prebuilds/linux-${architecture}`
@@ -123,7 +135,10 @@ function isLoaded(name: string, file: string, architecture: Architecture): boole
   )
 }
 
-/** The package's folder. npm installs only the binaries of this machine's architecture. */
+/**
+ * Returns a package's folder, after downloading and verifying the package if it is not installed.
+ * npm installs only the binaries for this machine's architecture.
+ */
 async function installedOrFetched(path: string, locked: Locked, target: Target): Promise<string> {
   if (existsSync(join(root, path))) return join(root, path)
   const folder = mkdtempSync(join(target.scratch, 'npm-'))

@@ -1,10 +1,11 @@
-// Copying, writing and archiving for the packages, such that the same sources give the same bytes.
+// File and archive helpers for building the release packages. They are reproducible: the same
+// sources give the same bytes.
 
 import { cpSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { root, runCommand } from './steps.ts'
 
-/** By Node's names. */
+/** The supported CPU architectures, keyed by their names in Node.js. */
 export const architectures = {
   x64: { debian: 'amd64', triplet: 'x86_64-linux-gnu' },
   arm64: { debian: 'arm64', triplet: 'aarch64-linux-gnu' },
@@ -12,18 +13,19 @@ export const architectures = {
 
 export type Architecture = keyof typeof architectures
 
-/** One architecture's files on their way into its packages. */
+/** The folders and settings for building the packages of one architecture. */
 export interface Target {
   readonly architecture: Architecture
-  /** What the tarball holds, and `/usr/lib/schedd` on a machine. */
+  /** The folder that becomes the tarball's contents, and `/usr/lib/schedd` when it is installed. */
   readonly home: string
-  /** For what a step needs in between; deleted at the end. */
+  /** A folder for intermediate files, which is deleted at the end. */
   readonly scratch: string
-  /** Compress little, for tests. */
+  /** Whether to use fast, light compression, as tests do. */
   readonly isQuick: boolean
 }
 
-// Tests name folders of their own, which no other build empties (test-cluster/packages/built.ts).
+// Tests override these folders so that no other build empties theirs
+// (test-cluster/packages/built.ts).
 export const dist: string = process.env['SCHEDD_DIST'] || join(root, 'dist')
 export const packages: string = process.env['SCHEDD_PACKAGES'] || join(dist, 'packages')
 export const { version } = readJson(join(root, 'package.json')) as { readonly version: string }
@@ -31,7 +33,7 @@ export const { version } = readJson(join(root, 'package.json')) as { readonly ve
 /** Everything in the packages has this date. */
 export const dateSeconds: number = Number(process.env['SOURCE_DATE_EPOCH'] ?? 1_767_225_600)
 
-/** Ends a step; the message says what to do. */
+/** An expected failure of a packaging step. Its message tells the user what to do. */
 export class PackageFailure extends Error {}
 
 /** Returns what the tool printed. `from` is the Debian package that has the tool. */
@@ -51,7 +53,7 @@ export async function runTool(
   return output
 }
 
-/** Without the umask, the user and the time of whoever packages. */
+/** Runs tar with a fixed order, time, mode and owner, so that the archive is reproducible. */
 export async function tar(args: readonly string[], owner = 0): Promise<void> {
   const owners = [`--owner=${owner}`, `--group=${owner}`, '--numeric-owner']
   await runTool('tar', [
@@ -73,7 +75,7 @@ export function write(file: string, content: string | Uint8Array, mode = 0o644):
   writeFileSync(file, content, { mode })
 }
 
-/** Regular files, relative to the folder and sorted. */
+/** Lists all regular files under a folder, as sorted relative paths. */
 export function filesIn(folder: string): string[] {
   return globSync(['**/*', '**/.*'], { cwd: folder, withFileTypes: true })
     .filter((entry) => entry.isFile())

@@ -1,6 +1,6 @@
-// The OCI image: the files of the Debian package on the few system files that they need. Made with
-// umoci, without a container engine, a base image or root, for either architecture on any Debian.
-// Owns: the system files, the user, the image's configuration.  Does not: push the image.
+// Builds the OCI image, which has the program and the few system files that it needs. It uses
+// umoci, so it needs no container engine, base image or root, and any Debian machine can build it
+// for either architecture.
 
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,7 +21,10 @@ import {
 /** The id of the user and the group `schedd`; the Helm chart names it too. */
 const userId = 65_532
 
-/** What Node links to, a shell for start scripts, and OpenSSL for `schedctl certificate`. */
+/**
+ * The image needs the libraries that Node.js links to, a shell for the start scripts, and OpenSSL
+ * for `schedctl certificate`.
+ */
 const systemPackages = ['libc6', 'libgcc-s1', 'libstdc++6', 'busybox', 'openssl']
 const shellTools = 'sh cat cp df dirname du env grep kill ls mkdir mv ps readlink rm sleep timeout'
 const notNeeded = /\/(gconv|usr\/share\/(man|gcc|gdb|lintian)|doc\/[^/]+\/(?!copyright$).*)$/
@@ -54,10 +57,11 @@ export async function makeImage(target: Target): Promise<string> {
 
 const settings = [
   `user=${userId}:${userId}`,
-  // No entry point, so that `schedctl …` can take the place of the command.
+  // The image has no entry point, so that users can replace this command by `schedctl …`.
   ...['schedd', '--config', '/etc/schedd/schedd.yaml'].map((word) => `cmd=${word}`),
   'env=PATH=/usr/bin:/bin',
-  // The user's home is the data directory, which holds data and nothing else.
+  // The cache would be written to the user's home. That is the data directory, which must hold
+  // nothing else.
   'env=NODE_DISABLE_COMPILE_CACHE=1',
   'volume=/var/lib/schedd',
   ...[7400, 7401, 7402].map((port) => `exposedports=${port}/tcp`),
@@ -81,7 +85,7 @@ async function systemLayer(target: Target): Promise<string> {
   for (const file of await downloadSystem(target)) {
     await runTool('dpkg-deb', ['-x', file, unpacked], 'dpkg')
     const control = await runTool('dpkg-deb', ['-f', file], 'dpkg')
-    // Where vulnerability scanners look in an image that has no package manager.
+    // Vulnerability scanners look in status.d if an image has no package manager.
     const name = /^Package: (.*)$/m.exec(control)?.[1] ?? ''
     write(join(unpacked, 'var/lib/dpkg/status.d', name), control)
   }
@@ -107,7 +111,10 @@ async function systemLayer(target: Target): Promise<string> {
   return layer
 }
 
-/** From this machine's apt sources, with separate lists for the target's architecture. */
+/**
+ * Downloads the system packages from this machine's apt sources. It uses a private apt state, so
+ * that it can fetch another architecture.
+ */
 async function downloadSystem({ scratch, architecture }: Target): Promise<string[]> {
   const apt = join(scratch, 'apt')
   const archives = join(apt, 'archives')

@@ -1,6 +1,5 @@
-// What a system knows an installed program by: manual pages, completion, documents, licence.
-// Owns: their places below `share/`, and the form of a manual page.  Does not: write any text: the
-// commands describe themselves, and the documents are those of the repository.
+// Writes the `share/` folder of the release packages: man pages, shell completions, documentation
+// and licences. The man pages are generated from the commands' help texts.
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -37,7 +36,7 @@ export async function writeManuals({ home, architecture }: Target): Promise<stri
   const documents = join(share, 'doc', 'schedd')
   const manual = globSync(['*.md', 'docs/**/*.{md,svg,png,json}'], { cwd: root })
   for (const file of manual) copy(join(root, file), join(documents, file))
-  // Under the name by which Debian looks for it.
+  // Debian expects the licence in a file named "copyright".
   write(join(documents, 'copyright'), copyright(architecture))
   return `${manual.length} documents`
 }
@@ -94,7 +93,9 @@ function optionLines({ flags, description }: Option): string[] {
   return ['.TP', `.B ${escaped(flags)}`, escaped(description)]
 }
 
-/** A line that begins with a dot or an apostrophe would be a request. */
+/**
+ * Escapes text for roff, which reads a line that begins with a dot or an apostrophe as a command.
+ */
 function escaped(text: string): string {
   return text.replaceAll('\\', '\\e').replaceAll('-', '\\-').replace(/^[.']/gm, '\\&$&')
 }

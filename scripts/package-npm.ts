@@ -1,6 +1,5 @@
-// The npm packages, as `npm pack` would make them: `schedd` and the libraries.
-// Owns: what is in `schedd`, which is what npm builds from a git URL of this repository, less the
-// files that nothing loads.  Does not: publish.
+// Packs the npm tarballs of `schedd` and the libraries, in the format of `npm pack`. `schedd` has
+// what npm would build from a git URL of this repository, without the files that nothing loads.
 
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,10 +17,10 @@ import {
 } from './package-files.ts'
 import { root } from './steps.ts'
 
-/** What is in dist/ besides the program. */
+/** The folders in dist/ that are not part of the server. */
 export const packageFolders: readonly string[] = ['packages', ...libraries.map((l) => l.folder)]
 
-/** What the repository's package.json has only for a checkout. */
+/** The fields of package.json that are needed only for development. */
 const checkoutFields = new Set(['private', 'imports', 'scripts', 'devDependencies'])
 
 export async function packServer(isQuick: boolean): Promise<string> {

@@ -1,6 +1,5 @@
-// The wheels for pip: the Python client, and the server with its own Node. A wheel is a zip
-// archive, so building one needs no Python.
-// Owns: their files and metadata.  Does not: gather the server's files (package.ts).
+// Builds the wheels for pip: one with the Python client, and one with the server and its Node.js,
+// whose files package.ts gathers. A wheel is a zip archive, so building one needs no Python.
 
 import { createHash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
@@ -50,7 +49,7 @@ const headers: Readonly<Record<string, string>> = {
   classifiers: 'Classifier',
 }
 
-/** What flit builds from the same pyproject.toml. */
+/** Packs the Python client into the wheel that flit would build from its pyproject.toml. */
 export function packClientWheel(folder: string = packages): string {
   const tables = projectTables(readFileSync(join(client, 'pyproject.toml'), 'utf8'))
   const { '': project = {}, 'optional-dependencies': extras = {}, ...groups } = tables
@@ -74,7 +73,9 @@ export function packClientWheel(folder: string = packages): string {
   return writeWheel(wheel, folder, false)
 }
 
-/** pip links no program that lies among a package's files, so Python hands its process over. */
+/**
+ * pip does not put executables inside a package on the PATH, so a Python entry point execs them.
+ */
 const launcher = `"""The schedd server, with the Node that it runs on."""
 
 import os
@@ -166,7 +167,10 @@ function entriesIn(folder: string, under: string, leftOut: RegExp): ZipEntry[] {
     }))
 }
 
-/** `[project]` as '', and the tables below it. Their values are texts, and lists of texts. */
+/**
+ * Parses `[project]` (under the key '') and its subtables. Only strings and lists of strings are
+ * supported.
+ */
 function projectTables(toml: string): Record<string, Table> {
   const tables: Record<string, Table> = {}
   for (const section of toml.replace(/^\s*#.*$/gm, '').split(/^(?=\[)/m)) {

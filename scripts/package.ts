@@ -1,7 +1,6 @@
-// `npm run package`: the npm packages, and what a machine without npm installs, in dist/packages/.
-// For each architecture a tarball, a Debian package, a wheel and, on request, an OCI image of the
-// same; and the wheel of the Python client.
-// Owns: the command line, the order of the steps, the tarball.  Does not: compile (build.ts).
+// `npm run package` builds all release packages in dist/packages/: the npm packages, the wheel of
+// the Python client, and for each architecture a tarball, a Debian package, a server wheel and
+// optionally an OCI image. build.ts compiles the code.
 
 import { createHash } from 'node:crypto'
 import {
@@ -93,7 +92,7 @@ function stepsOf(architecture: Architecture, { hasImage, isQuick }: Options): St
   ]
 }
 
-/** `run` returns the note for the step's line. */
+/** Wraps a function as a step. The text that `run` returns is printed after the step's name. */
 function step(name: string, run: () => Promise<string> | string): Step {
   return {
     name,
@@ -136,7 +135,7 @@ function gatherProgram({ architecture, home }: Target): string {
       `exec "$home/${nodePath(architecture)}/bin/node" "$home/${module}" "$@"`,
     ]
     write(join(home, 'bin', name), `${lines.join('\n')}\n`, 0o755)
-    // Its first line would look for a Node in the path.
+    // The module must not be run directly, because its shebang would use any Node.js on the PATH.
     chmodSync(join(home, module), 0o644)
   }
   return ''
@@ -185,7 +184,7 @@ async function main(): Promise<number> {
   let options: Options
   try {
     options = readOptions()
-    // Now, not after minutes of compressing.
+    // Check for umoci now, so that the run does not fail after minutes of compressing.
     if (options.hasImage) await runTool('umoci', ['--version'])
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n${usage}`)

@@ -1,5 +1,5 @@
-// Which modules of a built folder anything reaches that is run or imported from outside.
-// Owns: following imports, in code and in type declarations.  Does not: delete.
+// Finds the modules of a built folder that are reachable from its entry points, by following the
+// imports in code and in type declarations. The build uses this to leave out unused modules.
 
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,10 @@ import { resolveImport } from './tidy/import-rules.ts'
 import { parseImports } from './tidy/imports.ts'
 import { tokenize } from './tidy/tokens.ts'
 
-/** Modules, without their ending, to which no root leads. `imports`: as in package.json. */
+/**
+ * Lists the modules that are not reachable from `roots`, without file extensions. `imports` is the
+ * map of subpath imports from package.json.
+ */
 export function unreachedModules(
   folder: string,
   roots: readonly string[],
@@ -18,7 +21,7 @@ export function unreachedModules(
   return built.filter((module) => !reached.has(module)).sort()
 }
 
-/** The other modules. */
+/** Lists the modules that are reachable from `roots`, without file extensions. */
 export function reachedModules(
   folder: string,
   roots: readonly string[],

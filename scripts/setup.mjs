@@ -1,10 +1,11 @@
-// Installs the packages of package-lock.json, brings proto/gen up to date, and finds a Node that
-// can run the sources. `setup.mjs script.ts argument ...` then runs that script on it;
-// with `--omit=dev` before the script, the tools for tests and checks are not installed.
-// Owns: node_modules and its stamp.  Does not: change package.json or the lock file.
-// Plain JavaScript without dependencies: it must run on Node 18 before anything is installed.
-// It is the first word of the npm scripts and not a `pre` script, since npm skips those with
-// ignore-scripts, which .npmrc sets against install scripts of packages.
+// Installs the packages of package-lock.json, brings proto/gen up to date, and finds a Node.js that
+// can run the sources. `setup.mjs script.ts argument ...` then runs that script on it. With
+// `--omit=dev` before the script, the tools for tests and checks are not installed. A stamp file in
+// node_modules records which lock file was installed.
+//
+// This file is plain JavaScript without dependencies, because it must run on Node 18 before
+// anything is installed. The npm scripts call it directly. A `pre` script would not run, because
+// .npmrc sets ignore-scripts to block the install scripts of packages.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -15,7 +16,7 @@ import { fileURLToPath } from 'node:url'
 
 const nodeMajorMin = 24
 const omitDev = '--omit=dev'
-/** While npm works it says nothing. */
+/** npm is silent while it installs, so a progress line is printed at this interval. */
 const progressEveryMs = 5_000
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const lockFile = join(root, 'package-lock.json')
@@ -23,13 +24,13 @@ const modules = join(root, 'node_modules')
 const pinnedNode = join(modules, '.bin', 'node')
 const stampFile = join(modules, '.schedd-lock-hash')
 
-// The pinned Node is a package with one binary, for one platform. Elsewhere the caller brings its
-// own.
+// The pinned Node.js is an npm package with a binary for Linux x64 only. On other platforms the
+// user has to install a recent Node.js.
 const hasPinnedNode = process.platform === 'linux' && process.arch === 'x64'
 
 class SetupFailure extends Error {}
 
-// What npm says when it fails, and what the reader can do about it. First match wins.
+// Patterns in npm's error output, each with an explanation and a remedy. The first match wins.
 const npmFailures = [
   {
     pattern:
@@ -95,7 +96,10 @@ function generate(node) {
   if (status !== 0) throw new SetupFailure('proto/gen could not be generated; the reason is above')
 }
 
-/** The stamp also names the platform: a shared folder must not keep another machine's binaries. */
+/**
+ * Computes the stamp. It includes the platform, so that a folder shared between machines does not
+ * keep the wrong binaries.
+ */
 function lockHash() {
   if (!existsSync(lockFile)) {
     throw new SetupFailure(
@@ -132,7 +136,7 @@ function installedMatchesLock() {
       ([path, entry]) => path === '' || entry.optional === true || installed[path] !== undefined,
     )
   } catch {
-    return false // Unreadable is as good as missing: install again.
+    return false // Treat an unreadable file as missing, and install again.
   }
 }
 
@@ -153,13 +157,14 @@ async function install({ omitsDev, extendsPartial }) {
     omitsDev ? omitDev : '--include=dev',
     ...['--include=optional', '--no-audit', '--no-fund', '--loglevel=error', '--prefer-offline'],
   ]
-  // Elsewhere npm refuses the pinned Node (EBADPLATFORM); its Linux binary is then taken out again
-  // below.
+  // On other platforms npm refuses the pinned Node.js with EBADPLATFORM. Force the installation,
+  // and let `fallBackToOwnNode` remove the unusable command.
   if (!hasPinnedNode) args.push('--force')
   const startedMs = Date.now()
   let progress
   const say = () => {
-    // npm makes all folders first: counting them would say that it is done.
+    // Report only the elapsed time. npm creates all folders first, so counting them shows no
+    // progress.
     const seconds = Math.round((Date.now() - startedMs) / 1_000)
     console.error(`setup: still installing after ${seconds} s`)
     progress = setTimeout(say, progressEveryMs)
@@ -188,7 +193,10 @@ function runNpm(args) {
   })
 }
 
-/** npm ci deletes node_modules: it must not itself run on the Node in there. */
+/**
+ * Removes node_modules/.bin from the PATH. `npm ci` deletes that folder, so it must not run on the
+ * Node.js in there.
+ */
 function pathWithoutOwnBinaries() {
   const own = join(modules, '.bin')
   return (process.env['PATH'] ?? '')
@@ -204,7 +212,7 @@ function explainNpm(ran) {
   const known = npmFailures.find((failure) => failure.pattern.test(ran.stderr))
   if (known === undefined) {
     return new SetupFailure(
-      `npm ci ${outcome}; its own message is above. Mend that and run the command again`,
+      `npm ci ${outcome}; its own message is above. Fix that and run the command again`,
     )
   }
   return new SetupFailure(`npm ci ${outcome}: ${known.why}. What to do: ${known.remedy}`)
@@ -220,13 +228,16 @@ function pinnedNodeProblem() {
     return `node_modules/.bin/node does not run here (it needs glibc 2.28 or later): ${why}`
   }
   const version = ran.stdout.trim()
-  if (majorOf(version) >= nodeMajorMin) return undefined
+  if (parseMajor(version) >= nodeMajorMin) return undefined
   return `node_modules/.bin/node is ${version}, not ${nodeMajorMin} or later; remove node_modules`
 }
 
-/** Without the pinned one, the Node that runs this has to do, and later scripts must find it. */
+/**
+ * Checks that the Node.js running this script is recent enough, and removes the unusable pinned one
+ * so that later scripts do not find it on the PATH.
+ */
 function fallBackToOwnNode(problem) {
-  if (majorOf(process.version) < nodeMajorMin) {
+  if (parseMajor(process.version) < nodeMajorMin) {
     throw new SetupFailure(
       `${problem}; and yours is ${process.version}. ` +
         `What to do: put Node ${nodeMajorMin} or later first in your PATH (see .nvmrc), try again`,
@@ -236,9 +247,9 @@ function fallBackToOwnNode(problem) {
   console.error(`setup: ${problem}; using yours, ${process.version}`)
 }
 
-/** Ends as the script ends. */
+/** Runs a script, forwards signals to it, and adopts its exit code. */
 function runScript(node, args) {
-  // Measured: our processes start a third faster when they need not recompile their sources.
+  // The compile cache makes our processes start a third faster.
   const env = { NODE_COMPILE_CACHE: join(modules, '.cache', 'compile'), ...process.env }
   const child = spawn(node, args, { stdio: 'inherit', env })
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
@@ -252,7 +263,7 @@ function runScript(node, args) {
   })
 }
 
-function majorOf(version) {
+function parseMajor(version) {
   return Number.parseInt(version.replace(/^v/, ''), 10)
 }
 

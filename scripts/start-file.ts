@@ -1,5 +1,5 @@
-// The files in dist/bin/ that npm links as commands. They run on any Node, and start the program on
-// one that is new enough.
+// Generates the files in dist/bin/ that npm links as commands. They load on any version of Node.js,
+// and restart the program on the bundled Node.js if the current one is too old.
 
 export const commands = ['schedctl', 'schedd'] as const
 
@@ -35,7 +35,7 @@ ${name === 'schedd' ? serveByDefault : ''}  await import('../cli/main.js')
   const child = spawn(node, process.argv.slice(1), { stdio: 'inherit' })
   child.on('error', refuse)
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-  // A terminal sends it to the child too, and a second SIGINT would cut its shutdown short.
+  // A terminal sends SIGINT to the child too, and a second signal would cut its shutdown short.
   process.on('SIGINT', () => [0, 1, 2].some(isatty) || child.kill('SIGTERM'))
   child.on('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal]))
 }

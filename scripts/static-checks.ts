@@ -1,5 +1,5 @@
-// What can be known without running the code: types, lint, format, the proto contract, the lock
-// file. Owns: which tools run with which flags.  Does not: judge style (tidy.test.ts), run tests.
+// Lists the static checks and their flags: types, lint, unused code, format, proto compatibility
+// and the lock file. The project's own style rules are in tidy.test.ts.
 
 import { checkLockFile } from './lock-file.ts'
 import { commandStep, type Step } from './steps.ts'
@@ -25,7 +25,10 @@ function incremental(name: string): string[] {
   return ['--incremental', '--tsBuildInfoFile', `node_modules/.cache/tsc/${name}.json`]
 }
 
-/** The rules that need types cost more than all other checks together, so they are in CI's core. */
+/**
+ * Type-aware lint takes longer than all other checks together, so `npm test` leaves it out. CI and
+ * `npm run check` run it.
+ */
 export function typeAwareLint(): Step {
   const flags = ['--type-aware', '--report-unused-disable-directives']
   return commandStep('lint with types (oxlint)', 'oxlint', flags, lintSummary)

@@ -1,5 +1,5 @@
-// Steps of a check: run one after the other, one line each with its time, until one fails.
-// Owns: the lines on the screen and the processes of a step.  Does not: know what is checked.
+// Runs the steps of a build or a check in order, until one fails. It prints one line for each step,
+// with its result and duration.
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -17,7 +17,9 @@ export interface Step {
   run(): Promise<StepResult>
 }
 
-/** Returns whether all went well. A failure prints what its tool said and ends the series. */
+/**
+ * Returns whether all steps passed. At the first failure it prints that step's output and stops.
+ */
 export async function runSteps(steps: readonly Step[]): Promise<boolean> {
   for (const step of steps) {
     const startedAt = performance.now()
@@ -43,7 +45,7 @@ export function seconds(ms: number): string {
 export interface CommandResult {
   /** Exit code; null if a signal ended it or it could not be started. */
   readonly code: number | null
-  /** stdout and stderr as they came. */
+  /** The combined stdout and stderr, in the order of arrival. */
   readonly output: string
 }
 
@@ -59,7 +61,7 @@ export function runCommand(file: string, args: readonly string[]): Promise<Comma
   })
 }
 
-/** A step that is one tool: passed if it exits with 0. */
+/** Builds a step that runs a tool from node_modules/.bin, and passes if the tool exits with 0. */
 export function commandStep(
   name: string,
   tool: string,

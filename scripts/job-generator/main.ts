@@ -1,6 +1,7 @@
-// Writes sdk/jobs/generated-options.ts: the types of the options of jobs, and the tables that check
-// them and convert them to the inputs of the plain client. proto/job-options.ts lists the options.
-// Unlike the plain client, a job takes durations as text and choices in lower case.
+// Writes sdk/jobs/generated-options.ts from the list in proto/job-options.ts. The output has the
+// types of the options of jobs, and the tables that validate them and convert them to the inputs of
+// the lower-level SchedulerClient (the "plain client"). Unlike that client, a job takes durations
+// as text and enum values in lower case.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +10,7 @@ import { doc, formatted } from '../sdk-generator/files.ts'
 import * as model from '../sdk-generator/model.ts'
 import { checkOf } from '../sdk-generator/values.ts'
 
-/** A `JobOption` of proto/job-options.ts, which scripts may not import. */
+/** A copy of the type `JobOption` in proto/job-options.ts, which scripts may not import. */
 interface ListedOption {
   readonly scope: string
   readonly message: string

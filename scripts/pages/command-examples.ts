@@ -1,4 +1,5 @@
-// An example for each schedctl command: the first one of its --help, or one that is made here.
+// Provides an example of each schedctl command for the reference page. It takes the first example
+// in the command's --help, or else builds one from the tables below.
 
 import type { Command } from 'commander'
 
@@ -21,7 +22,7 @@ const ids: Readonly<Record<string, string>> = {
   backup: '20261127T132600Z-1a2b3c4d',
 }
 
-/** What follows the command, where its id alone is not enough. */
+/** The arguments for commands that need more than an id. */
 const endings: Readonly<Record<string, string>> = {
   'task create': '--id order-1 --url https://example.com/hook --in 10s',
   'task update': 'order-1 --priority 9',
@@ -55,7 +56,7 @@ const endings: Readonly<Record<string, string>> = {
   serve: '-c schedd.yaml',
 }
 
-/** Without the leading `schedctl`. */
+/** Returns an example command line, without the leading `schedctl`. */
 export function exampleOf(command: Command): string {
   const path = pathOf(command)
   const own = helpOf(command).match(/(?<=^ {2}schedctl ).*[^\\\n]$/m)?.[0]
@@ -72,7 +73,9 @@ export function pathOf(command: Command): string {
   return parent === null ? '' : `${pathOf(parent)} ${command.name()}`.trim()
 }
 
-/** Commander gives the text that follows the options only to its output. */
+/**
+ * Captures a command's full help. Commander adds the text after the options only when it prints.
+ */
 function helpOf(command: Command): string {
   let text = ''
   const writeOut = (part: string): void => {

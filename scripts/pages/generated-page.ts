@@ -1,10 +1,10 @@
-// What the generators of docs/reference have in common: Markdown tables, and the page on disk.
+// Helpers that the generators of documentation pages share, to format Markdown and write a page.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export interface GeneratedPage {
-  /** Relative to docs/. */
+  /** The page's path, relative to docs/. */
   readonly path: string
   readonly generator: string
   readonly render: () => string

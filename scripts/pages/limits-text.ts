@@ -226,7 +226,10 @@ When a task's retention ends, all its request ids are forgotten.
 | an at-most-once task's wait for that backup | {scheduler/limits/archive-wait#archiveWaitMsMax} |
 `
 
-/** API limits that users hardly meet, or that the text takes from where they are enforced. */
+/**
+ * API limits that are deliberately not listed, because users rarely reach them or because the text
+ * above reads the same limit from the file that enforces it.
+ */
 export const unlistedLimits: readonly string[] = `
   contentTypeCharsMax consecutiveFailuresMin consecutiveFailuresMax traceparentCharsMax
   tracestateCharsMax routingKeyBytesMax attemptsDefault attemptsUnlimited retryAgeOfRunsMsMin

@@ -1,4 +1,4 @@
-// Generates docs/reference/schedctl.md: a written head, and the commands of the program.
+// Generates docs/reference/schedctl.md from a hand-written introduction and the command tree.
 
 import type { Command } from 'commander'
 import { createProgram } from '../../cli/program.ts'

@@ -1,5 +1,6 @@
-// Prints the invariants that the heads of the source files state, each with its file and the tests
-// that cite it. `node scripts/pages/list-invariants.ts LEASE` prints those of one part.
+// Prints the invariants that are stated in the opening comments of source files, each with its file
+// and the tests that cite it. `node scripts/pages/list-invariants.ts LEASE` prints only the
+// invariants with that prefix, which this file calls their "part".
 
 import { join } from 'node:path'
 import { isTestSupport, readTree, type SourceFile } from '../tidy/tree.ts'
@@ -14,7 +15,7 @@ export interface Rule {
 const opening = /^\/\/ {2,}(?<number>[A-Z]+-\d{1,2})\.? +(?<text>.+)$/
 const continuation = /^\/\/ {4,}(?<text>\S.*)$/
 
-/** The rules in the comment that a file begins with. */
+/** Parses the invariants in a file's opening comment. */
 export function rulesOf(file: { readonly path: string; readonly text: string }): Rule[] {
   const rules: { number: string; text: string; owner: string }[] = []
   let current: (typeof rules)[number] | undefined
@@ -32,7 +33,7 @@ export function rulesOf(file: { readonly path: string; readonly text: string }):
   return rules
 }
 
-/** Tests, and the checkers that tests and simulations run after each step. */
+/** Whether a file is a test, or a checker that tests and simulations run after each step. */
 function isCheck({ isTest, path }: SourceFile): boolean {
   return isTest || isTestSupport(path) || /\/(invariants|check)\.ts$|\/checkers\//.test(path)
 }
@@ -44,7 +45,7 @@ export function allRules(files: readonly SourceFile[]): Rule[] {
 
 export const partOf = (number: string): string => number.slice(0, number.indexOf('-'))
 
-/** Everything in the text that has the form of an invariant's number. */
+/** Finds everything in a text that looks like the name of an invariant. */
 export const citationsIn = (text: string): string[] => text.match(/\b[A-Z]+-\d{1,2}\b/g) ?? []
 
 export function listOf(files: readonly SourceFile[], part?: string): string {

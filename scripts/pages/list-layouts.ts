@@ -73,12 +73,17 @@ ${table(['part', 'fields'], packedRows('task', packedTask.packing))}
 const levelOf = (since: number, more = ''): string =>
   since === 0 ? '' : ` (level ${since}${more})`
 
-/** Collects the arrays and codes that fields refer to. An array is named after its first field. */
+/**
+ * Collects the nested records (stored as arrays) and the enums (stored as codes) that fields refer
+ * to. A record is named after the first field that refers to it.
+ */
 class Parts {
   readonly codes = new Map<string, string>()
   readonly #names = new Map<RecordShape, string>()
 
-  /** The loop also visits the arrays that it finds. */
+  /**
+   * Returns a table row for each record. Formatting one can add more, which the loop also visits.
+   */
   rows(): Row[] {
     const rows: Row[] = []
     for (const [shape, name] of this.#names) rows.push([code(name), this.fieldsOf(shape, name)])
@@ -93,20 +98,20 @@ class Parts {
   }
 
   fieldsOf({ fields, note }: RecordShape, owner: string): string {
-    const one = (name: string): string => this.#fieldOf(fields[name] as Field, name, owner)
+    const one = (name: string): string => this.#formatField(fields[name] as Field, name, owner)
     const stored = positionsOf(fields).filter(([name]) => name !== 'type')
     const texts = stored.map((names) => names.map(one).join(' + '))
     return texts.join(', ') + (note === undefined ? '' : `; ${note}`)
   }
 
-  #fieldOf({ shape, optional }: Field, name: string, owner: string): string {
-    const kind = optional?.bit ? `bit ${optional.bit}` : this.#kindOf(shape, name, owner)
+  #formatField({ shape, optional }: Field, name: string, owner: string): string {
+    const kind = optional?.bit ? `bit ${optional.bit}` : this.#formatKind(shape, name, owner)
     const none = optional?.none === undefined ? '' : ` or ${JSON.stringify(optional.none)}`
     const level = levelOf(optional?.since ?? 0, optional?.isDroppable ? ', dropped' : '')
     return code(`${name}${optional ? '?' : ''}${kind && `: ${kind}`}${none}`) + level
   }
 
-  #kindOf(shape: Shape, name: string, owner: string): string {
+  #formatKind(shape: Shape, name: string, owner: string): string {
     switch (shape.type) {
       case 'plain':
       case 'constant':
@@ -117,12 +122,12 @@ class Parts {
         this.codes.set(code(shape.what), shape.names.map((one, at) => `${at} ${one}`).join(', '))
         return shape.what
       case 'list':
-        return `[${this.#kindOf(shape.item.shape, name.replace(/s$/, ''), owner) || '…'}]`
+        return `[${this.#formatKind(shape.item.shape, name.replace(/s$/, ''), owner) || '…'}]`
       case 'orNone':
-        return `${this.#kindOf(shape.item.shape, name, owner) || 'number'} or ${shape.none}`
+        return `${this.#formatKind(shape.item.shape, name, owner) || 'number'} or ${shape.none}`
       case 'union':
         return Object.entries(shape.byType)
-          .map(([type, member]) => this.#kindOf(member.shape, `${type} ${name}`, owner))
+          .map(([type, member]) => this.#formatKind(member.shape, `${type} ${name}`, owner))
           .join(' or ')
       case 'record':
         return this.nameOf(shape, name, owner)
@@ -130,7 +135,9 @@ class Parts {
   }
 }
 
-/** The row of a packing, and those of the items of its lists. */
+/**
+ * Returns the table row for a packed binary layout, followed by rows for the items of its lists.
+ */
 function packedRows(name: string, { flags, body }: Declared): Row[] {
   const bits = flags.map((path, at) => `${1 << at} ${code(path)}`)
   const items: Row[] = []

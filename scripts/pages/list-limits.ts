@@ -1,4 +1,4 @@
-// Generates docs/reference/limits.md: the text of limits-text.ts, with the values in force.
+// Generates docs/reference/limits.md by filling the code's current limits into limits-text.ts.
 
 import { apiLimits } from '#proto/limits'
 import { code, type GeneratedPage, readSource, table, writePage } from './generated-page.ts'
@@ -12,7 +12,10 @@ export const limitsPage: GeneratedPage = {
 
 const values: Readonly<Record<string, number>> = apiLimits
 
-/** `{name}` is one of `apiLimits`; `{file#name}` is a number in that file of engine/ or cli/. */
+/**
+ * Replaces the placeholders in a text. `{name}` is one of `apiLimits`, and `{file#name}` is a
+ * constant in that file of engine/ or cli/.
+ */
 export function filledIn(text: string): string {
   return text.replaceAll(/\{(?:([\w/-]+)#)?(\w+)\}/g, (all, file?: string, name = '') => {
     const folder = file?.startsWith('cli/') ? '' : 'engine/'
@@ -32,7 +35,7 @@ function numberIn(path: string, name: string): number | undefined {
   return product.split('*').reduce((all, factor) => all * Number(factor), 2 ** Number(shift))
 }
 
-/** A new API limit is listed by its name until the text has a place for it. */
+/** Lists the API limits that the text does not mention, so that a new one is never undocumented. */
 function otherLimits(): string {
   const rows = Object.entries(values)
     .filter(([name]) => !limitsText.includes(`{${name}}`) && !unlistedLimits.includes(name))
@@ -56,7 +59,7 @@ const sizeUnits: Units = [
   [1, 'bytes'],
 ]
 
-/** The name of a limit tells its unit. */
+/** Formats a limit with a unit, which is derived from "Ms" or "Bytes" in its name. */
 function show(name: string, value: number): string {
   const units = /Ms(?:[A-Z]|$)/.test(name) ? timeUnits : /Bytes/.test(name) ? sizeUnits : []
   const [size = 1, unit = ''] = units.find(([each]) => value % each === 0) ?? []

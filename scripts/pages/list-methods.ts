@@ -10,7 +10,7 @@ import { exampleOf, type MethodExample } from './method-examples.ts'
 export interface ApiMethod {
   readonly service: string
   readonly name: string
-  /** Such as `GET /v1/caller`. Streams have none. */
+  /** The method's REST routes, such as `GET /v1/caller`. Streaming methods have none. */
   readonly routes: readonly string[]
   readonly comment: string
   readonly example: MethodExample | undefined

@@ -38,7 +38,9 @@ const ofTeam = { filter: { labelSelector: 'team=a' } }
 const dryRun = { options: { dryRun: true } }
 const node = 'node4.example.com'
 
-/** By method: the body, or the query string. Other calls need nothing but their path. */
+/**
+ * The example body or query string of each method. Methods that are not listed need only a path.
+ */
 const requests: Readonly<Record<string, object | string>> = {
   CreateTask: { task: { taskId: 'order-1', delay: '1h', target, payloadJson: { order: 1 } } },
   BatchCreateTasks: { tasks: [{ target, delay: '1h' }] },
@@ -161,7 +163,7 @@ const requests: Readonly<Record<string, object | string>> = {
   SetHostLimit: { host: 'https://api.example.com', limit: { maxDispatchesPerSecond: 20 } },
 }
 
-/** `route`: a verb and a path with parameters in braces. */
+/** Builds a method's example. `route` is an HTTP verb and a path with parameters in braces. */
 export function exampleOf(method: string, route: string): MethodExample {
   const [verb = '', pattern = ''] = route.split(' ')
   const known = method.includes('Namespace') ? { namespace: 'shop' } : ids

@@ -1,4 +1,4 @@
-// The written head of docs/reference/schedctl.md. list-commands.ts adds the commands.
+// The hand-written introduction of docs/reference/schedctl.md. list-commands.ts adds the commands.
 
 import { exitCodes } from '../../cli/process/exit-codes.ts'
 import { table } from './generated-page.ts'
@@ -39,7 +39,7 @@ The command line of schedd. \`--help\` after any command lists its options.
 | \`--certificate-key\` | \`SCHEDCTL_CERTIFICATE_KEY\` | none |
 | \`--context\` | \`SCHEDCTL_CONTEXT\` | the current one |
 
-An option wins over the environment, and that over the [context](#context). Contexts are saved in
+An option overrides the environment, which overrides the [context](#context). Contexts are saved in
 \`$XDG_CONFIG_HOME/schedctl/config.yaml\`, or in the file that \`SCHEDCTL_CONFIG\` names.
 
 ## Output

@@ -1,5 +1,6 @@
-// The messages that the SDK has types for, and where its released names and shapes differ from the
-// rules of model.ts and values.ts. A new field needs no entry here, nor does a message inside one.
+// Lists the proto messages for which the TypeScript SDK has generated types, and the exceptions
+// where its released names and shapes differ from the default rules in model.ts and values.ts.
+// view.ts explains each property. A new field or nested message needs no entry here.
 
 import { secretViews } from './secret-exceptions.ts'
 import type { Rule, View } from './view.ts'
@@ -30,7 +31,7 @@ const byState: Rule = {
   output: { code: 'agesOf(VALUE)' },
 }
 const payloadPrelude = 'const { payload, contentType } = payloadOf(input)'
-/** What a task and a template share. */
+/** The rules for the fields that tasks and task templates share. */
 const definition: Readonly<Record<string, Rule | string>> = {
   target: flat,
   payload: { input: { type: 'Payload', code: 'payload' } },
@@ -41,7 +42,7 @@ const definition: Readonly<Record<string, Rule | string>> = {
 const isOfSchedule = (event: string): boolean =>
   ['CONSECUTIVE_FAILURES', 'RECOVERY'].includes(event)
 
-/** Types that have only some values of their enum. */
+/** SDK types that contain only some values of a proto enum, each with the filter for its values. */
 export const enumParts: Readonly<Record<string, (value: string) => boolean>> = {
   CallbackEvent: (event) => !isOfSchedule(event),
   ScheduleCallbackEvent: isOfSchedule,
@@ -282,7 +283,7 @@ const queues: Readonly<Record<string, View>> = {
       defaultKeyLimit: 'keyLimit',
       retryPolicy: 'retry',
       deadLetterPolicy: 'deadLetters',
-      // `queues.stats` has them: two reads of an unchanged queue are equal.
+      // Statistics are left to `queues.stats`, so that two reads of an unchanged queue are equal.
       stats: { omit: true },
       state: always,
     },
@@ -333,13 +334,16 @@ const filters: Readonly<Record<string, View>> = {
   TimeRange: { input: 'TimeRange' },
 }
 
-/** The client's own is sent. */
+/** Omits the namespace from an input, because the SDK sends the client's namespace. */
 const noNamespace: Rule = { omit: 'input' }
 const oneOrMore: Rule = { required: true, input: { code: '[VALUE ?? []].flat()' } }
 const ruleMs: Rule = { input: { type: 'number | undefined' } }
 const error: Rule = { type: 'string', code: 'VALUE?.message' }
 
-/** `{}` watches a condition of a notification rule with its defaults, and `null` does not. */
+/**
+ * Returns the rule for one condition of a notification rule. In the SDK, `{}` enables the condition
+ * with its defaults, and `null` disables it.
+ */
 function condition(name: string): Rule {
   const as = `${name.replace(/^./, (first) => first.toUpperCase())}Condition`
   const output = { type: `${as} | null`, code: `VALUE && ${name}ConditionOf(VALUE)` }
@@ -471,7 +475,8 @@ const reports: Readonly<Record<string, View>> = {
   ForecastFields: {
     message: 'Forecast',
     output: 'ForecastFields',
-    // sdk/forecast.ts turns the columns into steps.
+    // The parallel arrays are omitted here, because sdk/forecast.ts turns them into one object per
+    // step.
     fields: {
       startTime: always,
       step: always,

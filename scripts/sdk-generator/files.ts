@@ -1,4 +1,6 @@
-// The text of the files in sdk/generated: types, checks, and conversions to the wire and back.
+// Generates the source text of the files in sdk/generated: types, run-time checks of inputs, and
+// conversions to and from protobuf messages. A Shape is the SDK's view of one message, and a Member
+// is one of its fields (model.ts).
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -23,7 +25,7 @@ import type { View } from './view.ts'
 
 const notice = 'Generated from proto/sched/v1 by `npm run generate`; do not edit.'
 
-/** By path from the project's root; not formatted yet. */
+/** Returns the unformatted text of each file, keyed by its path from the project's root. */
 export function generatedFiles(root: protobuf.Root): Map<string, string> {
   const [inputs, outputs] = [reached(root, 'input'), reached(root, 'output')]
   const members = [
@@ -60,7 +62,10 @@ export function generatedFiles(root: protobuf.Root): Map<string, string> {
   )
 }
 
-/** The views that have the mark, and all that they contain; the contained first. */
+/**
+ * Collects the shapes whose view has the property `mark`, and all shapes nested in them. A nested
+ * shape comes before the shape that contains it.
+ */
 function reached(root: protobuf.Root, direction: Direction, mark: keyof View = direction): Shape[] {
   const found = new Map<string, Shape>()
   const visit = (shape: Shape): void => {
@@ -129,7 +134,10 @@ const checkedTypes = [
   'QueueSettings',
 ]
 
-/** Those checks, and the ones that they call. A check stands before its callers. */
+/**
+ * Keeps only the checks of `checkedTypes` and the checks that those call. It relies on each check
+ * being declared before its callers.
+ */
 function called(declarations: readonly string[]): string[] {
   const wanted = new Set(checkedTypes.map((type) => `check${type}`))
   const kept: string[] = []
@@ -155,7 +163,10 @@ function checks(shape: Shape): string[] {
   return [whole, check(shape.changes, changeable)]
 }
 
-/** One object literal, so that all messages of a kind have one shape for the encoder. */
+/**
+ * Generates the function that converts an input to a wire message. That function returns a single
+ * object literal, so that the encoder sees the same object shape for all messages of a type.
+ */
 function writer(shape: Shape): string {
   const members = ownMembers(shape, 'input')
   const hasPlace = values.needsPlace(shape)
@@ -172,7 +183,7 @@ function writer(shape: Shape): string {
     ? [...members.map((one) => `if (${isGiven(one)}) return { ${property(one)} }`), 'return {}']
     : [`return {\n${properties.join()}}`]
   const { input, shorthand } = shape
-  // An update need not have what a creation requires.
+  // Updates use the same function, and may omit fields that are required at creation.
   const whole = shape.changes ? `Partial<${input}>` : input
   const parameter = shorthand ? `given: ${input} | string` : `input: ${whole}`
   const expand =
@@ -220,9 +231,11 @@ function reader(shape: Shape): string {
   return `${head}: ${shape.output} {\n${flat.join('')}return ${result}\n}`
 }
 
-/** Imports what the code uses of the hand-written modules and of the generated types. */
+/**
+ * Generates the imports that `body` needs from hand-written modules and from the generated types.
+ */
 function imports(body: string, types: string): string {
-  // Without comments, strings, and the names of properties.
+  // Ignore comments, strings and property names when looking for the identifiers in use.
   const code = body.replaceAll(/\/\*[^]*?\*\/|'.*?'|(?<!\.)\.\w+|\w+\??:/g, '')
   const used = new Set(code.match(/\w+/g))
   const read = (name: string): string => readFileSync(join(projectRoot, 'sdk', name), 'utf8')

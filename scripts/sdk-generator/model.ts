@@ -1,5 +1,6 @@
-// The SDK's view of the protos: which fields each of its types has, and under which names.
-// A field keeps its name in camelCase, a Duration's ends in `Ms`; exceptions.ts has the rest.
+// Derives from the protos which fields each SDK type has, and under which names. A Shape describes
+// a message, a Member one of its fields, and a Choice an enum. By default a field keeps its name in
+// camelCase, and a Duration gets the suffix `Ms`. exceptions.ts lists the deviations.
 
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,11 +10,11 @@ import type { Rule, View } from './view.ts'
 
 export const projectRoot: string = join(import.meta.dirname, '../..')
 
-/** What a caller gives, or what it gets. */
+/** Whether a type is passed to the SDK or returned by it. */
 export type Direction = 'input' | 'output'
 
 export interface Shape extends View {
-  /** Names its functions. */
+  /** The shape's key in `views`, from which the names of its generated functions are derived. */
   readonly key: string
   readonly type: protobuf.Type
   readonly input: string
@@ -23,7 +24,7 @@ export interface Shape extends View {
 export interface Member extends Rule {
   readonly name: string
   readonly field: protobuf.Field
-  /** In an update mask. */
+  /** The field's path in an update mask. */
   readonly path: string
 }
 
@@ -31,7 +32,7 @@ export interface Choice {
   readonly name: string
   readonly comment: string
   readonly prefix: string
-  /** The comment of each short name. */
+  /** Maps each value's name, without the enum's prefix, to its comment. */
   readonly values: ReadonlyMap<string, string>
   /** What the unspecified value means, if its comment names another value. */
   readonly fallback: string | undefined
@@ -62,7 +63,7 @@ export const isDuration = ({ type }: protobuf.Field): boolean => type.endsWith('
 export const isTime = ({ type }: protobuf.Field): boolean => type.endsWith('.Timestamp')
 export const snakeCase = (name: string): string => name.replace(/\B[A-Z]/g, '_$&').toLowerCase()
 
-/** One member for each field of the message. */
+/** Returns a member for each field of the message that the SDK exposes in this direction. */
 export function ownMembers(shape: Shape, direction: Direction): Member[] {
   return shape.type.fieldsArray.flatMap((field) => {
     const given = shape.fields?.[field.name] ?? {}
@@ -86,7 +87,7 @@ export function ownMembers(shape: Shape, direction: Direction): Member[] {
   })
 }
 
-/** The properties of its type: those of flattened messages are among them. */
+/** Returns all properties of the SDK type, including the fields of flattened nested messages. */
 export function allMembers(shape: Shape, direction: Direction): Member[] {
   const members = ownMembers(shape, direction).flatMap((member) => {
     if (!member.flat) return member

@@ -5,7 +5,7 @@ import type { Rule, View } from './view.ts'
 const required: Rule = { required: true }
 /** The SDK takes the field from an argument or from the options of the call. */
 const fromCall: Rule = { omit: 'input' }
-/** A result names the kind of a credential, and has none of its material. */
+/** Omits a credential's secret data from results, which only name its kind. */
 const material: Rule = { omit: 'output' }
 const mutableList: Rule = { input: { type: 'string[]' } }
 

@@ -1,4 +1,5 @@
-// What the generator writes for one field: its type, its check and its two conversions.
+// Generates the SDK's source text for one proto field: its TypeScript type, its run-time check, and
+// its conversions to and from the wire format.
 
 import {
   type Choice,
@@ -12,7 +13,9 @@ import {
   type Shape,
 } from './model.ts'
 
-/** The type, the check and the value that stands for unset. */
+/**
+ * For each scalar proto type: the TypeScript type, the check, and the value sent when it is unset.
+ */
 const scalars: Readonly<Record<string, readonly [type: string, check: string, zero: string]>> = {
   string: ['string', 'text', "''"],
   bytes: ['Uint8Array', 'elsewhere', 'noBytes'],
@@ -47,7 +50,7 @@ export function typeOf(member: Member, direction: Direction): string {
   return field.repeated ? `readonly (${type})[]` : type
 }
 
-/** Whether a response may lack it. */
+/** Whether the field can be undefined in a result. */
 export function mayBeUnset(member: Member): boolean {
   const { field } = member
   if (member.or !== undefined) return member.or === 'undefined'
@@ -67,14 +70,20 @@ export function checkOf(member: Member): string {
   return field.repeated ? `listOf(${check})` : check
 }
 
-/** Whether its writer is told where its input lies, to name a wrong time or duration. */
+/**
+ * Whether the shape's conversion function needs the path of its input as a parameter, so that an
+ * error about an invalid time or duration can name the field.
+ */
 export function needsPlace(shape: Shape): boolean {
   const needs = (member: Member): boolean =>
     isSpan(member) || (isMessage(member) && needsPlace(nestedShape(member)))
   return !shape.isArgument && ownMembers(shape, 'input').some(needs)
 }
 
-/** The wire value of `input.name`. `place` is the text of a template literal. */
+/**
+ * Generates the expression that converts an input field to its wire value. `place` is the field's
+ * path for error messages, written as the contents of a template literal.
+ */
 export function writeOf(member: Member, place: string): string {
   const { field } = member
   const value = `input.${member.name}`
@@ -104,7 +113,7 @@ export function writeOf(member: Member, place: string): string {
   return `${value}?.map(${each}) ?? []`
 }
 
-/** The SDK's value of `wire.name`. */
+/** Generates the expression that converts a wire field to its value in the SDK. */
 export function readOf(member: Member): string {
   const { field } = member
   const value = `wire.${field.name}`
@@ -126,7 +135,7 @@ export function readOf(member: Member): string {
     if (member.always || member.flat) return `${read}(${value} ?? unset('${shape.type.name}'))`
     return `${value} ? ${read}(${value}) : undefined`
   }
-  // Bytes are copied: a view into a frame would keep all of it in memory.
+  // Bytes are copied, because a view would keep the whole network frame in memory.
   const read = { bytes: 'new Uint8Array', int64: 'Number', uint64: 'Number' }[field.type]
   if (read === undefined) return member.or === undefined ? value : `${value} || ${member.or}`
   if (field.repeated) return `${value}.map((one) => ${read}(one))`

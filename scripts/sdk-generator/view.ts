@@ -1,29 +1,39 @@
-// The kinds of exception that exceptions.ts can make.
+// The settings with which exceptions.ts customizes the generated SDK code. A View applies to a
+// whole proto message, and a Rule to one of its fields.
 
-/** How the SDK shows a message. Its key is the message's name, unless `message` says otherwise. */
+/**
+ * Describes how the SDK presents a message. A view applies to the message that its key in `views`
+ * names, unless `message` names another.
+ */
 export interface View {
   readonly message?: string
-  /** The names of its types. With one name for both, a result omits what is unset. */
+  /** The names of the input and result types. If they are the same, results omit unset fields. */
   readonly input?: string
   readonly output?: string
-  /** The part of the input that an update can change. */
+  /** The name of an additional type with only the input fields that an update can change. */
   readonly changes?: string
   readonly doc?: string
-  /** Errors name its fields without a prefix. */
+  /** The input is a top-level argument, so errors name its fields without a path prefix. */
   readonly isArgument?: true
-  /** Its input is checked for names and types, at every depth. */
+  /** The names and types of the input's fields are checked at run time, including nested ones. */
   readonly isChecked?: true
-  /** A result omits what is unset. */
+  /** Results omit unset fields instead of setting them to undefined. */
   readonly isSparse?: true
-  /** Update masks name its fields one by one. */
+  /** Update masks name this message's fields individually. */
   readonly hasPaths?: true
-  /** The field that a string in its place stands for. */
+  /** Callers may pass a string instead of the object, which then sets the field with this name. */
   readonly shorthand?: string
-  /** A statement that runs before the input is converted. `ONEOF` lists its alternatives. */
+  /**
+   * A statement that runs before the input is converted. `ONEOF` in it is replaced by the list of
+   * the message's oneof fields.
+   */
   readonly prelude?: string
-  /** The order in which errors list the released fields. Others follow. */
+  /**
+   * Field names, separated by spaces, in the order in which error messages list them. Other fields
+   * follow.
+   */
   readonly order?: string
-  /** By the field's name in camelCase. A string is its name in the SDK. */
+  /** The rules for fields, keyed by their names in camelCase. A string just renames the field. */
   readonly fields?: Readonly<Record<string, Rule | string>>
 }
 
@@ -31,25 +41,25 @@ export interface Rule {
   readonly name?: string
   readonly doc?: string
   readonly omit?: boolean | 'input' | 'output'
-  /** The key of its view, or of a part of its enum. */
+  /** The key of the view to use for a message field, or the name of the type for an enum field. */
   readonly as?: string
-  /** The fields of this message lie among those of its parent. */
+  /** The fields of this nested message appear directly in the parent's type. */
   readonly flat?: boolean
   readonly required?: boolean
-  /** No update can change it. */
+  /** Updates cannot change this field. */
   readonly fixed?: boolean
-  /** An omitted enum is sent as the value that it stands for. */
+  /** An omitted enum is sent as its default value instead of UNSPECIFIED. */
   readonly sendsDefault?: true
-  /** A result always has it. */
+  /** The field is never undefined in a result. */
   readonly always?: true
-  /** The result's value in place of an empty string or 0. */
+  /** An expression that replaces an empty string or 0 in a result. */
   readonly or?: string
   readonly mask?: string
   readonly type?: string
   readonly check?: string
-  /** The conversion of `VALUE`, with the functions of sdk/field-codecs.ts. */
+  /** A custom conversion, in which `VALUE` stands for the field. It may use sdk/field-codecs.ts. */
   readonly code?: string
-  /** What holds in one direction only. */
+  /** Overrides that apply only to the input, or only to the result. */
   readonly input?: Rule
   readonly output?: Rule
 }

@@ -1,26 +1,32 @@
 // Finds the test files, and reads from the opening comment of each how it is run:
 //   Run: <quick | core | slow>[, alone][, own process][, <n> parts]
-//   Covers: <path or beginning of paths> ...
-// Without these lines `*.test.ts` is quick and `*.cluster.ts` is slow, so no file is in no tier.
+//   Covers: <path or path prefix> ...
+// By default `*.test.ts` is quick and `*.cluster.ts` is slow, so every file belongs to a tier.
 
 import { globSync, readFileSync } from 'node:fs'
 import { join, matchesGlob } from 'node:path'
 
-/** quick: in `npm test`. core: in every run of CI. slow: in CI by what changed, and by rotation. */
+/**
+ * Quick tests run in `npm test`, and core tests in every CI run. Slow tests run in CI if they cover
+ * a changed file, or if the rotation picks them.
+ */
 export type Tier = 'quick' | 'core' | 'slow'
 
 export interface TestFile {
-  /** From the root. */
+  /** The path from the repository's root. */
   readonly path: string
   readonly tier: Tier
-  /** It judges delays, so nothing else runs meanwhile. */
+  /** Whether the test measures timing, so that nothing else may run at the same time. */
   readonly isAlone: boolean
-  /** Other unit tests may run in the same process, before and after it. */
+  /** Whether other unit test files may run in the same process, before and after this one. */
   readonly sharesProcess: boolean
-  /** Each part is a job, and finds its number in the variable PART: `2/6`. */
+  /**
+   * The number of jobs that the file is split into. Each gets its part in the variable PART, as in
+   * `2/6`.
+   */
   readonly partCount: number
   readonly covers: readonly string[]
-  /** It reads the variable FIRST_SEED, so that running it again can find something new. */
+  /** Whether the test reads the variable FIRST_SEED, so that another run can find new failures. */
   readonly takesSeed: boolean
 }
 
@@ -68,7 +74,7 @@ function valuesOf(name: string, text: string): string[] {
   return Array.from(lines, ([, value = '']) => value.trim())
 }
 
-/** The files that one of the patterns names: by a part of the path, or by a glob. */
+/** Selects the files that match any pattern, either as a substring of the path or as a glob. */
 export function matching(files: readonly TestFile[], patterns: readonly string[]): TestFile[] {
   const bare = patterns.map((pattern) => pattern.replace(/^\.\//, ''))
   return files.filter(({ path }) =>

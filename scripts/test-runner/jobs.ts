@@ -1,6 +1,6 @@
-// Turns test files into jobs, each of which is one process.
-// Neighbouring unit tests share one: loading the engine and warming up the JIT again for each file
-// took as long as the tests themselves.
+// Groups test files into jobs, each of which runs as one process. Neighbouring unit test files
+// share a process, because loading the engine and warming up the JIT for each file would take as
+// long as the tests themselves.
 
 import { isClusterTest, type TestFile } from './catalog.ts'
 import type { Durations } from './durations.ts'
@@ -8,13 +8,15 @@ import type { Durations } from './durations.ts'
 export interface TestJob {
   readonly name: string
   readonly files: readonly TestFile[]
-  /** Of a file that has parts: `2/6`. */
+  /** The part to run, such as `2/6`, if the file is split into parts. */
   readonly part: string | undefined
   readonly seconds: number
   readonly isAlone: boolean
 }
 
-/** Small enough for steady progress, and for all lanes to end at about the same time. */
+/**
+ * Shared jobs are kept this short so that progress is steady and parallel jobs end close together.
+ */
 const sharedSecondsMax = 12
 const unmeasuredSeconds = { quick: 1, other: 60 } as const
 
@@ -39,7 +41,7 @@ export function jobsOf(files: readonly TestFile[], durations: Durations): TestJo
   return jobs
 }
 
-/** One job for each file or part. Their names are those of the table of durations. */
+/** Creates one job for each file or part, named like its entry in durations.json. */
 export function separateJobsOf(files: readonly TestFile[], durations: Durations): TestJob[] {
   return files.flatMap((file) =>
     Array.from({ length: file.partCount }, (_, at): TestJob => {

@@ -17,13 +17,15 @@ import { TestRun } from './test-run.ts'
 
 interface Selection {
   readonly jobs: readonly Job[]
-  /** What is not in this run, and the command that runs it. */
+  /** Messages that say which tests this run leaves out, and how to run them. */
   readonly leftOut: readonly string[]
 }
 
-/** A slow job may be a cluster of five nodes and a browser. */
+/**
+ * The memory to allow for each parallel job (lane). A slow job may run five nodes and a browser.
+ */
 const bytesPerLane = { quick: 2 ** 30, slow: 2 ** 31 } as const
-/** They decide results, so a command that repeats a failure has to name them. */
+/** These variables affect test results, so the command for reproducing a failure includes them. */
 const replayedVariables = ['SCHEDD_SERVERS', 'SEED', 'SEEDS', 'FIRST_SEED']
 
 const { values: options, positionals: patterns } = parseArgs({
@@ -96,7 +98,8 @@ function chosenTests(): Selection {
   const chosen = patterns.length === 0 ? quick : matching(files, patterns)
   const unmatched = patterns.find((pattern) => matching(files, [pattern]).length === 0)
   if (unmatched !== undefined) refuse(`no test file's path contains or matches "${unmatched}"`)
-  // A pattern would match the name of a shared process's suite, and so all tests of that file.
+  // With --name, each file gets its own process. In a shared process a file is a suite named after
+  // its path, and a pattern that matched the path would run all its tests.
   const jobs = (options.name === undefined ? jobsOf : separateJobsOf)(chosen, durations)
   const { PART: part } = process.env
   const wanted = jobs.filter((job) => part === undefined || (job.part ?? part) === part)
@@ -163,7 +166,10 @@ function refuse(message: string): never {
   process.exit(2)
 }
 
-/** Tests have process groups of their own, so the terminal's Ctrl-C does not reach them. */
+/**
+ * Kills the running tests when this process is signalled. They have their own process groups, so
+ * the terminal's Ctrl-C does not reach them.
+ */
 function endTestsWithUs(): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.once(signal, () => {

@@ -1,10 +1,11 @@
-// Runs jobs side by side, in their order.
+// Runs test jobs in parallel, and starts them in the given order. `lanes` is the number of jobs
+// that may run at once.
 //   RUNNER-6. An optional job is not started if, at the pace so far, it would end after the
 //       deadline. All others run, however late it is.
 
 export interface Job {
   readonly name: string
-  /** Expected. */
+  /** The expected duration. */
   readonly seconds: number
   readonly isAlone: boolean
   readonly isOptional: boolean
@@ -13,12 +14,12 @@ export interface Job {
 
 export interface PoolOptions {
   readonly lanes: number
-  /** On the scale of `nowMs`. */
+  /** The time, as measured by `nowMs`, by which optional jobs should have finished. */
   readonly deadlineMs: number
   readonly nowMs: () => number
 }
 
-/** Returns the jobs for which there was no time. */
+/** Runs the jobs, and returns the optional ones that were skipped for lack of time. */
 export async function runJobs(jobs: readonly Job[], options: PoolOptions): Promise<Job[]> {
   const { lanes, deadlineMs, nowMs } = options
   const running = new Set<Promise<void>>()
@@ -48,7 +49,7 @@ export async function runJobs(jobs: readonly Job[], options: PoolOptions): Promi
   return dropped
 }
 
-/** The order in which lanes idle least: what needs them all, then the longest first. */
+/** Orders jobs to minimize idle lanes: first those that must run alone, then the longest. */
 export function packed<T extends Pick<Job, 'seconds' | 'isAlone'>>(jobs: readonly T[]): T[] {
   return jobs.toSorted((a, b) => Number(b.isAlone) - Number(a.isAlone) || b.seconds - a.seconds)
 }

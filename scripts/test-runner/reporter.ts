@@ -1,5 +1,5 @@
-// Reporter for node:test: one JSON line per fact that the runner needs of a test process.
-// Owns: how an error becomes text.  Does not: print for humans.
+// A reporter for node:test that writes one JSON line for each result. The test runner reads these
+// lines (test-process.ts) and prints its own summary.
 
 import type { TestEvent } from 'node:test/reporters'
 import { inspect } from 'node:util'
@@ -14,7 +14,7 @@ export type ReportLine =
   /** The last line, unless the process ended before its tests had. */
   | { readonly kind: 'end' }
 
-// A failed parent says only that a child failed; the child has the story.
+// Failures of this type are ignored. They only repeat that a subtest failed, which has the details.
 const echoOfChild = 'subtestsFailed'
 
 export async function* report(source: AsyncIterable<TestEvent>): AsyncGenerator<string> {
@@ -28,7 +28,7 @@ export async function* report(source: AsyncIterable<TestEvent>): AsyncGenerator<
 function toLine(event: TestEvent): ReportLine | undefined {
   if (event.type === 'test:diagnostic') {
     const text = event.data.message
-    // That is how Node reports an exception that came after its test had ended.
+    // Node.js uses such a diagnostic for an exception that is thrown after its test has ended.
     if (text.startsWith('Error: ')) return { kind: 'note', text }
     return text.startsWith('note: ') ? { kind: 'note', text: text.slice(6) } : undefined
   }
@@ -53,5 +53,5 @@ function suiteEnd(event: TestEvent): ReportLine | undefined {
   return { kind: 'suite', name, ms: details.duration_ms }
 }
 
-// Node takes a reporter by its default export only.
+// Node.js requires a reporter to be the default export.
 export { report as default }

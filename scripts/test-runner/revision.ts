@@ -1,5 +1,5 @@
-// What git knows of this checkout: a seed that belongs to the commit, and what has changed.
-// A source archive has neither, and a shallow clone may not know what changed.
+// Asks git for the two inputs that select slow tests: a seed derived from the commit, and the
+// changed paths. A source archive provides neither, and a shallow clone may lack the history.
 
 import { spawnSync } from 'node:child_process'
 
@@ -9,10 +9,16 @@ export interface Change {
   readonly paths: readonly string[]
 }
 
-/** Without a branch to compare with, a change is the commits of this period before the last. */
+/**
+ * If there is no branch point to compare with, the commits of this period before HEAD count as the
+ * change.
+ */
 const changeSeconds = 6 * 3_600
 
-/** From the commit's tree, so that a rebase or a new message keeps the plan. */
+/**
+ * Derives a seed from the commit's tree, so that rewriting the history or the message keeps the
+ * same test plan.
+ */
 export function seedOfCommit(root: string): number {
   const tree = git(root, 'rev-parse', 'HEAD^{tree}')
   return tree === undefined ? 1 : 1 + Number.parseInt(tree.slice(0, 7), 16)

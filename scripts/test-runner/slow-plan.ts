@@ -1,4 +1,6 @@
-// Chooses what CI runs after `npm test`: the core, what covers the change, and a slice of the rest.
+// Chooses the tests that CI runs after `npm test`, within a time budget: the core tests, which
+// always run, then slow tests that cover the changed files, then a seeded sample of the remaining
+// slow tests, called the rotation.
 //   RUNNER-4. The plan depends only on the sources, the seed and the list of changed paths.
 //   RUNNER-5. However much has changed, the rotation keeps a share of the time.
 
@@ -12,7 +14,7 @@ export interface SlowPlan {
   readonly core: readonly TestJob[]
   readonly covering: readonly TestJob[]
   readonly rotation: readonly TestJob[]
-  /** They cover the change too, but did not fit. */
+  /** The jobs that cover the change but did not fit in the budget. */
   readonly coveringLeftOut: readonly TestJob[]
 }
 
@@ -23,11 +25,17 @@ export interface PlanInputs {
   readonly changed: readonly string[]
 }
 
-/** Jobs at a time on two cores. Many quick tests wait for fsyncs or timers, and none minds load. */
+/**
+ * The number of parallel jobs on two cores. Quick tests get more, because many of them wait for
+ * fsyncs or timers and none is sensitive to load.
+ */
 export const plannedLanes = { quick: 3, slow: 2 } as const
-/** Wall time. The rest of five and of 25 minutes is for installing and for slower machines. */
+/**
+ * The wall time to plan for. The limits are 5 and 25 minutes, and the remainder is left for
+ * installation and slower machines.
+ */
 export const budgetSeconds = { quick: 200, slow: 1_020 } as const
-/** Of the time that the core leaves. */
+/** The share of the time left after the core tests that tests covering the change may use. */
 const coveringShare = 2 / 3
 
 export function planSlowTests({ files, durations, seed, changed }: PlanInputs): SlowPlan {
@@ -57,13 +65,19 @@ export function wallSecondsOf(
   return jobs.reduce((sum, job) => sum + job.seconds / (job.isAlone ? 1 : lanes), 0)
 }
 
-/** What a file names, and what lies beside it and is no test: its subject or its support. */
+/**
+ * Whether a test covers a changed path. It covers the prefixes in its `Covers:` line, and all files
+ * under its own folder that are not tests.
+ */
 function covers(file: TestFile, path: string): boolean {
   if (file.covers.some((prefix) => path.startsWith(prefix))) return true
   return path.startsWith(`${dirname(file.path)}/`) && !/\.(test|cluster)\.ts$/.test(path)
 }
 
-/** A job's place depends on no other job, so a new file does not change the rest of a slice. */
+/**
+ * Shuffles jobs by a hash of the seed and their name, so that adding a test file does not reorder
+ * the others.
+ */
 function shuffled(jobs: readonly TestJob[], seed: number): TestJob[] {
   const placeOf = ({ name }: TestJob): number =>
     createHash('sha256').update(`${seed} ${name}`).digest().readUIntBE(0, 6)

@@ -1,4 +1,4 @@
-// The end of a run's output: what was skipped, what failed and how to repeat it, and the sums.
+// Formats the summary of a test run: skipped tests, failures and how to reproduce them, and totals.
 
 import { seconds } from '../steps.ts'
 import { count } from './test-process.ts'
@@ -19,7 +19,7 @@ export function summaryOf({ results, failures }: TestRun, ms: number): string[] 
     '',
     ...new Set(skips),
     ...failures.map(failureText),
-    // As Node's own runner closes, for the programs that read its lines.
+    // These lines imitate Node's own test runner, for tools that parse its totals.
     `# tests ${passed + failed + skipped}`,
     `# pass ${passed}`,
     `# fail ${failed}`,
@@ -30,7 +30,7 @@ export function summaryOf({ results, failures }: TestRun, ms: number): string[] 
   ]
 }
 
-/** Repeats how the failure began, since a CI service may keep only the end of the output. */
+/** Repeats the first lines of a failure, since a CI service may keep only the end of the output. */
 function failureText({ name, again, details }: Failure): string {
   const lines = details.split('\n').filter((text) => text.trim() !== '')
   return [`failed: ${name}`, `    again: ${again}`, ...lines.slice(0, detailLinesMax)].join('\n')

@@ -1,5 +1,5 @@
-// Runs test files in a process group of their own, and says what happened in each.
-// Owns: the processes of tests and their time limits.  Does not: choose files, print.
+// Runs one or more test files in a child process with its own process group and a time limit, and
+// returns the results of each file.
 //   RUNNER-1. A process that takes longer than its limit is ended, with every process it started.
 //   RUNNER-2. A file that neither ran nor skipped a test is a failure: it proved nothing.
 //   RUNNER-3. The text kept of one process is bounded.
@@ -16,13 +16,16 @@ export interface TestProcess {
   readonly env: Readonly<Record<string, string>>
   readonly testMsMax: number
   readonly msMax: number
-  /** Only tests whose name matches; with it, RUNNER-2 holds for the run instead of the file. */
+  /**
+   * Runs only the tests whose name matches. A file may then run no test without failing, as long as
+   * the whole run has one (RUNNER-2).
+   */
   readonly namePattern?: string | undefined
 }
 
 export interface ProcessResult {
   readonly files: readonly FileResult[]
-  /** What the process printed, its end only if it was long. */
+  /** The process's output. If it is long, only the end is kept. */
   readonly output: string
   readonly ms: number
 }
@@ -30,9 +33,9 @@ export interface ProcessResult {
 export interface FileResult {
   readonly path: string
   readonly facts: readonly ReportLine[]
-  /** What is wrong with the file as a whole, if anything is. */
+  /** A failure of the file as a whole, such as a timeout, as opposed to a failed test. */
   readonly problem: string | undefined
-  /** Its share of the process's time. */
+  /** The file's share of the process's duration. */
   readonly ms: number
 }
 
@@ -54,7 +57,7 @@ export async function runTestProcess(what: TestProcess): Promise<ProcessResult> 
     const ms = performance.now() - startedAt
     const reports = byFile(what.paths, readReport(reportFile))
     const weightSum = reports.reduce((sum, { weight }) => sum + weight, 0)
-    // What ended the process is laid to the file that was running, or else to the last.
+    // Attribute a crash or a timeout to the file that was running, or else to the last one.
     const blamed = reports.find(({ hasEnded }) => !hasEnded) ?? reports.at(-1)
     const hasFailure = reports.some(({ facts }) => count(facts, 'fail') > 0)
     const files = reports.map((report): FileResult => {
@@ -83,7 +86,7 @@ export function count(facts: readonly ReportLine[], kind: ReportLine['kind']): n
   return facts.filter((fact) => fact.kind === kind).length
 }
 
-/** Ends what still runs, with all its descendants. */
+/** Kills all running test processes and their descendants. */
 export function stopAll(): void {
   for (const child of running) killGroup(child)
 }
@@ -105,15 +108,15 @@ function nodeArguments(
 interface Ended {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
-  /** Set if it was ended for taking longer than this. */
+  /** The time limit, if the process was killed for exceeding it. */
   readonly overMs: number | undefined
   readonly output: string
 }
 
 function runProcess(args: readonly string[], { env, msMax }: TestProcess): Promise<Ended> {
   return new Promise((resolve, reject) => {
-    // Detached: the file and what it starts form one process group, so that all of it can be ended
-    // (RUNNER-1).
+    // `detached` puts the test and its descendants in one process group, so that they can be killed
+    // together (RUNNER-1).
     const child = spawn(process.execPath, args, {
       cwd: root,
       env: { ...process.env, ...env },
@@ -135,7 +138,7 @@ function runProcess(args: readonly string[], { env, msMax }: TestProcess): Promi
       for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
     }, msMax)
     child.once('error', reject)
-    child.once('exit', () => killGroup(child)) // What a test left behind ends with it.
+    child.once('exit', () => killGroup(child)) // Kill any processes that the test left behind.
     child.once('close', (code, signal) => {
       clearTimeout(limit)
       running.delete(child)
@@ -149,7 +152,7 @@ function killGroup(child: ChildProcess): void {
   try {
     process.kill(-child.pid, 'SIGKILL')
   } catch {
-    // The group is gone already: nothing is left to end.
+    // The process group has already exited.
   }
 }
 
@@ -175,7 +178,7 @@ interface FileReport {
 }
 
 function byFile(paths: readonly string[], facts: readonly ReportLine[]): FileReport[] {
-  // Without a test there is no report at all.
+  // A file without tests writes no report at all, and so has no 'end' line.
   const hasEnded = facts.length === 0 || count(facts, 'end') > 0
   if (paths.length === 1) return paths.map((path) => ({ path, facts, hasEnded, weight: 1 }))
   const rest = [...facts]

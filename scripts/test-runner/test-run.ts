@@ -1,4 +1,5 @@
-// One run of checks and tests: makes their jobs, prints each as it ends, and keeps the results.
+// Tracks one run of static checks and tests. It creates their jobs, prints each job's result as it
+// ends, and collects the results for the summary.
 //   RUNNER-7. Where tools are required, a test that was skipped for lack of one has failed.
 //       micromamba is the exception, since Debian's packages cannot provide it.
 
@@ -11,7 +12,9 @@ import type { ReportLine } from './reporter.ts'
 import { count, type FileResult, hasPassed, runTestProcess } from './test-process.ts'
 
 export interface RunOptions {
-  /** For every test process. A command that repeats a failure sets them too. */
+  /**
+   * Environment variables for every test process. The command to reproduce a failure includes them.
+   */
   readonly env: Readonly<Record<string, string>>
   readonly mayFetch: boolean
   readonly requiresTools: boolean
@@ -21,9 +24,9 @@ export interface RunOptions {
 
 export interface Failure {
   readonly name: string
-  /** The command that repeats it. */
+  /** The command that reproduces the failure. */
   readonly again: string
-  /** What it said. */
+  /** The error output. */
   readonly details: string
 }
 
@@ -32,7 +35,7 @@ const minute = 60_000
 export class TestRun {
   readonly results: FileResult[] = []
   readonly failures: Failure[] = []
-  /** Seconds of what passed whole, by the names of the table of durations. */
+  /** The seconds that each fully passed check or file took, keyed as in durations.json. */
   readonly measured: Record<string, number> = {}
   readonly #options: RunOptions
   #plannedSeconds = 0
@@ -99,7 +102,7 @@ export class TestRun {
   }
 }
 
-/** A test says that it lacks a tool by the reason `needs <tool>: <why>`. */
+/** Lists the tools that skipped tests were missing. Their skip reason is `needs <tool>: <why>`. */
 function missingTools({ facts }: FileResult): string[] {
   return facts.flatMap(
     (fact) => (fact.kind === 'skip' && /^needs ([^:]+):/.exec(fact.reason)?.[1]) || [],

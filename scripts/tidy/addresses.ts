@@ -1,6 +1,5 @@
-// Finds addresses of package registries and download hosts: where a package comes from is the
-// business of the machine that installs it, not of the repository.
-// Owns: what such an address looks like.  Does not: name any.
+// A rule of tidy.test.ts that finds addresses of package registries and download hosts. The
+// repository must not contain any, because the installing machine decides where packages come from.
 
 import type { Finding, TextFile } from './tree.ts'
 
@@ -27,7 +26,7 @@ const rules: readonly AddressRule[] = [
     message: 'a registry belongs into the npm config of the user, not of the project',
   },
   {
-    // In code `registry.…` is a variable; there only whole addresses count.
+    // Bare host names are not searched for in code, where `registry.…` may be a variable.
     pattern: new RegExp(`\\b${firstLabel}(?:-[\\w-]+)?\\.(?:[a-z0-9-]+\\.)+${topLevel}\\b`, 'i'),
     files:
       /\.(?:json|ya?ml|md|sh|toml|service|txt)$|(?:^|\/)(?:run|Dockerfile|Containerfile|\.npmrc)$/,

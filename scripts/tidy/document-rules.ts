@@ -1,5 +1,4 @@
-// Documents that name files of the project have to name files that exist.
-// Owns: finding the names.  Does not: judge prose.
+// A rule of tidy.test.ts: every project file that a document mentions must exist.
 
 import type { Finding, TextFile } from './tree.ts'
 
@@ -8,7 +7,7 @@ const ownFolders =
 const endings = 'ts|mjs|md|proto|txt|json|sh|service|html|css|js'
 const namedPath = new RegExp(`(?<![\\w./-])((?:${ownFolders})/[\\w./-]*\\.(?:${endings}))\\b`, 'g')
 
-/** `exists` answers for a path from the root. */
+/** Finds mentions of missing files. `exists` takes a path from the repository's root. */
 export function checkNamedFiles(file: TextFile, exists: (path: string) => boolean): Finding[] {
   return file.text.split('\n').flatMap((text, i) =>
     [...text.matchAll(namedPath)]

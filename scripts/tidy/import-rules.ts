@@ -5,9 +5,9 @@ import type { Import } from './imports.ts'
 import { type Finding, isProduct, isTestSupport, type Manifest, type SourceFile } from './tree.ts'
 
 interface FolderRule {
-  /** Files, or folders with a `/` at the end, outside the folder itself. */
+  /** The files, or folders with a trailing `/`, that may be imported from outside this folder. */
   readonly mayImport: readonly string[]
-  /** Of those, only types. */
+  /** The entries of `mayImport` from which only types may be imported. */
   readonly typesOnly?: readonly string[]
   /** Whether Node's modules and packages are allowed. */
   readonly outside: boolean
@@ -39,13 +39,15 @@ function engineRule(height: number): FolderRule {
     'proto/field-list.ts',
     'proto/limits.ts',
     'engine/machine/index.ts',
-    // For the threads that send webhooks, which do not load the machine.
+    // The threads that send webhooks import this file directly, to avoid loading the state machine.
     'engine/machine/qualified-name.ts',
   ]
   return { mayImport: [...foundations, ...engineLayers.slice(0, height)], outside: true }
 }
 
-/** Longest prefix wins. STYLE.md section 3 explains the table. */
+/**
+ * The rule of each folder. The longest matching prefix wins. STYLE.md section 3 explains the table.
+ */
 export const importTable: Readonly<Record<string, FolderRule>> = {
   'base/': { mayImport: [], outside: false },
   'raft/core/': { mayImport: ['base/'], outside: false },
@@ -106,7 +108,8 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
 
 const folders = Object.keys(importTable).sort((a, b) => b.length - a.length)
 
-// The SDK ships alone: subpath imports of the root package do not exist where it is installed.
+// These folders may import other folders by relative paths. The SDK has to, because it is installed
+// without the root package and its subpath imports.
 const relativeAcrossFolders = ['sdk/', 'test-cluster/', 'bench/', 'docs/', 'scripts/pages/', '']
 
 export function folderOf(path: string): string {
@@ -114,7 +117,8 @@ export function folderOf(path: string): string {
 }
 
 /**
- * The file that a specifier of ours means, from the root; undefined if it is Node's or a package.
+ * Resolves an import to a path from the repository's root. Returns undefined for npm packages and
+ * Node's own modules.
  */
 export function resolveImport(
   from: string,
@@ -132,7 +136,10 @@ export function resolveImport(
   return specifier
 }
 
-/** The import table, for one file. Tests may reach further, but not by other ways. */
+/**
+ * Checks one file against the import table. Tests may import from any folder, but must still follow
+ * the rules on relative and subpath imports.
+ */
 export function checkImports(file: SourceFile, manifest: Manifest): Finding[] {
   return file.imports.flatMap((statement) => {
     const message = judgeImport(file, statement, manifest)

@@ -1,14 +1,13 @@
-// What a file imports, read from its tokens.
-// Owns: the forms an import can take.  Does not: resolve or judge (import-rules.ts).
+// Extracts a file's imports from its tokens. import-rules.ts resolves and checks them.
 
 import type { Token } from './tokens.ts'
 
 export interface Import {
   readonly specifier: string
   readonly line: number
-  /** `import type` or `export type`: gone when the code runs. */
+  /** Whether this is an `import type` or `export type`, which does not exist at run time. */
   readonly typeOnly: boolean
-  /** `import('…')`. */
+  /** Whether this is an `import('…')` expression. */
   readonly dynamic: boolean
 }
 
@@ -41,8 +40,8 @@ function dynamicImport(tokens: readonly Token[], at: number): Import | undefined
 }
 
 /**
- * `import type { a, b as c } from 'x'`, `export * as d from 'x'`: only these tokens may lie
- * between.
+ * Parses a statement such as `import type { a, b as c } from 'x'` or `export * as d from 'x'`. Any
+ * token before `from` other than a word, brace, comma or star means that it is not an import.
  */
 function fromClause(tokens: readonly Token[], at: number): Import | undefined {
   const typeOnly = tokens[at + 1]?.text === 'type' && tokens[at + 2]?.text !== 'from'

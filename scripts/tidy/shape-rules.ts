@@ -24,7 +24,10 @@ export function checkName({ path }: SourceFile): Finding[] {
   return [{ path, line: 1, message: `'${empty}' says nothing: name what the file owns` }]
 }
 
-/** The lines that the test runner reads say nothing to a person. */
+/**
+ * Checks that a file begins with a comment. The test runner's `Run:` and `Covers:` lines do not
+ * count, because they do not describe the file.
+ */
 export function checkOpening({ path, text, isTest }: SourceFile): Finding[] {
   if (/^(#!.*\n)?\s*\/[/*](?! (Run|Covers):)/.test(text)) return []
   const says = isTest ? 'what it checks, or what its failure means' : 'what it is for'

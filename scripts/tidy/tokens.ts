@@ -1,6 +1,5 @@
-// Splits TypeScript into tokens, so that rules about words never look into comments, strings or
-// patterns. Owns: where a comment, string, template or regular expression ends.  Does not: parse;
-// there is no JSX.
+// Splits TypeScript into tokens, so that style rules can distinguish code from comments, strings
+// and regular expressions (the token kind 'pattern'). It is not a parser, and does not support JSX.
 //   TOKENIZER-1. Every character that is not white space belongs to exactly one token, or to
 //       template text.
 //   TOKENIZER-2. Tokens come in the order of the text.
@@ -9,9 +8,9 @@ export type TokenKind = 'word' | 'number' | 'punctuator' | 'string' | 'template'
 
 export interface Token {
   readonly kind: TokenKind
-  /** As written; of a string, what is between the quotes. */
+  /** The token's source text. For a string, the quotes are left out. */
   readonly text: string
-  /** Counted from 1. */
+  /** The line number, counted from 1. */
   readonly line: number
 }
 
@@ -34,7 +33,7 @@ export function tokenize(text: string): Token[] {
 const wordPattern = /[\p{ID_Start}$_#@][\p{ID_Continue}$\u200c\u200d]*/uy
 const numberPattern = /\d[\w.]*(?:(?<=[eE])[+-]\d+)?/y
 const spacePattern = /\s+/y
-// Only those that a rule needs whole; all others are one character each.
+// Only the operators that a rule needs are kept whole. All others are split into single characters.
 const punctuatorPattern = /=>|\.\.\.|\?\.|\*\*|[^]/uy
 
 function scanOne(scanner: Scanner): void {
@@ -81,7 +80,9 @@ function takeString(scanner: Scanner, quote: string): void {
   take(scanner, 'string', scanner.text.slice(start, end + 1), scanner.text.slice(start + 1, end))
 }
 
-/** From a backtick, or from the `}` that ends an expression, to the next backtick or `${`. */
+/**
+ * Reads template text, from a backtick or an expression's closing `}` to the next backtick or `${`.
+ */
 function takeTemplate(scanner: Scanner): void {
   const { text, position } = scanner
   let end = position + 1

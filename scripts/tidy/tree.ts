@@ -1,5 +1,4 @@
-// The source tree as the style rules see it: each file read and tokenized once.
-// Owns: which files belong to the project.  Does not: judge them.
+// Finds the project's files, and reads and tokenizes each once for the style rules of tidy.test.ts.
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +6,7 @@ import { type Import, parseImports } from './imports.ts'
 import { type Token, tokenize } from './tokens.ts'
 
 export interface TextFile {
-  /** From the root, with `/`. */
+  /** The path from the repository's root, with forward slashes. */
   readonly path: string
   readonly text: string
 }
@@ -16,7 +15,7 @@ export interface SourceFile extends TextFile {
   readonly lines: readonly string[]
   readonly tokens: readonly Token[]
   readonly imports: readonly Import[]
-  /** Tests, and what only tests load. */
+  /** Whether this is a `.test.ts` or `.cluster.ts` file. */
   readonly isTest: boolean
 }
 
@@ -82,7 +81,9 @@ export function isTest(path: string): boolean {
   return /\.(test|cluster)\.ts$/.test(path)
 }
 
-/** Fixtures, models and generators. Product code never imports them. */
+/**
+ * Whether a file is a fixture, model or generator for tests, which product code must not import.
+ */
 export function isTestSupport(path: string): boolean {
   return path.includes('/testing/')
 }

@@ -1,5 +1,5 @@
-// The bans of STYLE.md that oxlint has no rule for. Those in the table look at tokens, so never
-// into comments or strings.
+// Checks for the constructs that STYLE.md bans and oxlint has no rule for. The entries of `bans`
+// match tokens, so they ignore comments and strings.
 
 import type { Token } from './tokens.ts'
 import { type Finding, isProduct, type SourceFile } from './tree.ts'
@@ -14,7 +14,7 @@ interface Ban {
 const isPure = ({ path, isTest }: SourceFile): boolean =>
   !isTest && /^(raft\/core|engine\/machine)\//.test(path)
 
-// Left to the engine's approximation by the language, so two versions of Node may differ.
+// JavaScript lets engines approximate these functions, so two versions of Node.js may disagree.
 const inexactMath = /^(pow|expm?1?|log(2|10|1p)?|a?sinh?|a?cosh?|a?tanh?|atan2|cbrt|hypot)$/
 const drawingWords = /^(random(Bytes|Int|UUID|FillSync|Fill)|getRandomValues|webcrypto)$/
 
@@ -51,7 +51,8 @@ const bans: readonly Ban[] = [
     found: (text) => drawingWords.test(text(0)),
   },
   {
-    // unicorn/no-useless-spread would also refuse `[...set]`, the copy to loop over while deleting.
+    // The lint rule unicorn/no-useless-spread is not used for this, because it also refuses
+    // `[...set]`, which we need for deleting from a set while looping over it.
     why: 'before an object literal hides misspelt keys from the compiler; write the members out',
     holdsIn: () => true,
     found: (text) => text(0) === '...' && text(1) === '{',
@@ -75,7 +76,7 @@ export function checkWords(file: SourceFile): Finding[] {
   return findings
 }
 
-/** The engine joins a namespace and an id in one place. */
+/** Checks that the engine joins a namespace and an id only through qualified-name.ts. */
 export function checkJoinedNames({ path, lines }: SourceFile): Finding[] {
   const home = 'engine/machine/qualified-name.ts'
   if (!path.startsWith('engine/') || !isProduct(path) || path === home) return []
