@@ -217,7 +217,7 @@ test('health reports each check, and sets the exit code', async () => {
     '!!  replicas  shard 1 on node 2 is more than 10000 entries behind',
     '!!  nodes     node 3 is down',
     '!!  nodes     node 1: its disk is slow',
-    '?   versions  not known of node 3; of the others, ' +
+    '?   versions  unknown for node 3; on the others, ' +
       'an upgrade is under way: 1.0 on node 1; 1.1 on node 2',
     '!!  clocks    node 2 (b) is -2000 ms off: check its time synchronization',
     '!!  clocks    shard 1 is 1m30s late',
@@ -295,7 +295,7 @@ test('health names nothing destructive, and speaks only for nodes that answer', 
   }
   const alone = await healthWith((nodeId) => nodeId === 1, { clusterVersion: '0.5.0' })
   assert.match(alone, /majority +the metadata group and 16 shards have none: start node 2, 3, or/)
-  assert.match(alone, /^\? +disks +not known of node 2, 3;/m)
+  assert.match(alone, /^\? +disks +unknown for node 2, 3;/m)
   assert.match(alone, /^!! +versions +node 3 runs 0.1.0, but the cluster uses 0.5.0/m)
   const quarantined = 'node 2 has quarantined damaged files'
   const starting = await healthWith(() => true, { warnings: [quarantined] })

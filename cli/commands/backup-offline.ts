@@ -73,7 +73,8 @@ export async function openSource(options: SourceOptions) {
   }
   const location = /^[a-z\d]+:\/\//i.test(given) ? given : resolve(given)
   const problem = tools.locationProblem(location)
-  if (problem !== undefined) throw new UsageError(`--location ${problem}`, 'it is none', problem)
+  if (problem !== undefined)
+    throw new UsageError(`--location ${problem}`, 'it is not a valid backup location', problem)
   const s3 = config?.backup.s3 ?? { addressing: 'path' }
   const { identity } = options
   const identities = identity === undefined ? undefined : tools.readIdentities(identity)

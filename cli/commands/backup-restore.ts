@@ -133,7 +133,7 @@ function printOutlook(outlook: Outlook, { expireOverdue }: RestoreOptions): void
 
 /** Asks the user whether to continue, and throws unless the answer is yes. EOF counts as no. */
 async function confirm(): Promise<void> {
-  process.stdout.write('Restore so? [y/N] ')
+  process.stdout.write('Continue with this restore? [y/N] ')
   const lines = createInterface({ input: process.stdin })
   const answer = await lines[Symbol.asyncIterator]().next()
   lines.close()

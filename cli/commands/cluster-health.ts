@@ -97,7 +97,7 @@ function linesOf(checks: readonly Check[]): readonly string[] {
     ]
     if (lines.length > 0) return lines
     if (unknown.length === 0) return [`ok  ${about.padEnd(9)} ${summary}`]
-    return [`?   ${about.padEnd(9)} not known of node ${idsOf(unknown)}; of the others, ${summary}`]
+    return [`?   ${about.padEnd(9)} unknown for node ${idsOf(unknown)}; on the others, ${summary}`]
   })
 }
 

@@ -153,7 +153,7 @@ async function showGroup({ call, show, out, namespace }: Session, taskId: string
   const own = task?.parent?.after.length ? null : task?.awaited
   if (!own && !task?.started) {
     const why = `it is ${enumName('TASK_STATE_', task?.state)} and has no children`
-    throw new UsageError(`task ${taskId} is no group`, why, 'show it with "task get"')
+    throw new UsageError(`task ${taskId} is not a group`, why, 'show it with "task get"')
   }
   await show(groupKind, task)
   if (!out.isTable) return

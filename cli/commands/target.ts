@@ -85,7 +85,7 @@ function connectionLimitOf(given: string | undefined) {
   const [, auto, count] = /^(auto:)?([1-9]\d{0,8})$/.exec(given) ?? []
   if (count !== undefined) return { adaptive: auto !== undefined, maxPerNode: Number(count) }
   throw new UsageError(
-    `--connections: "${given}" is no limit`,
+    `--connections: "${given}" is not a valid limit`,
     'the option takes a number above 0, or auto with an optional ceiling',
     'write it as 200, auto or auto:500',
   )

@@ -163,7 +163,7 @@ function webhookOf(http: HttpTarget, id: string, options: ImportOptions, notes: 
   const { uri: url, httpMethod: method, body } = http
   const parsed = URL.parse(url)
   if (parsed === null || !/^https?:$/.test(parsed.protocol))
-    refuse('its uri is no HTTP URL', 'correct it')
+    refuse('its uri is not an HTTP URL', 'correct it')
   if (parsed.username || parsed.password) {
     refuse(
       'its uri has a user name or password',

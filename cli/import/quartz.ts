@@ -160,7 +160,7 @@ function catchupOf(given: Trigger, notes: string[]): Json {
       ? (names[written + 1] ?? '')
       : written.toUpperCase().replaceAll(/^MISFIRE_INSTRUCTION|_/g, '')
   if (!names.includes(name))
-    refuse(`${shown(written)} is no misfire instruction for it`, 'correct it')
+    refuse(`${shown(written)} is not a misfire instruction for this type of trigger`, 'correct it')
   if (name === 'IGNOREMISFIREPOLICY') {
     return {
       mode: 'CATCHUP_MODE_ALL',

@@ -117,7 +117,7 @@ const remedies: Readonly<Record<string, string>> = {
 const groupRemedies: Readonly<Record<string, string>> = {
   NO_GROUP: 'make one with "group create", or add --lease-token while the task runs',
   SEALED: 'put them into a new group; give --seal only with the last children',
-  STILL_FAILING: '"dlq redrive --parent ID" retries a group; "task run ID" goes on without it',
+  STILL_FAILING: '"dlq redrive --parent ID" retries the children; "task run ID" ignores them',
   STILL_NEEDED: 'see what is left with "group get"; "task cancel --parent ID" stops the children',
 }
 

@@ -22,7 +22,7 @@ export async function join(out: Output, options: MachineOptions, given: string):
   const token = decodeJoinToken(text)
   if (token === undefined) {
     const why = 'it was not copied whole, or is not from "schedd init" or "schedd join-token"'
-    throw new UsageError('that is no join token', why, 'copy it again')
+    throw new UsageError('that is not a valid join token', why, 'copy it again')
   }
   const files = new MachineFiles(options.directory)
   files.prepare()

@@ -29,7 +29,7 @@ export const nodeCountOf = ({ nodes = '1' }: MachineOptions): number =>
 
 export function integerOf(text: string, flag: string, max: number): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text)
-  throw new UsageError(`${flag}: "${text}" is not possible`, `it must be 1 to ${max}`, 'correct it')
+  throw new UsageError(`${flag}: "${text}" is not valid`, `it must be 1 to ${max}`, 'correct it')
 }
 
 export function firstPlace(options: MachineOptions, address: string): Place {
@@ -37,11 +37,7 @@ export function firstPlace(options: MachineOptions, address: string): Place {
   const isName = /^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(address)
   if ((isIP(address) === 0 && !isName) || ['0.0.0.0', '::'].includes(address)) {
     const why = 'it must be the one address or name at which others reach this machine'
-    throw new UsageError(
-      `--address: "${address}" is not possible`,
-      why,
-      'give the port with --port',
-    )
+    throw new UsageError(`--address: "${address}" is not valid`, why, 'give the port with --port')
   }
   const first = integerOf(port, '--port', 65_533 - portStep * (nodeCountOf(options) - 1))
   const at = (offset: number): string => addressOf(address, first + offset)

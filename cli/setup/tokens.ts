@@ -19,7 +19,7 @@ export function printToken(
   const lifeMs = parseDuration(expiresIn, '--expires-in')
   if (lifeMs <= 0 || lifeMs > joinTokenMsMax) {
     const why = 'a token opens the whole cluster, so it lasts more than 0s and at most 24h'
-    throw new UsageError(`--expires-in: ${expiresIn} is not possible`, why, 'correct it')
+    throw new UsageError(`--expires-in: ${expiresIn} is out of range`, why, 'correct it')
   }
   const files = new MachineFiles(directory)
   const config = files.config(1)

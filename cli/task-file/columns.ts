@@ -173,8 +173,8 @@ export class Columns {
     if (this.others === 'ignore') return { type: 'ignored' }
     if (this.others === 'payload') return { type: 'payload', name, as: 'text' }
     throw new UsageError(
-      `"${name}" is no option or field of a task`,
-      'the first line of CSV names the columns, and nothing is left out unasked',
+      `"${name}" is not an option or field of a task`,
+      'the first line of CSV names the columns, and unknown columns are not ignored by default',
       'rename it as in "task create --help", or add --other-columns payload, or ignore',
     )
   }

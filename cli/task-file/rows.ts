@@ -150,7 +150,8 @@ async function* csvRows(
     yield records.flatMap(({ line, values, fault }): Row[] => {
       if (columns !== undefined) return [fault ? { line, fault } : csvRow(line, columns, values)]
       if (separatorLine.test(values.join(delimiter))) return []
-      if (fault) throw new UsageError(`line ${line} is no header`, fault, 'correct the file')
+      if (fault)
+        throw new UsageError(`line ${line} is not a valid header`, fault, 'correct the file')
       columns = values.map((name) => name.trim())
       onHeader(columns.filter((name) => name !== ''))
       return []

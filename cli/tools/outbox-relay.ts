@@ -82,7 +82,7 @@ async function urlOf(options: RelayOptions, log: Log): Promise<string | undefine
   const parsed = URL.parse(url.replace('@/', '@localhost/'))
   if (parsed === null || !/^postgres(ql)?(\+\w+)?:$/.test(parsed.protocol)) {
     throw new UsageError(
-      `${database ? '--database' : (databaseFile ?? 'DATABASE_URL')} is no URL of PostgreSQL`,
+      `${database ? '--database' : (databaseFile ?? 'DATABASE_URL')} is not a PostgreSQL URL`,
       'it begins with postgres://, and "/", "?" or "#" in its password is percent-encoded',
       'write for example postgres://shop@localhost:5432/shop',
     )

@@ -134,7 +134,7 @@ test('a node that started unrestored is restored alone', { timeout: 300_000 }, a
   const restore = (configPath: string, answer: string) =>
     schedctlWith(t, answer, ['backup', 'restore', '-d', location, '-c', configPath, '--confirm'])
   const declined = await restore(first.configPath, 'n\n')
-  assert.match(declined.text, /overdue: +\d[^]*may repeat: \d[^]*Restore so/)
+  assert.match(declined.text, /overdue: +\d[^]*may repeat: \d[^]*Continue with this restore/)
   assert.ok(declined.code !== 0 && !declined.text.includes('restored for cluster'), declined.text)
   assert.equal((await restore(first.configPath, 'y\n')).code, 0)
 

@@ -109,7 +109,7 @@ const checks: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
 
   'a fault of the header or of an option is told once, before any task': async ({ run }) => {
     for (const [header, options, message] of [
-      ['id,prority', '--worker a', /"prority" is no option/],
+      ['id,prority', '--worker a', /"prority" is not an option/],
       ['id,priority', '--in 1h', /needs a target/],
       ['id,priority', '--worker a --in soon', /^error: --in: /m],
     ] as const) {
