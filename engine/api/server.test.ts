@@ -1,5 +1,5 @@
-// If this breaks: a method is not wired into the server, or is wired around access control or
-// the burst pace.
+// Checks that every API method is registered with the server, and that none bypasses access control
+// or the pacing of bursts.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -67,7 +67,8 @@ test('every method needs a key, and answers an empty or a huge request properly'
       const isServed = /^(OK|INVALID_ARGUMENT|NOT_FOUND|FAILED_PRECONDITION)$/.test(withKey ?? '')
       if (without !== 'UNAUTHENTICATED' || !isServed) wrong.push(`${path}: ${without}, ${withKey}`)
     }
-    // PROTO-9: only the check before decoding refuses these; no service counts them.
+    // Only the check before decoding rejects these oversized lists, since no service counts their
+    // entries (PROTO-9).
     const queues = Array.from({ length: apiLimits.listEntriesMax + 1 }, () => 'q')
     const types = queues.map(() => 'EVENT_TYPE_TASK_CREATED' as const)
     for (const [path, bytes] of [

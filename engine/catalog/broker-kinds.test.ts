@@ -1,5 +1,5 @@
-// If this broke: a connection is accepted that can never be opened, or one leads elsewhere than it
-// says.
+// Tests parsing broker addresses. A failure means that an unusable connection is accepted, or that
+// one leads to the wrong address.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

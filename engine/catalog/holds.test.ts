@@ -1,4 +1,5 @@
-// If this breaks: what an operator has paused is sent, or stays paused for ever.
+// Tests which tasks a pause holds back. A failure means that paused tasks are sent, or stay paused
+// forever.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -89,7 +90,7 @@ test('a paused cluster holds everything back, until its end or until it is resum
   assert.equal(holds.clusterResumedMs, endMs)
   pauseCluster(store, 0, 0)
   assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [true, 0])
-  // By a node whose clock is ahead.
+  // The cluster is resumed by a node whose clock is ahead.
   const resumedMs = clock.wallMs() + 60_000
   pauseCluster(store, 0, resumedMs)
   assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [false, resumedMs])

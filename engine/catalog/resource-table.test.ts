@@ -1,5 +1,6 @@
-// If this broke: two deployments that apply at the same time overwrite each other, a repeated
-// request makes a second queue, or replicas of the directory differ (RESOURCE-1–RESOURCE-3).
+// Tests the replicated table of resources. A failure means that concurrent deployments overwrite
+// each other, a retry creates a second queue, or the metadata group's replicas diverge
+// (RESOURCE-1–RESOURCE-3).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -91,7 +92,7 @@ test('each kind has its limit, and so have all values together', () => {
   const over = { kind: 'namespace', key: 'one', expected: 'absent', value: bytes('') } as const
   const refused = table.apply(set([over]))
   assert.equal(!refused.ok && refused.limit, 'namespacesMax')
-  // One goes and one comes in the same set: the count stays.
+  // Deleting one resource and adding another in the same set leaves the count unchanged.
   const gone = { kind: 'namespace', key: 'n0', expected: 'any', value: undefined } as const
   assert.equal(table.apply(set([gone, over])).ok, true)
   const large = new Uint8Array(resourceLimits.valueBytesMax + 1)

@@ -1,5 +1,5 @@
-// If this breaks: a request goes astray while a leader changes, is sent in rings, or is done twice
-// because it was not the same request any more.
+// Tests routing calls to shard leaders. A failure means that a request is lost during a leader
+// change, is forwarded in a loop, or is altered between tries and so takes effect twice.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -110,7 +110,7 @@ test('what may be tried again is, until the deadline; a refusal is final', async
 })
 
 test('a write that may have been done is unknown, whatever later tries were told', async () => {
-  // If this breaks, a client takes a task for refused that fires later (simulation, seed 1015).
+  // Otherwise a client would consider a task rejected that runs later (simulation, seed 1015).
   const lost = new SchedulerError('OUTCOME_UNKNOWN', 'lost')
   const none = new SchedulerError('NO_LEADER', 'none')
   const { router, clock } = routerTo((_, count) => (count === 1 ? lost : none))
@@ -118,7 +118,8 @@ test('a write that may have been done is unknown, whatever later tries were told
   const read = { tasks: [], schedules: [], stale: false }
   const { router: reader, clock: other } = routerTo((_, count) => (count === 1 ? lost : none))
   await assert.rejects(reader.call(shard, 'read', read, other.monotonicMs() + 14), none)
-  // What the shard's leader refused was not done before either: it would know its own answer.
+  // A rejection by the leader is definite, because it would remember an earlier try that had
+  // succeeded.
   const ended = new SchedulerError('TASK_ENDED', 'over')
   const { router: refused, clock: third } = routerTo((_, count) => (count === 1 ? lost : ended))
   await assert.rejects(refused.call(shard, 'write', write, third.monotonicMs() + 1_000), ended)
@@ -145,7 +146,8 @@ test('nodes that point at each other are not asked in a ring', async () => {
     () => 'answered',
     (error: SchedulerError) => error.code,
   )
-  // Hints are followed without a wait only a few times: this many turns would be hundreds of calls.
+  // Only a few hints are followed without a pause. Without that limit, these turns would make
+  // hundreds of calls.
   for (let turn = 0; turn < 50; turn += 1) await Promise.resolve()
   assert.ok(asked.length <= 5, `asked ${asked.length} times at once`)
   assert.equal(await ended, 'NOT_LEADER')
@@ -259,7 +261,7 @@ test('a disk that fails under a question is no answer to it', async (t) => {
 })
 
 test('an order is under way while somebody may grant it, and not between two tries', async () => {
-  // If this breaks, a shard without a leader keeps a node from saying that it obeys a pause.
+  // Otherwise a shard without a leader would keep a node from confirming a pause.
   const sizes: number[] = []
   const { router, asked, clock } = routerTo((_, count) => {
     sizes.push(router.orders.size)

@@ -1,5 +1,5 @@
-// If a test in here breaks: a receiver that hangs takes the executor from all others, or one that
-// is well again stays blocked.
+// Tests the circuit breakers and per-host limits. A failure means that a hanging receiver occupies
+// the whole executor, or that a recovered one stays blocked.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -13,7 +13,7 @@ function breakers(): CircuitBreakers {
   return new CircuitBreakers({ concurrency, perHostMax })
 }
 
-/** Lets through all that there is room for, up to `max`. */
+/** Acquires as many permits as the host allows, up to `max`. */
 function fill(all: CircuitBreakers, host: string, nowMs: number, max = Infinity): HostPermit[] {
   const passes: HostPermit[] = []
   while (passes.length < max) {
@@ -57,7 +57,7 @@ test('one that answers fast soon has all there is; one that is slow never (LIMIT
         all.leave(defined(underWay.shift()).pass, 'ANSWERED', nowMs)
       }
       const room = concurrency - underWay.length
-      // A receiver works on as many as it has connections.
+      // The receiver processes one request per connection at a time.
       for (const pass of fill(all, 'h', nowMs, room)) {
         const before = underWay.at(-perHostMax)?.endMs ?? nowMs
         underWay.push({ pass, endMs: Math.max(nowMs, before) + latencyMs })
@@ -106,7 +106,7 @@ test('three attempts that hung open the breaker, and a probe costs at most half 
   for (const pass of hung) all.leave(pass, 'SILENT', 30_000)
   const { untilMs } = defined(all.waitAt('h', 30_000))
   assert.equal(untilMs, 60_100, 'as long as the last one took, and the pause')
-  // What was under way when it opened is no new reason.
+  // An attempt that was in flight when the breaker opened does not count as a new failure.
   all.leave(defined(all.enter('h', untilMs)), 'SILENT', untilMs + 10_000)
   assert.equal(defined(all.waitAt('h', untilMs + 10_000)).untilMs, untilMs + 20_200)
 })

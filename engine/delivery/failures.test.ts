@@ -24,7 +24,7 @@ test('of several addresses the first one is the reason', () => {
   })
 })
 
-// If it broke, a certificate that is about to be renewed would end its tasks for good.
+// Otherwise, tasks would fail permanently because of a certificate that is about to be renewed.
 test('certificates fail for now, and are named', () => {
   for (const code of [
     'CERT_HAS_EXPIRED',

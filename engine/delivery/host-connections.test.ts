@@ -1,5 +1,6 @@
-// If this breaks, a slow receiver stays behind a limit that it could exceed, an overloaded one gets
-// ever more requests, or one host's raised limit takes the node from the others.
+// Tests the adaptive limit on connections to a host. A failure means that a slow receiver is
+// limited needlessly, an overloaded one gets ever more requests, or one host takes all of a node's
+// capacity.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this broke: the breaker of a responsive host would open, or that of a dead one stay closed.
+// Tests how attempts are attributed to hosts and classified for the circuit breaker. A failure
+// means that it opens for a responsive host, or stays closed for a dead one.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

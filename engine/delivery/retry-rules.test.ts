@@ -1,4 +1,5 @@
-// If this breaks: a task is repeated that its owner wanted to end, or given up that was to go on.
+// Tests a task's retry rules. A failure means that a task is retried when it should fail, or the
+// reverse.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

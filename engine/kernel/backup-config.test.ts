@@ -1,5 +1,5 @@
-// If this breaks: a mistake in the backup settings shows only when a backup is needed, or its
-// message repeats a secret.
+// Tests the validation of backup settings. A failure means that a mistake surfaces only when a
+// backup is needed, or that its error message reveals a secret.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a node starts with settings that its operator did not mean, or refuses to start
-// without saying which line of the file to mend.
+// Tests the node's configuration. A failure means that a node starts with unintended settings, or
+// refuses to start without saying which setting to fix.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { stringify } from 'yaml'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { ConfigError, loadConfig, type NodeConfig, parseConfig } from './config.ts'
 
-/** The least that a configuration has to say, as fresh objects. */
+/** Returns a fresh minimal configuration. */
 function least(): Record<string, Record<string, unknown>> {
   return {
     node: { id: 1, dataDirectory: '/var/lib/schedd' },
@@ -37,7 +37,7 @@ function problemsOf(value: unknown): readonly string[] {
   return []
 }
 
-/** The least, with one setting changed. */
+/** Returns the minimal configuration with one setting changed. */
 function withSetting(path: string, value: unknown): unknown {
   const config = least()
   const names = path.split('.')
@@ -60,7 +60,10 @@ test('a minimal configuration is enough; the rest has its defaults', () => {
   assert.ok(Object.isFrozen(config))
 })
 
-/** Setting, the last allowed values, the first that are not, what the error tells to do. */
+/**
+ * Each row has a setting, its extreme valid values, the nearest invalid ones, and the expected
+ * advice.
+ */
 const bounds: readonly (readonly [string, readonly unknown[], readonly unknown[], RegExp])[] = [
   ['node.id', [1], [0, 8_192, 1.5, '1', Number.NaN], /at least 1|at most 8191|number|int/],
   ['node.dataDirectory', ['d'], ['', 7], /at least 1|string/],

@@ -1,5 +1,6 @@
-// If this breaks: a change that was made is told as one that never was, and whoever trusts that
-// does not undo it. (Found by the simulation: a queue stayed paused whose pause was "refused".)
+// Checks that an error after a write does not claim that nothing changed, because the caller would
+// then not undo the change. The simulation found a queue that stayed paused after its pause had
+// been "refused".
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
-// If this breaks: replicas of a shard disagree, or a task is lost, doubled or early.
-// A leader that never restarts and a replica that restarts at any moment apply the same random
-// entries, with flushes, loads and leader's questions in between that differ.
+// Applies the same random entries to a leader that never restarts and to a replica that restarts at
+// random, with different flushes, loads and queries in between. A failure means that replicas
+// diverge, or that a task is lost, duplicated or started early.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -30,7 +30,7 @@ test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, O
   })
 })
 
-// ---- what no entry may break
+// ---- Invariants that must hold after every entry.
 
 test('one terminal result, growing tokens, never early (TASK-1, LEASE-2, ATTEMPT-1, ATTEMPT-2)', () => {
   const met = new Set<string>()
@@ -41,7 +41,7 @@ test('one terminal result, growing tokens, never early (TASK-1, LEASE-2, ATTEMPT
       for (const task of world.seen.values()) met.add(task.endReason)
     })
   })
-  // The draw reaches every refusal and every end, or it proves less than it says.
+  // The random commands must reach every rejection and end reason, or the test has gaps.
   assert.deepEqual([...met].sort(), everyEnd)
 })
 
@@ -95,7 +95,7 @@ function checkEntry(world: World, entry: Entry): void {
   world.seen = now
 }
 
-/** CALLBACK-1: what ended since the last entry, and was to be told, is told. */
+/** Checks that each task that has just ended has triggered its callbacks (CALLBACK-1). */
 function checkCallbacks(world: World, now: ReadonlyMap<string, TaskRecord>): void {
   for (const [key, task] of now) {
     const before = world.seen.get(key)
@@ -111,7 +111,7 @@ function checkCallbacks(world: World, now: ReadonlyMap<string, TaskRecord>): voi
   }
 }
 
-/** TASK-1: an end is immutable, and stays readable as long as promised. */
+/** Checks that a final state never changes and stays readable for its retention (TASK-1). */
 function checkFate(
   world: World,
   entry: Entry,
@@ -127,13 +127,13 @@ function checkFate(
         (command.type === 'CreateTask' && command.replaces === true)
       return removes && command.key === before.key && isOk(entry, position)
     })
-    // A backfill runs what did not run.
+    // A backfill may replace an occurrence that never ran.
     const neverRan =
       before.state === 'SKIPPED' ||
       ((before.state === 'EXPIRED' || before.endReason === 'REPLACED') && before.attemptCount === 0)
     const isBackfill = neverRan && task?.origin?.run?.source === 'BACKFILL'
     if (deleted || isBackfill) return
-    // An entry may have ended it and removed it; then its retention was that short.
+    // With a very short retention, one entry can both end and delete a task.
     if (!hasEnded(before)) assert.ok(machine.clockMs > 0)
     else {
       const { retentionMs, extra } = before.definition
@@ -153,7 +153,7 @@ function checkFate(
     assert.deepEqual(task, same, 'TASK-1: a terminal result is immutable')
   }
   assert.ok(task.version >= before.version)
-  // An attempt counts from its grant, and no more when it turns out that nothing was sent.
+  // An attempt is counted when it is granted, and uncounted if it turns out that nothing was sent.
   assert.ok(task.attemptCount >= before.attemptCount - (before.lease === undefined ? 0 : 1))
   assert.ok(task.attemptCount >= before.attempts.length)
   if (task.attempts.length === limits.attemptsKeptMax) return
@@ -181,7 +181,7 @@ function isOk(entry: Entry, position: number): boolean {
 function checkAttempts(world: World, task: TaskRecord): void {
   const token = task.lease?.token ?? task.attempts.at(-1)?.token ?? 0
   const last = world.lastTokens.get(task.number) ?? 0
-  // Without a lease the last one may have left no trace: it was never used.
+  // If the task has no lease, its last one may have been released unused, which leaves no record.
   assert.ok(token >= last || task.lease === undefined, 'LEASE-2: tokens grow')
   world.lastTokens.set(task.number, Math.max(token, last))
   const before = world.seen.get(task.key)
@@ -203,7 +203,7 @@ function checkResults(world: World, entry: Entry): void {
   }
 }
 
-/** LEASE-4: what counted is recorded under the very lease that the result named. */
+/** Checks that an accepted result is recorded under the lease that it named (LEASE-4). */
 function checkResult(world: World, sessionId: number, result: AttemptResult): void {
   const before = [...world.seen.values()].find((task) => task.number === result.task)
   const task = before === undefined ? undefined : world.leader.machine.readTask(before.key)
@@ -215,7 +215,7 @@ function checkResult(world: World, sessionId: number, result: AttemptResult): vo
     return
   }
   if (result.outcome === 'NOT_SENT' || result.outcome === 'SNOOZED') {
-    // On record only where it was the last, because the policy allows no other.
+    // An unsent attempt is recorded only if the policy allows no further one.
     assert.ok(recorded === undefined || hasEnded(task), 'what was not sent is no attempt')
     return
   }
@@ -223,7 +223,7 @@ function checkResult(world: World, sessionId: number, result: AttemptResult): vo
   assert.equal(recorded?.sessionId, sessionId, 'LEASE-4: only its session reports')
 }
 
-/** ATTEMPT-1: what was granted was due by the clock of that moment. */
+/** Checks that every granted task was due by the shard's clock at the grant (ATTEMPT-1). */
 function checkGrants(world: World, entry: Entry): void {
   const { machine } = world.leader
   const index = machine.appliedIndex

@@ -1,5 +1,5 @@
-// If this breaks: the scheduler behaves otherwise than the scenario files say, in words.
-// `REWRITE=1` writes what happens now into the files; then read the difference.
+// Runs the scenario files against the state machine and compares the output with what they expect.
+// `REWRITE=1` writes the current output into the files; review the diff afterwards.
 
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -21,7 +21,9 @@ for (const name of readdirSync(folder)
   })
 }
 
-/** Blocks are apart by an empty line: what is said, `----`, what comes of it. */
+/**
+ * Runs a scenario. Empty lines separate its blocks, and each block has input, `----` and output.
+ */
 function play(text: string): string {
   const player = new ScenarioPlayer()
   const blocks = text.trimEnd().split(/\n\n+/)

@@ -1,5 +1,5 @@
-// If this breaks: two replicas differ in what an entry has touched, and their digests are equal:
-// nobody is told (I12).
+// Checks that the state hash covers every record that an entry touches. Otherwise, replicas could
+// diverge unnoticed.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -37,7 +37,7 @@ const setup: CommandBatch = {
   ],
 }
 
-/** One replica's records after the same entries; some of them may have rotted. */
+/** Builds a replica from a fixed list of entries. `rot` can corrupt the records that it reads. */
 function replica(rot: Partial<RecordReader> = {}): Machine {
   const records = new MemoryRecords()
   const first = createMachine({ records, meta: records.meta })

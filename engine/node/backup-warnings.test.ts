@@ -1,4 +1,5 @@
-// If this breaks: a configuration passes its check, though its backups fail or can not be restored.
+// Tests the warnings about backup settings. A failure means that a configuration passes its check
+// although its backups would fail or could not be restored.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a backup that is damaged or half there passes for one, or what is made of it
-// forgets, or gives out again what the old cluster gave out.
+// Tests writing and restoring backups. A failure means that a damaged or partial backup is
+// accepted, or that the restored cluster loses data or reuses numbers that the old cluster issued.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -42,7 +42,7 @@ const plain = { writer: 'n', recipients: [], wrote: async () => {} }
 const packr = new Packr({ useRecords: false })
 const halfIndexed = { format: 3, backfill: { belowNumber: 9, afterKey: 'a/b' } } as const
 
-/** A store with a directory and two shards, at some index. */
+/** Creates a store with the metadata group and two shards. */
 async function sourceOf(t: TestContext): Promise<StateStore> {
   const store = await openStateStore(temporaryDirectory(t))
   t.after(() => store.close())

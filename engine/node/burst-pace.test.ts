@@ -1,5 +1,5 @@
-// If this breaks: a burst keeps clients waiting, drains in small batches, or stops for one shard;
-// or of many shards that have tasks waiting, the same ones always get the free slots.
+// Tests how a node paces its grants during a burst. A failure means that clients are kept waiting,
+// batches are too small, one shard stalls the others, or the same shards always get the free slots.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a leader with a wrong clock makes all its tasks late and nobody is told, or a
-// node with a right one gives way to those that are wrong.
+// Tests how a node judges its clock against its peers'. A failure means that a leader with a wrong
+// clock silently delays its tasks, or that a node with a correct clock yields to wrong ones.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -8,7 +8,7 @@ import type { Clock } from '#base/clock'
 import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { ClockHealth, clockOffsetMsMax, clockRestMs } from './clock-health.ts'
 
-/** Node 1, whose wall clock can be set, among peers whose clocks show what they are told to. */
+/** Node 1 and its peers, with wall clocks that the test sets. */
 class Fixture {
   monotonicMs = 1_000_000
   private wallAheadMs = 0
@@ -30,7 +30,7 @@ class Fixture {
     this.wallAheadMs += ms
   }
 
-  /** The peers from node 2 on answer a ping: so far are their clocks ahead of the truth. */
+  /** Simulates ping replies from nodes 2, 3 and so on, whose clocks are ahead by these amounts. */
   hear(aheads: readonly number[], roundTripMs = 1): void {
     for (const [i, aheadMs] of aheads.entries()) {
       const receivedMs = this.monotonicMs

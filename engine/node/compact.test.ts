@@ -1,5 +1,5 @@
-// If this breaks: an operator is told that the log was let go of while the state is not on disk, or
-// while the disk still has all of it.
+// Tests log compaction on request. A failure means that it reports success before the state is on
+// disk, or without having freed the log's space.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

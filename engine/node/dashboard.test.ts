@@ -1,4 +1,5 @@
-// If this breaks: the dashboard is a white page, is slow to load, or runs what others send it.
+// Tests how a node serves the dashboard. A failure means that the page is blank, loads slowly, or
+// can run injected scripts.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -22,7 +23,7 @@ const budgetBytes = 144 * 1_024
 test('one script, one style sheet and an icon load nothing but the YAML reader', async () => {
   assert.deepEqual(named.toSorted(), ['/ui/icon.svg', '/ui/main.js', '/ui/style.css'])
   assert.doesNotMatch((await read('/ui/style.css')).body.toString(), /@import|url\(/)
-  // It is loaded on demand, by the page that applies files.
+  // The YAML reader is loaded on demand by the page that applies files.
   const imports = (await read('/ui/main.js')).body.toString().match(/\bimport ?[({*][^)]*/g)
   assert.deepEqual(imports, ['import("/ui/resource-file.js"'])
   assert.doesNotMatch((await read('/ui/resource-file.js')).body.toString(), /\bimport ?[({*]/)

@@ -1,5 +1,5 @@
-// If this breaks: a leader with a slow disk makes everybody wait, or leaderships go to and fro
-// between disks that are all the same (PITFALL-26).
+// Tests the detection of slow disks. A failure means that a leader with a slow disk delays
+// everyone, or that leadership bounces between equally slow disks (PITFALL-26).
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -9,7 +9,7 @@ import { DiskHealth, restMsMax, restMsMin, slowMsMin, windowMs } from './disk-he
 
 const slowWriteMs = 300
 
-/** A disk whose writes take what they are told to, on a clock that only they move. */
+/** A disk whose write time the test sets, on a virtual clock. */
 class HandDisk {
   nowMs = 1_000_000
   tookMs = 0
@@ -51,7 +51,10 @@ class HandDisk {
       .catch(() => {})
   }
 
-  /** Is asked as often as a node asks; says whether the disk was slow at any time. */
+  /**
+   * Lets time pass while polling as often as a node does. Returns whether the disk ever counted as
+   * slow.
+   */
   rest(ms: number): boolean {
     let wasSlow = false
     for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; this.nowMs += 100) {
@@ -65,7 +68,7 @@ class HandDisk {
     assert.equal(this.health.isSlow(), true)
   }
 
-  /** How long it counts as slow from now on. */
+  /** Returns how much longer the disk counts as slow. */
   restMs(): number {
     const fromMs = this.nowMs
     while (this.health.isSlow()) this.nowMs += 100

@@ -1,4 +1,5 @@
-// If this breaks: half requests fill a node's port up, or an open dashboard holds up its end.
+// Tests how the HTTP port closes connections. A failure means that incomplete requests can exhaust
+// the port, or that an open dashboard delays shutdown.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

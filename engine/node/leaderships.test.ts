@@ -14,7 +14,10 @@ interface Told {
   readonly role?: 'candidate'
 }
 
-/** Which groups campaign; the directory is group 0, each has a log of ten entries. */
+/**
+ * Returns the Raft groups that campaign. Number 0 is the metadata group, and each log has ten
+ * entries.
+ */
 function campaigns(raftGroups: readonly Told[]): readonly number[] {
   const campaigning: number[] = []
   const replicas = raftGroups.map(({ applied = 10, isLeader, isOnlyVoter, role }, id) => ({

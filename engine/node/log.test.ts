@@ -1,5 +1,5 @@
-// If this breaks: whoever does not read a node's log holds the node up, or eats its memory, or
-// nobody hears that lines are missing (PITFALL-27).
+// Tests logging to a reader that stops reading. A failure means that the node blocks, runs out of
+// memory, or drops lines without reporting it (PITFALL-27).
 
 import assert from 'node:assert/strict'
 import { Writable } from 'node:stream'
@@ -20,7 +20,7 @@ const config = parseConfig(
   'test',
 )
 
-/** A reader that takes nothing until it is told to. */
+/** A pipe that accepts nothing until the test releases it. */
 class HeldPipe extends Writable {
   readonly lines: { readonly event?: string; readonly at?: number; readonly lines?: number }[] = []
   isHeld = true
@@ -47,7 +47,7 @@ function start(): { readonly pipe: HeldPipe; readonly log: NodeLog } {
 }
 
 const text = 'x'.repeat(100_000)
-/** Twice as much as may wait. */
+/** Enough lines to fill the buffer twice. */
 const lineCount = Math.ceil((2 * logBufferBytesMax) / text.length)
 
 test('unread lines beyond the bound are dropped, counted and reported later', async () => {

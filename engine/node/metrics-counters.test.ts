@@ -1,5 +1,5 @@
-// If this breaks: the sum over all nodes counts a task twice or not at all, or a tenant with many
-// queues makes /metrics grow without bound.
+// Tests the task counters. A failure means that their sum over all nodes counts a task twice or not
+// at all, or that many queues make /metrics grow without bound.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a node that is cut off says nothing and stays in the load balancer, or every
-// election raises a warning.
+// Tests how a node reports outages. A failure means that a partitioned node stays silent and in the
+// load balancer, or that every election raises a warning.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -32,7 +32,7 @@ function watched() {
     emit: (event) => void events.push(event),
   })
   let nowMs = 0
-  /** The events of this span of time. */
+  /** Advances the time and returns the events that occurred. */
   const pass = (ms: number): OutageEvent[] => {
     for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 500) watch.look(nowMs)
     return events.splice(0)
@@ -66,7 +66,7 @@ test('a lost peer is told with its address and error, again later, and when it i
 test('a node gives up serving when most shards are out of reach, and not for one', () => {
   const { watch, down, pass } = watched()
   const ofLeaders = (ms: number) => pass(ms).filter(({ type }) => type.startsWith('leaders'))
-  // It still takes itself for the leader of the idle shard 2.
+  // The node still believes that it leads the idle shard 2.
   down.add(4).add(5)
   assert.deepEqual(ofLeaders(noticedMs), [{ type: 'leadersLost', groups: [2], seconds: 3 }])
   assert.ok(watch.hasMajority)

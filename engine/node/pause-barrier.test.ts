@@ -1,4 +1,4 @@
-// If this breaks: "paused" is answered while attempts are about to begin.
+// Checks that a node does not confirm a pause while attempts are still about to start.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -6,7 +6,7 @@ import { nextTurn } from '#engine/testing/solo-raft-group'
 import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { type BarrierNode, pauseBarrier } from './pause-barrier.ts'
 
-/** Many turns: whatever could come has come. */
+/** Waits for enough turns of the event loop that all pending work has run. */
 async function turns(): Promise<void> {
   for (let i = 0; i < 200; i += 1) await nextTurn()
 }
@@ -44,7 +44,7 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered bef
   await turns()
   assert.equal(done.length, 5)
   orders.delete(order)
-  // Newer ones do not matter.
+  // Requests for tasks that were made after the pause do not delay the barrier.
   orders.add({})
   await ordered
 

@@ -1,5 +1,6 @@
-// If this broke: a node would throw away a replica that has come back to it, or begin a group with
-// so few members that it takes itself for a majority.
+// Tests how a node starts and discards replicas. A failure means that it discards a replica that
+// was moved back to it, or bootstraps a Raft group with so few members that it forms a false
+// majority.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -35,7 +36,10 @@ const logOf = (raftGroup: RaftGroupId): RecoveredRaftGroup => ({
   entries: [],
 })
 
-/** The replicas of node 3, over a real state store; what it starts and ends is written down. */
+/**
+ * Opens node 3's replica manager on a real state store, and records which replicas it starts and
+ * stops.
+ */
 async function open(t: TestContext) {
   const store = await temporaryStore(t)
   const records = new MemberRecords(store)
@@ -84,7 +88,7 @@ test('TOPOLOGY-9: a stale topology does not discard a replica that came back', a
   await records.begin(shard, 2, noMembership)
   recovered.set(shard, logOf(shard))
 
-  // The node starts again. Its directory is still where the shard had been moved away.
+  // The node restarts with stale metadata from the time when the shard had been moved away.
   await follow(stateOf([[1, 2]]))
   tick()
   assert.deepEqual([ended, records.find(shard)?.state], [[], 'live'])
@@ -97,7 +101,7 @@ test('TOPOLOGY-9: a stale topology does not discard a replica that came back', a
     'as the member that it was',
   )
 
-  // Now it is moved away again, and the directory is known to be new.
+  // The shard is moved away again, and this time the metadata is confirmed to be current.
   await follow(stateOf([[1, 2]], { members }))
   confirm()
   await until(() => {

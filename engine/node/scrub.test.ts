@@ -1,4 +1,5 @@
-// Rot that nobody reads is found within a day, and a node that is well is left alone.
+// Checks that the scrub finds corruption in unread data within a day, and leaves a healthy node
+// running.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,7 +15,7 @@ import { Scrubber } from './scrub.ts'
 const hourMs = 60 * 60 * 1000
 
 test('a flipped bit in a table ends the node at the next scrub, and not before', async (t) => {
-  // If this breaks, damage waits until the other replicas are gone, and then it is the truth.
+  // Otherwise, the damage could go unnoticed until this replica is the only copy.
   const directory = mkdtempSync(join(tmpdir(), 'schedd-scrub-'))
   t.after(() => rmSync(directory, { recursive: true, force: true }))
   const state = join(directory, 'state')
@@ -81,7 +82,7 @@ test('reported damage stops the node soon, but not before it is recorded', async
   clock.pass(1_000)
   tick()
   assert.equal(scrubs, 1)
-  // Told while it reads: it may have passed that place already.
+  // Damage is reported during a scrub, which may already have passed the damaged place.
   scrubber.hasten()
   await nextTurn()
   clock.pass(5_000)

@@ -1,4 +1,5 @@
-// If this breaks: whoever resumes a cluster sends all that has waited for hours in one moment.
+// Tests the slow start after a pause. A failure means that resuming a cluster sends hours of
+// backlog at once.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -10,10 +11,11 @@ test('behind a pause attempts begin slowly, twice as many each second, then as t
   let resumedMs = 0
   const rate = new SlowStart(clock, () => resumedMs)
   assert.equal(rate.room(clock.monotonicMs()), Infinity)
-  // What began before the pause is not made up for: nothing would start for many seconds.
+  // Attempts from before the pause must not count against the rate, or nothing would start for many
+  // seconds.
   for (let i = 0; i < 100_000; i += 1) rate.started()
   resumedMs = clock.wallMs()
-  /** Starts what it may, every 10 ms of a second. */
+  /** Simulates one second, starting as many attempts as allowed every 10 ms. */
   const second = (): number => {
     let started = 0
     for (let i = 0; i < 100; i += 1) {

@@ -1,4 +1,5 @@
-// If this breaks: a backup whose checksums are right passes, though no node could run on it.
+// Tests the verification of a backup's contents. A failure means that a backup with correct
+// checksums passes although no node could run from it.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

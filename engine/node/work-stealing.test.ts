@@ -1,5 +1,5 @@
-// A leader without a free slot, and another node that has some. If a test in here breaks: what is
-// due waits though somebody could run it, or two run it, or one under a lease that it has lost.
+// Tests work stealing between a leader without free slots and a node that has some. A failure means
+// that a due task waits needlessly, runs on both nodes, or runs under a lost lease.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -67,7 +67,7 @@ interface Started {
   readonly done: (report: AttemptReport) => void
 }
 
-/** Keeps what it is given until a test ends it. */
+/** An executor whose attempts stay in flight until the test ends them. */
 class HeldExecutor implements Executor {
   readonly started: Started[] = []
   inFlight = 0
@@ -95,19 +95,19 @@ class HeldExecutor implements Executor {
 }
 
 interface Fixture extends SoloShard {
-  /** Of the leader's node, which has no room unless a test gives it some. */
+  /** The leader's own executor. It has no free slots unless a test adds some. */
   readonly own: HeldExecutor
   readonly elsewhere: HeldExecutor
   readonly taker: WorkStealer
   readonly executor: NodeExecutor
   readonly session: ExecutorSession
-  /** Takes the answers on their way: what it returns false for is lost. */
+  /** Intercepts each answer. Returning false drops the answer. */
   onAnswer: (answer: unknown) => boolean
-  /** Results that the leader refuses, since it has too much to do. */
+  /** How many results the leader rejects as overloaded. */
   refusals: number
   /** How many of the next reports the network loses. */
   losses: number
-  /** Orders that came to the leader. */
+  /** The requests for tasks that reached the leader. */
   readonly orders: unknown[]
   /** The other node has tasks of its own waiting. */
   isBusy: boolean
@@ -396,7 +396,7 @@ test('what this node found without a run while it led is not begun any more (STE
   await createTasks(fixture, ['a'])
   let leads = true
   fixture.onAnswer = () => {
-    // As its own scheduler do, with the lease that they find.
+    // Release the task's current lease, as the node's own scheduler would.
     const { number, lease } = task('a')
     if (leads) session.releaseLease(number, lease?.token ?? 0)
     leads = false
@@ -476,7 +476,8 @@ test('an order that nobody waits for is not granted anything (STEAL-2)', async (
 })
 
 /**
- * A source whose scheduler a test does. An order becomes the number of its tasks, or its refusal.
+ * Creates the leader's side of work stealing, with the test as its scheduler. Each request yields
+ * its number of tasks, or its error.
  */
 function sourceOf(
   { handle, replica, clock }: SoloShard,

@@ -1,4 +1,5 @@
-// If this breaks: an operator looks for a slow disk where there is none, or at the wrong node.
+// Tests the statistics of disk write times. A failure means that a healthy disk or the wrong node
+// is reported as slow.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
-// If this breaks: a schedule runs on a holiday, or does not run on the day after it; or times that
-// are counted from the end of a run are not.
-// The naive model lists all times of a plain cron rule by their days and moves them one by one.
+// Compares calendars with a naive model, which lists a cron rule's times and moves them one by one.
+// A failure means that a schedule runs on a holiday or misses the day after, or that intervals from
+// the end of a run are wrong.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -48,7 +48,7 @@ function has({ days, annualDays, weekdays }: PlainCalendar, dayMillis: number): 
   return days.includes(text) || annualDays.includes(text.slice(5)) || weekdays.includes(weekday)
 }
 
-/** Each listed time, where it goes; one by one. */
+/** Applies the calendars to each listed time separately. */
 function naive(listed: readonly number[], uses: readonly CalendarUse[]): number[] {
   const of = (mode: CalendarUse['mode']): PlainCalendar[] =>
     uses.filter((use) => use.mode === mode).map(({ calendar }) => calendar)
@@ -153,7 +153,7 @@ test('times after a run are counted from its end, and from the anchor before the
   assert.equal(evaluator.next(from), undefined)
   assert.equal(evaluator.nextAfterEnd(0, from), from + hourMs)
   assert.equal(evaluator.nextAfterEnd(from + 5_000, from + 1_000), from + 5_000 + hourMs)
-  // The time that an old end leads to is past: the next one in its steps.
+  // The time computed from this old end has passed, so the next multiple of the interval is used.
   assert.equal(evaluator.nextAfterEnd(from, from + 3 * hourMs), from + 4 * hourMs)
   const closed = { mode: 'EXCLUDE' as const, calendar: { ...noDays, days: ['2026-01-01'] } }
   const held = compileSpec({ ...plain, intervals: [every], calendars: [closed] }, 's')

@@ -1,4 +1,4 @@
-// If this breaks, a schedule's page says in words that it runs at other times than it does.
+// Checks that the English description of a cron expression names the times at which it really runs.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -65,7 +65,7 @@ function isDayOf(words: string, date: Date): boolean {
   })
 }
 
-/** The same for words about times of day. */
+/** Interprets a description of times of day, without the code under test. */
 function timesOf(words: string): (second: number) => boolean {
   const secondOf = (clock: string): number =>
     clock.split(':').reduce((sum, part, at) => sum + Number(part) * 60 ** (2 - at), 0)

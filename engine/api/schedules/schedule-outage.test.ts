@@ -1,6 +1,7 @@
-// If this breaks: after a long outage a shard is busy for minutes, gives up on what was missed, or
-// keeps no account of it. Real services, machine and LevelDB, and the leader's scheduler, on a
-// clock that the tests move; how long it took is told, not judged.
+// Tests catching up after a long outage. A failure means that a shard is busy for minutes, or that
+// missed occurrences are neither run nor recorded. The tests use the real services, state machine,
+// LevelDB and leader's scheduler with a manual clock. They print their duration but do not assert
+// on it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -47,7 +48,7 @@ test('a million missed: the newest ten thousand run, the others are on record', 
     stats.skipped.map(({ reason }) => reason),
     ['SKIP_REASON_CATCHUP_LIMIT'],
   )
-  // Nobody else was forgotten, and it goes on.
+  // The other schedule was not starved, and this one keeps running.
   assert.equal(await running(fixture, 'other'), 1)
   await fixture.pass(1_000)
   assert.equal(Number((await get(fixture)).stats.runCount), 10_062)
@@ -77,7 +78,7 @@ test('a million missed by two hundred: one run stands for all of each', async (t
 
 test('times that hide behind exclusions hold up nobody, and are looked for again', async (t) => {
   const { fixture, startMs } = await start(t)
-  // Every second of two days is excluded; its next time lies behind all of them.
+  // Every second of the days 1 to 28 is excluded, so the search must pass all of them.
   const hidden = { cron: ['* * * * * *'], excludeCron: ['* * * 1-28 * *'], timeZone: 'UTC' }
   const asked = make(fixture, { scheduleId: 'hidden', spec: hidden })
   const refused = await asked.then(
@@ -96,7 +97,7 @@ test('times that hide behind exclusions hold up nobody, and are looked for again
 
 test('a search for the next time that gives up says so, and goes on', async (t) => {
   const { fixture, startMs } = await start(t)
-  // A first time that is found, and a second one behind 125 years of exclusions.
+  // The first time is easy to find, but the second comes after 125 years of exclusions.
   const spec = {
     cron: [...Array<string>(15).fill('0 0 * * *'), '0 7 * * *'],
     times: [at(startMs + minuteMs)],

@@ -1,5 +1,5 @@
-// If this breaks: a search or a count of schedules misses some, shows what has changed as it was,
-// or differs from reading all of them.
+// Tests searching and counting schedules. A failure means that the results are incomplete, stale,
+// or different from a full scan.
 // Run: slow
 // Covers: engine/api/schedules engine/shard/query
 

@@ -1,6 +1,6 @@
-// If this breaks: a client is told otherwise of its schedules than what becomes of them.
-// Real services, router, machine and LevelDB, and the leader's scheduler about schedules, on a
-// clock that the tests move.
+// Tests the schedule service. A failure means that its answers do not match what the schedules do.
+// The tests use the real services, router, state machine and LevelDB, with a manual clock. They
+// also run the leader's planning of schedules.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -83,7 +83,7 @@ test('an update loses nothing that was due, and changes what comes after (S-15, 
   const { fixture, startMs } = await start(t)
   await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   await fixture.pass(minuteMs)
-  // The leader has not seen this one yet.
+  // An occurrence becomes due that the leader has not processed yet.
   fixture.shard.clock.pass(minuteMs)
   const hourly = { cron: ['0 * * * *'] }
   const changed = await fixture.schedules<{ schedule: Told }>('UpdateSchedule', {
@@ -116,7 +116,7 @@ test('one that is over can be changed, and its creation repeated', async (t) => 
   await fixture.pass(minuteMs)
   await fixture.run((await get(fixture)).runningTaskIds[0] as string, 'SUCCEEDED')
   assert.equal((await get(fixture)).state, 'SCHEDULE_STATE_COMPLETED')
-  // The answer to the first was lost, and its time has come meanwhile.
+  // The client retries after a lost answer, and the schedule's only time has passed by now.
   assert.equal((await make(fixture, once, { requestId: 'r1' })).existing, true)
   assert.equal((await make(fixture, once, { allowExisting: true })).existing, true)
   const change = (fields: object): Promise<{ schedule: Told }> =>
@@ -239,7 +239,7 @@ test('a schedule of the first format goes on, and takes policies when it is chan
 })
 
 test('what a template leaves unset comes from its queue, as for tasks; its own wins', async (t) => {
-  // If this breaks, the runs of a schedule are tried and kept otherwise than their queue says.
+  // A schedule's runs must inherit their retry policy and retention from the queue.
   const { fixture } = await start(t)
   const inherited = {
     retryPolicy: { maxAttempts: 4, minBackoff: { seconds: '2' } },
@@ -274,7 +274,7 @@ test('what a template leaves unset comes from its queue, as for tasks; its own w
     Number(schedule.nextRunTime?.seconds) * 1_000 + (schedule.nextRunTime?.nanos ?? 0) / 1e6
   assert.ok(runMs > nominalMs && runMs < nominalMs + 3_000, 'the jitter of the queue holds')
 
-  // What the queue says now counts from the next change of the schedule on.
+  // The queue's new settings take effect at the schedule's next update.
   const update = { queue: { queueId: 'mail', startDeadline: { seconds: '60' } } }
   await fixture.ask('QueueService/UpdateQueue', {
     ...update,

@@ -1,5 +1,5 @@
-// If this breaks: customers are billed seven times a year without a word, or sound schedules are
-// warned of until nobody reads warnings.
+// Tests the warnings about schedules that skip months. A failure means that a monthly bill could
+// silently go out only seven times a year, or that valid schedules cause needless warnings.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

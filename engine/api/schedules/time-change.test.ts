@@ -1,5 +1,5 @@
-// If this breaks, a change of a schedule's zone, expression, calendar or start time charges a
-// customer twice in a month, or not at all, and nobody is told.
+// Tests changing a schedule's time zone, expression, calendar or start time. A failure means that a
+// monthly charge could run twice or not at all, without a warning.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
-// If this broke: a secret would be shown to others than who made it, or not even to them; a
-// rotation would cut off receivers that have the old one.
+// Tests the secret service. A failure means that a secret is shown to someone other than its
+// creator, is not shown to its creator, or that a rotation cuts off receivers that still use the
+// old one.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

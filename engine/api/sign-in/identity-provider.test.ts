@@ -1,5 +1,6 @@
-// The habits of real providers, played by a stand-in for `fetch`. If this breaks: nobody can sign
-// in with Google or Entra ID, or a stranger gets the roles of somebody's address.
+// Tests sign-in against a fake `fetch` that imitates the quirks of real providers. A failure means
+// that users cannot sign in with Google or Entra ID, or that a stranger gets the roles of someone's
+// email address.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: half of a dashboard session, an altered one or an ended one opens the cluster.
+// Tests dashboard sessions, whose credential has two halves. A failure means that one half alone, a
+// tampered session or an expired one grants access.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

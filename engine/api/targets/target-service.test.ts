@@ -1,5 +1,5 @@
-// If this broke: a receiver that is gone for good is asked for ever, or one that was enabled again
-// stays silent, or one gone resource silences the whole host.
+// Tests disabling and enabling webhook targets. A failure means that a receiver that is permanently
+// gone is called forever, a re-enabled one is not called, or one dead URL disables its whole host.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: who looks over all namespaces sees none, or some things twice, or not in order.
-// Real services, router, machine and LevelDB.
+// Tests lists across all namespaces, with the real services, router, state machine and LevelDB. A
+// failure means that items are missing, duplicated or out of order.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

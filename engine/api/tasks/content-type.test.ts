@@ -1,4 +1,5 @@
-// If this breaks: receivers and workers get JSON as if it were bytes, or the other way round.
+// Tests how a payload's content type is inferred. A failure means that receivers and workers get
+// JSON labelled as bytes, or the reverse.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

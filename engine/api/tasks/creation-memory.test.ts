@@ -1,5 +1,5 @@
-// If this breaks: a task or schedule that was deleted is made again by a late try of the request
-// that made it: it runs a second time, even one that is to run at most once (seed 500020).
+// Checks that a late retry of a create request does not recreate a deleted task or schedule.
+// Otherwise even an at-most-once task could run twice (found with seed 500020).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -29,7 +29,7 @@ test('TASK-4: a late try of a creation does not bring back a deleted task', asyn
   const late = await create(fixture, 'r1')
   assert.deepEqual([late.task.taskId, late.existing], ['a', true])
   assert.equal(await taskCount(fixture), 0)
-  // Over a restart, too; and while it had not run when it was deleted.
+  // This also holds after a restart, and for a task that was deleted before it ran.
   const later = await fixture.restart({ flush: true })
   assert.ok((await create(later, 'r1')).existing)
   assert.ok(!(await create(later, 'r2')).existing, 'another request makes another task')
@@ -50,7 +50,7 @@ test('TASK-4: nor a deleted schedule', async (t) => {
   await fixture.ask('ScheduleService/DeleteSchedule', { scheduleId: 's' })
   const late = await make('r1')
   assert.deepEqual([late.schedule.scheduleId, late.existing], ['s', true])
-  // An update that makes what is not there would, as well.
+  // An update with allowMissing could recreate the schedule in the same way.
   const update = { schedule, allowMissing: true, requestId: 'r3' }
   assert.ok(!(await make('r2')).existing)
   await fixture.pass(11 * minuteMs)

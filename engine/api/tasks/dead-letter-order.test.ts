@@ -1,4 +1,5 @@
-// If this breaks: a page of dead letters misses one, or shows one twice.
+// Tests merging the shards' dead letters into pages. A failure means that a dead letter is missing
+// or listed twice.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -54,7 +55,9 @@ function drawShard(prng: Prng): TaskRecord[] {
   return tasks.sort((a, b) => b.endedAtMs - a.endedAtMs || a.number - b.number)
 }
 
-/** What a shard answers: every third task does not match, and only so many are looked at. */
+/**
+ * Simulates a shard's answer. Every third task does not match the filter, and the scan is limited.
+ */
 function part(
   tasks: readonly TaskRecord[],
   from: DeadCursor | undefined,

@@ -1,5 +1,5 @@
-// If this breaks: one request, repeated after a lost answer, is carried out twice: once by the task
-// that held the dedupe key, once by a second one.
+// Tests retries of a create request that has a dedupe key. A failure means that the request takes
+// effect twice: first on the task that held the key, and then as a new task.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -34,19 +34,19 @@ for (const path of ['/replaced', '/debounced', '/returned']) {
     const id = first.task?.taskId ?? ''
     const changed = await create(fixture, 'r2', path)
     assert.deepEqual([changed.task?.taskId, changed.existing], [id, true])
-    // Its answer is lost; the holder runs and ends, and the key is free.
+    // The answer is lost. The task that holds the key then finishes, which frees the key.
     await fixture.run(id, 'SUCCEEDED')
     const again = await create(fixture, 'r2', path)
     assert.deepEqual([again.task?.taskId, again.existing], [id, true])
     assert.equal(await taskCount(fixture), 1)
-    // Over a restart, too.
+    // This also holds after a restart.
     const later = await fixture.restart({ flush: true })
     assert.equal((await create(later, 'r2', path)).task?.taskId, id)
-    // Another request is another task.
+    // A different request creates a new task.
     const other = await create(later, 'r3', path)
     assert.notEqual(other.task?.taskId, id)
     assert.equal(await taskCount(later), 2)
-    // And is found again, while the one that it is known by is gone.
+    // A retry still finds the new task after the earlier one has been deleted.
     await later.pass(25 * hourMs)
     assert.equal((await create(later, 'r3', path)).task?.taskId, other.task?.taskId)
   })

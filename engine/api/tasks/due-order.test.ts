@@ -1,4 +1,5 @@
-// If this breaks: a list of what comes next misses a task, shows one twice, or in a wrong order.
+// Tests listing tasks by due time across shards. A failure means that tasks are missing, duplicated
+// or out of order.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -45,7 +46,9 @@ function drawShard(prng: Prng): TaskRecord[] {
   return dues.sort((a, b) => a - b).map((dueMs, i) => waitingTask(i + 1, dueMs))
 }
 
-/** What a shard answers: every third task does not match, and only so many are looked at. */
+/**
+ * Simulates a shard's answer. Every third task does not match the filter, and the scan is limited.
+ */
 function partOf(
   tasks: readonly TaskRecord[],
   { shard, from, limit }: { shard: number; from: Position | undefined; limit: number },

@@ -1,5 +1,6 @@
-// If this breaks: a group of failures mixes causes or selects other tasks than it counts
-// (FAILURE-1), or one new URL sends refunds to the invoice endpoint.
+// Tests grouping dead letters by cause. A failure means that causes are mixed, a cause's filter
+// selects other tasks than were counted (FAILURE-1), or one new URL redirects tasks of different
+// endpoints, such as refunds and invoices.
 // Run: slow
 // Covers: engine/api/tasks engine/shard/query
 

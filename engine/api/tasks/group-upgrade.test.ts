@@ -1,4 +1,4 @@
-// If this breaks: a group or a digest enters the log while a node of 0.5.0 may have to apply it.
+// Checks that no group or digest enters the log while a node of version 0.5.0 may have to apply it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this broke: a task is accepted whose message no broker can ever take, or one that gives orders
-// to the broker itself.
+// Tests the validation of broker targets. A failure means that a task is accepted whose message can
+// never be published, or would act as a command to the broker itself.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a list with the newest tasks first misses one, shows one twice, or never ends.
+// Tests listing tasks newest first across shards. A failure means that tasks are missing or
+// duplicated, or that paging never ends.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

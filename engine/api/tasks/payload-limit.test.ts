@@ -1,5 +1,5 @@
-// If this breaks: what an operator allows is refused, or tasks can not be changed any more on nodes
-// that allow less than the one that took them in.
+// Tests the configurable payload limit. A failure means that an allowed payload is rejected, or
+// that a task cannot be updated through a node with a lower limit than the node that accepted it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

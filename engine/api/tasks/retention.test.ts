@@ -1,4 +1,5 @@
-// If this breaks: what has ended is gone before it may be, or stays for ever; dead letters first.
+// Tests the retention of finished tasks, especially dead letters. A failure means that they are
+// deleted too early or never.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -29,7 +30,7 @@ async function create(fixture: ScheduleFixture, taskId: string, more: object = {
 const get = async (fixture: ScheduleFixture, taskId: string): Promise<Told> =>
   (await fixture.ask<{ task: Told }>('TaskService/GetTask', { taskId })).task
 
-/** For how many days what has ended is kept. */
+/** Returns for how many days the finished task is kept. */
 async function keptDays(fixture: ScheduleFixture, taskId: string): Promise<number> {
   const { endTime, expireTime } = await get(fixture, taskId)
   return (Number(expireTime?.seconds) - Number(endTime?.seconds)) / 86_400

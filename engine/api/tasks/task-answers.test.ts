@@ -1,5 +1,5 @@
-// If this breaks: an answer about a task misleads: it waits for what cannot come, finds nothing
-// without saying why, or a new payload is sent under the type of the old one.
+// Tests cases in which the API could mislead: waiting for a state that can no longer come, finding
+// nothing without saying why, and sending a new payload with the old content type.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

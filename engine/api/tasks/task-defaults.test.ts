@@ -1,5 +1,6 @@
-// If this broke: a task has other retries than its queue says, goes into a queue that nobody made,
-// or is refused although its namespace makes queues on use.
+// Tests the defaults that a task inherits. A failure means that it ignores its queue's retry
+// policy, enters a queue that does not exist, or is rejected although its namespace creates queues
+// on first use.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a client's mistake becomes a task that can never run, or a right task is refused.
+// Tests the validation of tasks. A failure means that a task that can never run is accepted, or
+// that a valid one is rejected.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -20,7 +21,7 @@ const nowMs = 1_800_000_000_000
 const url = 'https://example.com/hook'
 const codec = apiCodec('Task')
 
-/** A task as the server sees it: through the bytes of a request, with the defaults of the wire. */
+/** Encodes and decodes a task, so that it has the protobuf defaults that the server would see. */
 function asReceived(task: object): WireTask {
   const whole = { target: { webhook: { url } }, ...task }
   return codec.decode(codec.encode(whole))
@@ -41,7 +42,7 @@ function accepted(task: object): TaskDefinition {
   return definition
 }
 
-/** Refused for this one field, with a word about it. */
+/** Asserts that exactly this field is rejected, with a description. */
 function refused(task: WireTask, field: string): void {
   const { violations } = check(task)
   const fields = violations.map((violation) => violation.field)

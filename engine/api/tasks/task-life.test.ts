@@ -1,7 +1,6 @@
-// If this breaks: what a client does with a task's life answers something else than what happened:
-// a task that was run is not due, a dead letter is lost, a waiter waits for ever.
-// The services, the router, the shard's machine and LevelDB are real; one node holds the shard, and
-// the test is its executor.
+// Tests the calls that act on an existing task. A failure means that "run now" does not make a task
+// due, a dead letter is lost, or a wait never returns. The services, router, state machine and
+// LevelDB are real. One node holds the shard, and the test acts as its executor.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -42,7 +41,7 @@ async function apply({ shard }: TaskFixture, ...commands: Command[]): Promise<re
   return answer.outcomes
 }
 
-/** The shard's clock comes to now, and the test's session takes what is due. */
+/** Advances the shard's clock to now, and leases the tasks to the test's session. */
 async function grant(fixture: TaskFixture, ...ids: string[]): Promise<void> {
   const { clock } = fixture.shard
   const keys = ids.map((id) => `default/${id}`)
@@ -168,7 +167,7 @@ test('dead letters: newest first over pages, read, redriven as they are or chang
   assert.deepEqual(redriven.labels, { team: 'blue', a: 'b' })
   assert.equal(redriven.triggerSource, 'TRIGGER_SOURCE_REDRIVE')
   assert.equal((await listed({})).includes('dead-0'), false)
-  // It fails again: it is a dead letter again, once, and nothing is left of its first end.
+  // After a second failure the task is listed once, with nothing left of its first failure.
   shard.clock.pass(5)
   await grant(fixture, 'dead-0')
   await report(fixture, 'dead-0')
@@ -256,7 +255,7 @@ test('a callback carries the JSON of the event, the same bytes each time', async
   assert.equal(Buffer.from(task.result.data, 'base64').toString(), 'out')
   assert.equal(task.result.httpStatus, 201)
   assert.equal(Buffer.from(basic.payload).includes(Buffer.from('in').toString('base64')), false)
-  // From disk as from memory.
+  // The task must read the same from disk as from memory.
   await fixture.shard.replica.flush()
   const again = await get(fixture, full.taskId)
   assert.deepEqual(Buffer.from(again.payload), Buffer.from(full.payload))

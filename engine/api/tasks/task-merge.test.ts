@@ -1,4 +1,4 @@
-// If this breaks: an update changes what it did not name, or silently leaves what it named.
+// Checks that an update changes exactly the fields in its mask.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -47,7 +47,7 @@ const current = definitionFrom({
   },
 })
 
-/** The current task as an update reads it: from its record, through the public form. */
+/** Converts a definition to the public form, as an update does when it reads the current task. */
 function asRead(definition: TaskDefinition): object {
   const record: TaskRecord = {
     key: 'default/a',
@@ -89,7 +89,9 @@ function violationsOf(changes: object, mask: readonly string[] = []): readonly s
   return []
 }
 
-/** Both without the spec's bytes, whose order of maps is not ours. */
+/**
+ * Decodes the spec for comparison, because the order of map entries in its bytes is unspecified.
+ */
 function plain(definition: TaskDefinition): object {
   return { ...definition, spec: decodeSpec(definition.spec) }
 }

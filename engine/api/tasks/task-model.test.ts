@@ -1,7 +1,7 @@
-// If this breaks: some order of calls, attempts, times and crashes makes the service answer other
-// than its documentation says.
-// The real services, router, machine and LevelDB on virtual time, against a naive model; the node
-// crashes in between and starts from its log. TASK_CASES=500 runs longer, TASK_SEED=n other ones.
+// Compares the task service with a naive model through random calls, attempts, time steps and
+// crashes. A failure means that the service contradicts its documentation. The services, router,
+// state machine and LevelDB are real and run on virtual time. Set TASK_CASES=500 to run longer, or
+// TASK_SEED=n for other cases.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -18,7 +18,7 @@ const actionsPerCase = 120
 const ids = ['a', 'b', 'c', 'd', 'ab', 'abc'] as const
 const queues = ['default', 'mail'] as const
 const states = ['PENDING', 'READY', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED']
-/** Longer than all the small steps of time in a case. */
+/** This timeout exceeds the sum of all small time steps in a case. */
 const attemptTimeoutS = 1_800
 const sessionId = 7
 
@@ -38,9 +38,9 @@ interface World {
   readonly prng: Prng
   readonly model: TaskModel
   fixture: ScheduleFixture
-  /** Etags that were read, and how the task stood in the model then. */
+  /** The etags that were read, each with the task's revision in the model at that time. */
   readonly etags: Map<string, { readonly etag: string; readonly revision: number }>
-  /** Leases that are over; what is reported under them counts for nothing. */
+  /** Leases that have ended. Results that are reported under them must be ignored. */
   readonly oldLeases: { readonly task: number; readonly token: number }[]
 }
 
@@ -48,14 +48,14 @@ function time(ms: number): object {
   return { seconds: String(Math.floor(ms / 1_000)), nanos: (ms % 1_000) * 1_000_000 }
 }
 
-/** The code of the refusal; undefined: it was done. */
+/** Returns the error code, or undefined if the call succeeded. */
 async function call(world: World, method: string, request: object): Promise<Refusal> {
   try {
     await world.fixture.ask(`TaskService/${method}`, { namespace: 'default', ...request })
     return undefined
   } catch (error) {
     if (!(error instanceof SchedulerError)) throw error
-    // What is not valid is a mistake of the test.
+    // An invalid request is a bug in the test.
     if (error.code === 'INVALID_ARGUMENT') throw error
     return error.code
   }
@@ -152,7 +152,7 @@ async function remove(w: World, id: string): Promise<void> {
   const force = w.prng.chance({ numerator: 3, denominator: 10 })
   if (force) noteLease(w, id)
   await same(w, 'DeleteTask', { taskId: id, force }, w.model.delete(id, force))
-  // Etags of a task that is gone mean nothing to the next one of its name.
+  // A deleted task's etag does not apply to a new task with the same id.
   if (!w.model.tasks.has(id)) w.etags.delete(id)
 }
 
@@ -179,7 +179,7 @@ function noteLease(w: World, id: string): void {
   }
 }
 
-/** An executor that was away reports what is no longer its to report. */
+/** Reports a result under a lease that has ended. */
 async function staleResult(w: World): Promise<void> {
   const lease = w.oldLeases[w.prng.range(0, Math.max(1, w.oldLeases.length))]
   if (lease === undefined) return
@@ -193,7 +193,7 @@ async function staleResult(w: World): Promise<void> {
 async function pass(w: World): Promise<void> {
   const { model, fixture, prng } = w
   const ms = prng.pick([1, 999, 10_000, 60_000, 3_700_000])
-  // An attempt would lose its lease: that is another test's.
+  // Finish the attempts before a long step. Lease expiry is covered by other tests.
   if (ms > attemptTimeoutS * 1_000) for (const id of ids) await finish(w, id)
   await fixture.pass(ms)
   model.pass(ms)

@@ -1,6 +1,6 @@
-// If this broke: a dead letter that is sent to another place arrives there as a POST, without its
-// headers and without what it proves itself with, and is refused there, too.
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests overriding a task's target. A failure means that a dead letter that is redriven to another
+// URL loses its method, headers or credential, and fails there too. The tests use the real
+// services, router, state machine and LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
-// If this breaks: one tenant fills the cluster for all, or is refused what it may have, or what it
-// was promised: a call that is repeated after a lost answer.
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests namespace quotas. A failure means that one tenant can fill the cluster, is rejected within
+// its quota, or cannot retry a create that had already succeeded. The tests use the real services,
+// router, state machine and LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,6 +1,6 @@
-// If this breaks: the public calls do not do what they say: a repeated request is done twice, an
-// update overwrites another, a page of a list is lost.
-// The service, the router, the shard's machine and LevelDB are real; one node holds the shard.
+// Tests the task service on one node, with a real router, state machine and LevelDB. A failure
+// means that a retried request takes effect twice, an update overwrites another, or a list loses a
+// page.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -47,7 +47,7 @@ test('a created task is there, with the id it was given or one of its own', asyn
 })
 
 test('a delay counts from the latest that its moment can be (CLOCK-5)', async (t) => {
-  // If this breaks, what a node with a slow clock takes in runs before its delay is over.
+  // Otherwise, a task accepted by a node with a slow clock would run before its delay is over.
   const fixture = await startTaskFixture(t)
   const { rpc } = fixture
   const { clock } = fixture.shard
@@ -134,7 +134,7 @@ test('a request id that comes again with other content is refused', async (t) =>
     const reused = create(fixture, { ...task, ...other }, { requestId: 'r1' })
     await assert.rejects(reused, { code: 'REQUEST_REUSED' })
   }
-  // Nor does a task that got its id from the request.
+  // The same holds for a task whose id is derived from the request id.
   await create(fixture, { payload: Buffer.from('1') }, { requestId: 'r2' })
   const reused = create(fixture, { payload: Buffer.from('2') }, { requestId: 'r2' })
   await assert.rejects(reused, { code: 'REQUEST_REUSED' })
@@ -148,7 +148,7 @@ test('a request id that comes again with other content is refused', async (t) =>
   await assert.rejects(update(4), { code: 'REQUEST_REUSED' })
   const kept = await get(fixture, 'a')
   assert.equal(kept.priority, 3)
-  // A map has no order, and a repetition may count its time anew.
+  // A retry may order its map entries differently and recompute its time.
   const [a, b] = [
     { a: '1', b: '2' },
     { b: '2', a: '1' },
@@ -263,7 +263,7 @@ test('pages of a list are all of it, once, whatever their size', async (t) => {
   const ids = Array.from({ length: 25 }, (_, i) => `id-${String(i).padStart(2, '0')}`)
   for (const [i, taskId] of ids.entries()) {
     await create(fixture, { taskId, delay: { seconds: i % 2 === 0 ? '0' : '60' } })
-    // Some on disk, some in memory: a list is of both.
+    // The list must combine tasks on disk with tasks in memory.
     if (i === 12) await fixture.shard.replica.flush()
   }
   await create(fixture, { namespace: 'other', taskId: 'elsewhere' })
@@ -288,7 +288,7 @@ test('no answer is larger than a message, and nothing is left out of the next on
   const payload = Buffer.alloc(apiLimits.payloadBytesDefaultMax, 'a')
   for (const taskId of ids) await create(fixture, { taskId, payload, delay: { seconds: '60' } })
   const answers = apiCodec('ListTasksResponse')
-  // Along the keys, and along an index.
+  // The first filter scans by key, and the second uses an index.
   for (const filter of [{}, { states: ['TASK_STATE_PENDING'] }]) {
     const seen: string[] = []
     let pageToken = ''

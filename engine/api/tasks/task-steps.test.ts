@@ -1,6 +1,6 @@
-// If this breaks: an operation on many tasks leaves some out, changes some that were not meant, or
-// says that it changed what it did not (OPERATION-1, OPERATION-2).
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// Tests the pages of bulk operations on tasks. A failure means that an operation misses tasks,
+// changes the wrong ones, or miscounts its changes (OPERATION-1, OPERATION-2). The tests use the
+// real services, router, state machine and LevelDB, with a manual clock.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -14,13 +14,13 @@ import { taskSteps } from './task-steps.ts'
 
 interface Bulk {
   readonly fixture: ScheduleFixture
-  /** Called once, when it is decided what a page changes, and before it is changed. */
+  /** Called once, after a page has selected its tasks and before it changes them. */
   between: () => Promise<void>
-  /** The next write is done, and its answer is lost. */
+  /** If set, the next write succeeds but its answer is lost. */
   losesAnswer: boolean
-  /** One page. */
+  /** Runs one page. */
   page(kind: OperationKind, cursor: string, options?: object): Promise<PageResult>
-  /** All pages; the sums of what they say. */
+  /** Runs all pages and sums their counts. */
   all(kind: OperationKind, options?: object): Promise<readonly [number, number]>
 }
 
@@ -138,7 +138,7 @@ test('a deletion means what has ended, and a dry run counts no more than that', 
 })
 
 test('labels are set though an attempt began after the page was read', async (t) => {
-  // Found by the simulation: such a task was told as unchanged, and stayed without its label.
+  // The simulation found that such a task was counted as unchanged and never got its label.
   const bulk = await start(t)
   await create(bulk)
   bulk.between = () => bulk.fixture.run('a')

@@ -1,5 +1,5 @@
-// If this breaks: how an attempt ends depends on how its worker is connected, or a worker's report
-// is taken for something else than it says.
+// Tests how workers' attempts end. A failure means that the outcome depends on how the worker is
+// connected, or that its report is misinterpreted.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -88,7 +88,7 @@ test('a polled attempt times out, with its backoff, whether its worker says so o
   const [silent, fails, succeeds] = [await lease(), await lease(), await lease()]
   await pass(2_000)
   assert.equal(task('silent').state, 'CLAIMED')
-  // Both reports reach the leader before it has looked at the time.
+  // Both reports reach the leader before it has checked for timeouts.
   clock.pass(3_001)
   const held = ({ taskId, leaseToken }: typeof fails) => ({
     key: `default/${taskId}`,
@@ -199,7 +199,7 @@ for (const reportsStops of [true, false]) {
       matcher.revoked([info.sessionId])
       return sent.length === 2
     })
-    // It follows whatever the gateway has sent to the shard on its own.
+    // The renewal is ordered after anything that the gateway has already sent to the shard.
     await gateway.renew(worker)
     assert.equal(task('a').lease !== undefined, reportsStops)
     assert.equal(sent.length, 2, 'it is told once')
@@ -217,7 +217,7 @@ test('ATTEMPT-2: what a worker held before its restart never counts as not begun
   await matcher.lease({ orders: [{ ...order, interests }] }, 20_000)
   const stream = { send() {}, end() {}, isBacklogged: () => false }
   const worker = new ConnectedWorker(info, { ...stream, nowMs: clock.monotonicMs() })
-  // Its hello arrives by way of a node that cannot reach the shard.
+  // The worker's hello arrives through a node that cannot reach the shard.
   const remote = () => Promise.reject(new SchedulerError('INTERNAL', 'it cannot be reached'))
   const router = new Router({
     self: soloNode,

@@ -1,5 +1,5 @@
-// If a test in here breaks: what a worker runs is taken from it by a clock that is wrong, or it is
-// given what may be another's by then.
+// Tests the worker gateway's handling of time. A failure means that a wrong clock ends a worker's
+// attempt, or that a worker receives a task whose lease may have passed to another.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -32,7 +32,7 @@ interface Fixture extends SoloMatcher {
   skewMs: number
   /** The worker's stream does not take more at the moment. */
   isBacklogged: boolean
-  /** Times at which the gateway has looked for what timed out. */
+  /** How often the gateway has checked for timeouts. */
   looks: number
   readonly task: () => TaskRecord
 }
@@ -92,7 +92,7 @@ async function assigned(fixture: Fixture): Promise<void> {
   await until(() => sent.some(({ assignment }) => assignment !== undefined))
 }
 
-/** A schedule for workers whose runs make room for the next. */
+/** Defines a schedule for workers in which each run replaces the previous one. */
 const replacing = (nowMs: number): Command => ({
   type: 'DefineSchedule',
   key,
@@ -171,7 +171,7 @@ test('what was granted too long ago goes back, and no worker begins it (WORKER-3
     return fixture.core.lastIndex > last
   })
   const tooOld = fixture.core.lastIndex
-  // The answer is on its way for longer than a quarter of what the worker may trust.
+  // Delay the grant by more than a quarter of the time for which the worker may rely on its lease.
   clock.pass(ttlMs * 0.3)
   worker.heardAtMs = clock.monotonicMs()
   log.letThrough()

@@ -1,5 +1,6 @@
-// If this breaks: a task begins after its cluster was said to be paused, or goes to a worker whose
-// key was revoked; or a worker loses attempts in an answer that it can not read.
+// Tests the call with which workers lease tasks. A failure means that a task starts after the
+// cluster was reported as paused, goes to a worker with a revoked key, or is lost in an answer that
+// the worker cannot read.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If a test in here breaks: a node that stops takes its workers' work with it, or gives them more
-// while they leave. Workers are those of the SDK, over real streams, at two gateways of a shard.
+// Tests SDK workers over real streams to two gateways of one shard. A failure means that stopping a
+// node loses its workers' attempts, or that a draining worker receives more tasks.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -61,7 +61,7 @@ interface Fixture {
   readonly end: (result: string) => void
 }
 
-/** A worker with room for two, at one of two servers; its handlers end when they are told to. */
+/** Starts two servers and a worker with two slots. The test decides when the handlers return. */
 async function start(t: TestContext): Promise<Fixture> {
   const shard = await startSoloMatcher(t)
   const servers = [await openEndpoint(t, shard), await openEndpoint(t, shard)] as const

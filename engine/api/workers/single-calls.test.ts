@@ -1,4 +1,5 @@
-// If this breaks: a worker goes on with a task that another one has by now.
+// Tests workers that use single calls instead of a stream. A failure means that a worker could
+// continue a task that has passed to another worker.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

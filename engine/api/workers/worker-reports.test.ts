@@ -1,4 +1,5 @@
-// If a test in here breaks, a worker's work is repeated for what it says of it.
+// Checks that oversized results and errors are truncated instead of rejected. Otherwise, finished
+// work would be repeated because of its report.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -17,7 +18,7 @@ test('done is done: a long result is cut and marked, never refused', () => {
   assert.equal(long.response.length, max)
   assert.equal(long.details?.truncated, true)
   assert.equal(long.details?.contentType.length, apiLimits.contentTypeCharsMax)
-  // A part that the worker cut itself.
+  // The worker has already truncated this result.
   assert.equal(completed({ data: Buffer.from('x'), truncated: true }, 0).details?.truncated, true)
 })
 

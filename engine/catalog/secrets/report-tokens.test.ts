@@ -1,4 +1,5 @@
-// If this broke: anybody could say that a task is done.
+// Tests the tokens with which receivers report an attempt's result. A failure means that anyone
+// could report a task as done.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this broke: secrets would be read by who has the disks, or not by who has to sign with them.
+// Tests the encryption of stored secrets. A failure means that anyone with the disks can read them,
+// or that the nodes cannot.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this broke: receivers would refuse every webhook, or take forged ones.
+// Tests webhook signatures. A failure means that receivers would reject every webhook, or accept
+// forged ones.
 
 import assert from 'node:assert/strict'
 import { createHmac, createPublicKey, verify } from 'node:crypto'

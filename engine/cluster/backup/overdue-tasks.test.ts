@@ -1,5 +1,5 @@
-// If this breaks: a task that should run is given up with the old cluster, or one that is a week
-// late runs all the same.
+// Tests expiring the tasks that are overdue after a restore. A failure means that a task that
+// should run is dropped, or that one that is a week late still runs.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: retention deletes a backup that is needed, or something that is not its own.
+// Tests the retention of backups. A failure means that it deletes a backup that is still needed, or
+// one that the schedule did not create.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -51,7 +52,7 @@ test("only the schedule's own backups are deleted (BACKUP-13)", async (t) => {
     await add(1, { scheduleId: undefined }, { suffix: '11111111' }),
     await add(2, { scheduleId: undefined }, { suffix: '11111111', isComplete: false }),
     await add(3, { scheduleId: '22222222' }, { suffix: '22222222' }),
-    // Made on request, with the schedule's suffix by chance.
+    // This manual backup happens to have the schedule's suffix.
     await add(4, { scheduleId: undefined }),
     // A copy that somebody has renamed in order to keep it.
     await add(5, {}, { suffix: '33333333' }),

@@ -1,4 +1,5 @@
-// If this breaks: a listing loses names, or a strange answer of an S3 server throws.
+// Tests the reader for S3's XML. A failure means that a listing loses names, or that an unusual
+// response causes an exception.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

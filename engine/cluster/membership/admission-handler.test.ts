@@ -1,5 +1,5 @@
-// If this broke: a node that lost its disk would be taken for the one that it was, or what it has
-// lost would never be renewed (NODE-2).
+// Tests how the metadata group admits a starting node. A failure means that a node that lost its
+// disk keeps its old identity, or that its replicas are never rebuilt (NODE-2).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -13,7 +13,7 @@ import { type CheckIn, serveCheckIn } from './admission-handler.ts'
 const packr = new Packr({ useRecords: false })
 const address = { client: 'c:1', peer: 'p:1', admin: 'a:1' }
 
-/** A directory of three nodes and one shard. */
+/** Creates a handler for a cluster of three nodes and one shard. */
 function handler(
   placement = [[1, 2, 3]],
   version = '0.5.0',

@@ -1,5 +1,5 @@
-// If this broke: a node that lost its disk would vote again, and take back what was
-// acknowledged (NODE-2).
+// Tests incarnations, the ids by which peers recognise a node's data directory. A failure means
+// that a node that lost its disk could vote again and undo acknowledged writes (NODE-2).
 
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
@@ -30,14 +30,14 @@ test('a directory has one incarnation, for good; two have two', async (t) => {
 test('a peer is remembered at its first word, and nobody else in its place', async (t) => {
   const store = await temporaryStore(t)
   const first = new PeerIncarnations(store, neverFails)
-  // Two at once: one of them is remembered, the other refused.
+  // If two incarnations arrive at once, one is recorded and the other is rejected.
   const answers = await Promise.all([first.admit(node(2), 11), first.admit(node(2), 12)])
   assert.deepEqual(
     answers.map((answer) => answer === undefined),
     [true, false],
   )
   assert.match(answers[1] ?? '', /node 2 is known with another data directory/)
-  // After a restart of this node the memory is the same: it is on disk.
+  // The record is on disk, so it survives a restart.
   const later = new PeerIncarnations(store, neverFails)
   assert.match((await later.admit(node(2), 12)) ?? '', /other data/)
   assert.equal(await later.admit(node(2), 11), undefined)
@@ -87,7 +87,9 @@ interface Refused {
   readonly readmit?: (replaces: number) => Promise<AdmissionOutcome | undefined>
 }
 
-/** Node 3 knows node 1 with other data, node 2 does not. */
+/**
+ * Sets up a cluster in which node 3 remembers another incarnation of node 1, and node 2 does not.
+ */
 async function refused(t: TestContext, { readmit }: Refused) {
   const store = await temporaryStore(t)
   const said: string[] = []

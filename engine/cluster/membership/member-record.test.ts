@@ -1,5 +1,5 @@
-// If this broke: a replica that lost its promises would come back as the member that gave them
-// (NODE-3, NODE-4).
+// Tests the record of which Raft member a replica is. A failure means that a replica that lost its
+// votes or entries could return under its old identity (NODE-3, NODE-4).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -26,7 +26,8 @@ test('the member plan follows from the record and the wanted number', () => {
     [plan(undefined, 0, { isMetadataCurrent: false }), 'wait {}'],
     [plan(record('live', 1), 1), 'goOn {"number":1}'],
     [plan(record('live', 1), 0), 'goOn {"number":1}'],
-    // The directory knows a younger one: perhaps a copy of this disk has lived as it.
+    // The metadata group knows a newer member, perhaps because a copy of this disk has run as that
+    // member.
     [plan(record('live', 1), 2), 'lost {"number":2}'],
     [plan(record('lost', 1), 0), 'lost {"number":1}'],
     [plan(record('lost', 1), 1), 'lost {"number":1}'],

@@ -1,5 +1,5 @@
-// If this broke: a node would be told that a replica has left while a majority still needs it, and
-// would throw it away (TOPOLOGY-9).
+// Tests when a replica is reported to have left its Raft group. A failure means that a node could
+// delete a replica that a majority still needs (TOPOLOGY-9).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -45,7 +45,7 @@ test('a replica is said to have left when the members are those that are wanted 
     status: () => {
       const peers = [...membership.voters, ...membership.learners].map((node) => ({
         node,
-        // Who is new has nothing yet.
+        // A new learner has no entries yet.
         match: membership.learners.includes(node) ? 0 : lastIndex,
         recentActive: true,
       }))

@@ -1,4 +1,5 @@
-// If this broke: a group would lose its quorum while a replica is rebuilt, or never be whole again.
+// Tests the planning of membership changes. A failure means that a Raft group could lose its quorum
+// while a replica is rebuilt, or never regain all its replicas.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -53,7 +54,7 @@ function step(given: Given): MembershipStep {
   )
 }
 
-/** In words: what a human would ask for. */
+/** Describes the next step in words. */
 function say(given: Given): string {
   const next = step(given)
   if (next.type === 'wait') return next.reason
@@ -106,7 +107,7 @@ test('learners for good, and voters that become learners', () => {
 
 const count = 5
 
-/** A wish: three to five of the nodes, each under some number. */
+/** Generates a target membership of three to five nodes, each with a member number. */
 const wishes = fc
   .record({
     ids: fc.uniqueArray(fc.integer({ min: 1, max: count }), { minLength: 3, maxLength: count }),
@@ -122,14 +123,17 @@ const wishes = fc
 const histories = fc.array(
   fc.record({
     wish: wishes,
-    /** Which members answer, by bits; and how many steps are taken before the next wish. */
+    /**
+     * A bit mask of the members that do not answer. `steps` is the number of steps until the next
+     * target.
+     */
     silent: fc.integer({ min: 0, max: 2 ** count - 1 }),
     steps: fc.integer({ min: 0, max: 6 }),
   }),
   { minLength: 1, maxLength: 6 },
 )
 
-/** Joint states are left at once, as the core does. */
+/** Applies a step, and leaves the joint configuration immediately, as the Raft core does. */
 function after(membership: Membership, next: MembershipStep): Membership {
   assert.ok(next.type === 'change')
   const plan = planChange(membership, next.change)
@@ -165,7 +169,7 @@ test('from wherever earlier wishes ended, the last wish comes true (TOPOLOGY-5, 
             .map((each) => ({
               node: each,
               match: lastIndex,
-              // Who lost its promises answers no more under its old number.
+              // A replica that lost its data no longer answers under its old member number.
               recentActive:
                 (silent >> (nodeOf(each) - 1)) % 2 === 0 &&
                 (numbers[nodeOf(each) - 1] ?? 0) * 65_536 + nodeOf(each) === each,

@@ -1,5 +1,5 @@
-// If this broke: a node that was removed, or whose disk was replaced, would vote again when
-// somebody finds its machine and switches it on (NODE-5).
+// Tests the tombstones of removed nodes and replaced disks. A failure means that such a node could
+// vote again if someone switches its machine back on (NODE-5).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -23,7 +23,7 @@ test('NODE-5: removed and replaced nodes get a tombstone, others do not', () => 
   const state: Topology = {
     ...emptyTopology,
     formerNodes: [4],
-    // As it is after a recovery: no directory stood for the node for a while.
+    // The 0 appears after a recovery, when the node had no admitted data directory for a while.
     admissions: [{ node: 2, incarnation: 21, retired: [0, 20] }],
   }
   assert.equal(tombstoneFor(state, 4, 40), 'removed')

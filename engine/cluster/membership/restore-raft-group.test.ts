@@ -1,5 +1,6 @@
-// If this breaks: a replica starts that has forgotten entries or promises, votes with what is left
-// and takes back what was acknowledged; or one that lost nothing does not start (NODE-1).
+// Tests the startup check of a replica's log against its state. A failure means that a replica that
+// lost entries or votes starts and undoes acknowledged writes, or that an intact one does not start
+// (NODE-1).
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -19,10 +20,10 @@ import { restoreRaftGroup } from './restore-raft-group.ts'
 const index = (value: number): LogIndex => value as LogIndex
 const term = (value: number): Term => value as Term
 const hardState: HardState = { term: term(3), vote: soloNode, commit: index(7) }
-/** What the state holds: entry 7, of term 2. */
+/** The state store has applied the log up to entry 7 of term 2. */
 const durable = { index: index(7), term: term(2), membership }
 
-/** A log that starts behind `from` and holds entries of these terms. */
+/** Builds a log that starts after `from` and has entries with these terms. */
 function logOf(from: number, terms: readonly number[]): RecoveredRaftGroup {
   const entries = terms.map((of, i): Entry => {
     const payload = new Uint8Array(0)
@@ -77,7 +78,7 @@ test('a log that lacks what the state has applied was lost in part', async (t) =
   await assert.rejects(restored(store, logOf(0, [])), lost, 'all of it')
   await assert.rejects(restored(store, logOf(0, [1, 1, 1, 2, 2, 2])), lost, 'the last entry')
   await assert.rejects(restored(store, logOf(0, [1, 1, 1, 2, 2, 2, 3])), lost, 'another entry')
-  // A snapshot that was installed long before explains nothing.
+  // A snapshot that was installed much earlier does not explain the missing entries.
   const older = await storeWithInstall(t, 5)
   await assert.rejects(restored(older, logOf(5, [2])), lost)
 })

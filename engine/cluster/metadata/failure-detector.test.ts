@@ -1,5 +1,5 @@
-// If this breaks, a node that dies in a young cluster stops its backups and notifications, or a new
-// leader declares nodes down that it has had no time to hear.
+// Tests the failure detector. A failure means that a node's death in a new cluster stops backups
+// and notifications, or that a new leader declares nodes down before they could contact it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this broke: a cluster that is upgraded node by node would write what its older nodes can not
-// read, and lose them.
+// Checks that new commands wait until every node supports their feature level. Otherwise, a rolling
+// upgrade would write entries that stop the older nodes.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -22,7 +22,9 @@ const state: Topology = {
   nodes: [1, 2, 3].map((id) => ({ id, ...address })),
 }
 
-/** Node 1 asks; the others are heard, or were, or never said a word. */
+/**
+ * Builds node 1's view of the levels. Another node's level may be current, remembered or unknown.
+ */
 function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, number> }) {
   const { levels = { 1: commandLevel, 2: commandLevel, 3: commandLevel } } = more
   const heard = (node: number): number | undefined => levels[node]

@@ -1,6 +1,5 @@
-// If this breaks: nobody can tell any more who changed what, or who watches queues and nodes misses
-// what happened to them.
-// The real machine in a real Raft host of one, over LevelDB.
+// Tests the metadata group's events and audit log, in a real single-node Raft host on LevelDB. A
+// failure means that changes cannot be attributed, or that watchers miss queue and node events.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -232,7 +231,7 @@ test('AUDIT-2: values of credentials that older versions wrote down are taken ou
   }
   const isTold = async () => (await rows()).some(({ value }) => Buffer.from(value).includes('hush'))
   assert.equal(await isTold(), false, 'an entry of an older node')
-  // As a node of an older version left it: with the value, and without a word of what was hidden.
+  // Store the row as an older version did: with the value, and without the list of hidden fields.
   const [row] = await rows()
   const batch = store.batch()
   batch.put(row?.key ?? assert.fail(), packr.pack(old))

@@ -1,5 +1,6 @@
-// If this broke: a replica would be thrown away while a majority still needs it, or a node would
-// come back to a group as a member that has voted there before.
+// Tests the commands that add nodes and move replicas. A failure means that a replica is deleted
+// while a majority needs it, or that a node rejoins a Raft group under an identity that has already
+// voted.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -60,7 +61,7 @@ const come = (node: number, given = secretHash, atMs = 0): AdmissionCommand => (
 })
 const member = (node: number, number: number) => memberId(node as NodeId, number)
 
-/** A fourth node that has come. */
+/** Builds a cluster that a fourth node has joined. */
 function grown() {
   const them = directory()
   assert.equal(them.apply(add(4)), 'done')
@@ -85,7 +86,7 @@ test('an added node is in no group before it shows what it was given, in time', 
   assert.equal((them.apply(data) as { admission: string }).admission, 'uninvited')
   them.apply(come(4))
   assert.equal(invitationOf(them.state, 4), undefined)
-  // An odd number of voters decides for the directory.
+  // The metadata group keeps an odd number of voters, so the fourth node is a learner.
   assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId).learners, [member(4, 1)])
 })
 

@@ -1,5 +1,5 @@
-// If this breaks, an operator is told that a change is over, stops the next node, and a shard has
-// no leader until that node is back.
+// Tests when a membership change is reported as complete. If that is too early, an operator could
+// stop the next node and leave a shard without a leader.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -19,7 +19,7 @@ test('a change is over when all its voters have heard so', () => {
   const leader = { id: 1, report: best }
   assert.equal(isStillChanging(best, [leader, { id: 2, report: reportOf(false) }]), false)
   assert.equal(isStillChanging(best, [leader, { id: 2, report: reportOf(true) }]), true)
-  // Who left the group hears nothing of it any more.
+  // A removed member receives no more entries, so its stale report is ignored.
   assert.equal(isStillChanging(best, [leader, { id: 4, report: reportOf(true) }]), false)
   assert.equal(isStillChanging(undefined, []), false)
 })

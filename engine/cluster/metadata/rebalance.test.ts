@@ -1,5 +1,5 @@
-// If this broke: a cluster that grew would stay as it was, moves would go on for ever, or a shard
-// would lose a zone by them.
+// Tests the planning of replica moves. A failure means that new nodes stay unused, the moves never
+// end, or a shard ends up in fewer zones.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this broke: a node that is lost at night would leave its shards one failure away from the end
-// until somebody wakes up; or a node that is cut off would give away what everybody else still has.
+// Tests the automatic replacement of dead nodes. A failure means that shards stay one failure away
+// from losing their quorum until an operator acts, or that a partitioned node reassigns healthy
+// replicas.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -15,7 +16,10 @@ import { emptyTopology, numberIn, type Topology } from './topology.ts'
 const afterMs = 60_000
 const everybody = [1, 2, 3, 4, 5]
 
-/** Each node in a zone of its own; the groups follow the metadata group when they are told to. */
+/**
+ * Builds a cluster with one zone per node. Its shards adopt the placement only when the test says
+ * so.
+ */
 function cluster(shards: number, ids: readonly number[] = everybody) {
   const nodes = ids.map((id) => {
     return { id, zone: `z${id}`, client: `c${id}`, peer: `p${id}`, admin: `a${id}` }
@@ -30,10 +34,10 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   }
   const clock = new StandingClock()
   const alive = new Set(ids)
-  /** Cut off from the leader of the metadata group only. */
+  /** The nodes that are cut off only from the metadata leader. */
   const heardByOthers = new Set<number>()
   const told: string[] = []
-  /** Who votes in each group, with its number. */
+  /** The voters of each Raft group, with their member numbers. */
   let voters: { node: number; number: number }[][] = []
   const settle = (): void => {
     voters = state.placement.map((placed, i) =>
@@ -72,7 +76,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
       return change.outcome as 'done' | 'refused'
     },
     holds: (node: number) => state.placement.filter((placed) => placed.includes(node)).length,
-    /** Looks every second, for so long. */
+    /** Advances the clock, running the replacer once a second. */
     async pass(ms: number): Promise<void> {
       for (let at = 0; at < ms; at += 1_000) {
         clock.pass(1_000)
@@ -163,7 +167,7 @@ test('TOPOLOGY-15: one replica of a shard at a time, and none where a majority i
   them.alive.add(second)
   await them.pass(3_000)
   assert.equal(them.holds(first), 0)
-  // The new one does not vote yet, and another one of the shard goes away.
+  // Another node of the shard dies before the replacement has become a voter.
   them.alive.delete(second)
   them.alive.add(first)
   await them.pass(2 * afterMs)

@@ -1,5 +1,5 @@
-// If this broke: a node that lost its disk would come back as who it was, and vote twice; or two
-// disks would both stand for one node.
+// Tests the commands that admit nodes. A failure means that a node that lost its disk could return
+// under its old identity and vote twice, or that two disks could act as the same node.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -30,7 +30,7 @@ const cluster: Topology = {
   ],
 }
 
-/** One directory, command after command. */
+/** Creates a metadata state to which a test applies commands in sequence. */
 function directory(start: Topology = cluster) {
   let state = start
   let index = 0
@@ -64,7 +64,7 @@ test('a node with an empty disk is another member in each of its groups, once (T
   ]
   const nodes = [1, 2, 3, 4].map((node) => ({ node, address: address.peer }))
   assert.deepEqual(ask(readmit(70)), { admission: 'welcome', index: 1, numbers, nodes })
-  // Its answer was lost: it asks again, and nothing is raised a second time.
+  // A retry after a lost answer must not raise the member numbers again.
   assert.deepEqual(ask(readmit(70)), { admission: 'welcome', index: 2, numbers, nodes })
   const again = ask(readmit(71))
   assert.deepEqual(
@@ -81,7 +81,7 @@ test('wanted members follow from the placement and the member numbers', () => {
   const [one, two, four] = [1, 2, 4] as NodeId[]
   const third = memberId(3 as NodeId, 1)
   assert.deepEqual(wantedIn(them.state, 1 as RaftGroupId).voters, [one, two, third])
-  // An even number of voters would bear no more deaths than one less.
+  // Four voters would tolerate no more failures than three.
   const directoryWants = { voters: [one, two, third], learners: [four] }
   assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId), directoryWants)
   assert.deepEqual(wantedIn(them.state, 2 as RaftGroupId), before)
@@ -108,7 +108,8 @@ test('an empty disk replaces only the incarnation that it names (TOPOLOGY-8)', (
   const told = empty(71, 0)
   assert.deepEqual([told.admission, told.current, told.numbers], ['succeeds', 70, []])
   assert.equal(numberIn(them.state, 1, 3), 0, 'nothing is raised')
-  // It asked, and was emptied again before it was heard: the next disk is faster.
+  // The node is wiped again while its request is in flight, and the newer disk's request arrives
+  // first.
   assert.equal(empty(72, 70).admission, 'welcome')
   assert.deepEqual(empty(71, 70).current, 72, 'what comes late changes nothing')
   assert.equal(admissionOf(them.state, 3)?.incarnation, 72)
@@ -121,7 +122,7 @@ test('a node that nobody has recorded yet is recorded as it is, and raised only 
   const kept = directory()
   assert.equal(kept.ask(record(70)).admission, 'welcome')
   assert.equal(numberIn(kept.state, 1, 3), 0)
-  // Its former disk was never recorded: it is told all the same.
+  // The former disk is reported as replaced even though it was never recorded.
   const emptied = directory()
   emptied.ask(readmit(71))
   assert.equal(emptied.ask(record(70)).admission, 'replaced')

@@ -1,5 +1,5 @@
-// If this broke: after the loss of a majority the replica that is left would forget what only its
-// log holds, give out tokens a second time, or not start at all.
+// Tests forced recovery after the loss of a majority. A failure means that the surviving replica
+// loses entries that are only in its log, reuses fencing tokens, or does not start.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -23,7 +23,7 @@ import { pendingReports, type RecoveryOrder, storedOrder, storeOrder } from './r
 const self = 1 as NodeId
 const lost = [{ node: 2, incarnation: 22 }]
 
-/** A replica whose log goes further than what its state has written, and than what it committed. */
+/** Creates a replica whose log extends beyond both its flushed state and its commit index. */
 async function survivor(t: TestContext) {
   const store = await temporaryStore(t)
   const directory = temporaryDirectory(t)
@@ -52,7 +52,7 @@ const orderOf = (more: Partial<RecoveryOrder> = {}): RecoveryOrder => ({
   ...more,
 })
 
-/** As a start does it; `writesLeft`: the process dies at a write. */
+/** Runs the recovery as a starting node does, and simulates a crash after `writesLeft` writes. */
 async function start(
   { store, directory, clock }: Awaited<ReturnType<typeof survivor>>,
   writesLeft = Number.POSITIVE_INFINITY,

@@ -1,5 +1,5 @@
-// If this broke: of the replicas that are left the wrong one would go on, or one of a group that
-// has lost nothing.
+// Tests the plan for a forced recovery. A failure means that the wrong replica is chosen to
+// continue, or that a Raft group that still has its majority is recovered.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -81,7 +81,7 @@ test('RECOVERY-1, RECOVERY-2: only without a majority does the newest log contin
       { group: 3, node: 3, number: 1 },
     ],
   )
-  // The directory, with three of five lost: a later term counts for more than a longer log.
+  // The metadata group has lost three of five members. A later term wins over a longer log.
   const two = { 4: [{ group: 0, last: 90, lastTerm: 2 }], 5: [{ group: 0, last: 8, lastTerm: 3 }] }
   const [directory, ...shards] = planRecovery({ state, lost: [1, 2, 3], reports: reportOf(two) })
   assert.partialDeepStrictEqual(directory, { group: 0, node: 5, last: 8, others: [4] })
@@ -110,7 +110,8 @@ test('TOPOLOGY-16: survivor and lost nodes get new numbers, and old data is refu
   assert.partialDeepStrictEqual(old.outcome, { admission: 'replaced' })
   const fresh = applyTopology(after, { type: 'ReadmitNode', node: 2, incarnation: 23 }, 3)
   assert.partialDeepStrictEqual(fresh.outcome, { admission: 'welcome' })
-  // The next group is told after node 2 has come back: it is not given up again.
+  // The next Raft group's recovery is recorded after node 2 has returned, and must not retire that
+  // node again.
   const other = { ...command, group: 3, number: 1 }
   const { state: last } = applyTopology(fresh.state, other, 4)
   assert.equal(last.admissions?.find(({ node }) => node === 2)?.incarnation, 23)

@@ -1,5 +1,5 @@
-// If this broke: the nodes of a cluster made by `schedd init` would stop hearing each other after
-// ninety days, or when its CA is changed.
+// Tests the certificates that nodes issue for themselves. A failure means that the nodes of a
+// cluster created by `schedd init` lose contact after ninety days, or when the CA changes.
 // Run: slow
 // Covers: engine/cluster/tls/
 

@@ -1,5 +1,5 @@
-// If this breaks: nodes with TLS do not hear each other; or somebody without a certificate, or with
-// that of another node, is taken for a node.
+// Tests TLS between nodes. A failure means that nodes cannot communicate, or that a peer is
+// accepted with no certificate or with another node's.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -64,12 +64,12 @@ function open(t: TestContext, files: TlsConfig, node: number, clock: Clock = sys
 }
 
 interface Talk {
-  /** What came of a call, and which messages arrived at the second. */
+  /** The outcome of the call. `heard` lists the messages that node 2 received. */
   readonly answer: string
   readonly heard: readonly string[]
 }
 
-/** Node 1 asks node 2 something, and sends it a message of Raft. */
+/** Makes a call and sends a Raft message from node 1 to node 2. */
 async function talk(
   t: TestContext,
   [first, second]: readonly [PeerSecurity, PeerSecurity],

@@ -1,4 +1,4 @@
-// If this breaks, a node reads another frame than its peer wrote.
+// Checks that a frame decodes to exactly what the peer encoded.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If a test in here breaks: Raft's messages are lost or altered between nodes, or nodes that are
-// upgraded one after the other do not hear each other.
+// Tests the stream of frames between nodes. A failure means that Raft messages are lost or altered,
+// or that nodes cannot communicate during a rolling upgrade.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,5 +1,5 @@
-// If this breaks: a heartbeat of one group is read as another's, and with that a read or a
-// leadership is confirmed that nobody confirmed.
+// Tests the encoding of batched heartbeats. A failure means that one Raft group's heartbeat is
+// attributed to another, which could wrongly confirm a read or a leadership.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a peer that takes nothing fills the memory of those who write to it.
+// Tests the link to a peer. A failure means that a peer that does not read could exhaust the
+// sender's memory.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -80,7 +81,7 @@ test('messages and beats that wait for a flush are bounded', async (t) => {
 })
 
 test('a link says when nobody listens at its address', { timeout: 20_000 }, async () => {
-  // By this the others know that a process has ended, and do not wait for its silence (HOST-10).
+  // This is how nodes detect that a process has exited without waiting for a timeout (HOST-10).
   const server = createServer((socket) => socket.destroy())
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')

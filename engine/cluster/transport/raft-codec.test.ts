@@ -1,4 +1,4 @@
-// If this breaks: replicas misunderstand each other, and with that everything they agreed on.
+// Checks that every Raft message decodes to exactly what was sent. Consensus depends on this.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

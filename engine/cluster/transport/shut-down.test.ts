@@ -1,4 +1,5 @@
-// If this breaks: a node that is stopped may not end, because somebody spoke nonsense to its port.
+// Tests shutting down a server. A failure means that garbage sent to a node's port could keep the
+// node from exiting.
 
 import { once } from 'node:events'
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net'

@@ -1,4 +1,5 @@
-// If this breaks: over a real connection a snapshot never arrives, or begins anew after each break.
+// Tests sending snapshots over a real connection. A failure means that a snapshot never arrives, or
+// restarts from the beginning after each interruption.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

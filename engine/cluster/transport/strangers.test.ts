@@ -1,5 +1,5 @@
-// If this breaks: a node of another cluster, one that was restored of a backup of this one, say, is
-// heard as one of ours (BACKUP-5), or one that was removed goes on voting (NODE-5).
+// Checks that the transport rejects removed nodes (NODE-5) and nodes of other clusters, including a
+// cluster that was restored from this one's backup (BACKUP-5).
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -13,7 +13,7 @@ interface Pair {
   readonly from: PeerTransport
   readonly heard: string[]
   readonly called: string[]
-  /** What the first was told of itself. */
+  /** The tombstones that the first node received about itself. */
   readonly told: readonly RemovalTombstone[]
 }
 

@@ -1,5 +1,5 @@
-// If this breaks: a forwarded write gets another's answer, waits for a peer that is gone or too old
-// to answer, or pays for gRPC's turns of two busy event loops.
+// Tests calls between nodes over the frame stream. A failure means that a forwarded write gets
+// another call's answer, waits for a dead or older peer, or takes as many event loop turns as gRPC.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -63,7 +63,7 @@ async function pair(t: TestContext) {
     const answer = await from.call(2 as NodeId, request, deadlineMs, isBrief)
     return Buffer.from(answer?.body ?? []).toString()
   }
-  // Until the stream is welcomed, calls go by gRPC.
+  // Calls use gRPC until the peer has accepted the stream.
   for (let i = 0; i < 1_000 && from.traffic().frames === 0; i += 1) await call('first')
   assert.equal(from.traffic().frames, 1)
   return { from, to, state, call }

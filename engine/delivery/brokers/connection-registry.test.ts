@@ -1,5 +1,6 @@
-// If this broke: messages go on through a broker that a connection left, are sent with a credential
-// to hosts that must not see it, or each of them opens a connection of its own.
+// Tests the registry of broker connections. A failure means that messages still go to a
+// connection's previous broker, a credential reaches a forbidden host, or every message opens a new
+// connection.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

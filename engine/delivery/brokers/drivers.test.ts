@@ -1,4 +1,4 @@
-// If this broke: an operator reads that a module can not be found, and not what to do about it.
+// Checks that a missing driver package produces an error that tells the operator what to do.
 
 import assert from 'node:assert/strict'
 import { registerHooks } from 'node:module'

@@ -1,5 +1,6 @@
-// If this broke: a message that waited in its driver until its attempt was given up is sent all the
-// same, after the next attempt has sent it. The libraries are scripted: no socket is opened.
+// Checks that a driver drops a queued message once its attempt has been abandoned. Otherwise it
+// would be sent in addition to the next attempt's message. The broker libraries are fakes, and no
+// socket is opened.
 
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
@@ -49,7 +50,7 @@ function isUnsent(error: unknown): boolean {
   return error instanceof PublishError && error.outcome === 'UNSENT'
 }
 
-/** Until all that can go on without the broker has gone on. */
+/** Waits until all work that does not need the broker has run. */
 async function settled(): Promise<void> {
   for (let turn = 0; turn < 5; turn += 1) await new Promise((resolve) => setImmediate(resolve))
 }

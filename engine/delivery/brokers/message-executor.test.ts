@@ -1,5 +1,6 @@
-// If this broke: messages are lost or doubled when a broker goes away, an AT_MOST_ONCE task is
-// repeated though its message was published, or one broker that hangs holds up all others.
+// Tests the executor for broker messages. A failure means that an outage loses or duplicates
+// messages, an AT_MOST_ONCE task is repeated after being published, or one hanging broker blocks
+// the others.
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
@@ -77,7 +78,8 @@ test('a message says what a webhook would, and its receipt is the result (BROKER
   assert.equal(executor.inFlight, 0)
 })
 
-// An address that is not allowed, a missing package and a wrong password are mended while it waits.
+// These errors are retried, because an operator can fix a blocked address, a missing package or a
+// wrong password in the meantime.
 for (const kind of ['CONNECT', 'BLOCKED', 'CONFIGURATION'] as const) {
   test(`a broker that can not be reached (${kind}): never sent, tried again (BROKER-5)`, async (t) => {
     const broker = new ScriptedBroker()
@@ -171,7 +173,7 @@ test('who lets a deadline pass gets no further messages (BROKER-6)', async (t) =
   await until(() => broker.published.length === 3)
   const [first, second, third] = broker.published
   assert.notEqual(third?.publisher, first?.publisher)
-  // What it has may still be confirmed.
+  // The old publisher stays open, because its messages may still be confirmed.
   assert.equal(first?.publisher.isClosed, false)
   second?.confirm()
   third?.confirm()
@@ -247,7 +249,7 @@ test('who blocked and was given up blocks no successor', async (t) => {
   assert.equal((await silent.report).outcome, 'TIMED_OUT')
   broker.confirms = true
   assert.equal((await run(executor, attemptThrough('a')).report).outcome, 'SUCCEEDED')
-  // What the first one says late is not of the second.
+  // A late signal from the first connection must not affect the second.
   broker.opened[0]?.options.onBlocked('still low on memory')
   assert.equal((await run(executor, attemptThrough('a')).report).outcome, 'SUCCEEDED')
   assert.equal(broker.opened.length, 2)

@@ -1,4 +1,5 @@
-// If this broke: a receiver that works on would be taken for done, or be sent the task again.
+// Tests receivers that answer 202 and report their result later. A failure means that the task is
+// completed or sent again while the receiver is still working.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -43,7 +44,8 @@ test('a receiver that has taken the work is never sent it again, however it says
     const { outcome, backoffMs } = await answered(t, { 'task-report-within': within })
     assert.deepEqual([outcome, backoffMs], ['ACCEPTED', ms], within)
   }
-  // Nobody hears how it ends: it is neither done nor to be done again.
+  // Without a token the receiver cannot report, so the task can be neither completed nor safely
+  // retried.
   const tokenless = await answered(t, { 'task-report-within': '90' }, {})
   assert.deepEqual([tokenless.outcome, tokenless.token], ['FAILED_PERMANENT', undefined])
   assert.match(tokenless.error, /secrets\.keyFile/)

@@ -1,6 +1,6 @@
-// Ways to make a scheduler fetch what only its own machine can see, each on real connections.
-// If one of these got through, a tenant's URL could read the metadata, the databases and the admin
-// ports behind the node. Each trick is shown to be one: without the guard it does arrive.
+// Tests the address guard against server-side request forgery, on real connections. A failure means
+// that a tenant's URL could reach the cloud metadata, databases or admin ports behind a node. As a
+// control, the tests show that the tricks for reaching this machine do work without the guard.
 
 import assert from 'node:assert/strict'
 import { createServer } from 'node:http'
@@ -76,8 +76,8 @@ const spellings: readonly (readonly [url: string, why: RegExp])[] = [
 ]
 
 /**
- * Where clouds and routers answer to machines of their own. Nothing listens here: a connection that
- * was tried would end as another failure.
+ * The addresses of cloud and router metadata services. The guard must reject them before
+ * connecting; an attempted connection would produce a different error.
  */
 const metadata = [
   ...['169.254.169.254', '169.254.170.2', '169.254.170.23', '100.100.100.200', '192.0.0.192'],
@@ -101,7 +101,7 @@ function hostnameOf(written: string): string {
   return new URL(`http://${written}/`).hostname
 }
 
-/** On every address of this machine. */
+/** Starts a server that listens on every address of this machine. */
 async function secretServer(t: TestContext): Promise<TestServer> {
   const server = createServer((request, response) => {
     request.resume().on('end', () => response.end('secret'))
@@ -111,7 +111,8 @@ async function secretServer(t: TestContext): Promise<TestServer> {
 
 async function isRefused(executor: WebhookExecutor, url: string, why: RegExp): Promise<void> {
   const got = await report(executor, attemptOn(url))
-  // An operator can allow an address; a URL stays what it is.
+  // A blocked address is retried because an operator can allow it. An invalid URL never becomes
+  // valid.
   const outcome = why === notPublic ? 'FAILED_RETRYABLE' : 'FAILED_PERMANENT'
   assert.equal(got.outcome, outcome, `${url}: ${got.error}`)
   assert.match(got.error, /^never sent: /, url)
@@ -211,7 +212,7 @@ test('proxies of the environment are not honoured', async (t) => {
   assert.equal(proxy.accepted(), 0)
 })
 
-// If it broke, a webhook could be mail, or a command to a database.
+// Otherwise, a webhook could be used to send mail or database commands.
 test('ports that take a request for commands are refused, but in allowed networks', () => {
   const guard = createAddressGuard(['10.1.0.0/16'])
   for (const port of [21, 22, 23, 25, 110, 143, 465, 587, 6_379, 11_211]) {

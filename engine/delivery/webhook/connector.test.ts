@@ -64,8 +64,8 @@ test('a connection whose remote address is refused is closed without a byte', as
   await server.quiet()
 })
 
-// If it broke, a burst to one name would be as many lookups, and the resolver's few threads be
-// full.
+// Otherwise, a burst to one host would make a DNS lookup per request and exhaust the resolver's
+// threads.
 test('one question at a time for a name, and its answer is kept for seconds only', async () => {
   let nowMs = 0
   const pending: Resolved[] = []

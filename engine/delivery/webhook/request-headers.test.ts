@@ -39,7 +39,7 @@ test('the headers of an attempt', () => {
   })
 })
 
-// If it broke, the remembered texts of one task would be sent with the next.
+// Otherwise, header values that were cached for one task would be sent with the next.
 test('times are those of each attempt', () => {
   const at = (scheduledMs: number, wallMs: number): string => {
     const headers = asObject(requestHeaders(attemptOn('http://x/', { scheduledMs }), wallMs))
@@ -59,7 +59,7 @@ test('what is not there has no header', () => {
   }
 })
 
-// If it broke, a user could pass for another task, or make two requests of one.
+// Otherwise, a user could impersonate another task, or split one request into two.
 test('reserved headers of users are left out, others are sent as they are', () => {
   const reserved =
     'Host HOST Content-Length Transfer-Encoding Connection Keep-Alive TE Trailer Upgrade Expect ' +

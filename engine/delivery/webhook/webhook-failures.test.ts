@@ -46,7 +46,7 @@ test('refused, unknown and unresolved: never sent, to be tried again', async (t)
   }
 })
 
-// If it broke, a receiver that is down would hold the line of all attempts behind it.
+// Otherwise, a receiver that is down would block all attempts that are queued for it.
 test('a line before an origin that refuses all fails, one connection each', async (t) => {
   const executor = testExecutor(t, { concurrency: 2_000, connectionsPerOrigin: 2 })
   const url = `http://127.0.0.1:${await closedPort()}/`
@@ -111,7 +111,7 @@ test('connections that end within the exchange: the outcome is unknown', async (
   )
 })
 
-// If it broke, work that a receiver has done would be done again for the words of its answer.
+// Otherwise, finished work would be repeated because of a problem with the response body.
 test('a status that has come decides, whatever becomes of the body (DELIVERY-8)', async (t) => {
   const half = 'content-length: 10\r\n\r\nhalf'
   const chunk = 'transfer-encoding: chunked\r\n\r\n5\r\nhalf'
@@ -171,7 +171,7 @@ test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
   })
   const executor = testExecutor(t, {
     connectionsPerOrigin: 1,
-    // Answers never, but for those that are no names.
+    // DNS lookups never return. URLs with an IP address need no lookup.
     resolve: () => {},
   })
   const place = `127.0.0.1:${server.port}`
@@ -228,8 +228,8 @@ test('the time of an attempt begins with its connection', async (t) => {
   waiting.shift()?.end()
   assert.equal((await first).error, '')
   await secondThere
-  // Its deadline is at 1900. That one of another attempt passes shows that deadlines were looked
-  // at.
+  // The attempt's deadline is at 1,900 ms. A second attempt times out earlier, which proves that
+  // deadlines were checked.
   const witness = report(executor, attemptOn('http://silence.example/', { timeoutMs: 500 }))
   nowMs = 1_899
   assert.equal((await witness).outcome, 'FAILED_RETRYABLE')
@@ -238,7 +238,7 @@ test('the time of an attempt begins with its connection', async (t) => {
   assert.match((await second).error, /^outcome unknown: no answer from .* within 1000 ms$/)
 })
 
-// If it broke, a certificate that is not to be trusted would be, or its failure be a riddle.
+// Otherwise, an untrusted certificate would be accepted, or rejected with an unclear error.
 test('TLS: trusted, not trusted, for another name', async (t) => {
   const read = (name: string): string =>
     readFileSync(join(import.meta.dirname, 'testdata', name), 'utf8')
@@ -373,8 +373,7 @@ test('what is over the limit is refused by the name of the limit', async (t) => 
   assert.equal(told.length, 0, 'the others go on')
 })
 
-// If it broke, a process that stood still would go on with leases that others have by then
-// (LEADER-3).
+// Otherwise, a process that had stalled would use leases that have passed to others (LEADER-3).
 test('what is no longer trusted is not sent: in the line, on any connection', async (t) => {
   let seen = ''
   const server = await rawServer(t, (socket, text) => {

@@ -1,5 +1,5 @@
-// If this broke: receivers could not tell our webhooks from anyone's, or a credential would reach a
-// host that it was not made for.
+// Tests the signatures and credentials of webhooks. A failure means that receivers cannot
+// authenticate them, or that a credential reaches the wrong host.
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
@@ -144,7 +144,7 @@ test('a credential that must not go there, or does not open, is not sent (EGRESS
   assert.equal(seen.length, 0)
 })
 
-/** The certificate's name. */
+/** Resolves the certificate's host name to the loopback address. */
 const resolve: Resolve = (_name, resolved) => resolved(null, [{ address: '127.0.0.1', family: 4 }])
 const secure = { cert: pem('certificate'), key: pem('key') }
 
@@ -168,7 +168,7 @@ test('a client certificate is shown on connections of its own', async (t) => {
   assert.equal(accepted(), 2)
 })
 
-/** Gives out the tokens t1, t2 …; each asks for the client's name. */
+/** Starts a server that issues the tokens t1, t2 and so on, and records the requests. */
 async function tokenServer(t: TestContext, answer: (count: number) => object) {
   const asked: string[] = []
   const server = createServer(secure, (request, response) => {

@@ -1,5 +1,5 @@
-// If a test in here breaks: webhooks are lost or doubled between a node's threads, are sent under a
-// lease that is over, or are signed with a secret that was changed.
+// Tests the thread that sends webhooks. A failure means that webhooks are lost or duplicated
+// between threads, sent under an expired lease, or signed with an outdated secret.
 
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
@@ -55,7 +55,7 @@ function startThread(
   return thread
 }
 
-/** Answers at once, and keeps what came. */
+/** Starts a receiver that answers immediately and records the requests. */
 async function receiver(
   t: TestContext,
 ): Promise<TestServer & { readonly seen: IncomingMessage[]; readonly bodies: string[] }> {
@@ -95,7 +95,7 @@ test('an attempt arrives as it is, and its report comes back whole', async (t) =
   assert.ok(told.endedAtMs >= told.startedAtMs && told.startedAtMs > 1_600_000_000_000)
 })
 
-// If it broke, receivers would refuse what a node signs whose own clock has jumped.
+// Otherwise, receivers would reject the signatures of a node whose system clock has jumped.
 test('signatures and moments are by the clock that the node keeps, also when mended', async (t) => {
   const server = await receiver(t)
   let offMs = 0
@@ -107,7 +107,7 @@ test('signatures and moments are by the clock that the node keeps, also when men
     const afterMs = clock.wallMs()
     const signedMs = Number(server.seen.at(-1)?.headers['webhook-timestamp']) * 1_000
     assert.ok(signedMs > beforeMs - 2_000 && signedMs <= afterMs, `${signedMs - beforeMs} ms off`)
-    // Whole milliseconds of two threads: they differ by one at most.
+    // Each thread rounds to whole milliseconds, so their times may differ by one.
     assert.ok(startedAtMs >= beforeMs - 1 && startedAtMs <= endedAtMs && endedAtMs <= afterMs + 1)
   }
 })
@@ -142,7 +142,7 @@ test('trust that ends on one thread ends on the other (LEADER-3)', async (t) => 
   trust.extend(nowMs, nowMs + 60_000)
   assert.equal((await send()).outcome, 'SUCCEEDED')
   const before = trust.lease()
-  // A minute later the session is renewed: what was started before is not trusted again.
+  // Renewing the session after it has lapsed must not revalidate attempts that started earlier.
   trust.extend(nowMs + 60_001, nowMs + 120_000)
   const late = await report(thread, { ...attemptOn(server.url), trust: before })
   assert.equal(late.outcome, 'NOT_SENT')

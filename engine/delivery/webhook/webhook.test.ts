@@ -1,4 +1,5 @@
-// If this breaks, a receiver gets another request than the task describes.
+// Tests webhook requests and responses over real connections. A failure means that a receiver gets
+// a different request than the task describes, or that its response is misread.
 
 import assert from 'node:assert/strict'
 import type { IncomingHttpHeaders } from 'node:http'
@@ -13,7 +14,6 @@ import {
 } from '../testing/test-servers.ts'
 import { responseBytesMax } from './delivery.ts'
 
-// If it broke, receivers would get another request than the one that was registered.
 test('the request is the one of the attempt', async (t) => {
   const seen: { line: string; headers: IncomingHttpHeaders; body: string }[] = []
   const server = await httpServer(t, (request, response) => {
@@ -86,10 +86,10 @@ test('answers, from the wire to the report', async (t) => {
     ['302|Location|http://127.0.0.1:1/', 'FAILED_RETRYABLE', 0, /302.*redirects are not followed/],
     ['304', 'FAILED_RETRYABLE', 0, /304/],
     ['400', 'FAILED_PERMANENT', 0, /400/],
-    // A deploy or a key that ran out passes.
+    // These are retried because a deployment or an expired key is temporary.
     ['401', 'FAILED_RETRYABLE', 0, /401/],
     ['404', 'FAILED_RETRYABLE', 0, /404/],
-    // A rule of the task may have it tried again, and then the receiver's wish counts.
+    // The task's retry rules may retry this status, and then Retry-After applies.
     ['422|Retry-After|5', 'FAILED_PERMANENT', 5_000, /422/],
     ['408', 'FAILED_RETRYABLE', 0, /408/],
     ['410', 'FAILED_PERMANENT', 0, /410.*gone/],

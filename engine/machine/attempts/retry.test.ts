@@ -1,5 +1,5 @@
-// If this breaks: replicas of two builds disagree about when a retry is due, or a burst retries as
-// one.
+// Tests the computation of backoff. A failure means that replicas of two versions disagree about
+// when a retry is due, or that a burst of tasks retries all at once.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -29,7 +29,7 @@ test('backoff grows by its multiplier up to its maximum, in whole milliseconds',
   assert.deepEqual(delays({ maxBackoffMs: 10 }, [1, 2]), [10, 10], 'the maximum wins')
 })
 
-// If this breaks: a task with attempts without bound stalls the shard when its backoff is computed.
+// Otherwise, computing the backoff of a task with unlimited attempts could stall the shard.
 test('the hundred-millionth attempt costs no more than the hundredth', () => {
   assert.deepEqual(delays({}, [100_000_000]), [60_000])
   assert.deepEqual(delays({ multiplierPercent: 101, minBackoffMs: 1 }, [100_000_000]), [1])
@@ -51,7 +51,8 @@ test('a receiver may ask for more than the policy, up to a week', () => {
   assert.equal(asked(10 ** 12), 604_800_000)
 })
 
-// If this breaks: a policy that the edge let through ends every replica of its shard, for ever.
+// Otherwise, an extreme policy that passed the API's validation would crash every replica of its
+// shard permanently.
 test('absurd policies are cut to what stays exact', () => {
   const absurd: RetryPolicy = {
     maxAttempts: 0,

@@ -1,5 +1,5 @@
-// If this breaks: what is less urgent waits for ever behind a stream of what is urgent, or the
-// urgent waits behind what has just come.
+// Tests priority aging. A failure means that urgent tasks starve the others, or wait behind less
+// urgent ones that have only just arrived.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

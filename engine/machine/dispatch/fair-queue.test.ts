@@ -1,11 +1,12 @@
-// If this breaks: a tenant with a hundred thousand due tasks makes all others wait for them.
+// Tests the fair queue. A failure means that a tenant with a hundred thousand due tasks makes all
+// other tenants wait.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { FairQueue, type Flow, noShare, type Share } from './fair-queue.ts'
 
-/** A line and who waits in it, as its owner keeps it. */
+/** A fair queue, with the map of waiting tasks that its owner would keep. */
 class Fixture {
   readonly where = new Map<string, Flow>()
   readonly line: FairQueue
@@ -76,18 +77,20 @@ test("an operator's weight counts more than the tasks' own, from the next task o
   assert.equal(countOfA(), 35)
 })
 
-// ---- against what fairness means, whatever comes and goes
+// ---- Random arrivals and removals, checked against a model of fairness.
 
 interface Told {
   readonly key: string
   readonly weight: number
-  /** Its waiting tasks in order. */
+  /** The key's waiting tasks, in order. */
   waiting: string[]
-  /** Taken since any key began or ceased to wait. */
+  /** The number of tasks taken since the set of waiting keys last changed. */
   taken: number
 }
 
-/** Keys of one queue, and which tasks of each wait: nothing but lists. */
+/**
+ * Runs random operations against a model that has a plain list of tasks for each key of one queue.
+ */
 function play(prng: Prng): void {
   const fixture = new Fixture()
   const told: Told[] = Array.from({ length: prng.range(2, 6) }, (_, at) => {
@@ -127,7 +130,7 @@ function takeOne(fixture: Fixture, told: readonly Told[], begin: () => void): vo
   assert.ok(from !== undefined, `${taken} is the first of its key`)
   from.waiting.shift()
   from.taken += 1
-  // READY-5: rounds that each had, while the same keys were waiting.
+  // Compare how many rounds each key got while the same keys were waiting (READY-5).
   const rounds = told
     .filter((one) => one === from || one.waiting.length > 0)
     .map((one) => one.taken / one.weight)

@@ -1,4 +1,5 @@
-// If this breaks: two payments of one account are sent at the same time, or the later one first.
+// Tests ordering keys. A failure means that two payments of one account could be sent concurrently
+// or out of order.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -13,7 +14,10 @@ import { randomBatch } from '../testing/random-commands.ts'
 
 const seeds = Number(process.env['SEEDS'] ?? 60)
 
-/** Clients, executors and a leader that offers whatever it likes; one command an entry. */
+/**
+ * Simulates clients, executors and a leader that proposes arbitrary grants, with one command per
+ * entry.
+ */
 function play(seed: number): number {
   const prng = createPrng(seed)
   const shell = new ModelShell(createPrng(seed + 1_000_000), {
@@ -39,7 +43,8 @@ function play(seed: number): number {
           assert.ok(isItsTurn(task, before, clockMs), `ORDER-7: ${key} began out of turn`)
           granted += task.definition.extra?.orderingKey === undefined ? 0 : 1
         }
-        // What missed its start ends by the grant, and the next one of its key may begin.
+        // A grant expires a task that missed its start deadline, which lets the key's next task
+        // start.
         const now = shell.machine.readTask(key)
         if (now !== undefined) before[at] = { ...task, ...pick(now) }
       }
@@ -52,7 +57,7 @@ function play(seed: number): number {
   return granted
 }
 
-/** As it is now; the machine goes on to change its own. */
+/** Copies the current values, because the state machine mutates its records. */
 function pick(task: TaskRecord): Partial<TaskRecord> {
   return { lease: task.lease, state: task.state, nextAttemptAtMs: task.nextAttemptAtMs }
 }

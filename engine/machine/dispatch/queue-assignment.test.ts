@@ -1,4 +1,5 @@
-// If this breaks, one tenant's few tasks wait for all of another one's.
+// Checks that due tasks take turns by fairness key. Otherwise, one tenant's few tasks would wait
+// for another's whole backlog.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

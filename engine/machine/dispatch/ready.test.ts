@@ -1,5 +1,5 @@
-// If this breaks: a task is handed out twice at a time, or a follower's memory grows with every
-// task.
+// Tests the set of tasks that are ready for dispatch. A failure means that a task is handed out
+// twice at once, or that a follower's memory grows with every task.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -48,7 +48,7 @@ test('what waits for a worker is no pause: counted as free, taken from its place
   lanes.checkInvariants()
 })
 
-// A follower adds what is due and forgets what the leader's grants name; it never takes.
+// A follower adds due tasks and removes those that the leader grants. It never takes any itself.
 test('a follower keeps about as many entries as keys that wait (READY-3)', () => {
   const lanes = new ReadyLanes(10)
   const prng = createPrng(1)
@@ -76,8 +76,7 @@ test('lanes against a list: first in, first out, whatever was forgotten in betwe
       const key = `t${prng.range(0, 500)}`
       const kind = prng.range(0, 10)
       if (kind < 4) {
-        // Back in line at the place of its old entry, if that is still there: so only fresh keys
-        // here.
+        // Use only new keys, because a key that is added again may resume its old position.
         const fresh = `t${seed}-${step}`
         lanes.add(fresh, 0)
         model.push(fresh)

@@ -1,4 +1,5 @@
-// If this breaks: tasks wait in a list that is taken for another, and that nothing releases.
+// Tests the keys of wait lists. A failure means that one list is mistaken for another, so that its
+// tasks are never released.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks: a family goes wrong where two rare things meet, such as a redrive and a sweep, or
-// a restored cluster runs an at-most-once member a second time (RESTORED-2).
+// Tests rare combinations in task families, such as a redrive while descendants are being
+// cancelled. It also checks that a restored cluster does not repeat an at-most-once member
+// (RESTORED-2).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks, a rule of families or digests that came with feature level 11 does not hold. Or
-// it holds at level 10 already, and replicas of two versions would disagree (APPLY-2).
+// Checks that the rules for task families and digests that came with feature level 11 apply at that
+// level and not at level 10. Otherwise, replicas of two versions would diverge (APPLY-2).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

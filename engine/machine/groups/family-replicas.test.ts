@@ -1,5 +1,6 @@
-// If this breaks: replicas disagree about a family, a tally is wrong, a member runs early, below a
-// cancelled task or never, or a digest loses or doubles an event.
+// Applies random commands for task families and digests to several replicas. A failure means that
+// replicas diverge, a parent's counts are wrong, a digest loses or duplicates an event, or a member
+// runs early, never, or under a cancelled ancestor.
 // Run: slow
 // Covers: engine/machine/
 
@@ -97,7 +98,7 @@ function lineOf(tasks: Tasks, task: TaskRecord): TaskRecord[] {
   return parent && parent.number === link?.parentNumber ? [task, ...lineOf(tasks, parent)] : [task]
 }
 
-/** `digests`: the events that were acknowledged as part of each. */
+/** Checks each digest against `digests`, which lists the events that were acknowledged for it. */
 function checkEvents(
   before: Tasks,
   tasks: Tasks,

@@ -1,5 +1,5 @@
-// If this breaks, stored tasks, events or log entries are read with the wrong state or outcome, or
-// replicas of two builds compute different digests.
+// Pins the numbers under which states and outcomes are stored. Changing them would misread stored
+// tasks, events and log entries, and give two versions different state hashes.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: two occurrences share a task, or replicas name one differently.
+// Tests the task ids of a schedule's occurrences. A failure means that two occurrences share an id,
+// or that replicas derive different ids.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: whole log entries stay in memory for one task of them, or every task costs memory
-// however far away it is.
+// Tests which tasks stay in the cache. A failure means that one task keeps its whole log entry in
+// memory, or that tasks in the distant future take memory.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a node's memory grows with the payloads that it has written, or it reads every
-// task from disk once more when its time comes.
+// Tests the overlay, the cache in front of the state store. A failure means that memory grows with
+// every written payload, or that every task is reread from disk when it is due.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: what a task tells of its end grows with every end that it is told of, until it
-// fits in no entry (CALLBACK-1).
+// Tests the callbacks that report a task's end. A failure means that the payload grows along a
+// chain of callbacks until it no longer fits in a log entry (CALLBACK-1).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -14,7 +14,10 @@ import { randomDefinition } from '../testing/random-definition.ts'
 const plain = { ...randomDefinition(createPrng(1), 1_000), retentionMs: 60_000 }
 const asked = { expectedVersion: 0, requestHash: 0 }
 
-/** Cancelling it is told, and the end of who tells it is told in turn, `depth` times. */
+/**
+ * Builds a task with a callback on cancellation, which has its own callback, and so on for `depth`
+ * levels.
+ */
 function tellingDefinition(depth: number): TaskDefinition {
   const callback: Callback | undefined =
     depth === 0

@@ -1,5 +1,6 @@
-// If this breaks: a restored cluster runs an at-most-once task a second time, or gives up one that
-// can not have run (RESTORED-1).
+// Tests at-most-once tasks that were due in the lost period, the time after the point to which a
+// cluster was restored. A failure means that such a task runs twice, or that a task fails although
+// it cannot have run (RESTORED-1).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a record can go where no command may take it, or a change bypasses changeTask.
+// Tests the state machine's basic rules for tasks. A failure means that a task can make a forbidden
+// state transition, or that a change bypasses changeTask.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -33,15 +34,15 @@ test('only FAILED leaves its end (TASK-1), and only the untried expire', () => {
       if (to === 'CANCELLED') assert.equal(isStep, !ended.includes(from))
       if (to === 'PENDING') assert.equal(isStep, !ended.includes(from) || from === 'FAILED')
       if (!leased.includes(to)) continue
-      // What was claimed is started.
+      // A claimed task may start running.
       const starts = from === 'CLAIMED' && to === 'RUNNING'
       assert.equal(isStep, waiting.includes(from) || from === to || starts)
     }
   }
 })
 
-// If these break: an entry is applied twice or skipped after a restart, or expiry acts on half its
-// timers.
+// Otherwise, an entry could be repeated or skipped after a restart, or expiry would see only some
+// of its timers.
 test('entries are applied once, in order, with the due index loaded ahead (APPLY-1)', () => {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   const empty = { atMs: 0, commands: [] }
@@ -63,7 +64,8 @@ test('entries are applied once, in order, with the due index loaded ahead (APPLY
   assert.equal(machine.clockMs, 70)
 })
 
-// If this breaks: an upgrade loses what waits for workers, or leaves it behind webhooks for ever.
+// Otherwise, an upgrade would lose the tasks that wait for workers, or leave them queued behind
+// webhooks forever.
 test('a row from before there was a lane of work leads there', () => {
   const records = new MemoryRecords()
   const machine = createMachine({ records, meta: emptyShardMeta })
@@ -86,7 +88,7 @@ test('a row from before there was a lane of work leads there', () => {
   )
 })
 
-// If this breaks: what is kept of attempts and requests grows without bound.
+// Otherwise, a task's record of attempts and requests would grow without bound.
 test('a record keeps the last attempts, texts and idempotency records only', () => {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
@@ -199,7 +201,7 @@ test('a late run starts by the agreed clock, whatever the proposer shows', () =>
   assert.equal(task?.definition.fireAtMs, 1_500)
 })
 
-// If this breaks: a follower keeps each task in its lanes that ended before its timer was seen.
+// Otherwise, a follower would keep every task queued that ended before its timer was processed.
 test('what an old timer brought to the lanes leaves them with its record', () => {
   const { machine, ...shell } = followerWith(['n/a', 'n/b', 'n/c'])
   shell.apply({ type: 'CancelTask', key: 'n/a', expectedVersion: 0, requestHash: 0 })
@@ -211,14 +213,14 @@ test('what an old timer brought to the lanes leaves them with its record', () =>
   assert.equal(machine.readyCount, 2)
 })
 
-// If this breaks: counts of what is ready are too low, and say that they are exact.
+// Otherwise, the counts of ready tasks would be too low but reported as exact.
 test('one look finds all that is due, up to its limit, also where nobody leads', () => {
   const keys = Array.from({ length: 1_500 }, (_, i) => `n/${i}`)
   const { machine } = followerWith(keys)
   assert.equal(machine.dueSample(2_000).free.length, keys.length)
 })
 
-/** Tasks are due, and nobody has looked at their timers yet. */
+/** Creates a follower with due tasks whose timers have not been processed yet. */
 function followerWith(keys: readonly string[]) {
   const shell = new ModelShell(createPrng(1), { cleanTasksMax: 2, cleanRecordsMax: 2 })
   const { machine } = shell
@@ -233,7 +235,7 @@ function followerWith(keys: readonly string[]) {
   apply({ type: 'AdvanceClock', clockMs: 5_000, sparesSessions: false })
   const flushAndForget = (): void => {
     shell.flushAll()
-    // So few are kept in memory that these take the place of all others.
+    // The cache holds two tasks, so reading these evicts all others.
     for (const key of keys.toReversed().slice(0, 2)) machine.readTask(key)
   }
   return { machine, apply, flushAndForget }

@@ -1,5 +1,5 @@
-// If this breaks: timers fire in another order on a restored replica than on one that replayed, or
-// early, or never.
+// Compares the timing wheel with a sorted list. A failure means that timers fire early, never, or
+// in a different order after a snapshot than after a replay of the log.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -41,7 +41,7 @@ function row(dueMs: number, number: number): DueRow {
   return { dueMs, number, kind, priority: number % 10, key: `k${number}` }
 }
 
-/** A time near or far, with round ones more often: many timers share those. */
+/** Draws a short or long delay. Round values are more likely, so that many timers share a time. */
 function someDelay(prng: Prng): number {
   const spans = [1, 2, 255, 256, 257, 16_384, 1_048_576, 2 ** 26, 2 ** 27, 10 ** 11]
   const delay = prng.range(0, prng.pick(spans))

@@ -1,5 +1,6 @@
-// If this breaks: a restore passes over a gap or damage in the archive, applies an entry twice, or
-// stops at another time than it was given; or retention deletes what a kept backup needs.
+// Tests replaying the archived log. A failure means that a restore overlooks a gap or damage,
+// applies an entry twice or stops at the wrong time, or that retention deletes segments that a
+// backup needs.
 
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
