@@ -16,7 +16,7 @@ export class CalendarClient {
     this.resource = new ResourceCalls(calls, 'Calendar', calendarOf)
   }
 
-  /** `options.ics` has the same meaning as `input.ics`. */
+  /** Creates a calendar. `options.ics` has the same meaning as `input.ics`. */
   async create(
     input: CalendarInput,
     options: NamespaceOptions & { readonly ics?: string } = {},
@@ -44,7 +44,7 @@ export class CalendarClient {
     return await this.resource.update(calendarId, paths, calendarToWire(changes), options)
   }
 
-  /** Refused while schedules use it. */
+  /** Deletes a calendar. The call fails while any schedule uses it. */
   async delete(
     calendarId: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
@@ -53,7 +53,10 @@ export class CalendarClient {
   }
 }
 
-/** Refuses a field that calendars do not have. `home` is the default namespace. */
+/**
+ * Converts a calendar to its API message, and throws on unknown fields. `home` is the default
+ * namespace.
+ */
 export function toWireCalendar(input: CalendarInput, home: string): MessageInputs['Calendar'] {
   const { calendarId, namespace = home, ...settings } = input
   maskOf(settings, calendarPaths)

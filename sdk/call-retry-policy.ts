@@ -1,18 +1,27 @@
-// The client's retry policy: pure functions that decide on backoff and timeouts.
-//   CLIENT-3. A write is retried only under its request id, so it is never applied twice.
+// The policy by which the client retries failed API calls. These pure functions decide on backoff
+// and timeouts. They have nothing to do with the retries of tasks.
+//   CLIENT-3. A write is retried only with its original request id, so it is never applied twice.
 //   CLIENT-4. No backoff extends past the deadline: a call that cannot succeed fails at once.
 
 import type { TryAgain } from './errors.ts'
 
-/** An attempt with less time than this would usually end with an unknown outcome. */
+/**
+ * No attempt starts with less time left than this, because it would usually end with an unknown
+ * outcome.
+ */
 export const attemptMsMin = 20
 
 export interface RetryPolicy {
-  /** The first wait is uniform between 0 and this. */
+  /** The upper bound of the random wait before the first retry, in milliseconds. Defaults to 20. */
   readonly delayMsFirst: number
+  /** The longest backoff between two attempts, in milliseconds. Defaults to 1,000. */
   readonly delayMsMax: number
+  /** The factor by which the backoff's upper bound grows with each retry. Defaults to 2. */
   readonly multiplier: number
-  /** Tries of one call, the first included. Default: as many as the deadline allows. */
+  /**
+   * The maximum number of attempts of one call, including the first. By default, the client retries
+   * until the call's deadline.
+   */
   readonly attemptsMax: number
 }
 
@@ -38,17 +47,19 @@ export function policyOf(changes: Partial<RetryPolicy> = {}): RetryPolicy {
 export interface Failure {
   readonly tryAgain: TryAgain
   readonly retryAfterMs: number
-  /** The error named a node that has not been tried yet, which may be tried at once. */
+  /**
+   * Whether the error named a different node as the leader. The first retry then needs no backoff.
+   */
   readonly newLeader: boolean
 }
 
 export interface Attempts {
-  /** Failed so far, at least 1. */
+  /** The number of attempts that have failed so far, at least 1. */
   readonly count: number
   /** False for a write that cannot be retried safely. */
   readonly repeatable: boolean
   readonly leftMs: number
-  /** In [0, 1). */
+  /** A random number in [0, 1) for the jitter. */
   readonly random: number
 }
 
@@ -69,7 +80,10 @@ export function decide(policy: RetryPolicy, failure: Failure, attempts: Attempts
   return afterMs + attemptMsMin <= attempts.leftMs ? { type: 'retry', afterMs } : giveUp
 }
 
-/** Exponential backoff with full jitter: callers that failed together do not come back together. */
+/**
+ * Computes an exponential backoff with full jitter, so that callers that failed together do not
+ * retry together.
+ */
 export function delayMs(policy: RetryPolicy, failedCount: number, random: number): number {
   const steps = Math.min(failedCount - 1, 64)
   const bound = Math.min(policy.delayMsMax, policy.delayMsFirst * policy.multiplier ** steps)

@@ -5,9 +5,9 @@ import { monotonicMs } from './base/clock.ts'
 import { cancelled, finalError, isTimeout, SchedulerError } from './errors.ts'
 import { attemptTimeoutMs, decide, type RetryPolicy } from './call-retry-policy.ts'
 
-/** The whole budget of a call, fixed when it starts. */
+/** The deadline, abort signal and request id that all attempts of a call share. */
 export interface Budget {
-  /** On the monotonic clock. */
+  /** The deadline, on the monotonic clock. */
   readonly endsMs: number
   readonly signal: AbortSignal | undefined
   readonly requestId: string
@@ -27,7 +27,10 @@ export class Retries {
     this.repeatable = repeatable
   }
 
-  /** Milliseconds to wait before the next attempt, or the error to give up with. */
+  /**
+   * Records a failed attempt. Returns the milliseconds to wait before the next one, or the error
+   * with which the call should fail.
+   */
   after(error: unknown, budget: Budget, newLeader: boolean): number | Error {
     if (!(error instanceof SchedulerError)) return asError(error)
     this.failedCount += 1
@@ -41,12 +44,15 @@ export class Retries {
     return decision.type === 'giveUp' ? this.givenUp(error) : decision.afterMs
   }
 
-  /** The timeout of the next attempt, given that of the first. */
+  /** Returns the timeout of the next attempt, given the timeout of the first. */
   attemptTimeoutMs(firstMs: number): number {
     return attemptTimeoutMs(firstMs, this.timeoutCount)
   }
 
-  /** The error to give up with, in the light of earlier tries. */
+  /**
+   * Returns the error with which the call fails, taking into account that an earlier attempt may
+   * have been applied.
+   */
   givenUp(error: unknown): Error {
     return error instanceof SchedulerError ? finalError(error, this.maybeDone) : asError(error)
   }
@@ -62,14 +68,17 @@ export async function pause(ms: number, budget: Budget, wasSent: boolean): Promi
 
 export interface RepeatOptions {
   readonly signal?: AbortSignal | undefined
-  /** On the monotonic clock. Default: never. */
+  /** The time at which to give up, on the monotonic clock. By default there is no limit. */
   readonly endsMs?: number
   readonly onFailure?: (error: SchedulerError) => void
 }
 
 const repeatAfterMs = 500
 
-/** Repeats a harmless call whose own retries have run out, for as long as another try may help. */
+/**
+ * Repeats a call beyond its own deadline and retries, for as long as its errors are retryable. The
+ * call must be safe to repeat.
+ */
 export async function persistently<T>(call: () => Promise<T>, options: RepeatOptions): Promise<T> {
   const { signal, endsMs = Infinity, onFailure } = options
   for (;;) {

@@ -1,5 +1,6 @@
-// Unary calls: routes each to its shard's leader, and retries it under one request id until its
-// deadline. Also pagination and long polling.
+// Makes the SDK's unary gRPC calls. Each call is routed to the leader of its shard, and is retried
+// with the same request id until its deadline. This file also has helpers for pagination and long
+// polling.
 
 import { randomUUID } from 'node:crypto'
 import { monotonicMs } from './base/clock.ts'
@@ -68,7 +69,7 @@ export class Calls {
     const retries = new Retries(this.defaults.retry, isRepeatable)
     for (;;) {
       const connection = this.nodeFor({ namespace, id }, retries)
-      // A call that is never repeated has no reason to save time for another try.
+      // A call that cannot be retried may use its whole deadline for its only attempt.
       const timeoutMs = Math.min(
         leftMs(budget),
         isRepeatable ? retries.attemptTimeoutMs(this.defaults.attemptTimeoutMs) : Infinity,
@@ -115,7 +116,7 @@ export class Calls {
     try {
       return id === '' ? this.cluster.anyNode() : this.cluster.nodeFor(namespace, id)
     } catch (error) {
-      // The client was closed, maybe between two tries.
+      // The client was closed, possibly after an attempt that may have been applied.
       throw retries.givenUp(error)
     }
   }
@@ -131,7 +132,7 @@ export async function* pages<Page>(fetch: (next: { pageToken?: string }) => Prom
   } while (pageToken !== '')
 }
 
-/** One long poll stays well within the timeout of an attempt. */
+/** The maximum length of one long poll, which stays below the default timeout of an attempt. */
 const pollMsMax = 3_000
 
 /** Polls until the resource is ready, or rejects with DEADLINE_EXCEEDED after `timeoutMs`. */
@@ -153,7 +154,7 @@ export async function longPoll<T extends { readonly state: string }>(
 
 interface Route {
   readonly namespace: string
-  /** Empty: any node will do. */
+  /** The id of the task or schedule that determines the shard, or '' if any node can be used. */
   readonly id: string
 }
 

@@ -19,9 +19,9 @@ export type BatchResult =
   | {
       readonly taskId: string
       readonly error: undefined
-      /** An earlier attempt with the same request id had already created the task. */
+      /** Whether an earlier call with the same request id had already created the task. */
       readonly existing: boolean
-      /** Only with `returnTasks`. */
+      /** The created task. It is set only if the call had `returnTasks`. */
       readonly task: Task | undefined
     }
   | {
@@ -32,47 +32,67 @@ export type BatchResult =
     }
 
 export interface BatchCreateOptions extends CallOptions {
-  /** Returns whole tasks instead of ids, at twice the cost. Default false. */
+  /**
+   * Whether to return the created tasks rather than only their ids, which doubles the cost of the
+   * call. Defaults to false.
+   */
   readonly returnTasks?: boolean
-  /** One for each task, instead of `requestId`: a task may then be repeated in any other batch. */
+  /**
+   * A request id for each task, to use instead of one `requestId` for the call. A task can then be
+   * retried safely as part of a different batch.
+   */
   readonly requestIds?: readonly string[]
-  /** With false, tasks that exceed a quota fail at once. Default: retried until the deadline. */
+  /**
+   * Whether tasks that exceed a quota are retried until the call's deadline. If it is false, they
+   * fail immediately. Defaults to true.
+   */
   readonly waitForQuota?: boolean
 }
 
 export interface SubmittedTask {
   readonly taskId: string
-  /** An earlier attempt with the same request id had already created the task. */
+  /** Whether an earlier call with the same request id had already created the task. */
   readonly existing: boolean
 }
 
 export interface NamespaceOptions extends CallOptions {
-  /** Default: the client's. */
+  /** The namespace to use for this call. Defaults to the client's namespace. */
   readonly namespace?: string
 }
 
 export interface ReadOptions extends NamespaceOptions {
-  /** Allows a possibly outdated response from any replica. Default false: linearizable. */
+  /**
+   * Allows any replica to answer, so the response may be outdated. Defaults to false, which makes
+   * the read linearizable.
+   */
   readonly stale?: boolean
 }
 
 export interface PageOptions extends ReadOptions {
-  /** 1 to 1,000. Default 100. */
+  /** The maximum number of items in a page, from 1 to 1,000. Defaults to 100. */
   readonly pageSize?: number
-  /** The `nextPageToken` of the previous page. */
+  /** The `nextPageToken` of the previous page. Omit it to get the first page. */
   readonly pageToken?: string
 }
 
 export interface ListTasksOptions extends PageOptions, TaskFilterOptions {
-  /** With payload, metadata, headers and result data. Default false. */
+  /**
+   * Whether to include each task's payload, metadata, headers and result data. Defaults to false.
+   */
   readonly full?: boolean
-  /** The newest first, or waiting tasks by their next attempt. Default: no order. */
+  /**
+   * The sort order. `create_time desc` lists the newest tasks first, and `next_attempt_time` lists
+   * waiting tasks by when they are due. By default the order is unspecified.
+   */
   readonly orderBy?: 'create_time desc' | 'next_attempt_time'
 }
 
 export interface TaskPage {
   readonly tasks: readonly Task[]
-  /** Empty: there are no more. A page may be short, even empty, and still have a next one. */
+  /**
+   * The token for the next page, or '' if this is the last page. A page can be short or even empty
+   * and still have a next page.
+   */
   readonly nextPageToken: string
 }
 
@@ -92,32 +112,35 @@ export interface ChangedTask {
 }
 
 export interface DeleteScheduleOptions extends NamespaceOptions {
-  /** Succeeds even if the schedule does not exist. Default false. */
+  /** Makes the call succeed even if the schedule does not exist. Defaults to false. */
   readonly allowMissing?: boolean
 }
 
 export interface PreviewOptions extends NamespaceOptions {
-  /** 1 to 1,000. Default 10. */
+  /** The maximum number of times to return, from 1 to 1,000. Defaults to 10. */
   readonly count?: number
-  /** Default: now. */
+  /** The start of the previewed period. Defaults to now. */
   readonly from?: TimeInput
-  /** Excluded. Default: none. */
+  /** The end of the previewed period, exclusive. By default there is no end. */
   readonly until?: TimeInput
 }
 
 export interface RetryOptions extends ChangeOptions {
-  /** Default: now. */
+  /** The time at which the task runs again. Defaults to now. */
   readonly at?: TimeInput
 }
 
 /** Changes to apply before a dead letter runs again. */
 export interface RedriveOptions extends RetryOptions {
   readonly payload?: Payload
-  /** Default: the task's if it fits the new payload, or else that of the payload. */
+  /**
+   * The media type of the new payload. By default the task keeps its content type if that suits the
+   * new payload, and otherwise the type is derived from the payload.
+   */
   readonly contentType?: string
-  /** Merged into the task's labels, overwriting equal keys. */
+  /** Labels to add to the task. They overwrite existing labels with the same keys. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Merged into the task's metadata, overwriting equal keys. */
+  /** Metadata to add to the task. It overwrites existing entries with the same keys. */
   readonly metadata?: Readonly<Record<string, string>>
   readonly queue?: string
   readonly priority?: number
@@ -126,43 +149,43 @@ export interface RedriveOptions extends RetryOptions {
 }
 
 export interface DeleteTaskOptions extends ChangeOptions {
-  /** Cancels the task first if it has not ended. Default false. */
+  /** Cancels the task first if it has not finished. Defaults to false. */
   readonly force?: boolean
-  /** Succeeds even if the task does not exist. Default false. */
+  /** Makes the call succeed even if the task does not exist. Defaults to false. */
   readonly allowMissing?: boolean
 }
 
 export interface WaitOptions extends NamespaceOptions {
-  /** Default: any terminal state. */
+  /** The states to wait for. By default the call waits for any final state. */
   readonly states?: readonly TaskState[]
-  /** Default 30,000. */
+  /** How long to wait before rejecting with DEADLINE_EXCEEDED. Defaults to 30,000. */
   readonly timeoutMs?: number
 }
 
 export interface DeadLetterOptions extends PageOptions, Omit<TaskFilterOptions, 'states'> {
-  /** Default: all queues. */
+  /** The queue whose dead letters to list. Defaults to all queues. */
   readonly queue?: string
 }
 
 export interface TaskCount {
   readonly count: number
   readonly byState: Readonly<Partial<Record<TaskState, number>>>
-  /** Counting stopped at a limit, so the real count may be higher. */
+  /** Whether counting stopped at a limit, so that the real count may be higher. */
   readonly lowerBound: boolean
 }
 
 export interface WatchOptions {
-  /** `-`: all. Default: the client's. */
+  /** The namespace to watch, or `-` for all namespaces. Defaults to the client's namespace. */
   readonly namespace?: string
-  /** Only these, such as `TASK_FAILED`. Default: all. */
+  /** The event types to receive, such as `TASK_FAILED`. Defaults to all types. */
   readonly types?: readonly string[]
-  /** Only events of tasks with these labels, such as `tenant=a`. */
+  /** Restricts the events to tasks that match this label selector, such as `tenant=a`. */
   readonly labelSelector?: string
-  /** Only events of tasks in these queues. */
+  /** Restricts the events to tasks in these queues. Defaults to all queues. */
   readonly queues?: readonly string[]
-  /** Attaches the task, in its state when the event is sent. Default false. */
+  /** Attaches the task to each event, in its state at the time of sending. Defaults to false. */
   readonly includeTask?: boolean
-  /** Resumes after the batch that carried this token. Default: starts now. */
+  /** Resumes the watch after the batch that carried this token. By default the watch starts now. */
   readonly resumeToken?: string
   readonly signal?: AbortSignal
 }
@@ -170,30 +193,33 @@ export interface WatchOptions {
 /** One message of a watch. A batch without events is a heartbeat. */
 export interface EventBatch {
   readonly events: readonly SchedulerEvent[]
-  /** Store it together with the effects of the events, to resume the watch after them. */
+  /**
+   * The token that resumes the watch after this batch. Store it together with the effects of the
+   * events.
+   */
   readonly resumeToken: string
 }
 
 /** Something that happened to a task, a schedule, a queue or the cluster. */
 export interface SchedulerEvent {
-  /** Unique per event; a redelivery has the same id. */
+  /** The event's unique id. An event that is delivered again has the same id. */
   readonly eventId: string
-  /** `TASK_COMPLETED`, `SCHEDULE_PAUSED`, … */
+  /** The type of event, such as `TASK_COMPLETED` or `SCHEDULE_PAUSED`. */
   readonly type: string
   readonly at: Date | undefined
   readonly namespace: string
   /** Human-readable detail; may be empty. */
   readonly message: string
-  /** Empty unless the event concerns a task. */
+  /** The id of the task that the event is about, or '' for other events. */
   readonly taskId: string
-  /** The schedule, or the one that made the task. */
+  /** The id of the schedule that the event is about, or that created the task. */
   readonly scheduleId: string
   readonly queueId: string
   readonly shard: number
   /** The task's state after the event. */
   readonly taskState: TaskState | undefined
-  /** The attempt concerned, while it is retained. */
+  /** The attempt that the event is about, if the server still has its record. */
   readonly attempt: Attempt | undefined
-  /** The task as it is now; only with `includeTask`. */
+  /** The task's current state. It is set only if the watch has `includeTask`. */
   readonly task: Task | undefined
 }

@@ -92,15 +92,15 @@ import {
  * call has a deadline, takes an AbortSignal, and rejects with a {@link SchedulerError}.
  */
 export class SchedulerClient {
-  /** Recurring tasks. */
+  /** Manages schedules, which create tasks repeatedly. */
   readonly schedules: ScheduleClient
-  /** Tasks that wait for others. */
+  /** Manages groups, in which a parent task waits for its children. */
   readonly groups: GroupClient
   /** Queues with their limits, pauses, keys and dead letters. */
   readonly queues: QueueClient
   /** Tenants and their quotas. */
   readonly namespaces: NamespaceClient
-  /** Special days for schedules. */
+  /** Manages calendars, which are sets of days that schedules run on or skip. */
   readonly calendars: CalendarClient
   /** Declarative configuration: export, diff and apply. */
   readonly config: ConfigClient
@@ -108,7 +108,7 @@ export class SchedulerClient {
   readonly operations: OperationClient
   /** Failures by receiver and error, and the health of receivers. */
   readonly failures: FailureClient
-  /** What needs a person. */
+  /** Lists and acknowledges the problems that need an operator's attention. */
   readonly problems: ProblemClient
   /** Asynchronous completion of webhooks. */
   readonly reports: ReportClient
@@ -159,7 +159,10 @@ export class SchedulerClient {
     this.batcher = new Batcher(this.cluster, this.batches, settings)
   }
 
-  /** Learns the shard map now, so that the first calls go straight to the leaders. Optional. */
+  /**
+   * Fetches the shard map, so that even the first calls go directly to the shards' leaders. Calling
+   * this is optional.
+   */
   async connect(): Promise<void> {
     await this.cluster.refresh()
   }
@@ -182,7 +185,11 @@ export class SchedulerClient {
     return { taskId, existing }
   }
 
-  /** Creates any number of tasks, with one result each, in order. Only invalid options reject. */
+  /**
+   * Creates any number of tasks, and returns one result for each, in order. A task that could not
+   * be created has an `error` in its result. The call itself rejects only if its options are
+   * invalid.
+   */
   batchCreateTasks(
     inputs: readonly TaskInput[],
     options: BatchCreateOptions = {},
@@ -226,7 +233,7 @@ export class SchedulerClient {
     return taskOf(await this.calls.fetch('GetTask', 'task', request, options))
   }
 
-  /** One page. {@link tasks} goes through all of them. */
+  /** Returns one page of matching tasks. Use {@link tasks} to iterate over all pages. */
   async listTasks(options: ListTasksOptions = {}): Promise<TaskPage> {
     const request: ListTasksRequest = {
       ...this.calls.readScope(options),
@@ -297,23 +304,29 @@ export class SchedulerClient {
     })
   }
 
-  /** The result of a COMPLETED task. */
+  /** Returns the result of a COMPLETED task. */
   async getTaskResult(taskId: string, options: ReadOptions = {}): Promise<TaskResult> {
     const request = { ...this.calls.readScope(options), taskId }
     return taskResultOf(await this.calls.fetch('GetTaskResult', 'result', request, options))
   }
 
-  /** What the task's handler has logged, in the attempts that are kept and the one in flight. */
+  /**
+   * Returns the lines that the task's handler has logged in the retained attempts and the current
+   * attempt.
+   */
   taskLog(taskId: string, options: TaskLogOptions = {}): Promise<TaskLog> {
     return readTaskLog(this.calls, taskId, options)
   }
 
-  /** Yields the log so far, and then each change until the task ends. Outlasts outages. */
+  /**
+   * Yields the log so far, and then each change until the task ends. It keeps retrying during
+   * outages.
+   */
   followTaskLog(taskId: string, options: TaskLogOptions = {}): AsyncGenerator<TaskLog, void> {
     return followTaskLog(this.calls, taskId, options)
   }
 
-  /** Why the task has or has not run, and what has to happen for it to run. */
+  /** Explains why the task has or has not run, and what has to happen for it to run. */
   async explainTask(taskId: string, options: NamespaceOptions = {}): Promise<Explanation[]> {
     const namespace = options.namespace ?? this.namespace
     const answer = await this.calls.call('ExplainTask', { namespace, taskId }, options)
@@ -326,7 +339,10 @@ export class SchedulerClient {
     return countOf(await this.calls.call('CountTasks', request, options))
   }
 
-  /** The FAILED tasks of a queue, or of all of them: the newest first, page by page. */
+  /**
+   * Iterates over the FAILED tasks of one queue or of all queues, newest first, fetching pages on
+   * demand.
+   */
   async *deadLetters(options: DeadLetterOptions = {}): AsyncGenerator<DeadLetter, void, undefined> {
     const [queueId, filter] = [options.queue ?? '', taskFilterToWire(options)]
     const request = { ...this.calls.readScope(options), ...pageOf(options), queueId, filter }
@@ -335,7 +351,7 @@ export class SchedulerClient {
     )
   }
 
-  /** A dead letter with its last attempts. */
+  /** Returns a FAILED task together with its last attempts. */
   async getDeadLetter(taskId: string, options: ReadOptions = {}): Promise<DeadLetter> {
     const request = { ...this.calls.readScope(options), taskId }
     return deadLetterOf(await this.calls.fetch('GetDeadLetter', 'deadLetter', request, options))
@@ -357,7 +373,7 @@ export class SchedulerClient {
     return changedOf(await this.calls.call('CancelTask', request, options), 'CancelTask')
   }
 
-  /** The retained attempts, oldest first. */
+  /** Returns the task's retained attempts, oldest first. */
   async listAttempts(taskId: string, options: ReadOptions = {}): Promise<Attempt[]> {
     const attempts: Attempt[] = []
     const request = { ...this.calls.readScope(options), taskId, view: 'VIEW_FULL' as const }
@@ -366,27 +382,27 @@ export class SchedulerClient {
     return attempts.toReversed()
   }
 
-  /** As `schedules.create`. */
+  /** A shorthand for `schedules.create`. */
   createSchedule(input: ScheduleInput, options: CallOptions = {}): Promise<Schedule> {
     return this.schedules.create(input, options)
   }
 
-  /** As `schedules.get`. */
+  /** A shorthand for `schedules.get`. */
   getSchedule(scheduleId: string, options: ReadOptions = {}): Promise<Schedule> {
     return this.schedules.get(scheduleId, options)
   }
 
-  /** As `schedules.list`. */
+  /** A shorthand for `schedules.list`. */
   listSchedules(options: PageOptions = {}): Promise<SchedulePage> {
     return this.schedules.list(options)
   }
 
-  /** As `schedules.delete`. */
+  /** A shorthand for `schedules.delete`. */
   deleteSchedule(scheduleId: string, options: DeleteScheduleOptions = {}): Promise<void> {
     return this.schedules.delete(scheduleId, options)
   }
 
-  /** As `schedules.preview`. */
+  /** A shorthand for `schedules.preview`. */
   previewSchedule(
     schedule: string | ScheduleTimes,
     options: PreviewOptions = {},
@@ -402,7 +418,10 @@ export class SchedulerClient {
     yield* watchEvents(this.cluster, this.calls.defaults, options)
   }
 
-  /** What a namespace did in the last eight days: in steps, by queue and by receiver. */
+  /**
+   * Returns a namespace's task counts over time, with totals by queue and by receiver. The cluster
+   * keeps them for eight days.
+   */
   async history(options: HistoryQuery & NamespaceOptions = {}): Promise<History> {
     const request = { ...this.calls.scope(options), ...historyQueryToWire(options) }
     return historyOf(await this.calls.call('GetHistory', request, options))

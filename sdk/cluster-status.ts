@@ -6,7 +6,9 @@ import { counts, dateOf, msOf, pick, shortName } from './wire-values.ts'
 export interface ClusterStatus {
   readonly clusterId: string
   readonly version: string
-  /** `DEGRADED`: a replica is missing. `UNAVAILABLE`: a shard has no leader. */
+  /**
+   * The cluster is `DEGRADED` if a replica is missing, and `UNAVAILABLE` if a shard has no leader.
+   */
   readonly health: 'OK' | 'DEGRADED' | 'UNAVAILABLE' | 'UNSPECIFIED'
   readonly warnings: readonly string[]
   readonly shardCount: number
@@ -27,7 +29,10 @@ export interface NodeStatus {
   readonly version: string
   readonly alive: boolean
   readonly state: string
-  /** Relative to the node that responded; undefined if not measured. */
+  /**
+   * The offset of this node's clock from the responding node's, or undefined if it has not been
+   * measured.
+   */
   readonly clockOffsetMs: number | undefined
   readonly lastSeenTime: Date | undefined
   readonly startTime: Date | undefined
@@ -37,14 +42,17 @@ export interface NodeStatus {
 
 export interface ShardStatus {
   readonly shardId: number
-  /** 0: none is known. */
+  /** The id of the shard's leader, or 0 if no leader is known. */
   readonly leaderNodeId: number
   readonly term: number
   readonly commitIndex: number
   readonly appliedIndex: number
   readonly clockTime: Date | undefined
   readonly available: boolean
-  /** Joint consensus: a majority of the former members is needed as well. */
+  /**
+   * Whether the shard is in joint consensus, in which it also needs a majority of its former
+   * members.
+   */
   readonly membershipChanging: boolean
   readonly liveTaskCount: number
   readonly readyCount: number
@@ -63,7 +71,7 @@ export interface ShardMap {
   readonly shardCount: number
   readonly shards: readonly {
     readonly shardId: number
-    /** 0: none is known. */
+    /** The id of the shard's leader, or 0 if no leader is known. */
     readonly leaderNodeId: number
     readonly replicaNodeIds: readonly number[]
   }[]

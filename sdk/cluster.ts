@@ -45,7 +45,7 @@ export class Cluster {
     return this.leaderFor(namespace, id) ?? this.anyNode()
   }
 
-  /** Undefined if the leader is unknown or unresponsive. */
+  /** Returns the leader of the shard of `id`, or undefined if it is unknown or unresponsive. */
   leaderFor(namespace: string, id: string): Connection | undefined {
     const nodeId = this.map?.routes.get(this.shardOf(namespace, id))?.leader ?? 0
     const address = this.map?.addresses.get(nodeId)
@@ -54,7 +54,7 @@ export class Cluster {
     return leader.isAvoided ? undefined : leader
   }
 
-  /** Round robin over nodes that answer. */
+  /** Picks a node by round robin, preferring nodes that have been responding. */
   anyNode(): Connection {
     this.refreshIfOld()
     const addresses = this.candidates()
@@ -65,22 +65,25 @@ export class Cluster {
     return this.connection(addresses[this.turn++ % addresses.length] as string)
   }
 
-  /** 0 while the map is not known. */
+  /** The number of shards, or 0 until the shard map has been fetched. */
   get shardCount(): number {
     return this.map?.shardCount ?? 0
   }
 
-  /** False while the map is not known. */
+  /** Whether the cluster consists of one node. It is false until the shard map has been fetched. */
   get hasOneNode(): boolean {
     return this.map?.addresses.size === 1
   }
 
-  /** 0 while the map is not known. */
+  /** Returns the shard that stores `id`, or 0 until the shard map has been fetched. */
   shardOf(namespace: string, id: string): number {
     return this.map === undefined ? 0 : shardOf(namespace, id, this.map.shardCount)
   }
 
-  /** Updates routes from a failure. True if it named another leader, which may be tried at once. */
+  /**
+   * Updates the routing after a failed call. Returns true if the error named a different leader,
+   * which can be tried at once.
+   */
   learn(error: SchedulerError, tried: Connection, shard: number): boolean {
     if (error.answered) tried.trust()
     else tried.avoid()
@@ -117,7 +120,10 @@ export class Cluster {
     return connection
   }
 
-  /** Prefers the configured endpoints: advertised addresses may be unreachable from here. */
+  /**
+   * Returns the addresses to choose from. The nodes' advertised addresses may be unreachable from
+   * this machine, so they are added only when all configured endpoints are down.
+   */
   private candidates(): readonly string[] {
     const down = this.endpoints.every(
       (address) => this.connections.get(address)?.isAvoided === true,
@@ -126,7 +132,7 @@ export class Cluster {
     return [...new Set([...this.endpoints, ...this.map.addresses.values()])]
   }
 
-  /** Fetches the map in the background. */
+  /** Fetches the shard map in the background if it is older than `ageMsMax`. */
   refreshIfOld(ageMsMax = this.map === undefined ? refreshGapMs : mapAgeMsMax): void {
     if (monotonicMs() - this.refreshedMs >= ageMsMax) void this.refresh()
   }
@@ -151,7 +157,8 @@ export class Cluster {
     for (const route of map.routes) {
       const reported = { leader: route.leaderNodeId, term: Number(route.term) }
       const known = this.map?.routes.get(route.shardId)
-      // A node that holds no replica of the shard knows nothing of its leader.
+      // Keep the leader that we know if the responding node reports none and has no newer term.
+      // That node may simply have no replica of the shard.
       const isUninformed =
         reported.leader === 0 && known !== undefined && known.term >= reported.term
       routes.set(route.shardId, isUninformed ? known : reported)

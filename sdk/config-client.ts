@@ -38,11 +38,15 @@ export interface Declared {
 
 export interface ApplyOptions extends NamespaceOptions {
   /**
-   * A label selector: undeclared resources of the declared kinds that match it are deleted. An
-   * empty list declares its kind too.
+   * A label selector that turns on pruning. A resource that matches it is deleted if it is not
+   * declared, provided that its kind is declared. An empty list also counts as declaring a kind. By
+   * default nothing is deleted.
    */
   readonly prune?: string
-  /** If more would be deleted, nothing is changed. Default 10. */
+  /**
+   * The maximum number of resources to prune. If more would be deleted, nothing is changed at all.
+   * Defaults to 10.
+   */
   readonly maxDeletions?: number
 }
 
@@ -50,9 +54,9 @@ export interface ResourceChange {
   readonly kind: ResourceKind
   readonly id: string
   readonly action: 'NONE' | 'CREATE' | 'UPDATE' | 'DELETE'
-  /** Values as JSON. */
+  /** The changed fields, with their old and new values as JSON. */
   readonly fields: readonly { readonly path: string; readonly from: string; readonly to: string }[]
-  /** Why the change failed. */
+  /** The reason why the change failed, or undefined if it succeeded. */
   readonly error: string | undefined
   /** Problems that did not fail the change, such as a missing credential. */
   readonly warnings: readonly string[]
@@ -123,7 +127,10 @@ export function changeOf(change: MessageOutputs['ResourceChange']): ResourceChan
   }
 }
 
-/** An empty list declares that there is none of its kind; an absent one says nothing. */
+/**
+ * Returns the kinds that are declared with an empty list. Unlike an omitted list, an empty list
+ * states that no resources of the kind should exist.
+ */
 function emptyKindsOf(declared: Declared): `RESOURCE_KIND_${ResourceKind}`[] {
   const kinds = [
     ['NAMESPACE', declared.namespaces],
@@ -138,7 +145,7 @@ function emptyKindsOf(declared: Declared): `RESOURCE_KIND_${ResourceKind}`[] {
   )
 }
 
-/** In dependency order. */
+/** Converts the declared resources to API messages, with dependencies first. */
 function resourcesOf(declared: Declared, home: string): Resource[] {
   const { namespaces = [], queues = [], calendars = [], schedules = [], resources = [] } = declared
   const { connections = [], rules = [] } = declared

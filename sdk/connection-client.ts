@@ -10,10 +10,10 @@ import { inOwnNamespace, ResourceCalls } from './resource-calls.ts'
 import { definedKeys, maskOf, msOf } from './wire-values.ts'
 
 export interface ConnectionTest {
-  /** Undefined if the test succeeded. */
+  /** The reason why the test failed, or undefined if it succeeded. */
   readonly error: string | undefined
   readonly durationMs: number
-  /** Empty if the broker does not report it. */
+  /** The broker's version, or '' if the broker does not report it. */
   readonly serverVersion: string
 }
 
@@ -50,12 +50,15 @@ export class ConnectionClient {
     return await this.resource.update(connectionId, paths, connection, inOwnNamespace(options))
   }
 
-  /** Refused while a task or a schedule uses it. */
+  /** Deletes a connection. The call fails while a task or a schedule uses it. */
   async delete(connectionId: string, options: CallOptions = {}): Promise<void> {
     await this.resource.deletePlainly(connectionId, options)
   }
 
-  /** Connects to the broker from the node that answers, and publishes nothing. */
+  /**
+   * Tests a connection. The node that handles the call connects to the broker, without publishing
+   * anything.
+   */
   async test(connectionId: string, options: CallOptions = {}): Promise<ConnectionTest> {
     const request = this.resource.identify(connectionId)
     const answer = await this.resource.calls.call('TestConnection', request, options)

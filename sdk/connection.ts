@@ -1,4 +1,5 @@
-// The gRPC connection to one node, with its in-flight batch limit and whether it seems to be down.
+// The gRPC connection to one node. It also holds the limit on batches in flight to that node, and
+// tracks whether the node seems to be down.
 //   CLIENT-5. Every call has a deadline.
 
 import {
@@ -32,14 +33,14 @@ const channelOptions: ChannelOptions = {
   'grpc-node.flow_control_window': 8 * 1024 * 1024,
 }
 
-/** How long a node that did not answer is avoided while others do. */
+/** How long other nodes are preferred after this node has failed to respond. */
 const avoidMs = 1_000
 /**
  * A channel that has not connected after this long is replaced. gRPC itself waits for minutes at an
  * address whose machine has vanished, and does not resolve the name again meanwhile.
  */
 const connectMsMax = 10_000
-/** No proxy can reach this machine's own ports, but gRPC would ask it to. */
+/** Loopback addresses bypass any HTTP proxy. gRPC would use the proxy, which cannot reach them. */
 const loopback = /^(localhost|127(\.\d+){3}|\[::1\]):\d+$/i
 
 export interface UnaryOptions extends Pick<CallInfo, 'requestId'> {
@@ -101,7 +102,8 @@ export class Connection {
     const callInfo: CallInfo = { requestId: options.requestId, endpoint: this.address }
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) throw cancelled(signal, { endpoint: this.address })
-      // A batch chooses its node before it leaves; the client may be closed, or the node gone.
+      // A batch picks its connection before it is sent. In between, the client may have been closed
+      // or the node may have left the cluster.
       if (this.isClosed) {
         throw new SchedulerError('CLOSED', 'the connection is closed', { tryAgain: 'yes' })
       }
@@ -173,12 +175,12 @@ export class Connection {
     return this.clientForCall().makeBidiStreamRequest(path, serialize, deserialize, this.metadata())
   }
 
-  /** The node did not respond: prefer others for a while. */
+  /** Records that the node did not respond, so that other nodes are preferred for a while. */
   avoid(): void {
     this.avoidUntilMs = monotonicMs() + avoidMs
   }
 
-  /** The node responded, even if with an error. */
+  /** Records that the node responded, even if the response was an error. */
   trust(): void {
     this.avoidUntilMs = -Infinity
   }

@@ -11,7 +11,10 @@ import {
   statusDetailsKey,
 } from '../proto/index.ts'
 
-/** `sameRequestId`: the write may have been applied; retry with the same request id to find out. */
+/**
+ * Whether retrying the call may help. `sameRequestId` means that the write may already have been
+ * applied, so retry it only with the same request id.
+ */
 export type TryAgain = 'yes' | 'no' | 'sameRequestId'
 
 export interface FieldViolation {
@@ -34,17 +37,20 @@ export interface SchedulerErrorDetails {
 export class SchedulerError extends Error {
   override readonly name = 'SchedulerError'
   /**
-   * The server's code (`TASK_NOT_FOUND`, `OVERLOADED`, …: docs/reference/errors.md), or one of the
-   * client: `UNAVAILABLE` (no node answered), `DEADLINE_EXCEEDED` (a read took too long),
-   * `OUTCOME_UNKNOWN` (a write was sent, its answer is missing), `CANCELLED` (the caller's signal).
+   * The error code. It either comes from the server, such as `TASK_NOT_FOUND` or `OVERLOADED` (see
+   * docs/reference/errors.md), or from the client:
+   * - `UNAVAILABLE`: no node responded.
+   * - `DEADLINE_EXCEEDED`: a read took too long.
+   * - `OUTCOME_UNKNOWN`: a write was sent, but no response arrived.
+   * - `CANCELLED`: the caller's signal was aborted.
    */
   readonly code: string
   readonly tryAgain: TryAgain
-  /** With `INVALID_ARGUMENT`: the invalid fields and how to fix them. */
+  /** The invalid fields and how to fix them, if the code is `INVALID_ARGUMENT`. */
   readonly violations: readonly FieldViolation[]
   /** Details from the server, such as the leader, the current etag or the name of a limit. */
   readonly metadata: Readonly<Record<string, string>>
-  /** Set for writes; pass it as `requestId` to retry the write safely. */
+  /** The request id of a failed write. Pass it as `requestId` to retry the write safely. */
   readonly requestId: string | undefined
   /** The last node that was tried. */
   readonly endpoint: string | undefined
@@ -69,7 +75,7 @@ export class SchedulerError extends Error {
 /** Identifies the failed call. A read has no request id. */
 export type CallInfo = Pick<SchedulerErrorDetails, 'requestId' | 'endpoint'>
 
-/** A refusal by the client itself; nothing was sent. */
+/** Builds the error for an argument that the client rejects before sending anything. */
 export function invalidArgument(field: string, description: string): SchedulerError {
   return new SchedulerError('INVALID_ARGUMENT', `${field}: ${description}`, {
     tryAgain: 'no',
@@ -83,7 +89,9 @@ interface GrpcFailure {
   readonly metadata?: Metadata
 }
 
-/** The error of a call that failed as a whole. `proxy`: the HTTP proxy that it went through. */
+/**
+ * Converts the failure of a whole gRPC call. `proxy` is the HTTP proxy that the call used, if any.
+ */
 export function errorOfCall(
   failure: GrpcFailure,
   callInfo: CallInfo,
@@ -95,7 +103,10 @@ export function errorOfCall(
   return errorOfTransport(failure, callInfo, proxy)
 }
 
-/** The error of one batch item, with field names rebased to its `path` in the caller's request. */
+/**
+ * Converts the error of one item in a batch. In field names, the item's position in the batch is
+ * replaced by `path`, its position in the caller's request.
+ */
 export function errorOfItem(object: Status, callInfo: CallInfo, path: string): SchedulerError {
   const rename = (text: string): string => text.replace(/^(?:tasks|schedules)\[\d+\]\./, path)
   return errorOfStatus(richStatus(object), callInfo, rename)
@@ -133,7 +144,7 @@ function errorOfStatus(
 const isTryAgain = (text: string | undefined): text is TryAgain =>
   text === 'yes' || text === 'no' || text === 'sameRequestId'
 
-/** A failure of the connection or of gRPC, without a status from the server. */
+/** Converts a failure of the connection or of gRPC itself, which has no status from the server. */
 function errorOfTransport(
   failure: GrpcFailure,
   callInfo: CallInfo,
@@ -144,7 +155,7 @@ function errorOfTransport(
   const way = proxy === undefined ? '' : ` through the proxy ${proxy} (${proxyAdvice})`
   const node = `${callInfo.endpoint ?? 'the node'}${way}`
   const { code } = failure
-  // For example an unknown enum value: the request was never sent.
+  // The request could not be serialized, for example because of an unknown enum value.
   const [, unwritten] = /^Request message serialization failure: (.*)$/s.exec(failure.details) ?? []
   if (unwritten !== undefined) return invalidArgument('request', unwritten)
   if (code === deadlineExceeded && isNeverSent) {
@@ -172,7 +183,7 @@ const neverSent =
 
 /** Extracts the system error from gRPC's message. */
 function reasonOf(details: string): string {
-  // What HTTP/2 makes of an answer in HTTP/1.
+  // The HTTP/2 client reports a protocol error when the server responds in HTTP/1.
   if (details.includes('Protocol error')) {
     return "it does not speak gRPC; give the node's client port (7400), not its admin port (7402)"
   }
@@ -184,7 +195,10 @@ export function isTimeout({ answered, code }: SchedulerError): boolean {
   return !answered && (code === 'OUTCOME_UNKNOWN' || code === 'DEADLINE_EXCEEDED')
 }
 
-/** Whether a quota of one queue or namespace has refused the call, while others may have room. */
+/**
+ * Returns true if the call exceeded the quota of one queue or namespace. Calls for others may still
+ * succeed.
+ */
 export function isQuotaError({ code, metadata }: SchedulerError): boolean {
   return code === 'OVERLOADED' && metadata['namespace'] !== undefined
 }
@@ -194,18 +208,22 @@ const internal: number = status.INTERNAL
 const lostCodes: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.CANCELLED])
 
 /**
- * gRPC's words for HTTP/2's ENHANCE_YOUR_CALM. Node's server counts a stream for a moment after its
- * end, so it refuses some calls of a client that keeps exactly to its limit of concurrent ones.
+ * gRPC's message for the HTTP/2 error ENHANCE_YOUR_CALM. Node's server keeps counting a stream for
+ * a moment after it has ended, so it refuses some calls even from a client that respects the limit
+ * on concurrent streams.
  */
 const streamRefused = 'Bandwidth exhausted'
 
-/** A stream that was cut says CANCELLED or INTERNAL, depending on how the server went away. */
+/**
+ * Recognizes a lost connection. gRPC reports it with different codes, depending on how the server
+ * went away.
+ */
 function isLostConnection(failure: GrpcFailure): boolean {
   if (lostCodes.has(failure.code) || failure.details.startsWith(streamRefused)) return true
   return failure.code === internal && failure.details.startsWith('Received RST_STREAM')
 }
 
-/** The caller's signal ended the call. */
+/** Builds the error for a call that was aborted by the caller's signal. */
 export function cancelled(signal: AbortSignal, callInfo: CallInfo): SchedulerError {
   return new SchedulerError('CANCELLED', 'the call was cancelled by its caller', {
     ...callInfo,
@@ -215,8 +233,9 @@ export function cancelled(signal: AbortSignal, callInfo: CallInfo): SchedulerErr
 }
 
 /**
- * The error to give up with. If an earlier attempt of a write may have been applied, the outcome
- * stays unknown: a later transient refusal proves nothing about that attempt.
+ * Returns the error to report after the last attempt. `maybeDone` is the error of an earlier
+ * attempt that may have been applied. If there is one, the outcome stays unknown, because a later
+ * transient refusal proves nothing about that attempt.
  */
 export function finalError(
   last: SchedulerError,

@@ -16,7 +16,10 @@ import type { ClientSettings } from './options.ts'
 import { type Budget, pause, Retries } from './call-retry-state.ts'
 import { dateOf, optionalName, shortName } from './wire-values.ts'
 
-/** The server sends a heartbeat every 10 seconds. */
+/**
+ * A stream that is silent for this long is considered broken. The server sends a heartbeat every 10
+ * seconds.
+ */
 const silentMs = 30_000
 
 export async function* watchEvents(

@@ -1,4 +1,5 @@
-// `client.failures`: what fails and where. Tasks by receiver and error, and the receivers' health.
+// `client.failures` groups failing tasks by cause, and reports the health of receivers. A receiver
+// is a host or broker to which tasks are delivered.
 
 import type { MessageOutputs } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
@@ -11,20 +12,28 @@ import { counts, dateOf, pick, shortName } from './wire-values.ts'
 
 /** Tasks whose last attempt failed in the same way at the same receiver. */
 export interface FailureGroup {
-  /** Names the group in a filter. Empty while a cluster is being upgraded from 0.5.0. */
+  /**
+   * The id that selects this group in a task filter. It is empty while a cluster is being upgraded
+   * from 0.5.0.
+   */
   readonly causeId: string
   /** A webhook's host, a broker connection or a worker's handler. */
   readonly target: string
   readonly targetKind: TargetKind
-  /** Without its query. Empty unless all tasks of the group have the same. */
+  /**
+   * The webhook's URL without its query string. It is empty unless all the tasks have the same URL.
+   */
   readonly url: string
-  /** A webhook's path, with `*` for its ids. */
+  /** The webhook's path, with ids replaced by `*`. */
   readonly path: string
   readonly kind: FailureKind
   readonly errorType: string
-  /** What is left when the ten largest causes of this receiver, kind and status are listed. */
+  /**
+   * Whether this group combines all causes beyond the ten largest for its receiver, kind and
+   * status.
+   */
   readonly otherCauses: boolean
-  /** 0: there was no response. */
+  /** The response's HTTP status, or 0 if there was no response. */
   readonly httpStatus: number
   readonly deadLetterCount: number
   readonly retryingCount: number
@@ -32,12 +41,18 @@ export interface FailureGroup {
   readonly firstTime: Date | undefined
   readonly lastTime: Date | undefined
   readonly lastError: string
-  /** The beginning of the newest response; empty for viewers. */
+  /** The beginning of the latest response. It is empty if the caller has only the viewer role. */
   readonly lastResponse: string
   readonly lastTaskId: string
-  /** For `deadLetters`, `queues.redriveAll` and `queues.purgeDeadLetters`; undefined: none. */
+  /**
+   * A filter that selects the group's dead letters, or undefined if it has none. Pass it to
+   * `deadLetters`, `queues.redriveAll` or `queues.purgeDeadLetters`.
+   */
   readonly deadLetterFilter: TaskFilterOptions | undefined
-  /** For `tasks`; undefined: none is retrying. */
+  /**
+   * A filter for `client.tasks` that selects the group's retrying tasks, or undefined if it has
+   * none.
+   */
   readonly retryingFilter: TaskFilterOptions | undefined
 }
 
@@ -46,15 +61,15 @@ export interface ExpiredGroup
   extends Pick<FailureGroup, 'target' | 'targetKind' | 'firstTime' | 'lastTime' | 'lastTaskId'> {
   readonly queue: string
   readonly expiredCount: number
-  /** For `tasks`. */
+  /** A filter for `client.tasks` that selects these tasks. */
   readonly filter: TaskFilterOptions
 }
 
 export interface FailureGroups {
-  /** The largest first. */
+  /** The failure groups, largest first. */
   readonly groups: readonly FailureGroup[]
   readonly expired: readonly ExpiredGroup[]
-  /** Counting stopped at a limit, so there may be more. */
+  /** Whether counting stopped at a limit, so that there may be more failures. */
   readonly lowerBound: boolean
 }
 
@@ -67,7 +82,10 @@ export class FailureClient {
     this.calls = calls
   }
 
-  /** Dead letters and retrying tasks by cause. `endTime` does not narrow retrying tasks. */
+  /**
+   * Groups dead letters and retrying tasks by cause. The filter's `endTime` does not apply to
+   * retrying tasks.
+   */
   async groups(filter: FailureFilter = {}, options: ReadOptions = {}): Promise<FailureGroups> {
     const request = {
       ...this.calls.readScope(options),

@@ -1,4 +1,5 @@
-// The fields whose conversion or check takes more than a rule. sdk/generated calls these.
+// Hand-written conversions and checks for the fields that the SDK's code generator cannot handle.
+// The code in sdk/generated calls them.
 
 import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
@@ -7,7 +8,7 @@ import { definedKeys, msOf, noBytes, shortName, wireDuration } from './wire-valu
 /** Bytes are sent unchanged, strings as UTF-8 (by default `text/plain`), anything else as JSON. */
 export type Payload = Uint8Array | string | number | boolean | object | null
 
-/** A status, or both ends of a range. */
+/** An HTTP status, or an inclusive range of statuses. */
 export type HttpStatuses = number | readonly [first: number, last: number]
 
 export type TargetKind = 'webhook' | 'queue' | 'worker'
@@ -30,7 +31,10 @@ export function payloadOf(input: { readonly payload?: Payload; readonly contentT
   return { payload: Buffer.from(jsonOf(payload)), contentType: given ?? 'application/json' }
 }
 
-/** Refuses a promise, a Map or a Blob, which JSON would silently turn into `{}`. */
+/**
+ * Serializes a payload. It rejects values such as a promise, a Map or a Blob, which JSON would
+ * silently turn into `{}`.
+ */
 function jsonOf(payload: unknown): string {
   let text: string | undefined
   try {
@@ -41,8 +45,8 @@ function jsonOf(payload: unknown): string {
   if (text === undefined) throw invalidArgument('payload', 'can not be written as JSON')
   const kind = Object.prototype.toString.call(payload).slice('[object '.length, -1)
   if (text === '{}' && kind !== 'Object') {
-    const mend = kind === 'Promise' ? 'await it' : 'give its content, as an object, text or bytes'
-    throw invalidArgument('payload', `is a ${kind}, which is {} in JSON: ${mend}`)
+    const advice = kind === 'Promise' ? 'await it' : 'give its content, as an object, text or bytes'
+    throw invalidArgument('payload', `is a ${kind}, which is {} in JSON: ${advice}`)
   }
   return text
 }
@@ -63,7 +67,7 @@ export function requireOneTarget({ webhook, message, worker }: Targets): void {
   }
 }
 
-/** `kinds` are the fields that name a destination. */
+/** Checks that a broker message sets exactly one of the destination fields in `kinds`. */
 export function requireOneDestination(message: object, kinds: readonly string[]): void {
   const { length } = definedKeys(message).filter((name) => kinds.includes(name))
   if (length !== 1) throw invalidArgument('message', `has ${length} destinations; give one`)

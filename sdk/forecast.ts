@@ -1,4 +1,5 @@
-// The forecast of `client.schedules.forecast`, whose steps arrive as one list for each figure.
+// The result of `client.schedules.forecast`. The API returns one array for each figure, which this
+// file converts into one object for each time interval (step).
 
 import type { NamespaceOptions } from './client-types.ts'
 import { answered } from './errors.ts'
@@ -9,20 +10,23 @@ import type { ResponseOf } from './methods.ts'
 export interface ForecastOptions extends NamespaceOptions, ForecastQuery {}
 
 export interface Forecast extends ForecastFields {
-  /** The first contains the present. */
+  /** The consecutive intervals of the forecast. The first one contains the current time. */
   readonly steps: readonly ForecastStep[]
 }
 
 export interface ForecastStep {
   readonly startTime: Date
-  /** Stored tasks, and runs of schedules, that fall due. */
+  /**
+   * The number of stored tasks that fall due in this step. `runCount` is the same for schedule
+   * runs.
+   */
   readonly taskCount: number
   readonly runCount: number
-  /** Attempts that the limits let start. */
+  /** The number of attempts that the limits allow to start in this step. */
   readonly startCount: number
-  /** Due tasks that still wait at its end. */
+  /** The number of due tasks that are still waiting at the end of this step. */
   readonly waitingCount: number
-  /** The longest delay of what falls due in it. */
+  /** The longest predicted delay among the tasks that fall due in this step. */
   readonly delayMs: number
 }
 

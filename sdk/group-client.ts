@@ -1,6 +1,9 @@
-// `client.groups`: writes groups of any size from iterables, and reads what a task has waited for.
-//   CLIENT-23. A group is sealed with or after its last child, and after the groups inside it. So a
-//       writer that fails midway leaves it open, and one that finds it sealed has nothing to add.
+// `client.groups` creates groups, in which a parent task waits for its children. The children can
+// come from an iterable of any length, and are sent in parts of one call each. A group is open
+// until it is sealed, which declares that no more children will be added.
+//   CLIENT-23. A group is sealed together with or after its last child, and after all groups nested
+//       in it. A caller that fails midway therefore leaves the group open, and a caller that finds
+//       it sealed knows that it is complete.
 
 import { apiLimits, type MessageInputs } from '../proto/index.ts'
 import type { TraceContext } from './base/tracing.ts'
@@ -20,50 +23,68 @@ import { wireDuration, wireEnums } from './wire-values.ts'
 export type AnyIterable<T> = Iterable<T> | AsyncIterable<T>
 
 export interface GroupPolicy {
-  /** How many children may fail, expire or be cancelled. Default 0. -1: all. */
+  /**
+   * The number of children that may fail, expire or be cancelled without failing the parent. Use -1
+   * to tolerate any number. Defaults to 0.
+   */
   readonly toleratedFailures?: number | undefined
-  /** The wait fails with WAIT_TIMEOUT after this. Default 30 days. */
+  /**
+   * How long the parent waits for its children before it fails with WAIT_TIMEOUT. Defaults to 30
+   * days.
+   */
   readonly timeoutMs?: number | undefined
 }
 
 export interface ChildInput {
-  /** Unique among its siblings. Adding it again changes nothing. */
+  /**
+   * The child's name, which must be unique among its siblings. Adding the same child again has no
+   * effect.
+   */
   readonly name: string
   readonly task: TaskInput
-  /** It runs when these earlier siblings are over. */
+  /** The names of earlier siblings that must finish before this child runs. */
   readonly after?: readonly string[] | undefined
-  /** It runs even if some of `after` did not succeed. */
+  /** Runs this child even if some of the siblings in `after` did not succeed. Defaults to false. */
   readonly runIfFailed?: boolean | undefined
-  /** Makes it a group, whose `task` runs after these. */
+  /**
+   * Children of this child. They make it a nested group, whose `task` runs after they have
+   * finished.
+   */
   readonly children?: AnyIterable<ChildInput> | undefined
-  /** With `children`. */
+  /** The policy of the nested group. It requires `children`. */
   readonly policy?: GroupPolicy | undefined
 }
 
 export interface GroupInput {
-  /** Runs last. With a `taskId` and `ifExists: 'KEEP'`, a second call finishes the first's work. */
+  /**
+   * The parent task, which runs after the children. Give it a `taskId` and `ifExists: 'KEEP'`, so
+   * that repeating an interrupted call completes the same group.
+   */
   readonly task: TaskInput
   readonly children: AnyIterable<ChildInput>
   readonly policy?: GroupPolicy | undefined
-  /** More follow by `add`, until `seal`. */
+  /**
+   * Leaves the group open, so that you can `add` more children and then `seal` it. Defaults to
+   * false.
+   */
   readonly leaveOpen?: boolean | undefined
 }
 
-/** An attempt in flight. */
+/** Identifies a running attempt whose lease the caller holds. */
 export interface HeldAttempt {
   readonly taskId: string
   readonly fencingToken: number
 }
 
-/** Where children are written. */
+/** The group to which children are being added. */
 interface Parent {
   readonly request: MessageInputs['AddChildrenRequest']
   readonly seals: boolean
-  /** A second try would add to this same group. Default: true. */
+  /** Whether a retry by the caller would add to this same group. Defaults to true. */
   readonly isResumable?: boolean
   /**
-   * An inner group that is sealed already is not taken for the work of an earlier try. Its children
-   * are sent anyway, so that the server refuses those that differ.
+   * Normally a nested group that is already sealed is skipped, as the work of an earlier try. If
+   * this is set, its children are sent anyway, so that the server can reject any that differ.
    */
   readonly checksSealed?: boolean
   readonly options: NamespaceOptions
@@ -73,18 +94,24 @@ interface Parent {
 /** The children of one call. */
 interface Part {
   readonly children: MessageInputs['Child'][]
-  /** Its last child, if that is a group. */
+  /** The part's last child, if that child is a nested group. */
   readonly inner?: ChildInput
   readonly isLast: boolean
 }
 
-/** Begins a name that tells a child's position, and not what it works on. */
+/** The prefix of generated child names, which identify a child only by its position. */
 export const positionMark = '#'
 const partBytesMax = 1024 * 1024
-/** Beyond these, only the names of groups are remembered, so that a stream needs little memory. */
+/**
+ * The number of names that are remembered to detect duplicates. Beyond it, only the names of nested
+ * groups are added, so that a long stream of children needs little memory.
+ */
 const rememberedNamesMax = 10_000
 
-/** A deadline holds for each of the calls that a method makes. */
+/**
+ * Creates and extends groups. A method may make several calls, and `deadlineMs` applies to each
+ * separately.
+ */
 export class GroupClient {
   private readonly calls: Calls
 
@@ -92,7 +119,10 @@ export class GroupClient {
     this.calls = calls
   }
 
-  /** Creates a task that runs when its children are over. Resolves once all are stored. */
+  /**
+   * Creates a task that runs after its children have finished. Resolves once all children are
+   * stored.
+   */
   async create(group: GroupInput, options: NamespaceOptions = {}): Promise<SubmittedTask> {
     checkGroup(group, '')
     return await tracedCreate(group.task, async (trace) => {
@@ -100,7 +130,8 @@ export class GroupClient {
       const namespace = group.task.namespace || this.calls.scope(options).namespace
       const task = { ...withTrace(wireTaskOf(group.task, requestId), trace), namespace }
       const [policy, seals] = [policyToWire(group.policy), !group.leaveOpen]
-      // Without KEEP a second try makes another group, and what this one stored would run twice.
+      // Without KEEP, a retry creates a second group, so the children stored by this call would run
+      // twice.
       const isResumable = group.task.ifExists === 'KEEP'
       const parts = partsOf(group.children, trace, isResumable)
       try {
@@ -131,13 +162,13 @@ export class GroupClient {
     await this.extend({ taskId }, children, options)
   }
 
-  /** Says that no more children follow. */
+  /** Seals an open group, which declares that no more children will be added. */
   async seal(taskId: string, options: NamespaceOptions = {}): Promise<void> {
     const request = { ...this.calls.scope(options), taskId, seal: true }
     await this.calls.call('AddChildren', request, options)
   }
 
-  /** Starts children of a running task, which then lasts until they are over. */
+  /** Starts children of a running task. The task then stays unfinished until they have finished. */
   async start(
     { taskId, fencingToken }: HeldAttempt,
     children: AnyIterable<ChildInput>,
@@ -148,7 +179,9 @@ export class GroupClient {
     await this.extend({ taskId, leaseToken: String(fencingToken), policy }, children, options)
   }
 
-  /** The children or predecessors that a running task has waited for, with their results. */
+  /**
+   * Iterates over the children or predecessors that a running task waited for, with their results.
+   */
   awaited(
     attempt: HeldAttempt | { readonly reportToken: string },
     options: NamespaceOptions & { readonly states?: readonly TaskState[] } = {},
@@ -171,7 +204,9 @@ export class GroupClient {
   ): Promise<void> {
     const request = { ...this.calls.scope(options), ...to }
     await tracedCreate({}, async (trace) => {
-      // A handler's retry may read other rows. But nothing says that an `add` is a second try.
+      // A retried handler (which has a lease token) may see different data, so its sealed nested
+      // groups are skipped. A call of `add` may not be a retry at all, so have the server compare
+      // them.
       const checksSealed = to.leaseToken === undefined
       await this.sendAll({ request, seals: false, checksSealed, options, trace }, children)
       return to
@@ -200,7 +235,8 @@ export class GroupClient {
   ): Promise<void> {
     if (inner?.children === undefined) return
     const request = { namespace: outer.request.namespace ?? '', taskId: childIds.at(-1) ?? '' }
-    // Another group may have had this position before. Only its children tell, so they are sent.
+    // A positional name may have belonged to a different group in an earlier try. Only the children
+    // can reveal that, so send them.
     const checksSealed = outer.checksSealed || inner.name.startsWith(positionMark)
     if (mayExist && !checksSealed) {
       const { task } = await this.calls.call('AddChildren', request, outer.options)
@@ -212,7 +248,10 @@ export class GroupClient {
 
 const begun = new WeakSet<object>()
 
-/** A generator that has thrown or ended looks empty, which would seal its group too soon. */
+/**
+ * Checks that `items` is an iterable that has not been consumed. A generator that has ended or
+ * thrown looks empty, which would seal its group too early.
+ */
 export function unread<T>(items: AnyIterable<T>, field: string): AnyIterable<T> {
   const given = Object(items) as object
   if (given !== items || !(Symbol.iterator in given || Symbol.asyncIterator in given)) {
@@ -223,7 +262,10 @@ export function unread<T>(items: AnyIterable<T>, field: string): AnyIterable<T> 
   return items
 }
 
-/** In another call, the server would take a second child of this name for a retry of the first. */
+/**
+ * Rejects a duplicate child name. The server cannot do this across calls, because it would treat
+ * the second child as a retry of the first.
+ */
 export function claimName(names: Set<string>, { name, children }: ChildInput): void {
   if (names.has(name)) {
     const field = `children[${JSON.stringify(name)}].name`
@@ -232,7 +274,10 @@ export function claimName(names: Set<string>, { name, children }: ChildInput): v
   if (children !== undefined || names.size < rememberedNamesMax) names.add(name)
 }
 
-/** Ends with a part that `isLast`, which may be empty. */
+/**
+ * Splits the children into parts that fit one call each. The final part has `isLast` set, and may
+ * be empty.
+ */
 async function* partsOf(
   inputs: AnyIterable<ChildInput>,
   trace: TraceContext | undefined,
@@ -252,12 +297,14 @@ async function* partsOf(
       if (isFull && children.length > 0) yield { children: children.splice(0), isLast: false }
       bytes = children.length === 0 ? size : bytes + size
       children.push(child)
-      // Its children may come from the cursor that the next sibling moves on.
+      // End the part at a nested group, so that its children are read before the next sibling. Both
+      // may come from the same database cursor.
       if (child.group) yield { children: children.splice(0), inner: input, isLast: false }
     }
   } catch (error) {
-    // A cursor does not give its rows twice, so those that were read are stored. An invalid child
-    // is another matter: the caller has to correct the list before any of this part runs.
+    // Store the children that were read before the error, because a cursor cannot return them
+    // again. The exception is an invalid child: the caller must correct the list before any of this
+    // part runs.
     const isInvalid = error instanceof SchedulerError && error.code === 'INVALID_ARGUMENT'
     if (isResumable && !isInvalid && children.length > 0) yield { children, isLast: false }
     throw error
@@ -280,7 +327,10 @@ function policyToWire(policy: GroupPolicy = {}): MessageInputs['GroupPolicy'] {
   return { toleratedFailures, timeout: wireDuration(timeoutMs, 'policy.timeoutMs') }
 }
 
-/** The server names a child by its place in one call, which the caller does not know. */
+/**
+ * Awaits a call, and replaces child indexes in its error with child names. The server's indexes
+ * refer to one part, and would mean nothing to the caller.
+ */
 async function naming<T>({ children }: Part, call: Promise<T>): Promise<T> {
   try {
     return await call

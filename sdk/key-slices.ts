@@ -1,6 +1,7 @@
-// A queue may have thousands of keys with settings, more than one message or one call can take.
-// Export and apply then repeat the queue with a slice of its keys each time, which is sound because
-// an apply leaves the keys that it does not name alone. Callers see one queue.
+// A queue may have settings for thousands of concurrency keys, which is more than fits into one
+// call. Export and apply then repeat the queue, each time with a slice of its keys. That is safe
+// because an apply does not change keys that it does not mention. This file splits and joins the
+// slices, so that callers see one queue.
 
 import type { MessageOutputs } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
@@ -33,7 +34,10 @@ interface Slice {
   readonly firstKey: number
 }
 
-/** The resources of an apply: each in its given position, and further slices after them. */
+/**
+ * Splits the queues of an apply into slices. `resources` has the given resources at their original
+ * positions, followed by the additional slices.
+ */
 export class KeySlices {
   readonly resources: readonly Resource[]
   private readonly givenCount: number
@@ -47,7 +51,7 @@ export class KeySlices {
       if (!queue || keys.length <= size) return resource
       refuseKeyTwice(keys, at)
       for (let firstKey = size; firstKey < keys.length; firstKey += size) {
-        // The first slice has checked the etag, and may have changed it.
+        // Only the first slice checks the etag, because applying that slice may change it.
         const slice = { queue: { ...queue, etag: '' }, keys: keys.slice(firstKey, firstKey + size) }
         this.further.push({ resource: slice, at, firstKey })
       }
@@ -56,7 +60,10 @@ export class KeySlices {
     this.resources = [...first, ...this.further.map(({ resource }) => resource)]
   }
 
-  /** Rewrites the field paths in a text to those of the given resources. */
+  /**
+   * Rewrites the field paths in an error text, so that they refer to the caller's resources instead
+   * of slices.
+   */
   inGiven(text: string): string {
     const path = /\bresources\[(\d+)\](?:\.keys\[(\d+)\])?/g
     return text.replaceAll(path, (whole, at: string, key: string | undefined) => {
@@ -67,7 +74,10 @@ export class KeySlices {
     })
   }
 
-  /** One change for each given resource, out of one for each of `resources`. */
+  /**
+   * Merges the changes of the slices, so that there is one change for each of the caller's
+   * resources.
+   */
   join(changes: readonly Change[]): Change[] {
     const joined = changes.slice(0, this.givenCount)
     for (const [position, { at }] of this.further.entries()) {
@@ -84,7 +94,7 @@ export class KeySlices {
   }
 }
 
-/** The server sees one slice at a time. */
+/** Rejects duplicate keys. The server cannot detect them, because it sees one slice at a time. */
 function refuseKeyTwice(keys: NonNullable<Resource['keys']>, at: number): void {
   const named = new Set<string>()
   for (const [position, { key = '' }] of keys.entries()) {

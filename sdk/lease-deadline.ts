@@ -9,7 +9,7 @@ const marginMsMin = 500
 export class LeaseDeadline {
   private endsMs = Number.NEGATIVE_INFINITY
 
-  /** The server has confirmed the renewal that was sent at `sentMs`. */
+  /** Extends the deadline after the server has confirmed the renewal that was sent at `sentMs`. */
   renewed(sentMs: number, ttlMs: number): void {
     const marginMs = Math.max(marginMsMin, ttlMs * marginShare)
     this.endsMs = Math.max(this.endsMs, sentMs + ttlMs - marginMs)

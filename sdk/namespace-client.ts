@@ -29,7 +29,7 @@ export class NamespaceClient {
   }
 
   create(input: NamespaceInput, options?: CallOptions): Promise<Namespace>
-  /** The same, with the name first. */
+  /** Creates a namespace, with its name as a separate argument. */
   create(name: string, settings?: NamespaceSettings, options?: CallOptions): Promise<Namespace>
   async create(
     first: NamespaceInput | string,
@@ -63,7 +63,7 @@ export class NamespaceClient {
     return await this.resource.update(name, paths, namespaceToWire(changes), options)
   }
 
-  /** Refused if it is not empty. */
+  /** Deletes a namespace. The call fails unless the namespace is empty. */
   async delete(
     namespace: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
@@ -71,7 +71,7 @@ export class NamespaceClient {
     await this.resource.delete(namespace, options)
   }
 
-  /** The current usage, beside the quotas. */
+  /** Returns the namespace's current usage together with its quotas. */
   async usage(
     namespace: string,
     options: CallOptions = {},
@@ -83,7 +83,7 @@ export class NamespaceClient {
   }
 }
 
-/** Refuses a field that namespaces do not have. */
+/** Converts a namespace to its API message, and throws on unknown fields. */
 export function toWireNamespace(input: NamespaceInput): MessageInputs['Namespace'] {
   const { namespace, ...settings } = input
   maskOf(settings, namespacePaths)

@@ -26,7 +26,9 @@ export interface NotificationChannel extends ChannelFields {
 }
 
 export interface ChannelTest {
-  /** Undefined if the destination accepted the sample. */
+  /**
+   * The reason why the test failed, or undefined if the destination accepted the sample message.
+   */
   readonly error: string | undefined
   readonly durationMs: number
 }
@@ -53,7 +55,10 @@ export class ChannelClient {
     yield* this.resource.all(inOwnNamespace(options))
   }
 
-  /** The settings of the channel's kind are replaced as a whole, secrets included. */
+  /**
+   * Updates a channel. Its destination settings, such as `slack` or `email`, are replaced as a
+   * whole, including their secrets.
+   */
   async update(
     channelId: string,
     changes: ChannelSettings,
@@ -64,12 +69,12 @@ export class ChannelClient {
     return await this.resource.update(channelId, paths, channel, inOwnNamespace(options))
   }
 
-  /** Refused while a rule uses it. */
+  /** Deletes a channel. The call fails while a rule uses it. */
   async delete(channelId: string, options: CallOptions = {}): Promise<void> {
     await this.resource.deletePlainly(channelId, options)
   }
 
-  /** Sends a sample from the node that answers. */
+  /** Sends a sample message through the channel, from the node that handles the call. */
   async test(channelId: string, options: CallOptions = {}): Promise<ChannelTest> {
     const request = this.resource.identify(channelId)
     const answer = await this.resource.calls.call('TestNotificationChannel', request, options)
@@ -108,7 +113,7 @@ export class RuleClient {
     return await this.resource.update(ruleId, paths, rule, inOwnNamespace(options))
   }
 
-  /** Its open alerts are closed with a last message. */
+  /** Deletes a rule. Its open alerts are closed with a final message. */
   async delete(ruleId: string, options: CallOptions = {}): Promise<void> {
     await this.resource.deletePlainly(ruleId, options)
   }
@@ -120,7 +125,7 @@ function channelOf(wire: MessageOutputs['NotificationChannel']): NotificationCha
 
 export function toWireRule(input: RuleInput): MessageInputs['NotificationRule'] {
   const { ruleId, ...settings } = input
-  // A misspelt condition would otherwise go unwatched.
+  // This throws on unknown fields. A misspelt condition would otherwise be silently ignored.
   maskOf(settings, notificationRulePaths)
   return { ...notificationRuleToWire(settings), ruleId }
 }

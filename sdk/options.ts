@@ -7,44 +7,73 @@ import { elsewhere, shape } from './shape.ts'
 import { createWarningEmitter, type Warning } from './warnings.ts'
 
 export interface SchedulerClientOptions extends SecurityOptions {
-  /** `host:port` of some nodes; one is enough to find the others, two survive its loss. */
+  /**
+   * The `host:port` addresses of some nodes. The client discovers the other nodes from any of them.
+   * List at least two, so that it can start while one is down.
+   */
   readonly endpoints: readonly string[]
-  /** Used by calls that give none. Default `default`. */
+  /** The namespace for calls that do not specify one. Defaults to `default`. */
   readonly namespace?: string
-  /** Used by calls that give none; includes retries and backoff. Default 10,000. */
+  /**
+   * The time limit for calls that do not specify one, including all retries and backoff. Defaults
+   * to 10,000.
+   */
   readonly deadlineMs?: number
-  /** After this long without a response, retries elsewhere with twice the time. Default 4,000. */
+  /**
+   * How long to wait for a node's response before retrying on another node. The limit doubles after
+   * each timeout. Defaults to 4,000.
+   */
   readonly attemptTimeoutMs?: number
-  /** Sends the tasks, or schedules, created in one event-loop turn together. Default true. */
+  /**
+   * Whether tasks or schedules that are created in the same event-loop turn are sent in one
+   * request. Defaults to true.
+   */
   readonly autoBatch?: boolean
+  /** Overrides the limits on batches. Omitted fields keep their defaults. */
   readonly batch?: Partial<BatchLimits>
+  /** Overrides how failed calls are retried. Omitted fields keep their defaults. */
   readonly retry?: Partial<RetryPolicy>
-  /** Gets the warnings of calls that succeed. Default: Node prints each text once. */
+  /**
+   * Receives the warnings that the server returns with successful calls. By default, each distinct
+   * warning is printed once as a Node.js warning.
+   */
   readonly onWarning?: (warning: Warning) => void
 }
 
 export interface CallOptions {
-  /** For the whole call, at most a day. Default: the client's. */
+  /**
+   * The time limit for this call, including retries. It can be at most a day. Defaults to the
+   * client's `deadlineMs`.
+   */
   readonly deadlineMs?: number
-  /** Ends the call; it rejects with the code `CANCELLED`. */
+  /** Aborting this signal makes the call reject with the code `CANCELLED`. */
   readonly signal?: AbortSignal
-  /** The idempotency key of a write: a repeated call has no second effect. Default: a new one. */
+  /**
+   * An id that makes a write safe to repeat: a second call with the same id has no further effect.
+   * Set it if your own code retries the call. By default a new id is generated.
+   */
   readonly requestId?: string
 }
 
 export interface BatchLimits {
-  /** Tasks in one batch. Default 500. */
+  /** The maximum number of tasks in one batch. Defaults to 500. */
   readonly tasksMax: number
-  /** Rough bytes of one batch. Default 2 MiB. */
+  /** The approximate maximum size of one batch, in bytes. Defaults to 2 MiB. */
   readonly bytesMax: number
-  /** Full batches in flight per node; small batches count as a fraction. Default 4. */
+  /**
+   * The maximum number of full batches in flight to each node. Smaller batches count as a fraction.
+   * Defaults to 4.
+   */
   readonly inFlightMax: number
   /**
-   * The longest time that a batch keeps growing behind one in flight. The default is 5 for tasks,
-   * and 50 for schedules.
+   * How long a batch may keep collecting items while an earlier batch is in flight, in
+   * milliseconds. Defaults to 5 for tasks, and 50 for schedules.
    */
   readonly growMsMax: number
-  /** Pending `createTask` calls; more are refused with `OVERLOADED`. Default 10,000. */
+  /**
+   * The maximum number of pending `createTask` calls. Further calls are rejected with `OVERLOADED`.
+   * Defaults to 10,000.
+   */
   readonly queuedTasksMax: number
 }
 
@@ -64,8 +93,9 @@ export const defaultBatchLimits: BatchLimits = {
 const scheduleGrowMsDefault = 50
 
 /**
- * Longer ones are refused. Timers overflow at 2^31 ms, and from 99,999,999 ms on the header that
- * carries a deadline may have nine digits, of which servers read eight: the call ends at once.
+ * The longest deadline that is accepted. Timers overflow at 2^31 ms. Also, from 99,999,999 ms on,
+ * gRPC's timeout header may have nine digits, and a server that reads only eight would end the call
+ * at once.
  */
 export const deadlineMsMax = 24 * 3_600_000
 

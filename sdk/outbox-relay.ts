@@ -1,9 +1,12 @@
-// The relay of the transactional outbox. Any number may run at once, and crash at any moment.
+// The relay of the transactional outbox. It reads tasks from the application's PostgreSQL table and
+// creates them in the cluster. Any number of relays may run at once, and each may crash at any
+// moment.
 //   OUTBOX-1. A row is deleted after its task was acknowledged, never before.
-//   OUTBOX-2. A row that is forwarded again makes no second task: its task id and its request id
-//       are the same as the first time, whichever rows it travels with.
-//   OUTBOX-3. A permanently refused row stays in the table with the reason, and blocks no other.
-//   OUTBOX-5. Rows that wait for room in their queue hold up no row of another queue.
+//   OUTBOX-2. Forwarding a row again does not create a second task, because its task id and request
+//       id do not depend on which batch it is sent in.
+//   OUTBOX-3. A row that is refused permanently stays in the table with the reason, and does not
+//       block other rows.
+//   OUTBOX-5. Rows whose queue is full do not delay the rows of other queues.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { monotonicMs } from './base/clock.ts'
@@ -14,27 +17,35 @@ import { type OutboxClient, type Row, sendRows, type Sent } from './outbox-send.
 import { borrow, checkedTable, type PostgresClient } from './receiver/postgres-client.ts'
 
 export interface OutboxRelayOptions {
-  /** A connection for one transaction: `() => pool.connect()`. */
+  /** Returns a database connection for one transaction, for example `() => pool.connect()`. */
   readonly connect: () => Promise<PostgresClient>
   readonly client: OutboxClient
-  /** Default `schedd_outbox`. */
+  /** The name of the outbox table. Defaults to `schedd_outbox`. */
   readonly table?: string
-  /** Rows of one transaction. Default 500. */
+  /** The maximum number of rows to forward in one transaction. Defaults to 500. */
   readonly rowsMax?: number
-  /** The polling interval while the outbox is empty. Default 200. */
+  /** The polling interval while the outbox is empty, in milliseconds. Defaults to 200. */
   readonly pollMs?: number
-  /** Called for a task that the cluster refused permanently. Default: `console.error`. */
+  /**
+   * Called when the cluster refuses a task permanently. Defaults to logging with `console.error`.
+   */
   readonly onRefused?: (task: TaskInput, error: SchedulerError) => void
-  /** Called for an unreachable database or cluster, or a full queue. Default: `console.error`. */
+  /**
+   * Called when the database or the cluster is unreachable, or a queue is full. Defaults to
+   * `console.error`.
+   */
   readonly onError?: (error: unknown) => void
 }
 
 export interface OutboxRelay {
-  /** Forwards until the signal aborts, riding out failures of the database and the cluster. */
+  /**
+   * Forwards rows until the signal is aborted, and retries after failures of the database or the
+   * cluster.
+   */
   run(signal: AbortSignal): Promise<void>
   /**
-   * Forwards one batch, and another without their queues if rows have to wait. Rejects if the
-   * database is unreachable.
+   * Forwards one batch of rows. If a full batch contains rows that have to wait, it continues with
+   * a batch that excludes their queues. Rejects if the database is unreachable.
    */
   forward(): Promise<Forwarded>
 }
@@ -70,13 +81,14 @@ async function run(relay: Relay, signal: AbortSignal): Promise<void> {
       const { forwarded, hasMore } = await forward(relay)
       const failure = forwarded.left.find((error) => !isQuotaError(error))
       if (failure !== undefined && !hasMore) throw failure
-      // A full queue is no reason to back off, which would delay the rows of the others.
+      // Do not back off because of a full queue, since that would delay the rows of other queues.
       const waiting = failure ?? forwarded.left[0]
       if (waiting !== undefined && startedMs >= quietUntilMs) {
         quietUntilMs = startedMs + backoffMsMax
         onError(waiting)
       }
-      // Passing over a long backlog is work for the database, so it gets as long a rest.
+      // Skipping a long backlog of waiting rows loads the database, so pause for as long as the
+      // round took.
       const restMs = waiting === undefined ? 0 : Math.min(monotonicMs() - startedMs, backoffMsMax)
       waitMs = hasMore ? 0 : Math.max(pollMs, restMs)
     } catch (error) {
@@ -99,7 +111,7 @@ async function forward(relay: Relay): Promise<{ forwarded: Forwarded; hasMore: b
       if (error === undefined) doneCount += 1
       if (error === undefined || isRefusal(error)) continue
       left.push(error)
-      // A cluster that does not answer for one queue will not answer for the next.
+      // Skip this queue and try others only if the cluster responded. An outage affects all queues.
       if (error.answered) heldQueues.add(`${task.namespace ?? ''}/${task.queue ?? ''}`)
     }
     const isFull = sent.length === relay.rowsMax
@@ -108,7 +120,10 @@ async function forward(relay: Relay): Promise<{ forwarded: Forwarded; hasMore: b
   }
 }
 
-/** The operator `->>` fails on a row with `\u0000` anywhere, and no name has such escapes. */
+/**
+ * Builds the SQL that reads a name from a row's JSON. PostgreSQL's `->>` fails if the JSON contains
+ * `\u0000` anywhere, so Unicode escapes are replaced first. Valid names never contain them.
+ */
 const fieldOfRow = (name: string): string =>
   String.raw`coalesce(replace(task::text, E'\\u', E'\\n')::json->>'${name}', '')`
 
@@ -134,7 +149,8 @@ async function forwardBatch(relay: Relay, heldQueues: readonly string[]): Promis
   } finally {
     giveBack(isClean)
   }
-  // After the commit, so that a callback that throws does not bring the row back (OUTBOX-3).
+  // Report refusals after the commit, so that a callback that throws cannot undo marking the row as
+  // refused (OUTBOX-3).
   for (const { task, error } of sent) if (error && isRefusal(error)) onRefused(task, error)
   return sent
 }

@@ -1,13 +1,17 @@
-// The form of a task in a row of the outbox: JSON, which programs in any language may write.
-//   OUTBOX-4. A task's payload has the bytes that its row has. Parsing it and writing it again
-//       would round a 64-bit id.
+// Converts tasks to and from the JSON in the rows of the transactional outbox table. Programs in
+// any language may write these rows.
+//   OUTBOX-4. A task's payload is copied from its row byte for byte. Parsing and serializing it
+//       again would round a 64-bit id.
 
 import { apiLimits, namePatterns } from '../proto/limits.ts'
 import { invalidArgument, SchedulerError } from './errors.ts'
 import { payloadOf } from './field-codecs.ts'
 import type { TaskInput } from './generated/types.ts'
 
-/** The usual mistakes that `createTask` leaves to the server, whose refusal would come too late. */
+/**
+ * Checks for common mistakes that normally only the server detects. With the outbox, the server's
+ * error would come after the caller's transaction has committed.
+ */
 export function checkLimits(task: TaskInput): void {
   const names = [
     ['taskId', task.taskId, namePatterns.taskId],
@@ -35,7 +39,8 @@ export function storedTask(task: TaskInput): string {
   const { payload, at, ...others } = task
   const fields = { ...others, at: at instanceof Date ? at.getTime() : at }
   const isBytes = payload instanceof Uint8Array || payload instanceof ArrayBuffer
-  // A Date is a string in JSON, and would be read back as text without its quotes.
+  // An object such as a Date serializes to a JSON string, which would be read back as plain text
+  // without its quotes. Store it as bytes instead.
   const isQuoted = typeof payload === 'object' && !isBytes && JSON.stringify(payload)[0] === '"'
   if (!isBytes && !isQuoted) return JSON.stringify({ ...fields, payload })
   const { payload: bytes, contentType } = payloadOf(task)
@@ -43,7 +48,10 @@ export function storedTask(task: TaskInput): string {
   return JSON.stringify({ ...fields, payloadBase64, contentType: contentType || undefined })
 }
 
-/** Throws a SchedulerError. Fields other than the payload are left for the client to check. */
+/**
+ * Parses a row's JSON, and throws a SchedulerError if it is not a task. Only the payload is
+ * validated here, because the client validates the other fields.
+ */
 export function taskOfStored(text: string): TaskInput {
   const stored = JSON.parse(text) as (TaskInput & { readonly payloadBase64?: unknown }) | null
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) {
@@ -60,7 +68,8 @@ export function taskOfStored(text: string): TaskInput {
 }
 
 function bytesOf(base64: unknown): Buffer {
-  // PostgreSQL's encode() breaks lines. Buffer.from would pass over any other character too.
+  // Allow whitespace, because PostgreSQL's encode() inserts line breaks. Reject other characters,
+  // which Buffer.from would silently skip.
   if (typeof base64 === 'string' && /^[\w+/\s-]*(?:=\s*){0,2}$/.test(base64)) {
     return Buffer.from(base64, 'base64')
   }
@@ -68,7 +77,10 @@ function bytesOf(base64: unknown): Buffer {
   throw invalidArgument('payloadBase64', `${what}: give encode(bytes, 'base64'), or leave it out`)
 }
 
-/** The source of a member of a valid JSON object. As in JSON.parse, the last of its name counts. */
+/**
+ * Returns the source text of a property of a valid JSON object. If the name occurs twice, the last
+ * one wins, as in JSON.parse.
+ */
 function memberText(json: string, name: string): string {
   let found = ''
   let key = '""'
@@ -87,7 +99,10 @@ function memberText(json: string, name: string): string {
   return found
 }
 
-/** A row may be malformed in ways that the client's checks do not foresee. */
+/**
+ * Converts any error to a permanent refusal. A row may be malformed in ways that the client's
+ * checks do not foresee.
+ */
 export function refusalOf(error: unknown): SchedulerError {
   if (error instanceof SchedulerError) return error
   return invalidArgument('task', `can not be read: ${(error as Error).message}`)

@@ -1,5 +1,5 @@
-// Sends rows of the outbox to the cluster, and gives each row a result of its own.
-// Does not: read or change the table (outbox-relay.ts).
+// Creates the tasks for a batch of rows from the transactional outbox, and determines a separate
+// result for each row. Reading and updating the table is left to outbox-relay.ts.
 
 import type { SchedulerClient } from './client.ts'
 import { isQuotaError, SchedulerError } from './errors.ts'
@@ -9,7 +9,10 @@ import { refusalOf, taskOfStored } from './outbox-rows.ts'
 import { wireTaskOf } from './task-codec.ts'
 import { msOf, wireTime } from './wire-values.ts'
 
-/** Without `getTask`, a second row with the id of a task is refused even if it is identical. */
+/**
+ * The client methods that the relay uses. Without `getTask`, a row with the id of an existing task
+ * is refused even if the two are identical.
+ */
 export type OutboxClient = Pick<SchedulerClient, 'batchCreateTasks'> & Partial<SchedulerClient>
 
 export interface Row {
@@ -30,7 +33,8 @@ export async function sendRows(client: OutboxClient, rows: readonly Row[]): Prom
   const all = rows.map(read)
   const readable = all.filter(({ error }) => error === undefined)
   await send(client, readable)
-  // A fault that fails a whole request is blamed on all its tasks, in the same words.
+  // One invalid task can fail a whole request, which gives all its tasks the same error. Resend
+  // such tasks one by one to find out which is at fault.
   const blamed = byError(readable, ({ code, message }) => code === 'INVALID_ARGUMENT' && message)
   const suspects = blamed.filter((group) => group.length > 1).flat()
   await Promise.all(suspects.map((one) => send(client, [one])))
@@ -45,7 +49,7 @@ function read(row: Row): Sent {
   let task: TaskInput = { taskId: row.request_id }
   try {
     const stored = taskOfStored(row.task)
-    // With a key the server derives the id from the request id.
+    // If the task has a dedupe or ordering key, the server derives its id from the request id.
     const isNamedByServer = stored.dedupe !== undefined || Boolean(stored.orderingKey)
     task = isNamedByServer ? stored : { ...task, ...stored }
     wireTaskOf(task)
@@ -63,7 +67,10 @@ async function send(client: OutboxClient, some: readonly Sent[]): Promise<void> 
   for (const [at, one] of some.entries()) one.error = results[at]?.error
 }
 
-/** Groups the failed rows whose errors have a key. */
+/**
+ * Groups the failed rows by the key of their error. Rows for which `keyOf` returns false are left
+ * out.
+ */
 function byError(all: readonly Sent[], keyOf: (error: SchedulerError) => string | false): Sent[][] {
   const groups = new Map<string, Sent[]>()
   for (const one of all) {
@@ -76,14 +83,17 @@ function byError(all: readonly Sent[], keyOf: (error: SchedulerError) => string 
 const quotaOf = ({ metadata }: SchedulerError): string =>
   `${metadata['limit']} ${metadata['namespace']}/${metadata['queue']}`
 
-/** A quota admits all tasks of a request or none, so this sends as many of the oldest as fit. */
+/**
+ * Resends as many of the oldest rows as fit into the quota that refused them. This is needed
+ * because a quota admits either all tasks of a request or none.
+ */
 async function fill(client: OutboxClient, refused: readonly Sent[]): Promise<void> {
   let waiting = refused
   for (;;) {
     const { limit, used, max } = waiting[0]?.error?.metadata ?? {}
     const room = Number(max) - Number(used)
     if (!(room > 0)) return
-    // How many tasks fit into a number of bytes is not known.
+    // For a quota in bytes we do not know how many tasks fit, so try half of them.
     const count = limit === 'max_payload_bytes' ? Math.floor(waiting.length / 2) : room
     const oldest = waiting.slice(0, Math.min(count, waiting.length - 1))
     await send(client, oldest)
@@ -91,7 +101,10 @@ async function fill(client: OutboxClient, refused: readonly Sent[]): Promise<voi
   }
 }
 
-/** Another request has created a task with the row's id. If that is the same, the row is done. */
+/**
+ * Handles a row whose task id already exists. If the existing task is identical, the row counts as
+ * forwarded.
+ */
 async function compare(client: OutboxClient, one: Sent): Promise<void> {
   if (client.getTask === undefined) return
   const { taskId = '', namespace } = one.task
@@ -109,10 +122,16 @@ async function compare(client: OutboxClient, one: Sent): Promise<void> {
   }
 }
 
-/** The node that adds a delay and the shard that notes the creation read their clocks apart. */
+/**
+ * The tolerance for comparing delayed due times. The due time and the creation time come from
+ * separate clock readings, possibly on different nodes.
+ */
 const delayToleranceMs = 1_000
 
-/** Compares the fields by which the server tells a repeated request from another. */
+/**
+ * Returns the first field in which the tasks differ. It compares the fields that the server uses to
+ * recognize a repeated request.
+ */
 function differenceOf(given: TaskInput, task: Task): string | undefined {
   const { message, worker, at, delayMs = 0, jitter } = given
   const webhook = typeof given.webhook === 'string' ? { url: given.webhook } : given.webhook
@@ -134,7 +153,10 @@ function differenceOf(given: TaskInput, task: Task): string | undefined {
   return Object.entries(isSame).find(([, holds]) => !holds)?.[0]
 }
 
-/** What the server returns has a default in each field that was left out. */
+/**
+ * Compares deeply, and treats an omitted field as equal to an empty one, because the server fills
+ * in defaults.
+ */
 function isEqual(given: unknown, stored: unknown): boolean {
   if (typeof stored !== 'object' || stored === null) return given === stored || (!given && !stored)
   const [ours, theirs] = [given ?? {}, stored] as Readonly<Record<string, unknown>>[]

@@ -8,7 +8,10 @@ import { wireTaskOf } from './task-codec.ts'
 
 export const outboxTableDefault = 'schedd_outbox'
 
-/** The table and its index; run it once, or as one of your migrations. */
+/**
+ * Returns the SQL that creates the outbox table and its index. Run it once, for example as a
+ * migration.
+ */
 export function outboxSchema(table: string = outboxTableDefault): string {
   const name = checkedTable(table)
   return `${migrationLock(name)}

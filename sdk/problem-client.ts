@@ -1,4 +1,5 @@
-// `client.problems`: what needs a person, as the dashboard and `schedctl problems` list it.
+// `client.problems` lists and acknowledges the problems that need an operator's attention. The
+// dashboard and `schedctl problems` show the same list.
 
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions } from './client-types.ts'
@@ -7,9 +8,15 @@ import type { Problem } from './generated/types.ts'
 import { type TimeInput, wireTime } from './wire-values.ts'
 
 export interface AcknowledgeOptions extends NamespaceOptions {
-  /** Why, or what is being done. At most 256 characters. */
+  /**
+   * A note for other users, such as what is being done about the problem. It has at most 256
+   * characters.
+   */
   readonly note?: string
-  /** Default: in 24 hours. At most 30 days ahead. */
+  /**
+   * The time at which the acknowledgement expires, at most 30 days from now. Defaults to 24 hours
+   * from now.
+   */
   readonly until?: TimeInput
 }
 
@@ -20,14 +27,20 @@ export class ProblemClient {
     this.calls = calls
   }
 
-  /** The most harmful first. The namespace `-` means all that the caller may see. */
+  /**
+   * Iterates over the problems, the most severe first. The namespace `-` means all namespaces that
+   * the caller may see.
+   */
   async *all(options: NamespaceOptions = {}): AsyncGenerator<Problem, void, undefined> {
     yield* this.calls.list('ListProblems', this.calls.scope(options), options, (page) =>
       page.problems.map(problemOf),
     )
   }
 
-  /** Takes a problem out of the verdict, and keeps rules from notifying of it. */
+  /**
+   * Acknowledges a problem. It then no longer counts as open, and rules send no notifications about
+   * it.
+   */
   async acknowledge(problemId: string, options: AcknowledgeOptions = {}): Promise<Problem> {
     const until = wireTime(options.until, 'until')
     const request = { ...this.calls.scope(options), problemId, note: options.note ?? '', until }

@@ -71,7 +71,10 @@ export class QueueClient {
     return queueOf(await this.calls.fetch('UpdateQueue', 'queue', request, options))
   }
 
-  /** Deletes an empty queue. `force` returns an operation that cancels and deletes its tasks. */
+  /**
+   * Deletes an empty queue. With `force`, it starts and returns an operation that also cancels and
+   * deletes the queue's tasks.
+   */
   async delete(
     queueId: string,
     options: QueueChangeOptions & {
@@ -85,7 +88,7 @@ export class QueueClient {
     return operation === null ? undefined : operationOf(operation)
   }
 
-  /** None of its tasks starts until it is resumed, or until `until`. */
+  /** Pauses a queue. None of its tasks start until it is resumed or the time `until` is reached. */
   async pause(queueId: string, options: PauseQueueOptions = {}): Promise<Queue> {
     const { reason = '', etag = '' } = options
     const until = wireTime(options.until, 'until')
@@ -98,7 +101,7 @@ export class QueueClient {
     return queueOf(await this.calls.fetch('ResumeQueue', 'queue', request, options))
   }
 
-  /** Refuses new tasks with QUEUE_DRAINING, while the existing ones still run. */
+  /** Makes the queue refuse new tasks with QUEUE_DRAINING. Its existing tasks still run. */
   async drain(queueId: string, options: DrainQueueOptions = {}): Promise<DrainedQueue> {
     const { reason = '', etag = '' } = options
     const request = { ...this.named(queueId, options), reason, etag }
@@ -106,7 +109,7 @@ export class QueueClient {
     return { queue: queueOf(answered(queue, 'DrainQueue')), scheduleIds }
   }
 
-  /** Accepts new tasks again. */
+  /** Makes a draining queue accept new tasks again. */
   async undrain(queueId: string, options: QueueChangeOptions = {}): Promise<Queue> {
     const request = { ...this.named(queueId, options), etag: options.etag ?? '' }
     return queueOf(await this.calls.fetch('UndrainQueue', 'queue', request, options))
@@ -187,7 +190,7 @@ export class QueueClient {
   }
 }
 
-/** The message and its update mask. */
+/** Validates queue settings, and converts them to the API's message and update mask. */
 export function wireQueueOf(settings: QueueSettings): {
   queue: MessageInputs['Queue']
   paths: string[]

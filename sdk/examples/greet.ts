@@ -1,5 +1,7 @@
-// Has a worker greet somebody, and waits for it: node sdk/examples/greet.ts Ada 127.0.0.1:7400
-// In a project of yours the import is '@schedd/client'.
+// Creates a task for the example worker, and prints its result. In your own project, import from
+// '@schedd/client'.
+//
+//   node sdk/examples/greet.ts Ada 127.0.0.1:7400
 
 import { SchedulerClient } from '../index.ts'
 

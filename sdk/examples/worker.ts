@@ -1,5 +1,6 @@
-// A worker that greets: node sdk/examples/worker.ts 127.0.0.1:7400
-// In a project of yours the import is '@schedd/client'.
+// An example worker with two handlers. In your own project, import from '@schedd/client'.
+//
+//   node sdk/examples/worker.ts 127.0.0.1:7400
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { NonRetryableError, Worker, type WorkerTask } from '../index.ts'

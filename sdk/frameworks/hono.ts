@@ -3,14 +3,17 @@
 import type { Delivery, ReceiverOptions } from '../receiver/index.ts'
 import { lazyReceiver, type OptionsOr } from './lazy-receiver.ts'
 
-/** What the handler needs of Hono's `Context`. */
+/** The part of Hono's `Context` that the handler uses. */
 export interface HonoContext {
   readonly req: { readonly raw: Request; arrayBuffer(): Promise<ArrayBuffer> }
 }
 
 export interface HonoReceiverOptions<Context, Hono>
   extends Omit<ReceiverOptions<Context>, 'handle'> {
-  /** As that of `createReceiver`, and it gets Hono's context too. */
+  /**
+   * Processes a delivery like the `handle` of `createReceiver`, with Hono's context as a third
+   * argument.
+   */
   readonly handle: (
     delivery: Delivery,
     context: Context,
@@ -18,11 +21,15 @@ export interface HonoReceiverOptions<Context, Hono>
   ) => ReturnType<ReceiverOptions<Context>['handle']>
 }
 
-/** For `app.post(path, …)`. A function for the options gets the context of the first request. */
+/**
+ * Creates a handler to pass to `app.post(path, …)`. If `options` is a function, it is called with
+ * the context of the first request.
+ */
 export function webhookHandler<Context, Hono extends HonoContext>(
   options: OptionsOr<HonoReceiverOptions<Context, Hono>, [hono: Hono]>,
 ): (hono: Hono) => Promise<Response> {
-  // All requests share the receiver and its limits. A delivery's headers lead back to its request.
+  // All requests share one receiver, so that its limits apply across them. To find a delivery's
+  // Hono context, we look it up by the request's headers object.
   const contexts = new WeakMap<object, Hono>()
   const adapt = (own: HonoReceiverOptions<Context, Hono>): ReceiverOptions<Context> => ({
     ...own,
@@ -41,7 +48,10 @@ export function webhookHandler<Context, Hono extends HonoContext>(
   }
 }
 
-/** If a middleware has read the body, Hono has kept it. */
+/**
+ * Returns a request whose body can be read. If a middleware has consumed the body, the request is
+ * rebuilt from Hono's cached copy.
+ */
 async function unreadRequest({ req }: HonoContext): Promise<Request> {
   const { raw } = req
   if (!raw.bodyUsed) return raw

@@ -1,9 +1,9 @@
-// A receiver that is created for its first request, since a framework may load a route's module
-// where the secrets and the database are missing, as `next build` does.
+// Creates a webhook receiver lazily, on its first request. A framework may load a route's module at
+// build time, as `next build` does, when the secrets and the database are not available.
 
 import { createReceiver, type Receiver, type ReceiverOptions } from '../receiver/index.ts'
 
-/** The options, or a function that is called for them once, at the first request. */
+/** Either the options, or a function that returns them and is called on the first request. */
 export type OptionsOr<Options, Arguments extends unknown[] = []> =
   | Options
   | ((...given: Arguments) => Options | Promise<Options>)

@@ -9,7 +9,7 @@ import { lazyReceiver, type OptionsOr } from './lazy-receiver.ts'
 
 export interface ScheddAsyncOptions<Import, Token> {
   readonly imports?: readonly Import[]
-  /** The providers that `useFactory` gets. */
+  /** The providers that are passed to `useFactory`. */
   readonly inject?: readonly Token[]
   readonly useFactory: (
     ...injected: never[]
@@ -48,7 +48,8 @@ export class ScheddModule {
       useFactory: async (...injected: never[]) =>
         new SchedulerClient(await useFactory(...injected)),
     }
-    // The last of the shutdown hooks, so that the earlier ones of other providers can still call.
+    // onApplicationShutdown is the last shutdown hook, so other providers can still use the client
+    // in their earlier hooks.
     const closer = {
       provide: Symbol('closes the schedd client'),
       inject: [SchedulerClient],
@@ -64,10 +65,16 @@ export class ScheddModule {
   }
 }
 
-/** Takes what `@Req()` and `@Res()` give, on Express or Fastify. Resolves when it has responded. */
+/**
+ * Takes the values of `@Req()` and `@Res()`, on Express or Fastify. It resolves once it has
+ * responded.
+ */
 export type NestHandler = (request: unknown, response: unknown) => Promise<void>
 
-/** For a controller's method. The application must be created with `rawBody: true`. */
+/**
+ * Creates a handler to call from a controller's method. The application must be created with
+ * `rawBody: true`.
+ */
 export function webhookHandler<Context>(options: OptionsOr<ReceiverOptions<Context>>): NestHandler {
   const receiver = lazyReceiver(options)
   return async (request, response) => {
@@ -99,7 +106,10 @@ function withRawBody(request: ParsedRequest): IncomingMessage {
   )
 }
 
-/** Express extends Node's request and response; Fastify has them as `raw`. */
+/**
+ * Returns Node's own request or response. Express extends these objects, and Fastify keeps them in
+ * `raw`.
+ */
 function unwrapped<Node>(given: unknown): Node {
   return (given as { readonly raw?: Node }).raw ?? (given as Node)
 }

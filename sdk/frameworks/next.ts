@@ -4,8 +4,8 @@ import type { FetchHandler, ReceiverOptions } from '../receiver/index.ts'
 import { lazyReceiver, type OptionsOr } from './lazy-receiver.ts'
 
 /**
- * For `export const POST` in a route's file. `next build` loads that file, so pass a function if
- * the options need what exists only when the server runs.
+ * Creates a handler to export as `POST` from a route's file. `next build` loads that file, so pass
+ * a function if the options depend on anything that exists only at run time.
  */
 export function webhookHandler<Context>(
   options: OptionsOr<ReceiverOptions<Context>>,

@@ -1,4 +1,5 @@
-// An application: its jobs, their connection to a cluster, and the worker that runs them.
+// An application is a named set of jobs. It connects them to a cluster, declares the queues and
+// schedules that they need, and runs their handlers in a worker.
 
 import { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
@@ -17,19 +18,26 @@ import type { Handlers } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
 
 export interface ApplicationOptions<Jobs extends readonly Job[]> {
-  /** Owns the queues and schedules that it declares: 1 to 63 of `[A-Za-z0-9_.-]`. */
+  /**
+   * The application's name, which marks it as the owner of the queues and schedules that it
+   * declares. It has 1 to 63 characters from `[A-Za-z0-9_.-]`.
+   */
   readonly name: string
   readonly jobs: Jobs
-  /** Settings by queue. A queue that only a job names is created with the defaults. */
+  /**
+   * The settings of the application's queues, by queue name. A queue that a job uses but that is
+   * not listed here is created with default settings.
+   */
   readonly queues?: Readonly<Record<string, QueueSettings>>
   /**
-   * A client, or options for one. What they lack is taken from SCHEDD_ENDPOINTS (default
-   * `127.0.0.1:7400`), SCHEDD_API_KEY and SCHEDD_NAMESPACE.
+   * The client to use, or the options for creating one. Missing options are taken from the
+   * environment variables SCHEDD_ENDPOINTS (default `127.0.0.1:7400`), SCHEDD_API_KEY and
+   * SCHEDD_NAMESPACE.
    */
   readonly client?: SchedulerClient | Partial<SchedulerClientOptions>
 }
 
-/** Options of the plain worker. */
+/** The options that are passed unchanged to the underlying `Worker`. */
 const passedOn = [
   'concurrency',
   'workerId',
@@ -40,19 +48,33 @@ const passedOn = [
 ] as const
 
 export interface WorkSettings extends Pick<WorkerSettings<object>, (typeof passedOn)[number]> {
-  /** Runs only the jobs of these queues. Default: all. */
+  /**
+   * Restricts this worker to the jobs in these queues. Defaults to all the application's queues.
+   */
   readonly queues?: readonly string[]
-  /** False for a worker whose key may not declare. Default true. */
+  /**
+   * Whether the worker creates and updates the application's queues and schedules. Set it to false
+   * if the worker's API key lacks that permission. Defaults to true.
+   */
   readonly declare?: boolean
-  /** How long a stop waits for running jobs, before it aborts them. Default 30 s. */
+  /** How long stopping waits for running jobs before it aborts them. Defaults to 30 seconds. */
   readonly stopTimeout?: Duration
-  /** Shortens the `wait` of all batches, as in tests. */
+  /**
+   * An upper limit for the `wait` of all batch jobs, which is useful in tests. By default there is
+   * none.
+   */
   readonly batchWaitMax?: Duration
-  /** Is told what the application changes or cannot do. Default: standard error. */
+  /**
+   * Receives messages about the changes that the application makes or fails to make. By default
+   * they are written to standard error.
+   */
   readonly log?: ApplicationLog
 }
 
-/** By name, for each job that was declared without them. `elsewhere`: another program runs it. */
+/**
+ * The handlers of the jobs that were declared without them, by job name. Use `'elsewhere'` for a
+ * job that another program runs.
+ */
 export type MissingHandlers<Jobs extends readonly Job[]> = {
   readonly [J in Jobs[number] as unknown extends Implementation<J> ? never : J['name']]:
     | Implementation<J>
@@ -71,7 +93,7 @@ type WorkOptions = WorkSettings & {
 }
 
 export interface RunningApplication extends AsyncDisposable {
-  /** Takes no new jobs, and waits for the running ones. */
+  /** Stops taking new jobs, and waits for the running jobs to finish. */
   stop(options?: StopOptions): Promise<void>
 }
 
@@ -86,7 +108,7 @@ export function application<const Jobs extends readonly Job[]>(
 
 export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   readonly name: string
-  /** By name. */
+  /** The application's jobs, by name. */
   readonly jobs: { readonly [J in Jobs[number] as J['name']]: J }
   private readonly declarable: Declarable
   private connection: NonNullable<ApplicationOptions<Jobs>['client']>
@@ -102,28 +124,37 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     for (const job of jobs) job['owner'] = this
   }
 
-  /** For all that jobs have no call for. */
+  /** The underlying client, for everything that the jobs API does not cover. */
   get client(): SchedulerClient {
     if ('createTask' in this.connection) return this.connection
     this.ownClient ??= new SchedulerClient({ ...fromEnvironment(), ...this.connection })
     return this.ownClient
   }
 
-  /** From now on its jobs use this client, which stays the caller's to close. */
+  /**
+   * Makes the application's jobs use this client from now on. The caller remains responsible for
+   * closing it.
+   */
   use(client: SchedulerClient): void {
     this.connection = client
   }
 
-  /** Creates, changes and removes queues and schedules, as far as a deploy allows it yet. */
+  /**
+   * Creates, updates and removes queues and schedules to match the code. During a rolling deploy,
+   * changes are deferred until the workers of other revisions have disconnected.
+   */
   async declare(): Promise<DeclareResult> {
     return await (await Declarer.of(this.declarable)).declare(this.client, this.logToConsole)
   }
 
-  /** Declares, and runs jobs until SIGTERM or SIGINT. A second signal ends the process at once. */
+  /**
+   * Declares the queues and schedules, and runs jobs until SIGTERM or SIGINT. A second signal ends
+   * the process immediately.
+   */
   async work(...[options]: WorkArguments<Jobs>): Promise<void> {
     const controller = new AbortController()
     const { signal } = controller
-    const told = new Promise((resolve) => signal.addEventListener('abort', resolve))
+    const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve))
     const end = (): void => {
       for (const name of signals) process.off(name, end)
       controller.abort()
@@ -131,7 +162,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     for (const name of signals) process.on(name, end)
     try {
       const running = await this.launch(options ?? {}, signal)
-      await told
+      await stopRequested
       await running.stop()
     } catch (error) {
       if (!signal.aborted) throw error
@@ -140,17 +171,23 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
   }
 
-  /** As `work`, for a process that handles signals itself. Resolves once jobs are being taken. */
+  /**
+   * Starts like `work`, but leaves signal handling to the caller. Resolves once the worker is
+   * taking jobs.
+   */
   start(...[options]: WorkArguments<Jobs>): Promise<RunningApplication> {
     return this.launch(options ?? {}, new AbortController().signal)
   }
 
-  /** Closes the client that it made itself. A process may exit without this. */
+  /** Closes the client if the application created it. A process can exit without calling this. */
   close(): void {
     this.ownClient?.close()
   }
 
-  /** `signal` ends a start that is waiting for the cluster. */
+  /**
+   * Declares and starts the worker. Aborting `signal` cancels a start that is still waiting for the
+   * cluster.
+   */
   private async launch(options: WorkOptions, signal: AbortSignal): Promise<RunningApplication> {
     checkWork(options, '')
     const { declare = true, stopTimeout, log = this.logToConsole } = options
@@ -202,7 +239,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       Object.assign(handlers, handlersOf(serving))
       queues.add(queue)
     }
-    // A queue that a job has left still holds its delayed tasks, retries and schedules.
+    // Also serve listed queues that no job uses. After a job has moved to another queue, the old
+    // queue still holds its delayed tasks, retries and schedules.
     const listed = Object.keys(this.declarable.queues).filter(
       (one) => chosen?.includes(one) !== false,
     )
@@ -218,7 +256,10 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   }
 }
 
-/** Every 45 to 75 s, so that instances that started together drift apart. */
+/**
+ * Repeats a call every 45 to 75 seconds. The interval is random so that instances that started
+ * together drift apart.
+ */
 function repeat(
   call: () => Promise<unknown>,
   onFailure: (error: Error) => void,
@@ -278,7 +319,8 @@ function checkApplication(options: ApplicationOptions<readonly Job[]>): void {
   for (const job of jobs) {
     if (names.has(job.name)) throw invalidArgument('jobs', `has two named ${job.name}: rename one`)
     names.add(job.name)
-    // The same name again is a module that a development server has reloaded.
+    // An owner with the same name is allowed, because a development server may have reloaded the
+    // module.
     const owner = job['owner']?.name ?? name
     if (owner !== name) throw invalidArgument('jobs', `${job.name} belongs to ${owner} already`)
   }

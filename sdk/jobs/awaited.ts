@@ -1,4 +1,6 @@
-// `context.awaited`: the members or predecessors that a job has waited for, read under its lease.
+// Implements `context.awaited`, through which a job's handler reads the outcomes of the jobs that
+// it waited for. These members are its group's children or its predecessors. The running attempt's
+// lease authorizes the reads.
 
 import type { SchedulerClient } from '../client.ts'
 import type { AwaitedTask, TaskState } from '../generated/types.ts'
@@ -7,7 +9,7 @@ import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import { readResult } from './json-values.ts'
 import { inputOf, InvalidResult, type Schemas } from './payloads.ts'
 
-/** A job, of which only the types matter here. */
+/** The part of a job that provides its name and its input and result types. */
 interface Typed<Input, Result> {
   readonly name: string
   readonly '~types': { readonly input: Input; readonly result: Result }
@@ -23,24 +25,27 @@ export interface MemberResult<Input = unknown, Result = unknown> {
 export interface MemberFailure {
   readonly name: string
   readonly taskId: string
-  /** Empty for another target than a worker. */
+  /** The name of the member's job, or '' if the member's target is not a worker. */
   readonly job: string
-  /** FAILED, EXPIRED or CANCELLED. */
+  /** The member's final state, which is FAILED, EXPIRED or CANCELLED. */
   readonly state: TaskState
   readonly endReason: string
-  /** Of its last error, if it had one. */
+  /** The message of the member's last error, or '' if it had none. */
   readonly message: string
   readonly errorType: string
 }
 
-/** All counts are 0 for a job that has waited for nothing. */
+/** The jobs that the current job waited for. All counts are 0 if it did not wait for any. */
 export class AwaitedJobs {
   readonly total: number
   readonly completed: number
   readonly failed: number
-  /** With those that have expired. */
+  /** The number of members that were cancelled or have expired. */
   readonly cancelled: number
-  /** 0, unless an operator has ended the wait, or has redriven a member since. */
+  /**
+   * The number of unfinished members. It is 0 unless an operator ended the wait early or has since
+   * redriven a member.
+   */
   readonly unfinished: number
   readonly #list: (...states: TaskState[]) => AsyncIterable<AwaitedTask>
 
@@ -57,7 +62,10 @@ export class AwaitedJobs {
       client.groups.awaited({ taskId, fencingToken }, { namespace, signal, states })
   }
 
-  /** The completed members of that job, in their order, checked by its schemas. */
+  /**
+   * Iterates in order over the completed members that belong to `job`. Their inputs and results are
+   * validated by the job's schemas.
+   */
   async *results<Input, Result>(
     job: Typed<Input, Result>,
   ): AsyncGenerator<MemberResult<Input, Result>, void, undefined> {
@@ -69,7 +77,10 @@ export class AwaitedJobs {
     }
   }
 
-  /** Of one member, which has to be completed. It reads through those before it. */
+  /**
+   * Returns the result of the member with this name, and throws unless it has completed. This scans
+   * the members in order, so use `results` to read many.
+   */
   async result<Result>(job: Typed<unknown, Result>, name: string): Promise<Result> {
     for await (const one of this.#list()) {
       if (one.name !== name || one.handler !== job.name) continue
@@ -79,7 +90,7 @@ export class AwaitedJobs {
     throw new InvalidResult(`this job has waited for no ${job.name} named "${name}"`)
   }
 
-  /** The members that have failed, expired or been cancelled. */
+  /** Iterates over the members that have failed, expired or been cancelled. */
   async *failures(): AsyncGenerator<MemberFailure, void, undefined> {
     for await (const one of this.#list('FAILED', 'EXPIRED', 'CANCELLED')) {
       const { name, taskId, handler: job, state, endReason = '' } = one
@@ -89,7 +100,7 @@ export class AwaitedJobs {
   }
 }
 
-/** A job's declaration is private to the client. */
+/** Reaches a job's schemas through a cast, because its declaration is a private field. */
 const schemasOf = (job: Typed<unknown, unknown>): Schemas => job as unknown as Schemas
 
 function resultOf<Result>(job: Typed<unknown, Result>, one: AwaitedTask): Promise<Result> {

@@ -1,5 +1,6 @@
-// Tells the cluster which queues and schedules an application's code has. When a change is safe is
-// for the server to decide (RESOURCE-8); this only asks, and says what happened.
+// Sends the queues and schedules that an application's code defines to the cluster, and logs the
+// outcome. The server decides when each change is safe, so that old and new instances do not undo
+// each other's changes during a deploy (RESOURCE-8).
 
 import { createHash } from 'node:crypto'
 import type { SchedulerClient } from '../client.ts'
@@ -15,7 +16,7 @@ import type { Job } from './job.ts'
 export type ApplicationLog = (level: LogLevel, message: string) => void
 
 export interface DeclareResult {
-  /** What was done, or failed. What was as declared already is left out. */
+  /** The changes that were made or that failed. Resources that already matched are omitted. */
   readonly changes: readonly ResourceChange[]
   /** The changes and removals that wait until no worker of another revision is left. */
   readonly deferred: readonly ResourceChange[]
@@ -28,11 +29,16 @@ export interface Declarable {
 }
 
 export class Declarer {
-  /** The same in all instances that declare the same. */
+  /**
+   * A hash of the declared resources. Instances with the same declarations have the same revision.
+   */
   readonly revision: string
   private readonly application: string
   private readonly resources: Resource[]
-  /** What the last declaration logged, which the next one would mostly repeat. */
+  /**
+   * The log lines of the previous declaration. Declaring is periodic, and they should not be
+   * repeated.
+   */
   private said = new Set<string>()
 
   private constructor(application: string, resources: Resource[]) {
@@ -52,7 +58,7 @@ export class Declarer {
       const declaration = job['declaration']
       if (!hasSchedule(declaration)) continue
       const [id, input] = [`${name}:${job.name}`, declaration.scheduleInput]
-      const schedule = await job['scheduleOf'](id, declaration, input, 'scheduleInput')
+      const schedule = await job['buildSchedule'](id, declaration, input, 'scheduleInput')
       resources.push({ schedule: wireScheduleOf(schedule) })
     }
     return new Declarer(name, resources)

@@ -1,9 +1,9 @@
-// Durations as the options of jobs take them.
+// Parses the durations in the options of jobs.
 
 import { readDuration, shown } from '../../proto/index.ts'
 import { invalidArgument } from '../errors.ts'
 
-/** A text with a unit, such as `90s`, `1h30m` or `3d`, or milliseconds. */
+/** A string with units, such as `90s`, `1h30m` or `3d`, or a number of milliseconds. */
 export type Duration = string | number
 
 export function msIn(given: Duration, field: string): number {

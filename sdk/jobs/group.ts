@@ -1,5 +1,6 @@
-// Groups of jobs as values: `job.with(input)` is a member, `all(members)` a set of them, and
-// `.next(member)` the group that runs that one last. Nothing is sent before `enqueue` or `start`.
+// The values from which users compose groups of jobs. `job.with(input)` makes a member,
+// `all(members)` makes a set that runs in parallel, and `.next(member)` adds the job that runs
+// after the set. Nothing is sent to the cluster until `enqueue` or `context.start` is called.
 
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
@@ -11,26 +12,35 @@ import type { JobHandle } from './job-handle.ts'
 import { type Duration, optionalMs } from './durations.ts'
 
 export interface AllOptions {
-  /** How many members may fail, expire or be cancelled. Default 0. */
+  /**
+   * The number of members that may fail, expire or be cancelled without failing the group. Defaults
+   * to 0.
+   */
   readonly tolerate?: number | 'all' | undefined
-  /** The wait for them fails after this. Default 30 days. */
+  /** How long to wait for the members before the group fails. Defaults to 30 days. */
   readonly timeout?: Duration | undefined
 }
 
 /** A member's place among its siblings. */
 export interface MemberPlace {
-  /** What it works on, such as a customer's id. Default: its position. */
+  /**
+   * The member's unique name within its group. Name it after what it works on, such as a customer's
+   * id. Defaults to the member's position.
+   */
   readonly name?: string | undefined
-  /** It runs when the earlier members of these names are over. */
+  /** The names of earlier members that must finish before this member runs. */
   readonly after?: readonly string[] | undefined
-  /** It runs even if some of `after` did not succeed. */
+  /** Runs this member even if some of the members in `after` did not succeed. Defaults to false. */
   readonly runIfFailed?: boolean | undefined
 }
 
 export interface GroupEnqueueOptions {
-  /** Default: a new one. */
+  /** The task id of the group's final job. By default a new id is generated. */
   readonly id?: string | undefined
-  /** Finishes a group of this id that a crash has left open, and leaves a sealed one alone. */
+  /**
+   * Set this to `'keep'` to make the call safe to repeat with the same `id`. If a crash left the
+   * group incomplete, the remaining members are added. A complete group is left unchanged.
+   */
   readonly ifExists?: 'keep' | undefined
 }
 
@@ -47,15 +57,18 @@ export class Member<Result = unknown> {
 
   constructor(planned: Planned<Result>) {
     this.planned = planned
-    // Whoever sends it is told.
+    // Avoid an unhandled rejection. The error is thrown later, when the member is sent.
     planned.task.catch(() => {})
   }
 }
 
-/** A plain child can have any target. */
+/** A member is a job, a nested group, or a plain child task, which can have any kind of target. */
 export type GroupMember = Member | Group | ChildInput
 
-/** Takes any iterable, and reads it as it sends: a generator needs no more memory for a million. */
+/**
+ * Makes a set of members that run in parallel. The iterable is read while the members are being
+ * sent, so a generator can supply millions without holding them in memory.
+ */
 export function all(members: AnyIterable<GroupMember>, options: AllOptions = {}): Members {
   checkAll(options, '')
   const { tolerate = 0, timeout } = options
@@ -66,7 +79,7 @@ export function all(members: AnyIterable<GroupMember>, options: AllOptions = {})
   return new Members(members, { toleratedFailures, timeoutMs: optionalMs(timeout, 'timeout') })
 }
 
-/** Jobs that run side by side. */
+/** A set of jobs that run in parallel. */
 export class Members {
   private readonly members: AnyIterable<GroupMember>
   private readonly policy: GroupPolicy
@@ -76,14 +89,20 @@ export class Members {
     this.policy = policy
   }
 
-  /** The job that runs when all are over, and reads their results from `context.awaited`. */
+  /**
+   * Adds the job that runs after all members have finished. It can read their results from
+   * `context.awaited`.
+   */
   next<Result>(last: Member<Result>): Group<Result> {
     if (!(last instanceof Member)) throw invalidArgument('next', 'takes one job.with(input)')
     return new Group(this, last['planned'])
   }
 }
 
-/** Members, and the job after them. It can be a member in turn, under that job's `name`. */
+/**
+ * A set of members and the final job that runs after them. A group can itself be a member of
+ * another group, where it has the final job's `name`.
+ */
 export class Group<Result = unknown> {
   private readonly before: Members
   private readonly planned: Planned<Result>
@@ -106,7 +125,10 @@ export class Group<Result = unknown> {
   }
 }
 
-/** `prefix` tells apart the positions of several sets under one parent. */
+/**
+ * Converts members to the children and policy of a group. `prefix` keeps positional names unique
+ * when several sets have the same parent.
+ */
 export function contentOf(
   members: Members,
   prefix = '',
@@ -129,8 +151,8 @@ async function childOf(member: GroupMember, position: string): Promise<ChildInpu
     return member instanceof Group ? { ...child, ...contentOf(member['before']) } : child
   }
   if (member?.task !== undefined) return member
-  const mend = 'give job.with(input), all(…).next(job.with(input)) or { name, task }'
-  throw invalidArgument(`members[${position}]`, `is no member: ${mend}`)
+  const advice = 'give job.with(input), all(…).next(job.with(input)) or { name, task }'
+  throw invalidArgument(`members[${position}]`, `is no member: ${advice}`)
 }
 
 const checkAll = shape<AllOptions>({ tolerate: elsewhere, timeout: elsewhere })

@@ -1,20 +1,26 @@
-// The one error that says that a job has ended without a result.
+// The error for a job that has ended without a result.
 
 import type { Task, TaskState } from '../generated/types.ts'
 
-/** What {@link JobFailed} needs of a task. */
+/** The fields of a task from which {@link JobFailed} is built. */
 export interface EndedTask extends Pick<Task, 'taskId' | 'state' | 'endReason' | 'attemptCount'> {
   readonly lastError: { readonly message: string; readonly errorType: string } | undefined
 }
 
-/** A job has failed for good, or was cancelled, started too late or was skipped. */
+/**
+ * Reports that a job has failed permanently, was cancelled, missed its start deadline or was
+ * skipped.
+ */
 export class JobFailed extends Error {
   override readonly name: string = 'JobFailed'
   readonly job: string
   readonly taskId: string
-  /** FAILED, and then `message` is the handler's; or CANCELLED, EXPIRED or SKIPPED. */
+  /**
+   * The job's final state: FAILED, CANCELLED, EXPIRED or SKIPPED. If it is FAILED, `message` is the
+   * message of the handler's last error.
+   */
   readonly state: TaskState
-  /** Such as MAX_ATTEMPTS, PERMANENT_ERROR or START_DEADLINE. */
+  /** The reason why the job ended, such as MAX_ATTEMPTS, PERMANENT_ERROR or START_DEADLINE. */
   readonly endReason: string
   /** The name of the error that the handler threw last. Empty if it threw none. */
   readonly errorType: string

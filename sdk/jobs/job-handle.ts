@@ -12,18 +12,21 @@ import { readResult } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 export interface ResultOptions {
-  /** After this the wait ends with DEADLINE_EXCEEDED, and the job goes on. Default: none. */
+  /**
+   * How long to wait before rejecting with DEADLINE_EXCEEDED. The job itself continues. By default
+   * there is no limit.
+   */
   readonly timeout?: Duration | undefined
   readonly signal?: AbortSignal
 }
 
 export interface JobUpdate {
   readonly state: TaskState
-  /** Of the attempt in flight, if it has reported any. */
+  /** The progress of the running attempt, if it has reported any. */
   readonly progress:
     | { readonly done: number; readonly total: number; readonly message: string }
     | undefined
-  /** Those that are new. */
+  /** The log lines that were added since the previous update. */
   readonly lines: readonly LogLine[]
 }
 
@@ -34,12 +37,15 @@ export interface HandleOwner {
 }
 
 const checkResultOptions = shape<ResultOptions>({ timeout: elsewhere, signal: elsewhere })
-/** A cluster that is down delays the end of a wait by no more than this. */
+/** If the cluster does not respond, a wait overruns its timeout by at most this long. */
 const answerMsMax = 2_000
 const callMsMax = 10_000
 const endStates: readonly TaskState[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
 
-/** Holds nothing but the id: keep that, and `job.handle(id)` gives the handle again. */
+/**
+ * Refers to an enqueued job. Its only state is the id, so you can store the id and recreate the
+ * handle with `job.handle(id)`.
+ */
 export class JobHandle<Result = unknown> {
   readonly id: string
   readonly #owner: HandleOwner
@@ -49,7 +55,10 @@ export class JobHandle<Result = unknown> {
     this.id = id
   }
 
-  /** Waits for the end, also through outages. Throws {@link JobFailed} unless the job completed. */
+  /**
+   * Waits for the job to finish, even through cluster outages, and returns its result. Throws
+   * {@link JobFailed} if the job did not complete.
+   */
   async result(options: ResultOptions = {}): Promise<Result> {
     checkResultOptions(options, 'options')
     const { name, output } = this.#owner
@@ -68,22 +77,32 @@ export class JobHandle<Result = unknown> {
     return (await readResult(result, output, (why) => this.#unusable(why))) as Result
   }
 
-  /** The counts of the jobs that it has started, or else of those that it runs after, if any. */
+  /**
+   * Returns the counts of the jobs that this job started or, if it started none, of the jobs that
+   * it waits for. Returns undefined if there are neither.
+   */
   async progress(): Promise<GroupProgress | undefined> {
     const { started, awaited } = await this.#owner.client().getTask(this.id)
     return started ?? awaited
   }
 
-  /** The members of its group and the jobs that it has started. `parent.name` tells which. */
+  /**
+   * Iterates over the members of this job's group and the jobs that it started. Each task has its
+   * member name in `parent.name`.
+   */
   children(options: { readonly states?: readonly TaskState[] } = {}): AsyncGenerator<Task, void> {
     return this.#owner.client().tasks({ ...options, parentId: this.id })
   }
 
-  /** Prevents further attempts, and aborts one in flight. False if it had ended or is gone. */
+  /**
+   * Prevents further attempts, and aborts a running attempt. Returns false if the job had already
+   * ended or no longer exists.
+   */
   async cancel(): Promise<boolean> {
     const client = this.#owner.client()
     try {
-      // The server answers a repeated cancellation like the first.
+      // Check the state first, because the server's response to a repeated cancellation looks the
+      // same as to the first.
       if (endStates.includes((await client.getTask(this.id)).state)) return false
       return (await client.cancelTask(this.id)).task.state === 'CANCELLED'
     } catch (error) {

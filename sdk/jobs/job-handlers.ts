@@ -1,4 +1,5 @@
-// A job on its worker's side: makes plain handlers of it, which check payload and result.
+// The worker's side of a job. This wraps the job's functions in ordinary worker handlers, which
+// validate the input before the call and the result after it.
 
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
@@ -21,14 +22,14 @@ import { Starter } from './starter.ts'
 
 export interface Serving {
   readonly name: string
-  /** With all its handlers. */
+  /** The job's declaration, including any handlers that were supplied when the worker started. */
   readonly declaration: Declaration
   readonly client: SchedulerClient
   readonly batchWaitMsMax: number
   readonly warn: (message: string) => void
 }
 
-/** By handler name. */
+/** Builds the worker handlers for a job and its failure handler, keyed by handler name. */
 export function handlersOf(job: Serving): Record<string, WorkerHandler> {
   const { name, declaration } = job
   const { onFailure, hasFailureHandler } = declaration
@@ -40,8 +41,8 @@ export function handlersOf(job: Serving): Record<string, WorkerHandler> {
 }
 
 function lacking(name: string, handler: string): Error {
-  const mend = `give it, or 'elsewhere' if another program runs the job`
-  return invalidArgument(`handlers.${name}`, `has no ${handler}: ${mend}`)
+  const advice = `give it, or 'elsewhere' if another program runs the job`
+  return invalidArgument(`handlers.${name}`, `has no ${handler}: ${advice}`)
 }
 
 function handlerOf(job: Serving): WorkerHandler {
@@ -59,13 +60,17 @@ function handlerOf(job: Serving): WorkerHandler {
     }
     const payload = await (declaration.digest ? eventsOf : inputOf)(job, task.payloadBytes)
     const value = await run({ ...task, payload }, context)
-    // A worker would send a string as text.
+    // A job's result is always JSON. Wrap a string, which the worker would otherwise send as plain
+    // text.
     return typeof value === 'string' ? { toJSON: () => value } : value
   }
   return Object.assign(handler, { batch: run.batch, decodesPayload: true } satisfies HandlerTraits)
 }
 
-/** Takes the checked input as its payload, and returns a checked JSON value. */
+/**
+ * Builds the function that calls the user's code. It takes the validated input as the task's
+ * payload, and returns a validated JSON value.
+ */
 function runnerOf(job: Serving): WorkerHandler {
   const { name, declaration } = job
   const { batch, digest, runDigest, once, timeout } = declaration
@@ -77,7 +82,8 @@ function runnerOf(job: Serving): WorkerHandler {
   if (batch !== undefined) return batchRunnerOf(job, batch.size, msIn(batch.wait, 'batch.wait'))
   if (declaration.runBatch) throw invalidArgument(`${name}.runBatch`, 'needs batch: { size, wait }')
   if (run === undefined) throw lacking(name, digest ? 'runDigest' : 'run')
-  // With `once`, a failed start or a result that does not fit rolls the transaction back.
+  // These checks run inside the transaction of `once`, so that a failed `context.start` or an
+  // invalid result rolls it back.
   const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
     const { context, starter } = attemptOf(job, task, plain)
     const returned = await run(task.payload, extendContext(context, { transaction }))
@@ -130,7 +136,10 @@ async function resultOf({ name, declaration }: Serving, returned: unknown): Prom
   throw new InvalidResult(`the result does not fit the job ${name}: ${why}`)
 }
 
-/** Of the JSON of an Event, in which fields with their default value may be missing. */
+/**
+ * The relevant part of the JSON event that a failure callback receives. Fields that have their
+ * default value may be missing.
+ */
 interface FailureEvent {
   readonly task?: {
     readonly taskId: string

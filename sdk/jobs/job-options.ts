@@ -1,5 +1,5 @@
-// Checks a job's options, and turns them into those of tasks and schedules. What was not given
-// stays undefined, so that the defaults of the queue and the server hold.
+// Validates a job's options, and converts them to the inputs for tasks and schedules. Omitted
+// options stay undefined, so that the defaults of the queue and the server apply.
 
 import { shown } from '../../proto/index.ts'
 import { invalidArgument } from '../errors.ts'
@@ -12,7 +12,7 @@ import type { JobScheduleOptions, JobSettings, Monthly, When } from './job-types
 import * as codecs from './option-codecs.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
-/** The options of `job`, when their types are gone. */
+/** The options of `job()` as they are seen at run time, without their generic types. */
 export interface Declaration extends JobSettings<unknown, unknown, unknown>, Handlers {
   readonly input?: StandardSchema
   readonly output?: StandardSchema

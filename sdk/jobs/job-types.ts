@@ -1,4 +1,5 @@
-// What a job is declared and enqueued with, and what its handlers get.
+// The types of the options for declaring and enqueueing jobs, and of the arguments of their
+// handlers.
 
 import type { DedupeStore } from '../receiver/store.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
@@ -14,11 +15,14 @@ export type { JobCatchup, JobRetry } from './generated-options.ts'
 export type JobPolicy = Pick<TaskOptions, 'retry' | 'timeout' | 'priority' | 'startDeadline'>
 
 export interface Monthly {
-  /** 1 to 31. */
+  /** The day of the month, from 1 to 31. */
   readonly day: number
-  /** As `09:00`. Default: midnight. */
+  /** The time of day, such as `09:00`. Defaults to midnight. */
   readonly at?: string | undefined
-  /** For months without that day. Required from day 29 on. */
+  /**
+   * Whether to run on the last day of a month that does not have `day`, or to skip that month. It
+   * is required if `day` is 29 or later.
+   */
   readonly shortMonths?: 'last-day' | 'skip' | undefined
 }
 
@@ -29,36 +33,56 @@ export interface When extends ScheduleOptions {
 }
 
 export interface JobScheduleOptions extends When {
-  /** Of the schedule and of its runs. */
+  /** Labels for the schedule and for each of its runs. */
   readonly labels?: Readonly<Record<string, string>> | undefined
 }
 
 export interface JobBatch {
-  /** The most jobs in one call. The worker's `concurrency` has to be at least this. */
+  /**
+   * The maximum number of jobs in one call of `runBatch`. The worker's `concurrency` must be at
+   * least this.
+   */
   readonly size: number
-  /** How long the first waits for more. It counts towards the timeout. */
+  /**
+   * How long the first job of a batch waits for more jobs. This time counts towards its timeout.
+   */
   readonly wait: Duration
 }
 
-/** The server collects the inputs, and they arrive as one job. */
+/**
+ * Makes a job a digest: the server collects the enqueued inputs (events) and delivers them as one
+ * job.
+ */
 export interface JobDigest<Input, Wait = Duration> {
-  /** Events with one key are collected together. Default: all of the job. */
+  /**
+   * Returns an event's key. Events with the same key are collected together. By default, all events
+   * of the job share one key.
+   */
   readonly key?: (event: Input) => string
-  /** How long the first event waits for more. */
+  /** How long to collect events, counted from the first one. */
   readonly wait: Wait
-  /** With this many events, up to 1,000, the digest runs at once. */
+  /** The number of events, up to 1,000, at which the digest runs without waiting any longer. */
   readonly max?: number
 }
 
-/** All of a declaration but its schemas and handlers. `Given` is what producers give. */
+/**
+ * The settings of a job, apart from its schemas and handlers. `Given` is the input type that
+ * producers pass, and `Input` is its type after validation.
+ */
 export interface JobSettings<Given, Input, Transaction>
   extends Omit<TaskOptions, 'concurrencyKey'>,
     When {
-  /** Jobs with one key share the `keyLimit` of their queue. */
+  /**
+   * The job's concurrency key, or a function that computes it from the input. Jobs with the same
+   * key share their queue's `keyLimit`. By default a job has no key.
+   */
   readonly concurrencyKey?: string | ((input: Input) => string)
   /** The input of the runs that the job's own schedule creates. */
   readonly scheduleInput?: Given
-  /** With `postgresStore`, what `run` writes through `context.transaction` is committed once. */
+  /**
+   * A store that prevents repeated work. With `postgresStore`, the writes that `run` makes through
+   * `context.transaction` are committed only once, even if the job is delivered again.
+   */
   readonly once?: DedupeStore<Transaction>
 }
 
@@ -68,18 +92,28 @@ export interface EnqueueOptions extends TaskOptions, CallOnlyOptions {}
 export interface MemberOptions
   extends MemberPlace,
     Omit<EnqueueOptions, 'id' | 'ifExists' | 'dedupe' | 'orderingKey'> {
-  /** If an earlier try has added its `name` with another input. Default: an error. */
+  /**
+   * Set this to `'keep'` to keep an existing member that an earlier try added with the same `name`
+   * but a different input. By default that is an error.
+   */
   readonly ifExists?: 'keep' | undefined
 }
 
 export interface JobContext<Transaction = undefined> extends WorkerContext {
-  /** With its id, labels and, for a run of a schedule, `nominalTime`. */
+  /**
+   * The underlying task, with its id, its labels and, for a run of a schedule, its `nominalTime`.
+   */
   readonly task: WorkerTask
-  /** Of the store in `once`. */
+  /** The transaction of the job's `once` store, or undefined if the job has none. */
   readonly transaction: Transaction
-  /** Starts other jobs now. After its handler has returned, this one lasts until they are over. */
+  /**
+   * Starts other jobs as children of this job. After the handler has returned, this job stays
+   * unfinished until they have finished.
+   */
   readonly start: (what: Members | GroupMember) => Promise<void>
-  /** The members of its group, or those that it runs `after`. */
+  /**
+   * The jobs that this job waited for: the members of its group, or the siblings named in `after`.
+   */
   readonly awaited: AwaitedJobs
 }
 
@@ -88,14 +122,14 @@ export interface JobItem<Input> {
   readonly context: JobContext
 }
 
-/** Runs as a task of its own, which is retried like any other if it throws. */
+/** Handles a job's final failure. It runs as a separate task, which is retried if it throws. */
 export type FailureHandler<Input> = (
   input: Input,
   failure: JobFailed,
   context: JobContext,
 ) => unknown
 
-/** A declaration at run time, when its types are gone. */
+/** A job's handlers as they are seen at run time, without their generic types. */
 export interface Handlers {
   readonly run?: (input: unknown, context: JobContext<unknown>) => unknown
   readonly runBatch?: (items: readonly JobItem<unknown>[]) => unknown

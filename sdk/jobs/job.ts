@@ -1,5 +1,6 @@
-// A job: a name, the types of input and result, and a policy. This is its producer's side, which
-// makes ordinary tasks and schedules of it.
+// A job is a named kind of task with a typed input, a typed result and default options. This file
+// is the producer's side, which turns jobs into ordinary tasks and schedules. The worker's side is
+// job-handlers.ts.
 
 import { namePatterns, shown } from '../../proto/index.ts'
 import type { SchedulerClient } from '../client.ts'
@@ -22,7 +23,7 @@ import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './
 import { violationsText, write } from './json-values.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 
-/** What a job needs of its application. */
+/** The part of an application that its jobs use. */
 export interface JobOwner {
   readonly name: string
   readonly client: SchedulerClient
@@ -31,8 +32,9 @@ export interface JobOwner {
 export const failureHandlerOf = (job: string): string => `${job}:failure`
 
 /**
- * Producers give a `Given` and get a `Result`. `Missing` is the handlers that the declaration left
- * for `app.work({ handlers })` to give; `unknown` if there are none. They get an `Input`.
+ * A declared job. Producers pass a `Given` and get back a `Result`, while handlers receive the
+ * validated `Input`. `Missing` is the type of the handlers that must still be passed to `app.work({
+ * handlers })`, or `unknown` if there are none.
  */
 export class Job<
   Name extends string = string,
@@ -43,9 +45,9 @@ export class Job<
 > {
   readonly name: Name
   readonly queue: string
-  /** Only a type; see {@link Implementation}. */
+  /** This exists only at compile time, to carry a type for {@link Implementation}. */
   declare readonly '~missing'?: Missing
-  /** Only a type, for `context.awaited`. */
+  /** This exists only at compile time, to carry the types for `context.awaited`. */
   declare readonly '~types': { readonly input: Input; readonly result: Result }
   private readonly declaration: Declaration
   private readonly template: TaskInput
@@ -77,8 +79,8 @@ export class Job<
   }
 
   /**
-   * Checks all inputs before it sends any. If the server refuses some, the others are stored, and
-   * the error's `violations` name each that it refused.
+   * Enqueues one job for each input, after validating all the inputs. If the server rejects some
+   * jobs, the others are still stored, and the error's `violations` list the rejected inputs.
    */
   async enqueueMany(
     inputs: readonly Given[],
@@ -104,7 +106,7 @@ export class Job<
     throw new SchedulerError(cause.code, message, { tryAgain: 'no', violations, cause })
   }
 
-  /** This job as a member of a group: for `all`, `next` and `context.start`. */
+  /** Pairs this job with an input, to pass as a member to `all`, `next` or `context.start`. */
   with(input: Given, options: MemberOptions = {}): Member<Result> {
     this.refuseDigest('be in a group')
     const { name, after, runIfFailed, ...own } = options
@@ -120,7 +122,10 @@ export class Job<
     })
   }
 
-  /** The task that `enqueue` would create, as for the outbox's `enqueueTasks`. */
+  /**
+   * Builds the task that `enqueue` would create, for example to pass it to the outbox's
+   * `enqueueTasks`.
+   */
   toTask(input: Given, options?: EnqueueOptions): Promise<TaskInput> {
     return this.taskOf(input, options, 'input')
   }
@@ -129,19 +134,22 @@ export class Job<
     return new JobHandle(this.handles, id)
   }
 
-  /** Creates or replaces a schedule of this job, as for one customer. No deploy removes it. */
+  /**
+   * Creates or replaces a schedule that runs this job, for example for one customer. Unlike a
+   * schedule in the job's declaration, it is never removed by a deploy.
+   */
   async schedule(id: string, when: JobScheduleOptions, input: Given): Promise<void> {
     checkScheduleOptions(when, '')
-    await this.client().schedules.apply(await this.scheduleOf(id, when, input, 'input'))
+    await this.client().schedules.apply(await this.buildSchedule(id, when, input, 'input'))
   }
 
-  /** Deletes that schedule, if it is there. With `cancelRuns`, its unfinished runs end too. */
+  /** Deletes a schedule if it exists. With `cancelRuns`, its unfinished runs are cancelled too. */
   async unschedule(id: string, options: { readonly cancelRuns?: boolean } = {}): Promise<void> {
     const cancelTasks = options.cancelRuns ?? false
     await this.client().schedules.delete(id, { allowMissing: true, cancelTasks })
   }
 
-  private async scheduleOf(
+  private async buildSchedule(
     scheduleId: string,
     when: JobScheduleOptions,
     input: unknown,
@@ -206,8 +214,8 @@ export class Job<
 
   private client(): SchedulerClient {
     if (this.owner !== undefined) return this.owner.client
-    const mend = 'list it in application({ name, jobs }), and import that module first'
-    throw invalidArgument('job', `${this.name} belongs to no application: ${mend}`)
+    const advice = 'list it in application({ name, jobs }), and import that module first'
+    throw invalidArgument('job', `${this.name} belongs to no application: ${advice}`)
   }
 }
 
@@ -240,12 +248,12 @@ function checkDigest(field: string, { wait, max = 1 }: JobDigest<unknown>): void
   if (max < 1 || max > 1_000) throw invalidArgument(`${field}.max`, 'must be 1 to 1000')
 }
 
-// ---- from a declaration to its types
+// The types below infer a job's type parameters from its declaration.
 
 type Schema = StandardSchema | undefined
 type Awaitable<T> = T | Promise<T>
 
-/** Stands for the return type of a handler that was not given. */
+/** A placeholder for the return type of a handler that was omitted. */
 interface NotGiven {
   readonly '~notGiven': true
 }
@@ -256,7 +264,7 @@ type IsGiven<Returned> = 0 extends 1 & Returned
     ? false
     : true
 
-/** Without a schema, the type of the handler's parameter decides. */
+/** The input type comes from the schema or, if there is none, from the handler's parameter. */
 type InputFor<In, Plain> = In extends StandardSchema ? OutputOf<In> : Plain
 type GivenFor<In, Plain> = In extends StandardSchema ? InputOf<In> : KeptByJson<Plain>
 type ScheduleInputFor<In> = In extends StandardSchema ? InputOf<In> : unknown
@@ -284,7 +292,9 @@ type MissingRun<Input, Out, Batch, Transaction, DigestWait> = Batch extends JobB
     ? { readonly run: Run<Input, Out, unknown, Transaction> }
     : { readonly runDigest: Run<readonly Input[], Out, unknown, Transaction> }
 
-/** The handlers that a job's declaration leaves open: `Implementation<typeof charge>`. */
+/**
+ * The type of the handlers that a job's declaration omits, as in `Implementation<typeof charge>`.
+ */
 export type Implementation<J extends Job> = Required<J>['~missing']
 
 /**
@@ -308,20 +318,39 @@ export function job<
     NoInfer<InputFor<In, Plain>>,
     Transaction
   > & {
-    /** Checked by `enqueue`, and again before the handler. Any Standard Schema. */
+    /**
+     * A Standard Schema, such as a zod schema, for the job's input. The input is validated by
+     * `enqueue`, and again before the handler runs.
+     */
     readonly input?: In
-    /** Checked after the handler, and again by `result`. Default: the handler's type, as JSON. */
+    /**
+     * A Standard Schema for the job's result. The result is validated after the handler returns,
+     * and again by `result()`. Without a schema, its type is the handler's return type after
+     * conversion to JSON.
+     */
     readonly output?: Out
+    /** The handler, which a worker calls with the validated input. It returns the result. */
     readonly run?: Run<InputFor<In, Plain>, Out, Returned, Transaction>
+    /** Makes the worker collect several jobs and pass them to `runBatch` together. */
     readonly batch?: Batch
-    /** With `batch`, instead of `run`: returns one result or error for each item, in order. */
+    /**
+     * The handler of a job with `batch`, in place of `run`. It returns one result or error for each
+     * item, in order.
+     */
     readonly runBatch?: RunBatch<InputFor<In, Plain>, Out, Returned>
+    /** Makes the server collect several inputs into one job for `runDigest`. */
     readonly digest?: JobDigest<NoInfer<InputFor<In, Plain>>, DigestWait>
-    /** With `digest`, instead of `run`: gets the collected inputs, oldest first. */
+    /**
+     * The handler of a job with `digest`, in place of `run`. It receives the collected inputs,
+     * oldest first.
+     */
     readonly runDigest?: Run<readonly InputFor<In, Plain>[], Out, Returned, Transaction>
-    /** Runs when the job has failed for good, has expired, or was skipped by its schedule. */
+    /** Runs when the job has failed permanently, has expired, or was skipped by its schedule. */
     readonly onFailure?: FailureHandler<NoInfer<InputFor<In, Plain>>>
-    /** Says that `onFailure` is given elsewhere. */
+    /**
+     * Set this to true if `onFailure` is supplied by the worker rather than here, so that producers
+     * still attach the callback that runs it. Defaults to false.
+     */
     readonly hasFailureHandler?: HasFailureHandler
   },
 ): NoInfer<

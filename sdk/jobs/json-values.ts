@@ -1,14 +1,17 @@
-// How a job's input and result travel: as JSON of the form that the schema accepts.
-//   CLIENT-22. The sender checks what the receiver will read, not what it was given. So a value
-//       that JSON cannot carry is refused where it was written, and no transform runs twice on it.
+// Serializes, parses and validates the inputs and results of jobs. A value is sent as JSON in the
+// form that its schema accepts, before any transforms. Dates are sent as text, and are restored
+// where the schema requires a Date.
+//   CLIENT-22. The sender validates the JSON that the receiver will read, rather than the original
+//       value. A value that JSON cannot represent is therefore rejected by the sender, and no
+//       transform is applied to a value twice.
 
 import type { FieldViolation } from '../errors.ts'
 import type { Issue, StandardSchema } from './standard-schema.ts'
 
 export type Checked =
-  /** `value` is in the schema's output form. `json` is empty for no value. */
+  /** `value` is the schema's output. `json` is the serialized form, or '' if there is no value. */
   | { readonly ok: true; readonly value: unknown; readonly json: string }
-  /** `field` is empty for the value as a whole. */
+  /** A violation with an empty `field` refers to the value as a whole. */
   | { readonly ok: false; readonly violations: readonly FieldViolation[] }
 
 const violationsMax = 100
@@ -29,7 +32,11 @@ export function write(
   return /\dZ"/.test(json) ? readWithDates(given, json, schema) : read(json, schema)
 }
 
-/** A schema that takes a time's text too, or drops or replaces it, tells nothing by its issues. */
+/**
+ * Validates a value that may contain Dates, and checks that they survive serialization. A schema
+ * that also accepts a string in place of a Date, or that replaces invalid values, reports no issue.
+ * So this compares the schema's output for the original value with its output for the JSON.
+ */
 async function readWithDates(
   given: unknown,
   json: string,
@@ -51,7 +58,11 @@ function timesIn(value: unknown, depth: number): number[] {
   return Object.values(value).flatMap((inner) => timesIn(inner, depth + 1))
 }
 
-/** Only given `times` are compared, since a default such as "now" differs between two checks. */
+/**
+ * Returns the path of the first Date that differs between two outputs of a schema. Two Dates are
+ * compared only if the caller supplied the time, because a default such as "now" differs between
+ * validations.
+ */
 function changedDate(
   [meant, arrives]: readonly [unknown, unknown],
   times: ReadonlySet<number>,
@@ -82,7 +93,7 @@ export async function read(json: string, schema: StandardSchema | undefined): Pr
   let result = await standard.validate(root.value)
   if (result.issues === undefined) return { ok: true, value: result.value, json }
   const firstIssues = result.issues
-  // A schema that stops at its first issue needs a round for each Date.
+  // Repeat, because a schema that stops at its first issue reveals only one Date per round.
   while (result.issues !== undefined && reviveDates(root, result.issues)) {
     result = await standard.validate(root.value)
   }
@@ -98,7 +109,9 @@ export async function read(json: string, schema: StandardSchema | undefined): Pr
   return { ok: false, violations }
 }
 
-/** The stored result of a completed job. `unusable` makes the error to throw. */
+/**
+ * Parses and validates the stored result of a completed job. `unusable` builds the error to throw.
+ */
 export async function readResult(
   result: { readonly data: Uint8Array; readonly truncated: boolean } | undefined,
   schema: StandardSchema | undefined,
@@ -112,7 +125,7 @@ export async function readResult(
   throw unusable(`does not fit its job: ${violationsText(checked.violations)}`)
 }
 
-/** As `items[2].price: must be positive`. */
+/** Formats the first few violations, each like `items[2].price: must be positive`. */
 export function violationsText(violations: readonly FieldViolation[]): string {
   const shown = violations.slice(0, 5)
   const texts = shown.map(({ field, description }) => `${field && `${field}: `}${description}`)
@@ -120,13 +133,16 @@ export function violationsText(violations: readonly FieldViolation[]): string {
   return texts.join('; ') + (more > 0 ? `; and ${more} more` : '')
 }
 
-/** Languages differ in how they write "no input". */
+/** Recognizes "no input", which clients in different languages write as nothing, `null` or `{}`. */
 const isNothing = (value: unknown): boolean => value == null || JSON.stringify(value) === '{}'
 
 const keysOf = ({ path = [] }: Issue): PropertyKey[] =>
   path.map((step) => (typeof step === 'object' ? step.key : step))
 
-/** Of a time that is refused both as text and as a Date, either complaint may be the true one. */
+/**
+ * Returns an issue's message. If a time was rejected both as text and as a Date, it includes both
+ * messages, because either may be the relevant one.
+ */
 function withFirst(issue: Issue, firstIssues: readonly Issue[]): string {
   const field = fieldOf(keysOf(issue))
   const firsts = firstIssues.filter((one) => fieldOf(keysOf(one)) === field)
@@ -146,21 +162,23 @@ const isHolder = (value: unknown): value is Holder => typeof value === 'object' 
 const rfc3339 = /^\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))?$/
 
 /**
- * Turns the times that the schema has refused as text into Dates, and says whether there were any.
- * The standard has no way to ask a schema where it wants a Date, but its issues tell.
+ * Converts the timestamp strings that the schema rejected into Dates, and returns whether there
+ * were any. Standard Schema has no way to ask where a schema expects a Date, so this infers it from
+ * the issues.
  */
 function reviveDates(root: Holder, issues: readonly Issue[]): boolean {
   let count = 0
   const revive = (holder: Holder, key: PropertyKey, depth: number): void => {
     const value = holder[key]
-    // Below the refused value, a day without a time is more likely text than a Date.
+    // A date without a time that is nested inside the rejected value is probably meant as a string.
     const isTime =
       typeof value === 'string' && rfc3339.test(value) && (depth === 0 || value.includes('T'))
     if (isTime && !Number.isNaN(Date.parse(value))) {
       holder[key] = new Date(value)
       count += 1
     } else if (isHolder(value) && depth < depthMax) {
-      // The issue of a union names the union, and not the field inside.
+      // Search nested values too, because the issue of a union points to the union and not to its
+      // field.
       for (const inner of Object.keys(value)) revive(value, inner, depth + 1)
     }
   }
@@ -180,7 +198,10 @@ interface Loss {
   readonly what: string
 }
 
-/** The first value that `JSON.stringify` would refuse, or turn into `null` or `{}` in silence. */
+/**
+ * Finds the first value that `JSON.stringify` would reject, or would silently turn into `null` or
+ * `{}`.
+ */
 function lostInJson(value: unknown, depth: number): Loss | undefined {
   const what = depth > depthMax ? 'is circular or too deep' : whatIsLost(value)
   if (what !== undefined) return { path: [], what }
@@ -188,7 +209,7 @@ function lostInJson(value: unknown, depth: number): Loss | undefined {
   for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
     const loss = lostInJson(value[key], depth + 1)
     if (loss === undefined) continue
-    // The path into a circle has no end.
+    // Limit the path's length, because the path into a circular structure is endless.
     if (loss.path.unshift(key) > 8) loss.path.pop()
     return loss
   }

@@ -1,5 +1,5 @@
-// Reads a job's payload on a worker, and names the failures that no retry would mend. Their names
-// are the error types of all languages.
+// Decodes and validates a job's payload on a worker, and defines the errors that retrying cannot
+// fix. The clients of all languages report these errors under the same names.
 
 import { NonRetryableError } from '../worker-outcomes.ts'
 import { read, violationsText } from './json-values.ts'
@@ -17,13 +17,13 @@ export class InvalidGroup extends NonRetryableError {
   override readonly name: string = 'InvalidGroup'
 }
 
-/** What it takes to read a job's tasks. */
+/** The parts of a job that are needed to decode its payloads and results. */
 export interface Schemas {
   readonly name: string
   readonly declaration: { readonly input?: StandardSchema; readonly output?: StandardSchema }
 }
 
-/** Drops a byte order mark, and refuses what is not UTF-8. */
+/** This decoder removes a byte order mark, and throws on invalid UTF-8. */
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 
 export async function inputOf(
@@ -44,10 +44,13 @@ export async function inputOf(
   throw unfit(violationsText(checked.violations))
 }
 
-/** One event that does not fit fails them all: after a redrive, none has run twice. */
+/**
+ * Decodes the events that a digest job has collected. One invalid event fails the whole job before
+ * any is handled, so that no event is handled twice after a redrive.
+ */
 export async function eventsOf(job: Schemas, payload: Uint8Array): Promise<unknown[]> {
   const list = await inputOf({ name: job.name, declaration: {} }, payload)
-  // It was enqueued before the job became a digest.
+  // A payload that is not a list was enqueued before the job was changed into a digest.
   if (!Array.isArray(list)) return [await inputOf(job, payload)]
   const events: unknown[] = []
   for (const [at, event] of list.entries()) {

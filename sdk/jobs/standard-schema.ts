@@ -19,11 +19,14 @@ export interface Issue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
 
-/** What a schema accepts: before defaults and transforms. */
+/** The type that a schema accepts, before defaults and transforms are applied. */
 export type InputOf<S extends StandardSchema> = NonNullable<S['~standard']['types']>['input']
 export type OutputOf<S extends StandardSchema> = NonNullable<S['~standard']['types']>['output']
 
-/** What is left of a value after `JSON.stringify` and `JSON.parse`: a Date becomes a string. */
+/**
+ * The type of a value after `JSON.stringify` and `JSON.parse`. For example, a Date becomes a
+ * string.
+ */
 export type AfterJson<T> = T extends { toJSON(): infer Json }
   ? Json
   : T extends string | number | boolean | null | undefined | void
@@ -32,7 +35,10 @@ export type AfterJson<T> = T extends { toJSON(): infer Json }
       ? { [Key in keyof T]: AfterJson<T[Key]> }
       : T
 
-/** T, unless JSON would change it, which only a schema can undo. */
+/**
+ * T if it survives JSON unchanged. Otherwise it is a type that causes a compile error, because only
+ * a schema can restore the value.
+ */
 export type KeptByJson<T> = [AfterJson<T>] extends [T]
   ? T
   : { readonly 'JSON changes this type, so the job needs a schema': never }

@@ -1,6 +1,7 @@
-// `context.start`: the children that one attempt of a job starts.
-//   CLIENT-24. An attempt succeeds only if all its starts have, since its success seals its group.
-//       That holds too if the handler has caught their errors, or has not waited for them.
+// Implements `context.start`, with which a job's handler starts child jobs.
+//   CLIENT-24. An attempt succeeds only if all its calls of `start` have succeeded, because no
+//       children can be added after its success. This applies even if the handler caught their
+//       errors or did not await them.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { SchedulerClient } from '../client.ts'
@@ -34,7 +35,10 @@ export class Starter {
     return started
   }
 
-  /** Called when the handler has returned (CLIENT-24). */
+  /**
+   * Waits for all calls of `start` after the handler has returned, and throws if any of them failed
+   * (CLIENT-24).
+   */
   async finish(): Promise<void> {
     for (const started of this.#starts) await started
     this.#isOver = true
@@ -44,24 +48,29 @@ export class Starter {
     const { children, policy } = contentOf(members, turn === 0 ? '' : `${turn}.`)
     this.#policy ??= policy
     if (!isDeepStrictEqual(policy, this.#policy)) {
-      const mend = 'give each start the same, or make each a group with next'
-      throw new InvalidGroup(`all that a job starts has one tolerate and one timeout: ${mend}`)
+      const advice = 'give each start the same, or make each a group with next'
+      throw new InvalidGroup(`all that a job starts has one tolerate and one timeout: ${advice}`)
     }
     const { taskId, namespace } = this.#task
     const { fencingToken } = this.#context
     const { signal } = findWatch(this.#context)
     const options = { namespace, signal, policy }
     try {
-      await this.#client.groups.start({ taskId, fencingToken }, this.#claiming(children), options)
+      await this.#client.groups.start(
+        { taskId, fencingToken },
+        this.#rejectDuplicateNames(children),
+        options,
+      )
     } catch (cause) {
-      // The attempt fails anyway. A handler that repeats this start must not make that final.
+      // The attempt will fail in any case. Forget the names, so that a handler that repeats this
+      // call does not get a duplicate-name error, which would make the failure permanent.
       this.#names.clear()
       const isFinal = cause instanceof SchedulerError && isNeverValid(cause)
       throw isFinal ? new InvalidGroup(cause.message, { cause }) : cause
     }
   }
 
-  async *#claiming(children: AsyncIterable<ChildInput>): AsyncIterable<ChildInput> {
+  async *#rejectDuplicateNames(children: AsyncIterable<ChildInput>): AsyncIterable<ChildInput> {
     for await (const child of children) {
       claimName(this.#names, child)
       yield child
@@ -70,10 +79,13 @@ export class Starter {
 }
 
 const groupField = /^(children\[|members\[|policy\b)/
-/** An operator can create the queue, secret or connection, or allow a larger payload. */
-const mendableField = /\]\.task\.(queue|target|callbacks|payload)\b/
+/**
+ * Errors in these fields are retried, because an operator can fix them by creating the queue,
+ * secret or connection, or by allowing larger payloads.
+ */
+const fixableField = /\]\.task\.(queue|target|callbacks|payload)\b/
 
 function isNeverValid({ metadata, violations }: SchedulerError): boolean {
   if ('rule' in metadata) return true
-  return violations.some(({ field }) => groupField.test(field) && !mendableField.test(field))
+  return violations.some(({ field }) => groupField.test(field) && !fixableField.test(field))
 }
