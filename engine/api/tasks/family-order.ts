@@ -7,7 +7,7 @@
 // operation scans a shard in several passes, one for each rank that has work. Tasks outside of
 // families are handled in the first pass, and never cause another.
 
-import { idOf, limits, stageOf, type TaskRecord } from '#machine'
+import { idOf, stageOf, type TaskRecord } from '#machine'
 import type { Listed } from '../operations/bulk-step.ts'
 
 /** Returns the pass in which a task is changed. Passes ascend from 0, and may have gaps. */
@@ -15,11 +15,15 @@ export type FamilyOrder = (task: TaskRecord) => number
 
 export const waitersFirst: FamilyOrder = ({ extra }) => extra?.family?.link?.rank ?? 0
 
-const rankMax = limits.familyDepthMax * (limits.edgesPerParentMax + 1)
+/**
+ * No rank reaches this number. The limit on a family's depth gives no smaller bound, because it
+ * counts only the ancestors that still exist.
+ */
+const rankBound = Number.MAX_SAFE_INTEGER
 
 export const waitersLast: FamilyOrder = (task) => {
   const mayWait = task.extra?.family?.before !== undefined || stageOf(task) !== undefined
-  return mayWait ? rankMax + 1 - waitersFirst(task) : 0
+  return mayWait ? rankBound - waitersFirst(task) : 0
 }
 
 interface Pass {

@@ -158,7 +158,7 @@ function adopt(
   const isInDoubt = mayStartAgain(state, parent, stage)
   let { lastChild: previous, edgeCount } = place.family
   const waiters: TaskRecord[] = []
-  const depth = ancestorsOf(state.tasks, parent).length + 1
+  const depth = findOriginalDepth(state, parent) + 1
   for (const child of fresh) {
     const { key, definition, name, contentHash } = child
     const leftover = state.tasks.read(key)
@@ -185,13 +185,25 @@ function adopt(
 
 const followers: readonly string[] = []
 
+const ranksPerDepth = limits.edgesPerParentMax + 1
+
+/**
+ * Returns the depth at which the task was ranked. Counting its ancestors is not enough: a dead
+ * letter can outlive them, be redriven and start children, which must still rank above it.
+ */
+function findOriginalDepth(state: State, task: TaskRecord): number {
+  const rank = task.extra?.family?.link?.rank
+  if (rank === undefined) return ancestorsOf(state.tasks, task).length
+  return Math.ceil(rank / ranksPerDepth)
+}
+
 /**
  * Computes a child's rank, which must be lower than the ranks of all tasks that it waits for. Each
  * depth has a range of ranks that fits its longest possible chain of predecessors, and a chain
  * counts down from the top of that range.
  */
 function rankChild(state: State, { after }: NewChild, depth: number): number {
-  const highest = depth * (limits.edgesPerParentMax + 1)
+  const highest = depth * ranksPerDepth
   const ranks = after.map((key) => state.tasks.read(key)?.extra?.family?.link?.rank ?? highest)
   return Math.min(highest + 1, ...ranks) - 1
 }
