@@ -8,6 +8,7 @@ import type { NodeId } from '#base/brand'
 import type { OperationKind, OperationRequest } from '#engine/catalog/operation-record'
 import { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
+import { apiLimits } from '#proto'
 import type { PageResult } from '../operations/operation-runner.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { taskSteps } from './task-steps.ts'
@@ -170,4 +171,31 @@ test('what was deleted is counted, though the answer was lost', async (t) => {
   bulk.losesAnswer = true
   assert.deepEqual(await bulk.all('OPERATION_KIND_DELETE_TASKS'), [5, 0])
   for (const id of ids) assert.equal(stateOf(bulk, id), undefined, id)
+})
+
+test('a task that would get too many labels counts as failed', async (t) => {
+  for (const losesAnswer of [false, true]) {
+    const bulk = await start(t)
+    await create(bulk)
+    for (const [taskId, room] of Object.entries({ a: 0, b: 1 })) {
+      const pairs = Array.from({ length: apiLimits.labelCountMax - room }, (_, i) => [`k${i}`, 'v'])
+      const task = { taskId, labels: Object.fromEntries(pairs) }
+      await bulk.fixture.ask('TaskService/UpdateTask', { task })
+    }
+    bulk.losesAnswer = losesAnswer
+    const page = await bulk.page('OPERATION_KIND_UPDATE_TASK_LABELS', '')
+    const failed = page.failures.map(({ resourceId }) => resourceId)
+    assert.deepEqual([page.succeeded, page.unchanged, failed], [1, 0, ['default/a']])
+  }
+})
+
+test('a purge or redrive is refused if its filter excludes its queue', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  for (const method of ['PurgeDeadLetters', 'RedriveDeadLetters']) {
+    const ask = (queues: string[]) =>
+      fixture.ask(`QueueService/${method}`, { queueId: 'default', filter: { queues } })
+    await assert.rejects(ask(['mail']), /filter\.queues: does not include the queue_id "default"/)
+    await ask(['mail', 'default'])
+    await ask([])
+  }
 })

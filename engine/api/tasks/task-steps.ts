@@ -104,6 +104,9 @@ function deadLetterStarter(kind: OperationKind, what: string) {
     }
     const given = strictFilterOf(v, request.filter)
     if (given.states !== undefined) v.add('filter.states', 'must be empty: dead letters are FAILED')
+    if (queueId !== '' && given.queues?.includes(queueId) === false) {
+      v.add('filter.queues', `does not include the queue_id "${queueId}"; give only one of them`)
+    }
     await admitOverrides(context, v, { namespace, overrides }, call)
     const inQueue = queueId === '' ? {} : { queues: [queueId] }
     const failed = { ...given, ...inQueue, states: ['FAILED'] } as const
@@ -185,9 +188,9 @@ function stepOf(
     },
     read: (page, keys) => readTasks(context, page, keys),
     async change(page, tasks) {
+      if (commandFor === labelsCommand) return await relabel(context, page, tasks)
       const conflicts = await changeRecords(context, page, tasks, commandFor)
-      if (commandFor === labelsCommand) await relabel(context, page, conflicts)
-      else page.tally.unchanged += conflicts.length
+      page.tally.unchanged += conflicts.length
     },
   }
   if (commandFor !== cancelCommand) return bulkStep(context, kind)
@@ -219,17 +222,35 @@ async function readTasks(
 }
 
 /**
- * Retries the label update on tasks whose version changed after they were listed, for example
- * because an attempt began or ended.
+ * Updates the labels of the tasks. It retries on those whose version changed after they were
+ * listed, for example because an attempt began or ended.
  */
-async function relabel(context: ShardContext, page: BulkPage, conflicts: string[]): Promise<void> {
-  let keys = conflicts
+async function relabel(
+  context: ShardContext,
+  page: BulkPage,
+  listed: readonly TaskRecord[],
+): Promise<void> {
+  const change = (tasks: readonly TaskRecord[]): Promise<string[]> =>
+    changeRecords(context, page, enforceLabelLimit(page, tasks), labelsCommand)
+  let keys = await change(listed)
   for (let tries = 0; tries < triesPerPageMax && keys.length > 0; tries += 1) {
     const existing = (await readTasks(context, page, keys)).filter((task) => task !== undefined)
     page.tally.unchanged += keys.length - existing.length
-    keys = await changeRecords(context, page, existing, labelsCommand)
+    keys = await change(existing)
   }
   page.tally.failures.push(...keys.map((key) => failureOf(key, 'it was refused: VERSION_MISMATCH')))
+}
+
+/** Counts the tasks that would get too many labels as failed, and returns the others. */
+function enforceLabelLimit(page: BulkPage, tasks: readonly TaskRecord[]): TaskRecord[] {
+  const { labelCountMax } = apiLimits
+  return tasks.filter(({ key, definition }) => {
+    const count = Object.keys(newLabelsOf(decodeSpec(definition.spec), page.request) ?? {}).length
+    if (count <= labelCountMax) return true
+    const message = `it would have ${count} labels, and at most ${labelCountMax} are allowed`
+    page.tally.failures.push(failureOf(key, message))
+    return false
+  })
 }
 
 export const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
@@ -267,7 +288,7 @@ const labelsCommand: CommandFor<TaskRecord> = (task, request) => {
   if (task.endedAtMs !== 0) return undefined
   const spec = decodeSpec(task.definition.spec)
   const labels = newLabelsOf(spec, request)
-  if (labels === undefined || Object.keys(labels).length > apiLimits.labelCountMax) return undefined
+  if (labels === undefined) return undefined
   const definition = withSpec(task.definition, { ...spec, labels })
   const { key, version: expectedVersion } = task
   return { type: 'UpdateTask', key, expectedVersion, definition, requestHash: 0 }
