@@ -33,7 +33,13 @@ import { untilNextRun } from '../request/retry-input.ts'
 import type { Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
 import { connectionsOf } from '../tasks/message-input.ts'
-import { checkReferences, inherit, inputRules, resolveReferences } from '../tasks/task-defaults.ts'
+import {
+  checkReferences,
+  inherit,
+  inputRules,
+  resolveReferences,
+  resolveSecrets,
+} from '../tasks/task-defaults.ts'
 import { jitterRange } from '../tasks/task-extras.ts'
 import { callbacksOf, definitionOf, scheduleEvents } from '../tasks/task-input.ts'
 import { addedSecrets } from '../tasks/webhook-references.ts'
@@ -80,6 +86,9 @@ export async function checkSchedule(
   const v = new Violations()
   const rules = inputRules(context, namespace, known?.taskTemplate?.payload.length)
   const input = { violations: v, path, nowMs, ...rules }
+  const secrets =
+    call.isApplied === true ? [] : addedSecrets({ callbacks: message.callbacks }, known)
+  await resolveSecrets(context, { namespace, secrets }, input, call)
   checkFields(message, input)
   checkPolicies(message, v)
   checkCalendars(context, v, namespace, message)

@@ -87,7 +87,29 @@ export function checkReferences(context: ResourceContext, task: TaskReferences, 
   } else if (found.message.state === 'QUEUE_STATE_DRAINING') {
     v.add(`${path}queue`, `queue ${queue} is being deleted and takes no tasks`)
   }
-  for (const secret of task.secrets ?? []) {
+  checkSecrets(context, task, at)
+}
+
+type TaskSecrets = Pick<TaskReferences, 'namespace' | 'secrets'>
+
+/** Checks that secrets and credentials exist, after refreshing this node's view if it lacks one. */
+export async function resolveSecrets(
+  context: ResourceContext,
+  task: TaskSecrets,
+  at: At,
+  call: CallContext,
+): Promise<void> {
+  if (!task.secrets?.some((secret) => !hasSecret(context, task.namespace, secret))) return
+  await refresh(context, call)
+  checkSecrets(context, task, at)
+}
+
+function checkSecrets(
+  context: ResourceContext,
+  { namespace, secrets }: TaskSecrets,
+  { violations: v, path }: At,
+): void {
+  for (const secret of secrets ?? []) {
     if (hasSecret(context, namespace, secret)) continue
     const { kind, id, field } = secret
     v.add(path + field, `there is no ${kind} "${id}" in namespace ${namespace}; create it first`)

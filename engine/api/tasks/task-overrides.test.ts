@@ -39,6 +39,29 @@ test('a secret or a credential that is not there is told when a task is made', a
   await assert.rejects(made, /callbacks\[1\]\.target\.webhook\.credential: there is no/)
 })
 
+test("a missing secret is refused in an update, an override and a schedule's callback", async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const target = { webhook: { url: webhook.url, signingSecret: 'typo' } }
+  const refused = (call: Promise<unknown>, path: string): Promise<void> =>
+    assert.rejects(call, new RegExp(`${path}.target.webhook.signing_secret: there is no secret`))
+
+  await fixture.ask('TaskService/CreateTask', { task: { taskId: 'a', target: { webhook } } })
+  const update = (...paths: string[]) =>
+    fixture.ask('TaskService/UpdateTask', { task: { taskId: 'a', target }, updateMask: { paths } })
+  await refused(update(), 'task')
+  await refused(update('target.webhook.signing_secret'), 'task')
+  await update('target.webhook.url')
+
+  await fixture.run('a', 'FAILED_PERMANENT')
+  const redrive = { taskId: 'a', overrides: { target } }
+  await refused(fixture.ask('QueueService/RedriveDeadLetter', redrive), 'overrides')
+
+  const callbacks = [{ events: ['CALLBACK_EVENT_CONSECUTIVE_FAILURES'], target }]
+  const spec = { cron: ['0 3 * * *'] }
+  const schedule = { scheduleId: 's', spec, taskTemplate: { target: { webhook } }, callbacks }
+  await refused(fixture.schedules('CreateSchedule', { schedule }), 'schedule.callbacks.0.')
+})
+
 test('what an override leaves unset of a target is as it was', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const spec = { cron: ['0 3 * * *'] }

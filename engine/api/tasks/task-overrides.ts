@@ -17,8 +17,10 @@ import {
   inputRules,
   type InputRules,
   resolveReferences,
+  resolveSecrets,
 } from './task-defaults.ts'
 import { checkContent, checkContentType, checkTarget, isJson } from './task-input.ts'
+import { secretsOf } from './webhook-references.ts'
 
 export type Overrides = MessageOutputs['TaskOverrides']
 
@@ -56,7 +58,7 @@ function withHost(url: string, host: string): string {
   )
 }
 
-/** Checks the overrides and the connection and queue that they name. Throws all violations. */
+/** Checks the overrides and the resources that they name. Throws all violations. */
 export async function admitOverrides(
   context: ServiceContext,
   v: Violations,
@@ -67,6 +69,8 @@ export async function admitOverrides(
   if (connections[0])
     await resolveReferences(context, [{ namespace, queue: '', connections }], call)
   checkOverrides(v, overrides, inputRules(context, namespace))
+  const secrets = secretsOf(overrides ?? {})
+  await resolveSecrets(context, { namespace, secrets }, { violations: v, path }, call)
   v.check()
   if (overrides?.host) assertInForce(context, 'failureCauses', `${path}host`)
   if (!overrides?.queue) return

@@ -43,11 +43,13 @@ import {
   inherit,
   inputRules,
   resolveReferences,
+  resolveSecrets,
   type TaskReferences,
 } from './task-defaults.ts'
 import { momentOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
 import { taskWarnings } from './task-warnings.ts'
+import { addedSecrets } from './webhook-references.ts'
 
 /** A batch that exceeds a quota is checked for retried tasks only if it is at most this large. */
 const repetitionsLookedAt = 100
@@ -150,7 +152,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       const read = await readTask(context, changes, call)
       const current = read.task.definition
       const payloadBytes = payloadLengthOf(current.spec)
-      const definition = mergeTask(foundToWire(read, true), {
+      const before = foundToWire(read, true)
+      const definition = mergeTask(before, {
         current,
         changes,
         mask: request.updateMask?.paths ?? [],
@@ -159,6 +162,13 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
         ...momentOf(context),
         ...inputRules(context, namespace, payloadBytes),
       })
+      if (to.secrets.length > 0) {
+        // Look at the merged task, because the mask may leave out a secret that the request names.
+        const after = foundToWire({ ...read, task: { ...read.task, definition } }, true)
+        const added = { namespace, secrets: addedSecrets(after, before) }
+        await resolveSecrets(context, added, { violations: v, path: 'task.' }, call)
+        v.check()
+      }
       const { queue, spec } = definition
       if (queue !== current.queue) checkOpen(context, [{ namespace, queue }])
       const warnings = taskWarnings('task.', changes, definition)
