@@ -47,6 +47,25 @@ export function fieldsExcept<Name extends MessageName>(
   }
 }
 
+const compiledChecks = new Map<protobuf.Field, (message: object) => boolean>()
+
+/**
+ * Returns whether a field of the message differs from its default. That depends on the field's
+ * type: "0" is the default of a 64-bit integer, but not of a string. An `optional` field is set
+ * even if its value is zero.
+ */
+export function isFieldSet(field: protobuf.Field, message: object): boolean {
+  let check = compiledChecks.get(field)
+  if (check === undefined) compiledChecks.set(field, (check = compile(isSetSource(field))))
+  return check(message)
+}
+
+/** Lists the names of the message's top-level fields that are set. */
+export function listSetFields(name: MessageName, message: object): string[] {
+  const { fieldsArray } = messageType(name)
+  return fieldsArray.filter((field) => isFieldSet(field, message)).map((field) => field.name)
+}
+
 function isSetSource(field: protobuf.Field): string {
   const { name, type, resolvedType } = field
   const value = `m.${name}`

@@ -3,7 +3,7 @@
 export { type ApiFiles, readApiComments, readApiFiles } from './descriptions.ts'
 export type { Codec } from './fast-codec.ts'
 export { camelCase, meantAt, meantByPath, snakeCase, withField } from './field-path.ts'
-export { behaviorOf, fieldsExcept, mutableFields } from './field-set.ts'
+export { behaviorOf, fieldsExcept, isFieldSet, listSetFields, mutableFields } from './field-set.ts'
 export type * from './gen/types.ts'
 export { type JobOption, listJobOptions } from './job-options.ts'
 export { type JsonProblem, JsonProblems, type JsonValue, problemText } from './json-input.ts'

@@ -7,9 +7,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import protobuf from 'protobufjs'
-import { isSet } from '#engine/api/request/field-mask'
 import { objectTypeOf } from '#engine/api/rest/openapi-schemas'
-import { behaviorOf, internalRoot } from '#proto'
+import { behaviorOf, internalRoot, isFieldSet } from '#proto'
 import { casesOf } from './cases.ts'
 import { excuses } from './excuses.ts'
 import { scheduleOptions, taskOptions, timetable } from './options.ts'
@@ -34,8 +33,10 @@ function* optionsOf(type: protobuf.Type): Iterable<string> {
 }
 
 function* setIn(type: protobuf.Type, message: object): Iterable<string> {
-  for (const [name, value] of Object.entries(message).filter(([, one]) => isSet(one))) {
-    const inner = objectTypeOf(type.fields[name] ?? assert.fail(`${type.name} has no ${name}`))
+  for (const [name, value] of Object.entries(message)) {
+    const field = type.fields[name] ?? assert.fail(`${type.name} has no ${name}`)
+    if (!isFieldSet(field, message)) continue
+    const inner = objectTypeOf(field)
     yield `${type.name}.${name}`
     for (const one of [value].flat()) yield* inner === undefined ? [String(one)] : setIn(inner, one)
   }

@@ -10,9 +10,8 @@ import {
   type KnownLevels,
 } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
-import { internalRoot, snakeCase } from '#proto'
+import { internalRoot, isFieldSet, snakeCase } from '#proto'
 import { listFields, rootMessages } from '#proto/fields'
-import { isSet } from './field-mask.ts'
 import type { Handler, Handlers } from './methods.ts'
 
 type Message = Readonly<Record<string, unknown>>
@@ -88,15 +87,14 @@ interface Paths {
 /** Yields the paths of all fields that are set in the message, including nested fields. */
 function* setFields(type: protobuf.Type, message: Message, at: Paths): Generator<Paths> {
   const parent = rootMessages.find((name) => name === type.name) ?? at.declared
-  for (const { name, partOf, repeated, resolvedType } of type.fieldsArray) {
-    const value = message[name]
-    // An `optional` field counts as set even if its value is zero.
-    if (partOf === null ? !isSet(value) : value === undefined || value === null) continue
+  for (const field of type.fieldsArray) {
+    if (!isFieldSet(field, message)) continue
+    const { name, repeated, resolvedType } = field
     const declared = `${parent}.${name}`
     const given = at.given + snakeCase(name)
     yield { declared, given }
     if (!(resolvedType instanceof protobuf.Type)) continue
-    for (const [position, item] of ([value].flat() as Message[]).entries()) {
+    for (const [position, item] of ([message[name]].flat() as Message[]).entries()) {
       const below = `${given}${repeated ? `[${position}]` : ''}.`
       yield* setFields(resolvedType, item, { declared, given: below })
     }

@@ -2,7 +2,14 @@
 // Paths are in snake_case, as clients write them. The caller validates the result.
 
 import type { Violations } from '#engine/kernel/violations'
-import { camelCase, type MessageName, mutableFields, snakeCase, withField } from '#proto'
+import {
+  camelCase,
+  listSetFields,
+  type MessageName,
+  mutableFields,
+  snakeCase,
+  withField,
+} from '#proto'
 
 type Message = Readonly<Record<string, unknown>>
 
@@ -68,27 +75,21 @@ const displaced: Readonly<Record<string, readonly string[]>> = {
 function displacedPaths(paths: readonly string[], changes: Message): string[] {
   return paths.flatMap((path) => {
     const [, policy, field = ''] = /^(.*retry_policy\.)(\w+)$/.exec(path) ?? []
-    const value = path
+    if (policy === undefined) return []
+    const given = path
       .split('.')
+      .slice(0, -1)
       .reduce<unknown>((at, key) => (at as Message)?.[camelCase(key)], changes)
-    const others = isSet(value) ? (displaced[field] ?? []) : []
+    const isSet = listSetFields('RetryPolicy', given ?? {}).includes(camelCase(field))
+    const others = isSet ? (displaced[field] ?? []) : []
     return others.map((other) => policy + other).filter((other) => !paths.includes(other))
   })
 }
 
 export function maskPaths({ message, mask, changes }: MaskedChange<object>): readonly string[] {
   if (mask.length > 0) return mask
+  const setFields = listSetFields(message, changes)
   return changeableFields(message)
-    .filter((field) => isSet((changes as Message)[field]))
+    .filter((field) => setFields.includes(field))
     .map(snakeCase)
-}
-
-/** Whether a field differs from its default. Without a mask, such fields are the ones to change. */
-export function isSet(value: unknown): boolean {
-  if (value === null || value === undefined || value === false) return false
-  if (value === '' || value === 0 || value === '0') return false
-  if (typeof value === 'string') return !value.endsWith('_UNSPECIFIED')
-  if (value instanceof Uint8Array || Array.isArray(value)) return value.length > 0
-  if (typeof value === 'object') return Object.keys(value).length > 0
-  return true
 }

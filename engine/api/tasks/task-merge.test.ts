@@ -213,3 +213,9 @@ test('what the change makes of the task is checked as a whole', () => {
   const bad = { priority: 10, queue: 'a b' }
   assert.deepEqual(violationsOf(bad, ['priority', 'queue']), ['task.priority', 'task.queue'])
 })
+
+test('without a mask, a string is set even if it looks like the default of another type', () => {
+  for (const queue of ['0', 'REGION_UNSPECIFIED']) {
+    assert.equal(merged({ queue, priority: 1 }).queue, queue)
+  }
+})

@@ -6,7 +6,7 @@ import type { WireTask } from '#engine/kernel/wire-types'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { camelCase } from '#proto'
-import { isSet, maskPaths, mergeMasked } from '../request/field-mask.ts'
+import { maskPaths, mergeMasked } from '../request/field-mask.ts'
 import type { InputContext } from '../request/validate.ts'
 import { definitionOf, isPlain } from './task-input.ts'
 
@@ -27,7 +27,7 @@ export function mergeTask(
   let merged = mergeMasked(v, change)
   const named = new Set(maskPaths(change).map((path) => camelCase(path.split('.')[0] ?? '')))
   // A new delay replaces the time. Naming both is a contradiction, which the parser reports.
-  if (isSet(merged.delay) && !named.has('scheduleTime')) merged = { ...merged, scheduleTime: null }
+  if (merged.delay && !named.has('scheduleTime')) merged = { ...merged, scheduleTime: null }
   if (before.extra?.orderingKey !== undefined && (merged.queue || defaultQueue) !== before.queue) {
     v.add('task.queue', 'can not be changed: the order of its ordering key is that of its queue')
   }
