@@ -15,7 +15,7 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock, until } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
-import { OperationRunner, type OperationStep } from './operation-runner.ts'
+import { operationLimits, OperationRunner, type OperationStep } from './operation-runner.ts'
 
 const kind = 'OPERATION_KIND_CANCEL_TASKS' as const
 
@@ -62,19 +62,20 @@ function accept(
     state: 'OPERATION_STATE_PENDING',
     cursor: '',
   },
+  { id, atMs } = { id: 'op', atMs: 1 },
 ): void {
   const operation = apiCodec('Operation').decode(
     apiCodec('Operation').encode({
       kind,
-      operationId: 'op',
+      operationId: id,
       state: left.state,
       createTime: { seconds: '1700000000' },
     }),
   )
   const phase = asked.dryRun || asked.maxAffected > 0 ? 'count' : 'change'
   const value = encodeOperation({ operation, request: asked, phase, cursor: left.cursor })
-  const change = { kind: 'operation', key: 'op', expected: 'absent', value } as const
-  assert.ok(store.table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
+  const change = { kind: 'operation', key: id, expected: 'absent', value } as const
+  assert.ok(store.table.apply({ changes: [change], requestHash: 0, atMs }).ok)
 }
 
 const operationOf = (store: SoloTable): OperationMessage =>
@@ -240,4 +241,19 @@ test('OPERATION-1: an outage, however long, does not end what was accepted; a mi
   const outage = new SchedulerError('NO_LEADER', 'shard 1 has no leader at the moment')
   assert.equal(await runWith(outage), 'OPERATION_STATE_SUCCEEDED')
   assert.equal(await runWith(new TypeError('ours')), 'OPERATION_STATE_FAILED')
+})
+
+test('waiting operations start in the order of their creation', async () => {
+  const store = new SoloTable()
+  const ids = ['f', 'e', 'd', 'c', 'b', 'a']
+  for (const [atMs, id] of ids.entries()) {
+    accept(store, request({ namespace: id }), undefined, { id, atMs })
+  }
+  const started: string[] = []
+  runnerOn(store, async ({ namespace }) => {
+    started.push(namespace)
+    return { cursor: undefined, succeeded: 0, unchanged: 0, failures: [] }
+  }).startOperations()
+  await until(() => started.length === operationLimits.underWayMax)
+  assert.deepEqual(started, ids.slice(0, operationLimits.underWayMax))
 })

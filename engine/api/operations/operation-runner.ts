@@ -105,11 +105,13 @@ export class OperationRunner {
     this.options = options
   }
 
-  /** Starts waiting operations and removes expired ones. */
+  /** Starts waiting operations, oldest first, and removes expired ones. */
   startOperations(): void {
     if (!this.options.leads()) return
     const nowMs = this.options.clock.wallMs()
-    for (const { key, version, updatedMs, value } of this.options.store.table.list('operation')) {
+    const records = this.options.store.table.list('operation')
+    records.sort((a, b) => a.createdMs - b.createdMs)
+    for (const { key, version, updatedMs, value } of records) {
       const { operation } = decodeOnce(value)
       if (!hasEnded(operation)) this.begin(key, operation)
       else if (updatedMs + operationLimits.keptMs < nowMs) this.remove(key, version)
