@@ -47,7 +47,7 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
 
   /**
    * Throws if the namespace has any schedule or task, including finished tasks. Reading one of each
-   * per shard is enough to decide that.
+   * per shard is enough to decide that, but gives only a lower bound for the message.
    */
   async assertUnused(context, { namespace }, call) {
     const first = { namespace, afterId: '', scanMax: 1, limit: 1, filter: {}, stale: false }
@@ -57,7 +57,7 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
       )
     const pages = (await Promise.all([list('task'), list('schedule')])).flat()
     const count = pages.reduce((sum, page) => sum + page.tasks.length + page.schedules.length, 0)
-    assertNone(namespace, count, 'tasks or schedules')
+    assertNone(namespace, count, 'or more tasks or schedules')
   },
 
   cascade({ view, store: { table } }, { id }) {
