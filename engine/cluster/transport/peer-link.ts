@@ -49,7 +49,10 @@ const reopenDelayMs = 100
 export const silentMsMax = 8_000
 /** Messages are split into several frames if their estimated size exceeds this. */
 const frameBytesMax = 8 << 20
-/** The deadline for sending one snapshot stream. */
+/**
+ * The deadline for one snapshot stream, which frees the sender if the receiver hangs. It does not
+ * limit a transfer that makes progress: the next stream resumes where this one ended (HOST-9).
+ */
 const snapshotTimeoutMs = 10 * 60_000
 /** The maximum number of snapshot chunks, of 256 KiB each, that are written but not yet sent. */
 export const chunksAheadMax = 8
