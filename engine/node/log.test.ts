@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { Writable } from 'node:stream'
 import { test } from 'node:test'
 import { parseConfig } from '#engine/kernel/config'
-import { createNodeLog, logBufferBytesMax, type NodeLog, streamSink } from './log.ts'
+import { createNodeLog, logBufferBytesMax, logEvent, type NodeLog, streamSink } from './log.ts'
 
 const address = (port: number): string => `127.0.0.1:${port}`
 const config = parseConfig(
@@ -77,4 +77,11 @@ test('a reader that is gone costs lines, not the node', () => {
   const { pipe, log } = start()
   pipe.emit('error', new Error('EPIPE'))
   assert.equal(log.droppedLines, 1)
+})
+
+test("a line about a peer's restart still names the node that wrote it", () => {
+  const { pipe, log } = start()
+  pipe.letGo()
+  logEvent(log.logger, { type: 'peerRestarted', peer: 2 })
+  assert.partialDeepStrictEqual(pipe.lines, [{ node: 1, peer: 2 }])
 })

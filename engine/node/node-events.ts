@@ -26,7 +26,7 @@ export type NodeEvent =
   | { readonly type: 'ready' }
   /** This node, as the leader, changed a Raft group's membership. `step` describes the change. */
   | { readonly type: 'members'; readonly group: number; readonly step: string }
-  | { readonly type: 'peerRestarted'; readonly node: number }
+  | { readonly type: 'peerRestarted'; readonly peer: number }
   /** An empty replica was created on this node, or a replica was moved away. */
   | { readonly type: 'replica'; readonly group: number; readonly message: string }
   | { readonly type: 'backupCompleted'; readonly backupId: string; readonly location: string }

@@ -65,7 +65,7 @@ export function connectPeers(
       node.shards.stealer.hear(pong.surplusShards) // released name
       const process = node.peers.heard(peer, pong, times.receivedMs)
       if (process !== 'same') node.shards.sessionsChanged()
-      if (process === 'restarted') node.emit({ type: 'peerRestarted', node: peer })
+      if (process === 'restarted') node.emit({ type: 'peerRestarted', peer })
     },
   })
 }
