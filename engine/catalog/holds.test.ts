@@ -107,6 +107,8 @@ test('an unknown queue is held until it arrives, or turns out to be deleted (LIM
   const findScopes = () => queues.map((queue) => holds.pausedScopeOf('n/t', queue))
   assert.deepEqual(findScopes(), [undefined, 'n/new', 'n/deleted'])
   await nextTurn()
+  assert.ok(holds.isHeld('n/new'), 'a failed refresh releases nothing')
+  await nextTurn()
   put(store, 'queue', 'n/new', {})
   hasLeader = true
   assert.deepEqual([holds.isHeld('n/new'), holds.isHeld('n/deleted')], [false, true])

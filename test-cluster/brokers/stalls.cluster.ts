@@ -7,10 +7,10 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { after, mock, test, type TestContext } from 'node:test'
 import { systemClock } from '#base/clock'
+import { startKafkaAnswers } from '../servers/kafka-answers.ts'
 import {
   type Broker,
   brokerFor,
-  startKafkaBroker,
   startNatsBroker,
   startRedisBroker,
   startSqsBroker,
@@ -26,6 +26,12 @@ after(() => {
   mock.timers.reset()
 })
 
+/** Kafka's metadata names the broker's own port, by which the client would bypass the relay. */
+function replacePort(chunk: Buffer, from: number, to: number): void {
+  const position = chunk.indexOf(Buffer.from([0, 0, from >> 8, from & 0xff]))
+  if (position >= 0) chunk.writeInt32BE(to, position)
+}
+
 /** Opens a connection through a relay, with timers and a clock that the test can move. */
 async function connectThroughRelay(t: TestContext, { kind, port, credential, good }: Broker) {
   let intercept: ((forward: () => void) => void) | undefined
@@ -35,6 +41,7 @@ async function connectThroughRelay(t: TestContext, { kind, port, credential, goo
     for (const socket of [client, broker]) sockets.push(socket.on('error', () => {}))
     client.pipe(broker)
     broker.on('data', (chunk: Buffer) => {
+      if (kind === 'KAFKA') replacePort(chunk, port, client.localPort ?? 0)
       if (intercept === undefined) client.write(chunk)
       else setImmediate(intercept, () => client.write(chunk))
       intercept = undefined
@@ -53,21 +60,37 @@ async function connectThroughRelay(t: TestContext, { kind, port, credential, goo
   assert.equal(await send('opens-the-connection'), 'SUCCEEDED')
   return {
     /** Publishes a message. When its answer is due, all timers run before any socket is read. */
-    sendAndStall(stallMs: number, answer: 'ARRIVES' | 'IS_LOST'): Promise<string> {
+    async sendAndStall(stallMs: number, answer: 'ARRIVES' | 'IS_LOST'): Promise<string> {
       intercept = (forward) => {
         if (answer === 'ARRIVES') forward()
         stalledMs += stallMs
         mock.timers.tick(stallMs)
       }
-      return send(answer)
+      const outcome = await send(answer)
+      assert.equal(intercept, undefined, 'the answer went through the relay')
+      return outcome
     },
+  }
+}
+
+/** The relay can stand in front of only one broker. */
+async function startSingleKafkaBroker(): Promise<Broker> {
+  const server = await startKafkaAnswers({ orders: { partitions: 1 } })
+  return {
+    kind: 'KAFKA',
+    port: server.port,
+    credential: undefined,
+    good: { type: 'KAFKA', topic: 'orders', key: '' },
+    missing: [],
+    read: async () => [],
+    stop: async () => server.close(),
   }
 }
 
 // RabbitMQ is slow to start, and its library has no timeout for confirmations.
 const kinds = {
   NATS: startNatsBroker,
-  Kafka: startKafkaBroker,
+  Kafka: startSingleKafkaBroker,
   Redis: startRedisBroker,
   SQS: startSqsBroker,
 }
