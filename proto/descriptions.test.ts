@@ -1,4 +1,4 @@
-// If this breaks, reflection describes another API than the .proto files do, or a private one.
+// Checks that gRPC reflection describes the same API as the .proto files, and nothing private.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -26,7 +26,7 @@ function decoded(name: string, bytes: Uint8Array): unknown {
   return type.toObject(type.decode(bytes), { enums: String })
 }
 
-/** Without custom options and their imports, and without options for code generators. */
+/** Strips custom options, their imports, and the options for code generators. */
 function essence({ dependency = [], ...file }: File): unknown {
   const imports = dependency.filter((name) => !name.startsWith('google/api/'))
   const kept = { ...file, imports, options: undefined, sourceCodeInfo: undefined }
@@ -36,7 +36,10 @@ function essence({ dependency = [], ...file }: File): unknown {
   return JSON.parse(text)
 }
 
-/** Of definitions and their members. Those of oneofs and of the file itself are not served. */
+/**
+ * Collects the comments of definitions and their members. Reflection omits those of oneofs and
+ * files.
+ */
 function comments({ sourceCodeInfo }: File): Record<string, string> {
   const entries = (sourceCodeInfo?.location ?? [])
     .filter(({ path = [], leadingComments }) => leadingComments && path.length > 1 && path[2] !== 8)

@@ -1,5 +1,5 @@
-// If this breaks, a hot method gives its handler another object than every other method would, or a
-// damaged frame hangs or misleads a node.
+// Compares the fast codec for frequently called methods with proto-loader. A failure means that
+// they decode differently, or that a damaged frame hangs or misleads a node.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -69,7 +69,7 @@ test('hot methods have fast codecs, the others proto-loader has', () => {
     .filter(([name]) => name.endsWith('Service'))
     .flatMap(([, service]) => Object.values(service).map(({ path }) => path))
   for (const path of hotMethods) assert.ok(paths.includes(path), `${path} exists`)
-  // Only the fast one leaves out a namespace that is given and empty.
+  // Only the fast codec omits an explicitly empty namespace.
   const { GetTask, CountTasks } = serviceDefinition('TaskService')
   assert.equal(GetTask.requestSerialize({ namespace: '' }).length, 0)
   assert.equal(CountTasks.requestSerialize({ namespace: '' }).length, 2)
@@ -194,7 +194,10 @@ describe('internal messages', () => {
     }
   })
 
-  /** Without `_field: 'field'` of optional fields: proto-loader gives it, protobufjs 8 does not. */
+  /**
+   * Removes the `_field: 'field'` markers of optional fields, which proto-loader adds and
+   * protobufjs 8 does not.
+   */
   function withoutPresence(value: unknown): unknown {
     if (value === null || typeof value !== 'object' || ArrayBuffer.isView(value)) return value
     if (Array.isArray(value)) return value.map(withoutPresence)
@@ -204,7 +207,9 @@ describe('internal messages', () => {
     return Object.fromEntries(members.map(([name, of]) => [name, withoutPresence(of)]))
   }
 
-  /** Fractions are doubles of the public messages inside; the bound is for whole numbers only. */
+  /**
+   * Returns whether all integers are below 2^53. Fractions come from double fields and are exempt.
+   */
   function longsAreSafe(value: unknown): boolean {
     if (typeof value === 'number') return !Number.isInteger(value) || Math.abs(value) < 2 ** 53
     if (value === null || typeof value !== 'object' || ArrayBuffer.isView(value)) return true

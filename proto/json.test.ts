@@ -1,4 +1,5 @@
-// If this breaks, `-o json` and the REST gateway show or take something else than gRPC does.
+// Tests the JSON mapping of messages. A failure means that `-o json` and the REST gateway disagree
+// with gRPC.
 // Run: core
 
 import assert from 'node:assert/strict'

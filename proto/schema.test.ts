@@ -1,5 +1,5 @@
-// If this breaks, the API has lost one of the properties that make it one API: REST for every call,
-// safe repetition of writes, paging, optimistic locking, comments, compatibility.
+// Checks the conventions of the whole API: a REST route for every call, idempotent writes, paging,
+// optimistic locking, comments and backward compatibility.
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -36,7 +36,7 @@ const methods: readonly Method[] = Object.entries(loadSchedV1())
   )
 const unary = methods.filter((method) => !method.isStream)
 
-/** The fields of each, so that a failure shows every offender at once. */
+/** Lists the methods that break a rule, so that a failure shows them all at once. */
 function offenders(subset: readonly Method[], isRight: (method: Method) => boolean): string[] {
   return subset.filter((method) => !isRight(method)).map(({ path }) => path)
 }
@@ -150,7 +150,7 @@ describe('every call', () => {
       const resource = request.fieldsArray[0]?.resolvedType
       return resource instanceof protobuf.Type && resource.fields['etag'] !== undefined
     }
-    // Nodes have no etag: the last one who corrects an address is right.
+    // Nodes have no etag, so the last update of an address wins.
     assert.deepEqual(offenders(updates, withEtag), ['/sched.v1.ClusterService/UpdateNode'])
   })
 
@@ -160,7 +160,7 @@ describe('every call', () => {
       request.fields['pageSize'] !== undefined &&
       request.fields['pageToken'] !== undefined &&
       response.fields['nextPageToken'] !== undefined
-    // It computes a bounded number of times.
+    // This method needs no paging, because its result is bounded.
     assert.deepEqual(offenders(lists, paged), [
       '/sched.v1.ScheduleService/ListScheduleMatchingTimes',
     ])

@@ -1,5 +1,5 @@
-// If this breaks, clients ask the wrong node, and a new release looks for old tasks on the wrong
-// shard.
+// Tests the hash that assigns tasks to shards. A failure means that clients call the wrong node,
+// and that a new release looks for stored tasks on the wrong shard.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -7,7 +7,8 @@ import * as fc from 'fast-check'
 import { idOnShard, shardOf } from './shard-of.ts'
 
 /**
- * Namespace, id, and the shard of 1, 16 and 1000. Made by an implementation in another language.
+ * Each row has a namespace, an id, and its shard among 1, 16 and 1,000 shards. An implementation in
+ * another language computed them.
  */
 const golden: readonly [string, string, readonly [number, number, number]][] = [
   ['default', 'a', [1, 16, 56]],

@@ -1,4 +1,5 @@
-// If this breaks, what is installed lacks a module, or brings our test tools along.
+// Tests the selection of modules for a package. A failure means that a needed module is missing, or
+// that test tools are shipped.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -62,7 +62,7 @@ function createProject(script: string): Project {
   }
 }
 
-// What a good npm ci leaves behind, as far as setup looks.
+// Creates the files by which the setup script recognises a successful `npm ci`.
 const installWell = `mkdir -p node_modules/.bin node_modules/a
   ln -sf ${process.execPath} node_modules/.bin/node`
 

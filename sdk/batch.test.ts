@@ -1,5 +1,5 @@
-// If a test in here breaks, tasks that travel together get each other's results, are created twice
-// or not at all, or one of them holds up the others.
+// Tests how the client batches task creation. A failure means that tasks get each other's results,
+// are created twice or not at all, or delay each other.
 
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
@@ -65,7 +65,7 @@ function sameLeader(count: number): string[] {
   return ids
 }
 
-/** Answers only when it is told to. */
+/** Creates a promise that holds an answer back until the test opens it. */
 function gate(): { open: () => void; opened: Promise<void> } {
   let open = (): void => {}
   const opened = new Promise<void>((resolve) => {
@@ -84,7 +84,7 @@ describe('batchCreateTasks', () => {
   })
 
   test('every task goes to its leader, and its result to its place', async () => {
-    // Results by arrival instead of by place would give a task the fate of another.
+    // Results must be in input order. In order of arrival, a task would get another's result.
     cluster.on('BatchCreateTasks', (request) => {
       const results = (request.tasks ?? []).map((task) => ({
         taskId: task.taskId,
@@ -105,7 +105,7 @@ describe('batchCreateTasks', () => {
   })
 
   test('one wrong task fails alone, and its fields are named by its place', async () => {
-    // The caller counts in its own list, not in the batch in which the task happened to travel.
+    // An error refers to the position in the caller's list, not in the internal batch.
     cluster.on('BatchCreateTasks', ({ tasks = [] }) => ({
       results: tasks.map((task, i) => {
         if (task.taskId !== 't17') return { taskId: task.taskId }
@@ -158,7 +158,7 @@ describe('batchCreateTasks', () => {
   })
 
   test('a batch that is full ends, by count and by bytes', async () => {
-    // The server refuses what is too big as a whole.
+    // The server rejects an oversized batch entirely.
     await restart({ batch: { tasksMax: 10, bytesMax: 30_000 } })
     const big = inputs(20).map((input) => ({ ...input, payload: 'x'.repeat(9_000) }))
     await client.batchCreateTasks([...big, ...inputs(50, 'small')])
@@ -189,7 +189,7 @@ describe('batchCreateTasks', () => {
   })
 
   test('small batches do not wait for each other like full ones', { timeout: 20_000 }, async () => {
-    // Where answers take long, callers with a task each would pass their deadlines in line.
+    // Otherwise, with slow answers, single calls would reach their deadlines while queued.
     const ids = sameLeader(40)
     const { open, opened } = gate()
     cluster.on('BatchCreateTasks', async (request) => {
@@ -207,7 +207,7 @@ describe('batchCreateTasks', () => {
   })
 
   test('who waits in line for a node that falls silent is sent elsewhere', async () => {
-    // Else each batch in line would wait for its answer as long as the first, one after the other.
+    // Otherwise, each queued batch would wait for the full timeout in turn.
     await restart({ batch: { tasksMax: 1, inFlightMax: 1 }, attemptTimeoutMs: 300 })
     cluster.on('BatchCreateTasks', (request, node) => {
       if (node.id !== 1) return cluster.batchCreate(request)
@@ -222,7 +222,7 @@ describe('batchCreateTasks', () => {
   })
 
   test('the deadline ends it with what is known of each task', async () => {
-    // Unknown for those that were sent; nothing may be left without a result.
+    // Every task must get a result. For those that were sent, the outcome is unknown.
     cluster.on('BatchCreateTasks', (request, node) =>
       node.id === 1 ? new Promise<never>(() => {}) : cluster.batchCreate(request),
     )
@@ -237,7 +237,8 @@ describe('batchCreateTasks', () => {
   })
 
   test('CLIENT-7: a task that the server names keeps its request id in any batch', async () => {
-    // Its id follows from it: with one for all it would be made twice, or not at all.
+    // A task's id is derived from its request id. With a shared request id, it could be created
+    // twice or not at all.
     cluster.script('BatchCreateTasks', () => {
       throw outcomeUnknown()
     })
@@ -303,7 +304,7 @@ describe('concurrent calls of batchCreateTasks', () => {
 
 describe('createTask', () => {
   test('calls of one turn travel as one batch per leader', async () => {
-    // It is what makes single calls as cheap as batches.
+    // Automatic batching makes single calls as cheap as batches.
     const tasks = await Promise.all(inputs(90).map((input) => client.createTask(input)))
     assert.deepEqual(
       tasks.map((task) => task.taskId),
@@ -432,8 +433,8 @@ describe('createTask', () => {
   })
 
   test('whatever fails for a while, each task is created once and each call resolves', async () => {
-    // CLIENT-6 and CLIENT-7 under faults before and after the task was created, for single tasks
-    // and batches.
+    // Check CLIENT-6 and CLIENT-7 for single tasks and batches, with faults before and after a task
+    // is created.
     await restart({ batch: { tasksMax: 40 }, deadlineMs: 60_000 })
     let turn = 0
     cluster.on('BatchCreateTasks', (request) => {
@@ -455,7 +456,8 @@ describe('createTask', () => {
   })
 
   test('when a node dies under load, the others take over', async () => {
-    // A crash between request and answer: sent, maybe done, asked again elsewhere.
+    // The node crashes before it answers, so the outcome is unknown and the client retries
+    // elsewhere.
     const cut = gate()
     cluster.script('BatchCreateTasks', async (request, node) => {
       const answer = cluster.batchCreate(request)
@@ -471,7 +473,7 @@ describe('createTask', () => {
   })
 
   test('a task that somebody else made is no success of a repetition', async () => {
-    // Only the own request id may turn "exists" into "created".
+    // An existing task counts as created only if it has this call's request id.
     cluster.script('BatchCreateTasks', () => {
       throw noLeader()
     })
@@ -482,7 +484,8 @@ describe('createTask', () => {
   test('closing settles what waits for its next try', async () => {
     // CLIENT-6 holds for a client that is going away, too: a promise that never settles is a leak.
     cluster.on('BatchCreateTasks', ({ tasks = [] }) => {
-      // They travel by shard, and one that has not left yet would rightly end as CLOSED.
+      // Close only after all tasks were sent. They are batched by shard, and an unsent one would
+      // correctly fail with CLOSED.
       if (new Set(batches().flatMap(idsOf)).size === 3) client.close()
       return { results: tasks.map((task) => itemRefused(task.taskId, outcomeUnknown())) }
     })

@@ -1,4 +1,5 @@
-// If a test in here breaks, a slip in a bulk call changes more than its author meant.
+// Checks that bulk calls reject misspelt fields. Otherwise, a typo could change more tasks than
+// intended.
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'

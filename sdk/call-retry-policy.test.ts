@@ -60,8 +60,8 @@ test('the bound of the delay grows until its maximum', () => {
 })
 
 test('what is repeated is allowed to be, in time, and not too often', () => {
-  // CLIENT-3 and CLIENT-4: a repetition that is not safe does things twice; one too late helps
-  // nobody.
+  // An unsafe retry takes effect twice, and a retry after the deadline is useless (CLIENT-3,
+  // CLIENT-4).
   fc.assert(
     fc.property(policies, failures, attempts, (policy, failure, so) => {
       const decision = decide(policy, failure, so)

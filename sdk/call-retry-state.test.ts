@@ -1,4 +1,5 @@
-// If a test in here breaks, a caller that has gone keeps waiting, or "maybe done" is forgotten.
+// Tests the state of a call between retries. A failure means that an aborted call keeps waiting, or
+// that an earlier try's unknown outcome is forgotten.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -23,7 +24,7 @@ test('a signal ends the wait before the next try', { timeout: 10_000 }, async ()
 })
 
 test('a signal that has fired before ends it at once', { timeout: 10_000 }, async () => {
-  // The listener would wait for an event that has been.
+  // A listener would wait for an event that has already fired.
   const waiting = pause(hourMs, { ...budget, signal: AbortSignal.abort() }, true)
   await assert.rejects(waiting, { code: 'CANCELLED' })
 })

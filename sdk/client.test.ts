@@ -1,5 +1,5 @@
-// If a test in here breaks, single calls go to the wrong node, are repeated when they must not be,
-// or are given up when they need not be.
+// Tests the client's routing and retries against a fake cluster. A failure means that a call goes
+// to the wrong node, is retried unsafely, or gives up too early.
 
 import assert from 'node:assert/strict'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
@@ -122,7 +122,7 @@ describe('repetition', () => {
   })
 
   test('CLIENT-14: who repeats a write under its request id makes no second task', async () => {
-    // Whether the id is its own and stored before, or that of an error.
+    // This holds whether the caller stored the request id beforehand or took it from an error.
     const taskIds = (): unknown[] =>
       cluster.of('CreateTask').map((call) => (call.request.task as { taskId: string }).taskId)
     for (let i = 0; i < 2; i += 1) {
@@ -190,7 +190,7 @@ describe('repetition', () => {
   })
 
   test('a wait that the server asks for and that is too long ends the call at once', async () => {
-    // CLIENT-4: waiting for a deadline that can not be met only takes the caller's time.
+    // If the retry delay exceeds the deadline, waiting only wastes the caller's time (CLIENT-4).
     cluster.on('CreateTask', () => {
       throw new Refusal(status.RESOURCE_EXHAUSTED, 'OVERLOADED', {
         tryAgain: 'yes',
@@ -219,8 +219,8 @@ describe('ends', () => {
   })
 
   test('a cluster that is slower than a try is waited for longer', async () => {
-    // Where all nodes are slow, tries that are all as short as the first one get no answer, and
-    // keep the nodes busy for nobody.
+    // The timeout must grow. Otherwise, when all nodes are slow, every try fails and only adds
+    // load.
     client.close()
     cluster.stop()
     await start({ attemptTimeoutMs: 50, deadlineMs: 20_000 })
@@ -236,7 +236,7 @@ describe('ends', () => {
   })
 
   test('a write that nobody answered ends as unknown, a read as late', async () => {
-    // Unknown is not no: the caller has to know which of both it is.
+    // The caller must be able to distinguish an unknown outcome from a definite failure.
     cluster.on('CreateTask', () => silence)
     cluster.on('GetTask', () => silence)
     const write = await failureOf(client.createTask({ webhook: hook }, { deadlineMs: 1_000 }))
@@ -249,7 +249,8 @@ describe('ends', () => {
   })
 
   test('where nobody listens, a write was not done, and says so', async () => {
-    // Holds the words of the gRPC library, too: they tell "never sent" from "no answer".
+    // This also pins the gRPC library's messages, by which the client distinguishes "never sent"
+    // from "no answer".
     const options = { endpoints: ['127.0.0.1:1'], retry: { attemptsMax: 2 } }
     for (const autoBatch of [true, false]) {
       const alone = new SchedulerClient({ ...options, autoBatch })
@@ -261,7 +262,7 @@ describe('ends', () => {
   })
 
   test('a node that takes connections and says nothing is no answer, not a refusal', async () => {
-    // TCP accepts, HTTP/2 never comes: the other half of "never sent".
+    // A request is also "never sent" if TCP connects but the HTTP/2 handshake never completes.
     const sockets: Socket[] = []
     const mute = createServer((socket) => sockets.push(socket))
     await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve))
@@ -275,7 +276,7 @@ describe('ends', () => {
   })
 
   test('a signal ends a call that waits for its answer', { timeout: 10_000 }, async () => {
-    // CLIENT-5 and cancellation: a caller that has gone must not leave calls behind.
+    // An aborted call must leave no request in flight (CLIENT-5).
     client.close()
     cluster.stop()
     await start({ attemptTimeoutMs: 5e7, deadlineMs: 5e7 })

@@ -1,4 +1,5 @@
-// If a test in here breaks, a caller is told "no" where it is "unknown", or repeats in vain.
+// Tests how gRPC failures become SDK errors. A failure means that an unknown outcome is reported as
+// a definite failure, or that a hopeless call is retried.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -59,7 +60,7 @@ test('a request that never left leaves nothing unknown', () => {
 })
 
 test('a failure without facts from a server that answered is not repeated', () => {
-  // Too big a message stays too big; an internal error is a bug that a repetition repeats.
+  // Retrying cannot fix an oversized message or a bug.
   for (const code of [status.RESOURCE_EXHAUSTED, status.INTERNAL, status.UNIMPLEMENTED]) {
     const error = errorOfCall(failure(code, 'said so'), write)
     assert.equal(error.tryAgain, 'no')
@@ -75,7 +76,7 @@ test('a call that HTTP/2 refuses as one too many is repeated', () => {
 })
 
 test('the facts of the server come through', () => {
-  // They are what an operator needs: which limit, who leads, when to come back.
+  // The details say which limit was hit, which node leads, and when to retry.
   const refusal = new Refusal(status.RESOURCE_EXHAUSTED, 'OVERLOADED', {
     tryAgain: 'yes',
     metadata: { limit: 'proposals' },
@@ -108,7 +109,7 @@ test('details that can not be read do not hide the error', () => {
 })
 
 test('an error of an item names the field where the caller has it', () => {
-  // The position in a batch is nobody's business but the client's.
+  // A task's position in a batch is internal to the client, so it is removed from the field's path.
   const details = [
     { type: 'BadRequest', fieldViolations: [{ field: 'tasks[7].queue', description: 'no' }] },
   ] as const
@@ -119,7 +120,7 @@ test('an error of an item names the field where the caller has it', () => {
 })
 
 test('unknown stays unknown unless the last answer is for good', () => {
-  // An earlier try that was maybe done is not undone by a later "not now".
+  // A later temporary error must not hide that an earlier try may have succeeded.
   const unknown = errorOfCall(failure(status.DEADLINE_EXCEEDED), write)
   const notNow = new SchedulerError('NO_LEADER', 'no leader', { tryAgain: 'yes' })
   const forGood = new SchedulerError('TASK_EXISTS', 'exists', { tryAgain: 'no' })

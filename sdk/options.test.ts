@@ -1,5 +1,5 @@
-// If this breaks: a misspelt option sends tasks to another namespace, or takes those of another
-// queue.
+// Checks that misspelt options are rejected. Otherwise, a client could use the wrong namespace, or
+// a worker the wrong queue.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a key that ran out costs the tasks that an application has handed over.
+// Tests which errors the outbox relay treats as permanent. A failure means that an expired API key
+// could make it discard an application's tasks.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

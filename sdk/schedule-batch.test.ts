@@ -1,5 +1,6 @@
-// If this breaks: schedules that travel together are created twice or not at all after a failure,
-// or not by nodes that have no batch call. testkit/schedule-batch.test.ts has a real node.
+// Tests creating schedules in batches. A failure means that a retry creates a schedule twice or not
+// at all, or that the fallback for nodes without the batch call fails.
+// testkit/schedule-batch.test.ts uses a real node.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

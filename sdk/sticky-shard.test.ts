@@ -1,5 +1,5 @@
-// If this breaks, tasks without ids are spread over all shards again, each with a log entry of its
-// own; or all clients are at one shard.
+// Checks that tasks without ids that are created together go to one shard, and that the shard
+// rotates. Otherwise each would need its own log entry, or all clients would load the same shard.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If a test in here breaks, a task says something else on the server than its author wrote.
+// Tests the conversion between SDK tasks and API messages. A failure means that the server gets a
+// different task than the caller wrote.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -67,7 +68,7 @@ test('every field comes back as it was given', () => {
   )
 })
 
-/** Without prototypes: maps of messages have none. */
+/** Normalises prototypes for comparison, because the maps of decoded messages have none. */
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value ?? null)) as unknown
 
 test('the policy for retries comes back as it was given', () => {
@@ -88,7 +89,7 @@ test('the policy for retries comes back as it was given', () => {
 })
 
 test('a time is never earlier than it was meant', () => {
-  // Never early, from the first rounding on.
+  // Rounding must never make a task early.
   fc.assert(
     fc.property(fc.double({ min: 1e11, max: 4e12, noNaN: true }), (time) => {
       const wire = wireTime(time, 'at')
@@ -110,7 +111,7 @@ test('the parts of a duration have one sign', () => {
 })
 
 test('what is no time is refused, not sent as 1970', () => {
-  // new Date('tomorrow') is a Date, too.
+  // new Date('tomorrow') is an instance of Date, but not a valid time.
   const wrong = [new Date('tomorrow'), Number.NaN, Number.POSITIVE_INFINITY, 1e300]
   for (const at of wrong) refuses(() => wireTaskOf({ webhook, at }), /^at: is no time/)
   refuses(() => wireTaskOf({ webhook, delayMs: Number.NaN }), /^delayMs: /)

@@ -1,5 +1,5 @@
-// If a test in here breaks: tasks join a stranger's trace or none, tracing makes a call fail, or an
-// application without OpenTelemetry has to install it.
+// Tests the SDK's tracing. A failure means that tasks join the wrong trace or none, tracing makes a
+// call fail, or OpenTelemetry stops being optional.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

@@ -1,4 +1,5 @@
-// If a test in here breaks, a worker does again what it has done, or tells another result of it.
+// Tests workers with a dedupe store. A failure means that a worker repeats finished work, or
+// reports a different result for it.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

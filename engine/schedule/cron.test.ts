@@ -1,4 +1,4 @@
-// What a cron expression means, and what is said about one that is refused.
+// Tests how cron expressions are parsed, and the error messages for invalid ones.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -10,7 +10,7 @@ const range = (from: number, until: number): number[] =>
 
 describe('what is taken (CRON-1)', () => {
   test('five, six and seven fields', () => {
-    // If this breaks, a schedule written for one field runs by another.
+    // If this breaks, a value is assigned to the wrong field.
     const five = parseCron('1 2 3 4 5')
     assert.deepEqual(
       [five.seconds, five.minutes, five.hours, five.daysOfMonth, five.months, five.daysOfWeek],
@@ -207,7 +207,7 @@ describe('what is refused, and how (CRON-1)', () => {
   }
 
   test('H without a seed', () => {
-    // If this breaks, each parse puts the schedule somewhere else.
+    // H is derived from the schedule's id. Without an id, each parse could yield a different time.
     assert.throws(() => parseCron('H * * * *'), CronError)
   })
 

@@ -1,5 +1,5 @@
-// If this breaks: an expression copied from another scheduler runs on other days than there, or a
-// schedule that runs for years is refused.
+// Tests the checks for ambiguous or impossible definitions. A failure means that an expression
+// copied from another scheduler runs on different days, or that a valid schedule is rejected.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -23,7 +23,7 @@ test('weekdays that Quartz numbers otherwise are refused, with the names to writ
     const [fault, ...more] = definitionFaults(of({ cron: [text] }))
     assert.deepEqual([fault?.field, more], ['cron[0]', []], text)
     assert.ok(fault?.description.endsWith(`write "${there}" or "${here}"`), fault?.description)
-    // Both can be written, and mean what they say.
+    // Both interpretations can be written unambiguously with the weekdays' names.
     const names = (days: string): string => text.replace(/[\d#L,/-]+(?= 2027$|$)/, days)
     assert.notDeepEqual(parseCron(names(there)), parseCron(text), text)
     assert.deepEqual(parseCron(names(here)), parseCron(text), text)

@@ -1,6 +1,6 @@
-// The evaluator against a naive model, over random schedules and all zones whose clocks change.
-// A share of what `npm run fuzz:times` does; CRON_CASES=n runs longer, CRON_SEED=n runs other ones.
-// A failure prints all that is needed.
+// Compares the evaluator of schedule times with a naive model, for random schedules in all zones
+// with clock changes. This is a small part of `npm run fuzz:times`. Set CRON_CASES=n to run longer,
+// or CRON_SEED=n for other cases. A failure prints what is needed to reproduce it.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -32,8 +32,10 @@ interface Place {
   readonly changeMs: number
 }
 
-/** A place for each window: one of a strange zone, one of any other, in turn; now and then a
- * constant one, or the day that Samoa left out. */
+/**
+ * Yields a zone and time for each test window. It alternates between unusual and ordinary zones,
+ * and sometimes picks a zone without clock changes or the day that Samoa skipped.
+ */
 function* places(prng: Prng): Generator<Place> {
   const changes = new Map<string, number[]>()
   const changesOf = (zone: string): number[] => {
@@ -111,13 +113,14 @@ test('walking for two years passes every change of every strange zone, always fo
 })
 
 test('the places are every clock change of every zone, and each zone that has none', () => {
-  // If this breaks, `npm run fuzz:times` says that it saw what it did not.
+  // If this breaks, `npm run fuzz:times` covers fewer zones and clock changes than it reports.
   const places = everyPlace()
   const zones = new Set(places.map(({ zone }) => zone))
   assert.deepEqual([...zones], Intl.supportedValuesOf('timeZone'))
   const changesOf = (wanted: string): number =>
     places.filter(({ zone, changes }) => changes && zone === wanted).length
-  // Twice a year, in Troll by two hours, in Lord Howe by half an hour; Morocco's end in 2026.
+  // Clocks change twice a year: by two hours in Troll, and by half an hour on Lord Howe. Morocco's
+  // changes end in 2026.
   for (const zone of ['Europe/Berlin', 'Australia/Lord_Howe', 'Antarctica/Troll']) {
     assert.equal(changesOf(zone), 10, zone)
   }

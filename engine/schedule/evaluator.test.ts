@@ -1,4 +1,5 @@
-// What a schedule means, by example; and that no schedule makes the evaluator hang.
+// Tests the evaluator of schedule times with examples, and checks that no schedule makes it hang. A
+// "gap" is the local time that a clock change skips, and an "overlap" is the time that it repeats.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -20,7 +21,7 @@ const nothing: PlainSpec = {
   overlap: 'FIRST',
 }
 
-/** Times from one day on, as UTC to the minute. */
+/** Returns the first `count` times from `from` on, in UTC and to the minute. */
 function timesOf(spec: Partial<PlainSpec>, from: string, count: number): string[] {
   const evaluator = compileSpec({ ...nothing, ...spec }, 'schedule-1')
   const times = evaluator.preview(Date.parse(from), count)
@@ -156,7 +157,7 @@ describe('intervals', () => {
   })
 
   test('of hours go on by the second when clocks change', () => {
-    // If this breaks, an interval of hours is a cron expression.
+    // An interval of hours counts elapsed time. Unlike a cron expression, it ignores clock changes.
     const every = { everyMs: 12 * 3_600_000, anchor: 'EPOCH', phaseMs: 0 } as const
     const spec = { intervals: [every], timeZone: 'America/New_York' }
     assert.deepEqual(timesOf(spec, '2027-03-14T00:00Z', 3), [
@@ -173,7 +174,7 @@ describe('intervals', () => {
     const spec = { intervals: [daily], startMs, timeZone: 'Europe/Berlin', localDays: true }
     const days = ['26T08', '27T08', '28T07', '29T07'].map((day) => `2027-03-${day}:00:00.250Z`)
     assert.deepEqual(timesOf(spec, '2027-03-26', 4), days)
-    // By the epoch as well: the first time is the one that it always was.
+    // The same holds for an interval anchored at the epoch, whose first time is unchanged.
     const byEpoch = { ...spec, intervals: [{ ...daily, everyMs: 2 * 86_400_000, anchor: 'EPOCH' }] }
     const everySecond = ['2027-03-27T00:00', '2027-03-28T23:00', '2027-03-30T23:00']
     assert.deepEqual(timesOf(byEpoch as Partial<PlainSpec>, '2027-03-26', 3), everySecond)
@@ -227,7 +228,8 @@ describe('ends', () => {
 describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
   const all = ['* * * * * *']
   const halves = ['0-29 * * * * *', '30-59 * * * * *']
-  // Each day has another mixture of exclusions, and none leaves anything.
+  // Each day has a different combination of exclusions, and every combination excludes the whole
+  // day.
   const days = ['*/2 * *', '*/3 * *', '*/5 * *', '*/7 * *', '*/11 * *', '*/13 * *', '2,8,9 * *']
   const weeks = ['* */2 *', '* */3 *', '* */5 *', '* 4-8 *', '* * */2', '* * */3', '* * 1,4']
   const mixtures = [...halves, ...[...days, ...weeks].map((day, at) => `${at}-58 * * ${day}`)]
@@ -256,7 +258,7 @@ describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
         const startedAt = process.cpuUsage().user
         assert.equal(evaluator.next(Date.parse('2026-01-01')), undefined)
         const milliseconds = (process.cpuUsage().user - startedAt) / 1000
-        // Some 30 here; the bound is what no machine needs for bounded work.
+        // This takes about 30 ms. The limit is generous enough for any machine.
         assert.ok(milliseconds < 1_000, `${milliseconds} ms`)
       })
     }
@@ -293,7 +295,7 @@ describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
       assert.ok(search.searchedMs > (searched.at(-1) ?? after), 'it has come further')
       searched.push(search.searchedMs)
       if (search.isComplete) break
-      // Others who ask meanwhile from later on do not throw it back.
+      // Interleaved searches from a later time must not reset this search's progress.
       evaluator.next(after + 86_400_000)
     }
     assert.ok(searched.length > 1, 'one search is not enough')
@@ -325,7 +327,8 @@ describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
   })
 
   test('what is left of a day costs more of the budget than a day', () => {
-    // If this breaks, exclusions in ever new mixtures cost seconds again, for the price of days.
+    // If this breaks, new combinations of exclusions take seconds while being charged to the budget
+    // as ordinary days.
     const exclusions = new Exclusions(mixtures.map((text) => createWallPattern(parseCron(text))))
     const wallTimes = new WallTimes(createWallPattern(parseCron('* * * * * *')), exclusions)
     const budget = { left: searchBudget }
@@ -339,14 +342,15 @@ describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
   })
 
   test('the budget leaves room for any sane search', () => {
-    // If this breaks, a schedule with exclusions ends before its time: 174 years, day by day.
+    // The budget must cover 174 years day by day, or a schedule with exclusions could end too
+    // early.
     assert.ok(searchBudget > 174 * 366)
   })
 })
 
 describe('a spec that is refused', () => {
   test('names every field that is wrong, and what to do', () => {
-    // If this breaks, people mend their schedule one error at a time.
+    // If this breaks, users have to fix their schedule one error at a time.
     const spec: PlainSpec = {
       ...nothing,
       cron: ['0 0 * * *', '61 * * * *'],
@@ -387,7 +391,7 @@ describe('a spec that is refused', () => {
   })
 
   test('has no times at all, or too many of anything', () => {
-    // If this breaks, a schedule that never runs is taken without a word.
+    // If this breaks, a schedule that never runs is silently accepted.
     assert.throws(() => compileSpec(nothing, 'id'), /would never run/)
     const many = { ...nothing, cron: Array(17).fill('0 0 * * *') }
     assert.throws(() => compileSpec(many, 'id'), /cron: has 17 entries; at most 16/)

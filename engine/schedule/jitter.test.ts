@@ -1,4 +1,4 @@
-// Jitter spreads, stays in its window, and is the same for ever.
+// Checks that jitter is evenly spread, stays within its window, and never changes between versions.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -12,7 +12,7 @@ test('is the same on every node and in every version', () => {
 })
 
 test('stays in the window and fills it evenly, for ids and times that differ little', () => {
-  // If this breaks, what jitter should spread lands together all the same.
+  // If this breaks, runs still start together despite their jitter.
   const places = {
     bySchedule: (at: number) => jitterMs(`report-${at}`, 1_800_000_000_000, 1_000),
     byTime: (at: number) => jitterMs('report', 1_800_000_000_000 + at * 60_000, 1_000),

@@ -1,5 +1,6 @@
-// If this breaks: a recurrence rule fires at other times than RFC 5545 says, or a wrong one is
-// taken. The naive model walks all days from the anchor and asks each what the rule says.
+// Tests recurrence rules against examples and against a naive model that checks every day from the
+// anchor on. A failure means that a rule deviates from RFC 5545, or that an invalid one is
+// accepted.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -35,7 +36,7 @@ function timesOf(spec: PlainSpec, count: number): string[] {
 
 const berlin = 'Europe/Berlin'
 
-// Of section 3.8.5.3 of the RFC, and the clock changes that it leaves open.
+// Examples from section 3.8.5.3 of the RFC, and cases of clock changes that it leaves open.
 const known: readonly [string, string, string, readonly string[]][] = [
   [
     'FREQ=MONTHLY;BYDAY=1FR',
@@ -85,7 +86,7 @@ const known: readonly [string, string, string, readonly string[]][] = [
     'UTC',
     ['1997-05-19T09', '1998-05-18T09', '1999-05-17T09'],
   ],
-  // The nth of the year, and of these the days that BYMONTHDAY has.
+  // BYDAY selects the nth weekday of the year, and BYMONTHDAY then filters the result.
   [
     'FREQ=YEARLY;BYDAY=1MO;BYMONTHDAY=1,2,3,4,5,6,7',
     '1997-01-01T09:00:00Z',
@@ -168,14 +169,14 @@ function numbers(count: number): string {
 interface Drawn {
   readonly text: string
   readonly anchorMs: number
-  /** Of the days from the anchor on, by the rule alone. */
+  /** Returns whether the rule selects this day, which is at or after the anchor. */
   readonly matches: (day: Date) => boolean
   readonly hours: readonly number[]
 }
 
 const names = ['SU', 'MO', 'TU', 'WE', 'TH', 'FR', 'SA']
 
-/** Without BYSETPOS and COUNT, which the table above has. */
+/** Draws a random rule. BYSETPOS and COUNT are left to the examples above. */
 function draw(prng: Prng): Drawn {
   const anchorMs = Date.UTC(prng.range(2024, 2029), prng.range(0, 12), prng.range(1, 29), 5)
   const anchor = new Date(anchorMs)

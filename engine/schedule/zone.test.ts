@@ -1,4 +1,4 @@
-// Offsets and clock changes of time zones.
+// Tests the offsets and clock changes of time zones.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -41,13 +41,13 @@ test('segments cover time without holes, whatever was asked before (ZONE-1)', ()
       assert.ok(segment.beganAt <= segment.from && segment.until <= segment.endsAt)
       walked.push(segment)
     }
-    // Backwards, far more chunks ago than are kept.
+    // Walk backwards, through many more chunks than the cache holds.
     for (const segment of walked.toReversed()) assert.deepEqual(zone.at(segment.until - 1), segment)
   }
 })
 
 test('UTC has one segment, under all its names', () => {
-  // If this breaks, schedules without a zone pay for one.
+  // If this breaks, schedules in UTC pay the cost of time zone lookups.
   assert.equal(zoneOf('UTC'), utc)
   assert.equal(zoneOf('utc').at(0).offset, 0)
   assert.equal(zoneOf('Etc/UTC').at(1_800_000_000).offset, 0)

@@ -1,5 +1,5 @@
-// If this broke: messages that have an order lose it in the broker, or go to another place than the
-// task says.
+// Tests how a stored task becomes a broker message. A failure means that messages lose their order
+// in the broker, or go to the wrong destination.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: what a living executor runs is given away when the agreed time jumps, or a dead
-// one keeps its leases for ever (LEADER-5).
+// Tests how executors' sessions survive jumps of the shard's clock. A failure means that a live
+// executor loses its leases, or that a dead one keeps them forever (LEADER-5).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -39,7 +39,7 @@ class Model {
     this.renewedAtMs = this.atMs
   }
 
-  /** What is left of its life, and what would be left by the monotonic clock. */
+  /** How much less time the session has left than it would have by the monotonic clock. */
   get lostMs(): number {
     return ttlMs - (this.atMs - this.renewedAtMs) - (this.expiresMs - this.clockMs)
   }
@@ -89,7 +89,7 @@ test('clocks that drift apart extend no session: a dead one expires', () => {
   const model = new Model()
   model.advance(model.clockMs)
   const beforeMs = model.expiresMs
-  // A thousandth faster, for an hour.
+  // The shard's clock runs 0.1% fast for an hour.
   for (let i = 0; i < 3_600; i += 1) {
     model.atMs += 999
     model.advance(model.clockMs + 1_000)

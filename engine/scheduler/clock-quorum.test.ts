@@ -1,4 +1,5 @@
-// If this breaks: one node with a fast clock fires tasks early, or a slow one holds the cluster.
+// Tests the time that a majority of clocks has reached. A failure means that one fast clock fires
+// tasks early, or that one slow clock delays the cluster.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -15,7 +16,7 @@ import {
 
 const self = 1 as NodeId
 
-/** A clock of the world: what it shows at a true time. Honest ones run at most 100 ppm off. */
+/** A simulated clock, relative to the true time. An honest clock drifts by at most 100 ppm. */
 interface WorldClock {
   readonly offsetMs: number
   readonly driftPpm: number
@@ -47,7 +48,7 @@ const pings = fc.array(
 
 const beginMs = 1_000_000
 
-/** Plays the pings; the clock of the observer stands at the true time when the last one is back. */
+/** Simulates the pings. Afterwards, the observer's clock shows the true time of the last reply. */
 class World {
   readonly clock = new StandingClock()
   readonly quorum = new ClockQuorum(self, this.clock)
@@ -132,8 +133,8 @@ test('a minority of clocks, however wrong, moves nothing into the future (CLOCK-
 })
 
 test('no majority of a shard is past the moment that a delay counts from (CLOCK-5)', () => {
-  // If this breaks, a task that is to run in five seconds runs earlier, when the clock of the node
-  // that took it in is behind those of its shard.
+  // Otherwise, a delayed task would run early if the node that accepted it has a slower clock than
+  // its shard.
   const clocks = fc.array(fc.oneof(honest, wild), { minLength: 1, maxLength: 6 })
   fc.assert(
     fc.property(clocks, pings, fc.integer({ min: 0, max: 12_000 }), (list, plan, laterMs) => {
@@ -143,7 +144,8 @@ test('no majority of a shard is past the moment that a delay counts from (CLOCK-
       const latestMs = world.quorum.latestMs(world.voters, 3)
       const known = new Set(world.quorum.peers().map(({ node }) => node as number))
       const walls = list.map((clock, i) => ({ ms: shows(clock, world.trueMs), id: i + 1 }))
-      // The highest clock decides nothing in a shard of three, nor does one that nobody can know.
+      // The fastest clock alone cannot fire a task in a shard of three. Clocks without a sample are
+      // ignored.
       const decisive = walls.sort((a, b) => b.ms - a.ms)[list.length === 1 ? 0 : 1]
       if (decisive === undefined || (decisive.id !== self && !known.has(decisive.id))) return
       assert.ok(latestMs >= decisive.ms, `${decisive.ms - latestMs} ms too early`)
@@ -161,7 +163,7 @@ test('a slow minority does not hold the clock back', () => {
   world.ping(1, { outMs: 1, backMs: 1 })
   world.ping(2, { outMs: 4, backMs: 6 })
   const approved = world.quorum.approvedMs(world.voters) ?? 0
-  // Only the way back is unknown: the answer is at most that old.
+  // Only the reply's travel time is unknown, so the approved time lags by at most that much.
   assert.ok(approved <= world.trueMs && approved >= world.trueMs - 7, String(approved))
 })
 
@@ -211,7 +213,8 @@ test('the offset of a peer comes from the shortest round trip, with its error', 
 })
 
 test('CLOCK-3: a clock that is minutes off is kept near to what a majority shows', () => {
-  // A schedule that was changed through such a node passed over its occurrences of five minutes.
+  // Regression: a schedule that was updated through such a node skipped five minutes of
+  // occurrences.
   const clock = new StandingClock()
   const quorum = new ClockQuorum(self, clock)
   const nodes = [1, 2, 3] as NodeId[]

@@ -1,4 +1,6 @@
-// If this breaks, an executor sends an attempt that it may no longer send.
+// Tests an executor's session with a shard. The executor "trusts" its leases only while it is sure
+// that the session has not expired. A failure means that it sends an attempt without a valid lease,
+// or loses a result.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -16,7 +18,7 @@ const sessionId = 7
 const dueMs = 5_000
 const ttlMs = 6_000
 
-/** An executor that keeps what it was given, and a clock that stands where it is put. */
+/** Creates a session with a manual clock and an executor that records its attempts. */
 function makeSession(): {
   session: ExecutorSession
   started: Attempt[]
@@ -74,7 +76,9 @@ const report: AttemptReport = {
 }
 const applied: Outcome = { ok: true, version: 1, repeated: false }
 
-/** A task with a lease of the session, due at `fireAtMs` by its definition of now. */
+/**
+ * Builds a task that is leased to the session, and whose current definition is due at `fireAtMs`.
+ */
 function grantedTask(fireAtMs: number): TaskRecord {
   const webhook = { url: 'http://127.0.0.1/', method: 1, headers: {} }
   const spec = {
@@ -113,8 +117,8 @@ function grantedTask(fireAtMs: number): TaskRecord {
   }
 }
 
-// If it broke, a leader that stood still between a grant and its confirmation would deliver a task
-// that was moved meanwhile, before its new time.
+// Otherwise, a leader that stalled before its grant was confirmed would deliver a rescheduled task
+// early.
 test('a task that was moved since its grant is given back, unsent', () => {
   const { session, started, outcomes } = makeSession()
   session.start(grantedTask(dueMs + 1), dueMs)
@@ -139,7 +143,8 @@ test('trust ends before the session does: at the start, and before the first byt
   assert.equal(started.length, 1)
   assert.deepEqual(outcomes(), ['NOT_SENT'])
 
-  // Trusted again, but not with the leases of before: the session may have been a new one.
+  // A renewal restores trust, but not in the earlier leases, because the session may have expired
+  // in between.
   session.renewed(ttlMs)
   assert.equal(canSend(0), false)
   session.start({ ...grantedTask(dueMs), number: 3 }, dueMs)
@@ -148,7 +153,8 @@ test('trust ends before the session does: at the start, and before the first byt
   assert.equal(canSend(1), true)
 })
 
-// If it broke, a cancelled task would go on for as long as its receiver likes, or be told twice.
+// Otherwise, a cancelled task would run until its receiver answers, or its end would be reported
+// twice.
 test('what was cancelled is cut off and has nothing to report', () => {
   const { session, started, cut, end, outcomes } = makeSession()
   session.start(grantedTask(dueMs), dueMs)
@@ -182,7 +188,7 @@ test('a cancellation touches no other task of the same grant, whichever ends fir
   )
 })
 
-// If it broke, an occurrence of a schedule would wait until a receiver has all its time.
+// Otherwise, a schedule's next occurrence would have to wait for the running attempt's timeout.
 test('what is asked to end is cut off, and tells how it ended', () => {
   const { session, cut, end, outcomes } = makeSession()
   session.start(grantedTask(dueMs), dueMs)
@@ -194,8 +200,8 @@ test('what is asked to end is cut off, and tells how it ended', () => {
   assert.deepEqual(outcomes(), ['BROKEN_OFF'])
 })
 
-// If it broke, an answer that was long on its way would have the executor send under a lease that
-// the shard, which counts from when it applied the renewal, has given to another (LEADER-3).
+// The shard counts from when it applied the renewal. Counting from a delayed answer would let the
+// executor send under a lease that has passed to another (LEADER-3).
 test('trust counts from when a renewal was proposed, not from its answer', () => {
   const { session, clock, canSend } = makeSession()
   session.start(grantedTask(dueMs), dueMs)
@@ -284,8 +290,8 @@ test('an AT_MOST_ONCE task that was never sent is put off; any other failure end
   assert.equal(results[0]?.backoffMs, defaultRetryPolicy.minBackoffMs)
 })
 
-// If it broke, one task would be sent under two leases: a waiting one of before, or one that its
-// leader told too late.
+// Otherwise, a task could also be sent under an older lease that is still queued or that arrived
+// late.
 test('the newest lease of a task is the only one that runs', () => {
   const { session, started, cut } = makeSession()
   const task = grantedTask(dueMs)

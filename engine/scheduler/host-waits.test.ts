@@ -1,5 +1,5 @@
-// If a test in here breaks: tasks for a host that is dead or hangs keep the executor from all
-// others, or are forgotten where they wait.
+// Tests the wait lists for tasks whose host is dead, hanging or full. A failure means that these
+// tasks occupy the whole executor, or are never released.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -30,7 +30,7 @@ interface Fixture extends SoloShard {
   readonly scheduler: LeaderScheduler
   readonly breakers: CircuitBreakers
   readonly hostQueues: ResourceQueues
-  /** Under way, in the order in which they were started. */
+  /** The attempts in flight, in the order in which they started. */
   readonly running: Running[]
   readonly startedCount: () => number
 }
@@ -114,7 +114,7 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
   return { ...shard, scheduler, breakers, hostQueues, running, startedCount: () => started }
 }
 
-/** Due now, for hosts whose names are the first parts of the ids. */
+/** Creates tasks that are due now. The first part of each id is the task's host. */
 async function create(
   fixture: Fixture,
   ids: readonly string[],
@@ -151,7 +151,7 @@ async function settle({ scheduler, startedCount, replica, clock }: Fixture): Pro
     clock.pass(5)
     scheduler.pump()
     for (let turn = 0; turn < 10; turn += 1) await nextTurn()
-    // An entry may wait for the disk, which takes as many turns as it likes.
+    // An entry may be waiting for the disk, which can take any number of turns.
     const isSame = `${startedCount()} ${replica.machine.readyCount}` === before
     if (!isSame || !scheduler.isSettled) still = -1
   }
@@ -215,7 +215,8 @@ test('a task that waits for a host is granted as room comes: in order, each once
   }
   assert.deepEqual(order.toSorted(), all)
   assert.equal(fixture.startedCount(), all.length)
-  // The first ones are granted in order; those that follow come from the place and the lanes.
+  // The first tasks are granted in order. Later ones come from both the wait list and the ready
+  // queue.
   assert.deepEqual(order.slice(0, perHostMax), all.slice(0, perHostMax))
 })
 
@@ -251,7 +252,7 @@ test('a dead host costs its tasks no attempt: one after the other tries it', asy
 
 const agedBy = (maxAgeMs: number) => ({ retry: { ...anyDefinition.retry, maxAgeMs } })
 
-/** Attempts for a host fail until so much time has passed. */
+/** Fails every attempt to the host for `forMs`. */
 async function stayDead(fixture: Fixture, host: string, forMs: number): Promise<void> {
   const { clock } = fixture
   const untilMs = clock.wallMs() + forMs
@@ -287,7 +288,7 @@ test('a slow host ends nobody; nor does the time before the wait (LIMIT-11)', as
   clock.pass(60_000)
   await settle(fixture)
   assert.equal(task(fixture, 'slow-0099').state, 'PENDING')
-  // Behind a pause, say: they were too old when they came to their host.
+  // These tasks are already past their maximum age on arrival, for example because of a pause.
   await create(fixture, ids('dead', 100), { ...agedBy(10_000), fireAtMs: clock.wallMs() - 20_000 })
   await stayDead(fixture, 'dead', 8_000)
   assert.equal(task(fixture, 'dead-0099').state, 'PENDING')
@@ -380,7 +381,7 @@ test('fairness keys keep their shares at a busy host (LIMIT-15)', async (t) => {
     scheduler.pump()
     for (let turn = 0; turn < 20; turn += 1) await nextTurn()
   }
-  // It answers when all of the few and some of the many were moved aside.
+  // The host answers once all of the small set and part of the large set are in wait lists.
   const aside = (): number => {
     const { machine } = replica
     return machine.waitLists().reduce((sum, place) => sum + machine.heldCount(place), 0)
@@ -416,7 +417,7 @@ test('a key whose targets ask for less has less, wherever they are (LIMIT-13)', 
     running.filter(({ taskId }) => taskId.includes(`-${key}`)).length
   await start('a')
   assert.equal(startedOf('a'), 20)
-  // Each of them said it once: none of the hosts is given up for that.
+  // Each host throttles only once, which is not enough to open its circuit breaker.
   for (const host of hosts) end(fixture, host, 'THROTTLED')
   await settle(fixture)
   await start('a')

@@ -1,5 +1,5 @@
-// If this breaks: after a pause of the machine in the wrong moment, what is urgent waits for half
-// an hour behind a burst.
+// Tests the pause between the batches in which due tasks are queued. A failure means that one stall
+// of the process could leave urgent tasks waiting behind a burst for half an hour.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -29,14 +29,14 @@ function machineWithBurst(): Machine {
   return shell.machine
 }
 
-/** After how long the next turn follows one that took so long. */
+/** Returns the pause that follows a batch that took `tookMs`. */
 function restAfter(tookMs: number): number {
   const machine = machineWithBurst()
   const rests: number[] = []
   let nowMs = 0
   const clock = {
     ...systemClock,
-    // It is read before a turn and after it.
+    // The clock is read before and after each batch.
     monotonicMs: () => (nowMs += tookMs),
     after: (delayMs: number) => {
       rests.push(delayMs)

@@ -1,5 +1,5 @@
-// If a test in here breaks: what runs is given away while it may still be sent, or what is to run
-// is forgotten by the leader that would have to hand it out.
+// Tests the scheduler of a shard's leader. A failure means that a task is granted again while its
+// attempt may still be sent, or that a due task is never granted.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -25,7 +25,6 @@ async function createAndStart(fixture: Fixture, key: string): Promise<void> {
   await until(() => fixture.started.length > before)
 }
 
-/** Turns in which anything that wants to happen does. */
 /** Entries are applied in order, so one that changes nothing waits for all before it. */
 function allApplied(fixture: Fixture): Promise<void> {
   return propose(fixture, { type: 'AdvanceClock', clockMs: 0, sparesSessions: false })
@@ -40,7 +39,7 @@ test('sessions keep their life when the agreed time jumps (LEADER-5)', async (t)
   const { clock, replica, started } = fixture
   await createAndStart(fixture, 'default/a')
   clock.pass(100)
-  // A peer's answer that was long on its way: what is agreed on catches up at once.
+  // The agreed time leaps forward, as it does after a delayed reply from a peer.
   clock.wall += 5 * ttlMs
   await createAndStart(fixture, 'default/b')
   const leases = replica.machine.leasesOf(ownSession)
@@ -53,7 +52,7 @@ test('sessions keep their life when the agreed time jumps (LEADER-5)', async (t)
     started.map((attempt) => mayBeSent(attempt, clock.monotonicMs())),
     [true, true],
   )
-  // Time that has passed by every clock still ends what is not renewed.
+  // When time really passes, a session that is not renewed still ends.
   clock.pass(ttlMs + 1)
   assert.deepEqual(
     started.map((attempt) => mayBeSent(attempt, clock.monotonicMs())),
@@ -63,7 +62,7 @@ test('sessions keep their life when the agreed time jumps (LEADER-5)', async (t)
 
 const leasesIn = ({ replica }: Fixture): number => replica.machine.leasesOf(ownSession).length
 
-/** The leader's clock is of now. */
+/** Lets the leader advance the shard's clock to the current time. */
 async function moveClock(fixture: Fixture): Promise<void> {
   const { clock, scheduler, replica } = fixture
   scheduler.pump()
@@ -74,7 +73,7 @@ test('sessions keep their life when the agreed time jumps little by little (LEAD
   const fixture = await startScheduler(t)
   await createAndStart(fixture, 'default/a')
   for (let jumps = 0; jumps < 5; jumps += 1) {
-    // As much as one leap may take from them.
+    // This is the most that a single jump may take from a session.
     fixture.clock.wall += clockLagMaxMs
     await moveClock(fixture)
     assert.equal(leasesIn(fixture), 1, `after ${jumps + 1}`)
@@ -85,7 +84,7 @@ test('sessions that were renewed by a clock that stood keep their life (LEADER-5
   const fixture = await startScheduler(t)
   const { clock, scheduler, proposed } = fixture
   await createAndStart(fixture, 'default/a')
-  // The clocks that agree were set back: the shard's stands until they have come so far again.
+  // The majority's clocks are set back, so the shard's clock stops until they have caught up.
   clock.wall -= 10_000
   clock.pass((2 * ttlMs) / 3)
   const before = proposed()
@@ -167,12 +166,12 @@ test('a grant that comes true after it was given up goes back, and is made again
   assert.ok((started[0]?.token ?? 0) > (lost?.token ?? 0))
 })
 
-// If it broke, that task would wait until its deadline where nothing else gives the lease back.
+// Otherwise, a task with an unused lease would wait until the lease's deadline.
 test('a sweep finds leases of ours that nothing runs under', async (t) => {
   const fixture = await startScheduler(t)
   const { clock, scheduler, started, replica } = fixture
   await create(fixture, 'default/a')
-  // As a leader of before might have granted them, and its answer was lost.
+  // Simulate leases that a previous leader granted, but whose answer was lost.
   const open = { sessionId: ownSession, nodeId: soloNode, ttlMs: 10 * ttlMs }
   await propose(fixture, { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false })
   await propose(fixture, { type: 'OpenSession', ...open })
@@ -202,7 +201,7 @@ test('a leader does nothing before an entry of its own term is applied (PITFALL-
   await until(() => started.length === 1)
 })
 
-// If it broke, a change of leaders would send again what runs (S-07, S-11).
+// Otherwise, a leader change would resend attempts that are still running (S-07, S-11).
 test('a new leader closes the sessions of processes that are gone, and no others', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, replica, clock } = fixture
@@ -211,7 +210,7 @@ test('a new leader closes the sessions of processes that are gone, and no others
   for (const sessionId of [ownSession - 1, ownSession + 1]) {
     await propose(fixture, { type: 'OpenSession', sessionId, nodeId: soloNode, ttlMs: 60_000 })
   }
-  // Nobody knows yet which process runs: all of them are left alone.
+  // While it is unknown which process is the current one, no session is closed.
   fixture.current = undefined
   scheduler.lead(replica.appliedTerm)
   clock.pass(10)
@@ -281,7 +280,7 @@ test('each fairness key gets its share, also where a limit holds the queue back'
   )
 })
 
-// If it broke, what waits for its queue's rate would be passed by all that comes later.
+// Otherwise, newer tasks would overtake those that wait for their queue's rate limit.
 test('a new task queues behind those that wait for a limit', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, started, clock } = fixture

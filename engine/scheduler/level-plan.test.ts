@@ -1,4 +1,5 @@
-// If this breaks, a shard follows rules that a node may not know, or lacks those that are in force.
+// Tests raising a shard's feature level. A failure means that a shard applies rules that some node
+// does not know, or lacks rules that the cluster has enabled.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,4 @@
-// If a test in here breaks: a queue under several limits gets less than the narrowest of them, or
-// more than one of them allows.
+// Checks that a queue under several limits reaches the tightest one and exceeds none.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -22,7 +21,7 @@ import { playScopes, taskOfKey } from './testing/limit-simulation.ts'
 const taskCount = 3_000
 const attemptMs = 100
 const stepMs = 10
-/** Behind it a home that is new gives shares (LIMIT-3). */
+/** The time after which a limit's new coordinator has begun to hand out shares (LIMIT-3). */
 const settledMs = 3_000
 const measuredMs = 6_000
 
@@ -52,7 +51,7 @@ function viewOf({ queue, key, host }: Limits): LimitView {
   return new LimitView({ table: () => table })
 }
 
-/** Attempts that take their time by the shard's clock. */
+/** An executor whose attempts take time on the shard's test clock. */
 class SlowExecutor implements Executor {
   started = 0
   peak = 0
@@ -148,7 +147,7 @@ async function createAll({ clock, proposer }: SoloShard): Promise<void> {
   })
 }
 
-/** Starts a second, and the most at a time. */
+/** Returns the starts per second and the peak concurrency. */
 async function measure(t: TestContext, limits: Limits): Promise<readonly [number, number]> {
   const shard = await startSoloShard(t)
   const { clock, replica } = shard

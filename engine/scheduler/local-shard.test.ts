@@ -1,5 +1,4 @@
-// If this breaks: who was deposed, or was never elected, answers from the past and says that it is
-// the present (PITFALL-14).
+// Checks that a replica that is not the leader never presents stale data as current (PITFALL-14).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a leader that has no room for a burst fills its log with entries that do nothing,
-// or forgets the rest of the burst until something else wakes it.
+// Tests a burst of due tasks on a leader without free slots. A failure means that it fills its log
+// with useless entries, or ignores the rest of the burst until something else wakes it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -72,7 +72,8 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
   scheduler.lead(replica.appliedTerm)
   clock.pass(100)
   const before = core.lastIndex
-  // It is known for a burst at once. Turns 25 ms apart move it, and not each step of the scheduler.
+  // The burst is recognised immediately, and is then queued in batches 25 ms apart instead of in
+  // every scheduler step.
   const beganMs = clock.monotonicMs()
   for (let step = 0; step < 20; step += 1) {
     scheduler.pump()

@@ -1,5 +1,5 @@
-// If this breaks: in a peak each result costs an entry or is never recorded, or schedules are
-// stepped without regard to callers.
+// Tests the scheduler's pacing in a peak of late tasks. A failure means that each result needs its
+// own log entry or is never recorded, or that due schedules crowd out API calls.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

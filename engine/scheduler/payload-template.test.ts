@@ -1,4 +1,5 @@
-// If this broke: receivers would get the braces, or the values of another attempt.
+// Tests the placeholders in payloads. A failure means that receivers get an unexpanded placeholder,
+// or another attempt's values.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

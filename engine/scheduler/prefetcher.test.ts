@@ -1,5 +1,6 @@
-// If this breaks: what was read or planned ahead runs early, or in spite of a late change; or a
-// peak reads the disk after all; or reading ahead takes memory without bound.
+// Tests reading tasks and planning schedules ahead of their due time. A failure means that they run
+// early or ignore a late change, that a peak still reads from disk, or that memory grows without
+// bound.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: callers get each other's answers, writes lose their order, or a burst of callers
-// fills the memory instead of being refused.
+// Tests how commands are batched into log entries. A failure means that callers get each other's
+// answers, writes are reordered, or a burst of callers exhausts memory instead of being rejected.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -28,7 +28,7 @@ import {
 
 const limits = { timeout: 30_000 }
 
-/** Answers each command with its own number, and keeps what it was given, entry by entry. */
+/** A state machine that answers each command with its number, and records each entry's commands. */
 class NumberedAnswers implements StateMachine {
   appliedIndex = 0 as LogIndex
   readonly batches: number[][] = []
@@ -214,7 +214,7 @@ test(
       [1, 2],
       [3, 4],
     ])
-    // What is too big for any entry goes alone: refusing it is not this file's decision.
+    // An oversized command gets its own entry, because rejecting it is not the proposer's job.
     fixture.machine.batches.length = 0
     const big = { numbers: [1], bytes: batchBytesMax * 2 }
     await Promise.all([ask(fixture, big), ask(fixture, { numbers: [2] })])
@@ -233,7 +233,7 @@ test('a full queue refuses by name, and works again when it has drained', limits
   assert.deepEqual(refused.error.metadata, { limit: 'commandsQueuedMax' })
   assert.ok(refused.error.retryAfterMs > 0)
   assert.equal(fixture.proposer.queued, commandsQueuedMax)
-  // The leader's own commands pass: clients must not stop the clock.
+  // The leader's own commands bypass the limit, so that clients cannot stop the shard's clock.
   const leaderEntry = ask(fixture, { numbers: [7], isLeaderCommand: true })
   fixture.log.letThrough()
   for (const answer of await Promise.all(waiting)) assert.equal(answer.error, undefined)

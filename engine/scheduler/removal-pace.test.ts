@@ -1,4 +1,5 @@
-// If this breaks: old tasks are removed a thousand at a time while callers wait, or pile up.
+// Tests the pacing of retention. A failure means that old tasks are deleted a thousand at a time
+// while callers wait, or that they pile up.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a node repeats work that it knows to have succeeded, or that is still running.
+// Checks that a leader's stall does not expire leases. Otherwise, it would repeat work that has
+// succeeded or is still running.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,4 +1,5 @@
-// If a test in here breaks: work waits for workers that have room, or two are given the same.
+// Tests matching tasks with workers. A failure means that tasks wait although workers have free
+// slots, or that two workers get the same task.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -50,7 +51,7 @@ async function leased(shard: SoloMatcher, taskId: string): Promise<TaskRecord> {
   return tasks[0]
 }
 
-/** Whether it counts. */
+/** Sends a report and returns whether it was accepted. */
 async function sendReport(
   shard: SoloMatcher,
   task: TaskRecord,
@@ -72,7 +73,7 @@ test('LEADER-7: a repeated snooze or release changes nothing', async (t) => {
   assert.equal(await sendReport(shard, first, notBegun(now, '')), true)
   assert.equal(await sendReport(shard, first, notBegun(now, '')), true, 'the answer was lost')
   const second = await leased(shard, 'a')
-  // Another one has it by now: the report before is still the same one.
+  // Another worker has the task by now, but the repeated report is still recognised.
   assert.equal(await sendReport(shard, first, notBegun(now, '')), true)
   assert.equal(await sendReport(shard, first, completed({}, now)), false, 'it had given it back')
   const later = snoozed({ delay: { seconds: '1', nanos: 0 } }, v, now)

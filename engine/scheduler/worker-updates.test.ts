@@ -1,4 +1,5 @@
-// If this breaks: a report is lost, so that the same is sent again, or it ends another's attempt.
+// Tests how reports on attempts are recorded. A failure means that a report is lost, so that the
+// task is sent again, or that it ends the wrong attempt.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -40,7 +41,7 @@ test('a report counts behind the answer that hands its attempt over (LEASE-6)', 
     { machine: () => replica.machine, random: () => 0 },
     nowMs,
   )
-  // What its sender knows by now shares the entry, in front of it.
+  // The executor's ACCEPTED result is in the same entry, ahead of the report.
   const result = { ...report, task: number, token, jitter: 0, backoffMs: 60_000 }
   const handsOver = { ...result, outcome: 'ACCEPTED' } as const
   const outcomes = await propose([

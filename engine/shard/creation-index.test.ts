@@ -1,5 +1,6 @@
-// If this breaks: after an upgrade, a list of the newest tasks misses some, names one twice or is
-// refused for ever, or entries of removed tasks pile up (INDEX-4).
+// Tests the index of tasks in creation order, and its backfill after an upgrade. A failure means
+// that a list of the newest tasks is wrong or never becomes available, or that deleted tasks leave
+// entries behind (INDEX-4).
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -30,7 +31,7 @@ class Tasks {
     return { type: 'CreateTask', key, definition, requestHash: 0 }
   }
 
-  /** Any change of any task. One that is removed may come again under the same key. */
+  /** Draws a random change to a task. A deleted task may be recreated under the same key. */
   change(prng: Prng): Command[] {
     const key = `${prng.pick(namespaces)}/t${prng.range(0, idCount)}`
     if (!this.keys.has(key)) return [this.create(key)]
@@ -52,7 +53,7 @@ async function open(t: TestContext): Promise<DrivenReplica> {
   return driven
 }
 
-/** Undefined: the shard refused. */
+/** Lists the tasks newest first, or returns undefined if the shard rejects the query. */
 async function newestOf({ store, replica }: DrivenReplica, namespace: string) {
   const source = { group: soloRaftGroup, store, machine: replica.machine }
   const found: string[] = []
@@ -66,7 +67,7 @@ async function newestOf({ store, replica }: DrivenReplica, namespace: string) {
   }
 }
 
-/** INDEX-4, of what is on disk. */
+/** Checks the index entries on disk against the stored tasks (INDEX-4). */
 async function assertEntries({ store }: DrivenReplica, what: string): Promise<void> {
   const { format, backfill } = decodeMeta(store.get(keys.metaKey(soloRaftGroup)) as Uint8Array)
   const [expected, actual]: [string[], string[]] = [[], []]
@@ -116,7 +117,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
   for (let round = 0; round < 16; round += 1) {
     const what = `seed: ${seed}, round ${round}`
     const [driven, other] = prng.pick([pair, [pair[1], pair[0]] as const])
-    // Nodes hear of the finalization at different times, and anew after each start.
+    // Nodes learn that the upgrade is finalized at different times, and again after each restart.
     driven.stateFormat = round >= 2 ? prng.pick([2, 3, 3, 3] as const) : 2
     change(prng.range(1, 200))
     for (const each of pair) await each.follow(tasks.log)

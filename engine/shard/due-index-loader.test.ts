@@ -1,5 +1,5 @@
-// If this breaks: a task that is stored is not found when its time comes, comes twice, or early;
-// or memory holds what is due next year.
+// Tests loading timers from disk ahead of their due time. A failure means that a stored task fires
+// early, twice or never, or that next year's timers take memory.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -14,7 +14,7 @@ interface Fixture {
   readonly clock: StandingClock
   readonly driven: DrivenReplica
   readonly log: Entry[]
-  /** Key → when it is due. */
+  /** Maps each task's key to its due time. */
   readonly dueMs: Map<string, number>
 }
 
@@ -44,7 +44,7 @@ test('every task is found when it is due, once, never before', async (t) => {
     const found = new Map<string, number>()
     for (let i = 0; i < 150; i += 1) {
       for (let left = prng.range(0, 3); left > 0; left -= 1) {
-        // Around the edges of the window, too.
+        // Include times near the edges of the loaded window.
         const aheadMs = prng.pick([
           0,
           1,
@@ -110,7 +110,7 @@ test('after a restart what is far away stays on disk; what comes near is loaded'
   const endMs = clock.wallMs() + windowAheadMs + windowStepMs
   assert.ok(machine.loadedUntilMs <= endMs, 'not more than the window')
   assert.equal(machine.nextDueMs(), clock.wallMs() + 30_000)
-  // A jump over days needs rows that are not loaded: apply waits for them, and goes on by itself.
+  // A jump of many days needs rows that are not loaded. Applying waits for them and then resumes.
   advance(fixture, 50 * dayMs)
   await driven.follow(log)
   assert.ok(driven.replica.machine.loadedUntilMs > clock.wallMs())

@@ -1,5 +1,5 @@
-// If this breaks: the leader applies something else than its followers, an entry means something
-// else after a restart, or a node that is rolled back meets an entry that it cannot read.
+// Tests the encoding of log entries. A failure means that leader and followers apply different
+// commands, an entry changes its meaning after a restart, or a rolled-back node cannot read it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

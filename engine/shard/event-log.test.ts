@@ -1,5 +1,5 @@
-// If this breaks: who reads events misses some, or is not told that some are not kept any more
-// (EVENT-2).
+// Tests a shard's event log. A failure means that a reader misses events, or is not informed that
+// some have expired (EVENT-2).
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -30,7 +30,7 @@ async function keysAfter(log: EventLog, position: EventPosition, limit = 100): P
   return (await log.after(position, limit)).map(({ key }) => key).join('')
 }
 
-/** Three entries: two in a row on disk, one in the row that a flush writes now, one in memory. */
+/** Creates a log with events in a row on disk, in a row that is being flushed, and in memory. */
 async function start(t: TestContext) {
   const store = await temporaryStore(t)
   const log = await EventLog.open(store, group, 0)

@@ -1,5 +1,6 @@
-// If this breaks: flushes take the time that late tasks need; or they wait without a bound, and a
-// node runs out of memory or replays its log for minutes; or a crash loses what had waited.
+// Tests postponing flushes during a peak of late tasks. A failure means that flushes delay those
+// tasks, that they are postponed until memory or the log grows too large, or that a crash loses
+// unflushed changes.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

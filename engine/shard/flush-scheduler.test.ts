@@ -1,5 +1,5 @@
-// If this breaks: all shards of a node write at the same moment, and clients wait for it; or one
-// that waits for its turn for ever is never written.
+// Checks that a node's shards flush one after another. A failure means that they all write at once
+// and delay clients, or that one never gets its turn.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: an operator sees a queue fail that does not, or a flood as silence.
+// Tests the per-queue rates of the last minute. A failure means that a healthy queue appears to
+// fail, or that a busy one appears idle.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: a node that crashed, or that was given a snapshot, disagrees with the others:
-// tasks are lost, doubled, early or forgotten on it.
+// Checks that a replica has the same state as the others after a crash or a snapshot. Otherwise it
+// would lose or duplicate tasks, or start them early.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -24,7 +24,7 @@ const oneIn = (prng: Prng, denominator: number): boolean =>
 const open = async (t: TestContext, clock: StandingClock): Promise<DrivenReplica> =>
   await DrivenReplica.open(await temporaryStore(t), clock)
 
-/** Something that a shell does between two entries. */
+/** Randomly flushes or starts background work, as a node does between entries. */
 async function disturb(prng: Prng, driven: DrivenReplica): Promise<void> {
   if (oneIn(prng, 6)) await driven.replica.flush()
   // Loads run on while entries are applied.
@@ -86,7 +86,7 @@ test('a snapshot at any moment makes the follower what the leader was', async (t
       await disturb(prng, other)
       if (oneIn(prng, 20)) await other.follow(log)
       if (!oneIn(prng, 15)) continue
-      // What waits to be flushed is replaced, not written over what replaces it.
+      // The snapshot must discard unflushed changes, which would otherwise overwrite it.
       other.startBackgroundWork()
       assert.ok(await other.install(leader))
       assert.equal(other.stateHash, leader.stateHash, `seed ${seed}, snapshot at ${log.length}`)

@@ -1,7 +1,7 @@
-// If this breaks: an occurrence of some schedule is lost, doubled, runs against a policy, or has no
-// record with its reason; or it matters how a leader cuts its steps, or when a replica restarts.
-// The real machine and the real leader's decisions, on virtual time, against a naive model.
-// SCHEDULE_CASES=5000 runs longer, SCHEDULE_SEED=n runs other ones.
+// Compares the real state machine and the leader's planning of schedules with a naive model, on
+// virtual time. A failure means that an occurrence is lost, duplicated, run against its policy or
+// skipped without a record, or that the result depends on step sizes or restarts. Set
+// SCHEDULE_CASES=5000 to run longer, or SCHEDULE_SEED=n for other cases.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -162,7 +162,7 @@ class World {
     return planStep(schedule, timesOf(schedule), bounds).step
   }
 
-  /** The leader does what is due, in steps of any length, and is replaced in between. */
+  /** Processes the due occurrences in steps of random size, with simulated leader changes. */
   lead(): void {
     this.apply({ type: 'AdvanceClock', clockMs: this.nowMs, sparesSessions: false })
     for (let left = 100_000; left > 0; left -= 1) {
@@ -178,7 +178,7 @@ class World {
         continue
       }
       const step = this.planned(schedule, this.prng.pick([1, 3, 40, 10_000]))
-      // A leader that died before its entry came: what it had decided is decided anew.
+      // Simulate a leader that dies before its entry commits, so that the step is planned again.
       if (this.prng.range(0, 10) === 0) {
         machine.putBackSchedule(key)
         continue
@@ -252,7 +252,8 @@ function act(world: World): string {
 function trigger(world: World): string {
   const { prng, model, nowMs } = world
   const overlap = prng.pick(overlaps)
-  // Beside the times of the schedule: a range counts what somebody had run in it as skipped.
+  // Avoid the schedule's own times, because a skipped range would count a manual run inside it as
+  // skipped.
   const nominalMs = nowMs - (nowMs % 1_000) + prng.pick([1, 2, 998])
   world.apply({
     type: 'TriggerSchedule',
@@ -303,7 +304,7 @@ function end(world: World): string {
   return `end ${run.nominalMs}`
 }
 
-/** Every occurrence that the model knows, and no other. */
+/** Checks that the shard has exactly the model's occurrences. */
 function compare(world: World): void {
   const { model, schedule } = world
   const life = lifeOf(schedule)
@@ -354,7 +355,7 @@ function fatesOf(world: World): Map<number, string> {
         times.push(timeMs)
       }
       assert.equal(times.at(-1), origin.nominalMs, 'a range names its last')
-      // What somebody had run at one of its times has a record of its own.
+      // A manual run at one of the range's times has its own record.
       for (const timeMs of times) tell(timeMs, fate)
     }
   }

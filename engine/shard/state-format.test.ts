@@ -1,5 +1,5 @@
-// If this breaks: an upgrade stores what a rollback cannot read, or a replica that changed its
-// format on the way holds other tasks and timers than one that never did.
+// Tests changing the state format during an upgrade. A failure means that a rolled-back node cannot
+// read its state, or that the change alters a replica's tasks or timers.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -20,7 +20,7 @@ async function open(t: TestContext, clock: StandingClock): Promise<DrivenReplica
   return driven
 }
 
-/** What format 1 lacks, of the rows on disk. */
+/** Lists the encodings on disk that format 1 does not have. */
 async function newForms({ store }: DrivenReplica): Promise<string[]> {
   const rows: Row[] = []
   for await (const page of store.scan(keys.raftGroupRange(soloRaftGroup))) rows.push(...page)

@@ -1,5 +1,5 @@
-// If this breaks: a token in a header reaches somebody who has no business with it: the receiver of
-// another request, or a worker.
+// Tests which parts of a task are shown to whom. A failure means that a token in a header leaks to
+// a worker or to another request's receiver.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -61,7 +61,7 @@ test('headers reach the request that they are for, and callers that may edit the
   assert.match(event, /"note":"told"/)
 })
 
-// If it broke, whoever looks into a failure of a worker would have to look into its log.
+// Otherwise, investigating a worker's failure would require that worker's own log.
 test('a failed attempt says where it happened, in the full view', () => {
   const violations = new Violations()
   const report = failed(

@@ -1,5 +1,5 @@
-// If this breaks: a caller waits until its time is up although the task has ended, or is forgotten.
-// The machine is real; no timer of this clock ever fires, so that only a change can end a wait.
+// Checks that a caller who waits for a task is woken when it ends. The state machine is real. No
+// timer ever fires, so only a change of the task can end a wait.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

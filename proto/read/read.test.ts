@@ -1,5 +1,5 @@
-// If this breaks: what people write as a time, a length, a number or a name is misread, or refused
-// without a word that helps.
+// Tests the parsers for hand-written times, durations, numbers and names. A failure means that a
+// value is misread, or rejected without a helpful message.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

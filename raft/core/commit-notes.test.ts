@@ -1,5 +1,5 @@
-// If this breaks, followers get two messages more for each entry that comes alone, or they hear of
-// a commit too late: never, or a change of members only after the next entry.
+// Tests when a leader sends its commit index. A failure means that each isolated entry costs two
+// extra messages, or that followers learn of a commit or a membership change too late.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -18,7 +18,7 @@ function lead(announcesCommits: boolean): RaftNode {
   return node
 }
 
-/** Both followers have all of the log; what the leader sends them then. */
+/** Lets both followers acknowledge the whole log, and returns what the leader sends in response. */
 function acknowledge(node: RaftNode): readonly PeerMessage[] {
   for (const follower of [2, 3]) node.step(acknowledgement(follower, node.term, node.lastIndex))
   return sent(finish(node))

@@ -10,7 +10,7 @@ import type { MembershipChange } from './messages.ts'
 import type { Membership } from './types.ts'
 
 const plain = { noNullPrototype: true }
-/** A fast share by default; a long run asks for 100000. */
+/** The default is small, for speed. A long run uses 100000. */
 const cases = Number(process.env['MEMBERSHIP_CASES'] ?? 1000)
 const node = fc.integer({ min: 1, max: 6 }).map(nodeId)
 const action = fc.constantFrom<'addVoter' | 'addLearner' | 'remove'>(
@@ -33,7 +33,7 @@ const begin: Membership = {
   autoLeave: false,
 }
 
-/** Wishes one after the other, each joint state left; refused ones do nothing. */
+/** Applies the changes in order, leaving each joint configuration and skipping rejected changes. */
 function walk(wishes: readonly MembershipChange[]): readonly Membership[] {
   const all: Membership[] = [begin]
   let current = begin
@@ -63,7 +63,7 @@ function quorums({ voters, votersOutgoing }: Membership): readonly ReadonlySet<N
 }
 
 test('MEMBERSHIP-1, MEMBERSHIP-3, MEMBERSHIP-4 hold after any sequence of changes', () => {
-  // If this breaks, a group can end without voters, or with somebody who is two things at once.
+  // If this breaks, a Raft group can end up without voters, or with a member in two roles.
   fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (wishes) => {
       for (const membership of walk(wishes)) {
@@ -99,7 +99,7 @@ const reachable = fc.array(change, { maxLength: 4 }).map((wishes) => {
 })
 
 test('a joint change arrives where the same changes one by one arrive', () => {
-  // If this breaks, how a change is made decides what comes out.
+  // If this breaks, the resulting membership depends on the kind of transition.
   fc.assert(
     fc.property(reachable, change, (from, wish) => {
       const joint = planChange(from, { ...wish, transition: 'jointExplicit' })
@@ -113,7 +113,10 @@ test('a joint change arrives where the same changes one by one arrive', () => {
   )
 })
 
-/** Additions first, so that there is a voter at any time. A wish for what is so is no step. */
+/**
+ * Applies the changes singly, and skips those without effect. Additions come first, so that there
+ * is always a voter.
+ */
 function oneByOne(from: Membership, { changes }: MembershipChange): Membership {
   let current = from
   const order = [

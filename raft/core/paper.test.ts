@@ -1,5 +1,5 @@
-// What the paper says about all cases of a kind: tables and draws. The rest of it is told step by
-// step in testdata/paper/.
+// Checks general statements of the Raft paper with tables and random cases. Test titles begin with
+// the paper's section. The step-by-step scenarios are in testdata/paper/.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -30,7 +30,10 @@ test('5.2: an election is won in one round by a majority, lost by one, else it g
   }
 })
 
-/** How many ticks a replica waits before it asks, as follower and again as candidate. */
+/**
+ * Returns how many ticks a replica waits before it requests votes, first as follower and then as
+ * candidate.
+ */
 function waits(self: number, seed: number): readonly [number, number] {
   const node = start({ self, seed, voters: ids(5), config: plain })
   let asFollower = 0
@@ -67,13 +70,14 @@ for (const [position, role] of ['follower', 'candidate'].entries()) {
         .sort((a, b) => a - b)
       if (drawn[0] === drawn[1]) conflicts++
     }
-    // Five draws from ten: the first one is alone in two of three cases.
+    // When five replicas draw from ten timeouts, the shortest is unique in at least two of three
+    // cases.
     assert(conflicts < rounds / 2, `${conflicts} of ${rounds}`)
   })
 }
 
 test('5.3: an entry is committed by a majority of acknowledgements, the own one included', () => {
-  // If this breaks, an entry is lost with fewer nodes than promised, or waits for more.
+  // If this breaks, an entry commits on fewer nodes than a majority, or waits for more.
   for (const count of [1, 2, 3, 4, 5, 7]) {
     for (let others = 0; others < count; others++) {
       const node = start({ voters: ids(count), config: plain })
@@ -137,7 +141,7 @@ test('5.3: what conflicts with the leader is replaced, what does not stays', () 
     node.step(append(3, prev, { entries }))
     const left = ids(node.lastIndex).map((index) => Number(node.termAt(logIndex(index))))
     assert.deepEqual(left, kept)
-    // Written is what is new, and nothing twice.
+    // Only the new entries are written, each once.
     const written = finish(node).flatMap((output) => output.entries)
     const first = kept.findIndex((at, i) => at !== log[i])
     assert.deepEqual(

@@ -1,4 +1,5 @@
-// If this breaks, a majority that can talk loses its leader to a cut link elsewhere.
+// Tests partitions in which only some links are cut. A connected majority must keep a stable
+// leader.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -90,8 +91,8 @@ test('PITFALL-6: whichever one-way links of three are cut, two that can talk kee
 })
 
 test('PITFALL-6: of five, three that can talk keep one leader, whichever other links are cut', () => {
-  // Three that can all talk: if one alone reaches a majority, but with a log that another one of it
-  // knows to be incomplete, no Raft elects anybody.
+  // Keep three nodes fully connected. If only one node reaches a majority and its log is behind,
+  // Raft cannot elect anyone.
   for (let seed = 1; seed <= 150; seed++) {
     const prng = createPrng(seed)
     const cut = new Set<string>()

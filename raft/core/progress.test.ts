@@ -1,4 +1,4 @@
-// If this breaks, a leader is wrong about what a follower holds.
+// Tests how a leader tracks each follower's log and its messages in flight.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -45,7 +45,7 @@ test('a refusal while replicating goes back to what is known, a probe follows th
 })
 
 test('after a delivered snapshot the follower is expected behind it, else where it was', () => {
-  // If this breaks, a snapshot is sent again and again, or its end is guessed too far.
+  // If this breaks, a snapshot is sent repeatedly, or the leader overestimates its last index.
   const peer = replicating(5)
   peer.becomeSnapshot()
   assert.equal(peer.isSendable(log, log.committed), false)
@@ -94,7 +94,7 @@ test('INFLIGHT-1: the window ends at its messages or its bytes, and opens as ack
 })
 
 test('a responsive peer is live at any moment, also right after a quorum check', () => {
-  // If this breaks, whoever looks in step with the check sees nobody, each time.
+  // If this breaks, a caller that polls right after each quorum check always sees no live peer.
   const peer = replicating(5)
   peer.recentActive = true
   assert.equal(peer.isLive, false, 'not to be missed, but nothing was heard of it yet')

@@ -1,4 +1,5 @@
-// If this breaks: a replica that others still wait for stops its clock.
+// Tests when an idle Raft group may sleep, which stops its ticks. A failure means that a replica
+// sleeps while others still wait for it.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -9,7 +10,10 @@ import { acknowledgement, append, entry, finish, start, vote } from './testing/t
 
 const electionTicks = 10
 
-/** Leads 1, 2 and 3 in term 1; node 2 has its entry, node 3 has if `everybody`. */
+/**
+ * Builds a leader of three in term 1. Node 2 has its entry, and node 3 has it if `everybody` is
+ * set.
+ */
 function leader(everybody: boolean): RaftNode {
   const node = start({ config: { preVote: false } })
   node.step({ type: 'Campaign' })
@@ -100,7 +104,7 @@ test('a follower is quiet when all it has is committed and applied, under a lead
 })
 
 test('a sleep is what the heartbeats instead of it would have been', () => {
-  // Two followers alike: one hears a heartbeat and then n ticks, one sleeps and is told of n ticks.
+  // Compare a follower that gets n ticks after a heartbeat with one that sleeps for n ticks.
   const ticks = fc.nat(electionTicks)
   fc.assert(
     fc.property(fc.nat(1_000), ticks, ticks, ticks, (seed, before, slept, after) => {
@@ -123,7 +127,7 @@ test('a sleep is what the heartbeats instead of it would have been', () => {
 
 test('a leader that wakes sends heartbeats at once, and checks its quorum as it would have', () => {
   const node = leader(true)
-  // Not because heartbeats are due anyway.
+  // Use a tick at which no regular heartbeat is due.
   node.step({ type: 'Tick', slept: 3, isBeat: false })
   const [output] = finish(node)
   assert.deepEqual(
@@ -133,7 +137,8 @@ test('a leader that wakes sends heartbeats at once, and checks its quorum as it 
       ['Heartbeat', 3],
     ],
   )
-  // Silence woke it: what it knew of its members is as old as a timeout, and counts once more.
+  // The leader wakes after a timeout of silence. Its old knowledge of its followers counts for one
+  // more quorum check.
   node.step({ type: 'Tick', slept: electionTicks })
   assert.equal(node.role, 'leader')
   for (let i = 1; i < electionTicks; i += 1) node.step({ type: 'Tick' })

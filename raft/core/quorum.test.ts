@@ -5,8 +5,7 @@ import { test } from 'node:test'
 import { nodeId, type NodeId } from '#base/brand'
 import { quorumIndex, voteResult } from './quorum.ts'
 
-// If these break, something is committed or elected by fewer than it needs. All small cases, not
-// samples.
+// The tests enumerate all small cases instead of sampling them.
 
 const universe = [1, 2, 3, 4, 5].map(nodeId)
 const valueMax = 3
@@ -25,7 +24,7 @@ function* assignments<T>(count: number, choices: readonly T[]): Generator<readon
     for (const rest of assignments(count - 1, choices)) for (const c of choices) yield [...rest, c]
 }
 
-/** By counting, for every value from the top: the definition of a majority, nothing clever. */
+/** Finds the highest value that a majority has reached, by plain counting. */
 function naiveIndex(voters: readonly NodeId[], values: ReadonlyMap<NodeId, number>): number {
   if (voters.length === 0) return Number.POSITIVE_INFINITY
   for (let value = valueMax; value > 0; value--) {
@@ -42,7 +41,7 @@ function naiveVote(
   const yes = voters.filter((voter) => answers.get(voter) === true).length
   const no = voters.filter((voter) => answers.get(voter) === false).length
   if (voters.length === 0 || yes > voters.length - yes) return 'won'
-  // Lost when even all that are missing could not make it a majority.
+  // The vote is lost if the outstanding votes could no longer make a majority.
   return voters.length - no > no ? 'pending' : 'lost'
 }
 

@@ -1,4 +1,5 @@
-// If this breaks, the core and its host disagree on what is durable or applied.
+// Tests the Raft core's contract with its host. A failure means that they disagree about what is
+// durable or applied.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -85,7 +86,8 @@ test('PITFALL-18: an append that conflicts with what is committed changes nothin
 })
 
 test('a follower commits no further than its log is known to match', () => {
-  // If this breaks, entries of a deposed leader are committed because others at their place were.
+  // If this breaks, a deposed leader's entries are committed because other entries at the same
+  // indexes were.
   const node = start({ terms: [1, 1, 1] })
   node.step(append(2, [1, 1], { commit: 3 }))
   assert.equal(node.committed, 1)
@@ -110,7 +112,8 @@ test('a replica whose snapshot is not on disk yet does not campaign', () => {
 })
 
 test('a snapshot voids what the writes under way would have claimed', () => {
-  // If this breaks, entries behind a snapshot count as durable: a longer, wrong log once was.
+  // If this breaks, entries after a snapshot count as durable because a longer, conflicting log was
+  // durable before.
   const node = start({})
   const wrong = [1, 2, 3, 4, 5, 6, 7].map((index) => entry(index, 1))
   node.step(append(1, [0, 0], { entries: wrong }))
@@ -198,7 +201,7 @@ test('election waits are drawn from [n, 2n) and differ between replicas with one
 })
 
 test('READINDEX-1: read ids do not repeat after a restart with another seed', () => {
-  // If this breaks, a late answer to a read of the former life answers a new read with an old
+  // If this breaks, a late reply to a read from before a restart answers a new read with an old
   // index.
   const idsOf = (seed: number): readonly number[] => {
     const node = start({ seed, voters: [1] })

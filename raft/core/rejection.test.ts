@@ -10,7 +10,7 @@ import { finish, sent, start, vote } from './testing/test-node.ts'
 
 const termsMax = 6
 const lengthMax = 40
-/** Above every term that is drawn. */
+/** This is higher than any term in the random logs. */
 const termMax = 100
 
 /** Terms that never decrease. */
@@ -24,7 +24,10 @@ function drawLog(prng: Prng): readonly number[] {
   return log
 }
 
-/** Two logs share a beginning; after it no leader wrote to both, so their terms are apart. */
+/**
+ * Draws two logs with a common prefix. After it they share no term, because no leader wrote to
+ * both.
+ */
 function drawPair(prng: Prng): readonly [readonly number[], readonly number[]] {
   const common = drawLog(prng).slice(0, prng.range(0, lengthMax))
   const base = common.at(-1) ?? 0
@@ -38,7 +41,7 @@ function logOf(node: RaftNode): readonly number[] {
   return Array.from({ length: node.lastIndex }, (_, i) => Number(node.termAt(logIndex(i + 1))))
 }
 
-/** Messages between the two until both are silent. Returns how often the follower refused. */
+/** Exchanges messages until none is left. Returns how often the follower rejected an append. */
 function replicate(leader: RaftNode, follower: RaftNode): number {
   let refusals = 0
   for (let round = 0; round < 4 * lengthMax; round++) {
@@ -55,7 +58,8 @@ function replicate(leader: RaftNode, follower: RaftNode): number {
 }
 
 test('two logs meet after at most one refusal per term in dispute, and are equal then', () => {
-  // If this breaks, a follower that is far off is found entry by entry, or not at all.
+  // If this breaks, the leader searches for the point of divergence entry by entry, or never finds
+  // it.
   let most = 0
   for (let seed = 1; seed <= 3000; seed++) {
     const [leaderLog, followerLog] = drawPair(createPrng(seed))

@@ -1,4 +1,4 @@
-// If this breaks, the core behaves otherwise than a scenario in testdata/ says.
+// Runs the scenarios in testdata/ against the Raft core and compares the output.
 
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import { playArithmetic } from './testing/scenario-arithmetic.ts'
 import { playScenario } from './testing/scenario-player.ts'
 
-// If this breaks, a replica says or does something else than it did in a situation that is known to
-// matter. The diff shows what. `REWRITE=1` accepts it: only if you understand what caused it.
+// A failure prints a diff of the replicas' behaviour. `REWRITE=1` accepts the new output; use it
+// only if you understand the cause.
 
 const folder = join(import.meta.dirname, 'testdata')
 const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()
@@ -25,7 +25,7 @@ for (const name of names) {
 }
 
 test('every scenario begins with what it is about', () => {
-  // If this breaks, a reader finds steps without a story.
+  // A reader needs the opening comment to understand the steps.
   const silent = names.filter((name) => {
     return name.endsWith('.txt') && !readFileSync(join(folder, name), 'utf8').startsWith('# ')
   })

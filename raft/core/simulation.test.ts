@@ -1,11 +1,10 @@
-// If this breaks, Raft loses a safety property under faults, or does not recover.
+// Simulates Raft groups under random faults, and checks safety and recovery.
 
 import { test } from 'node:test'
 import { runSimulation, type SimulationResult } from './testing/simulated-cluster.ts'
 
-// If this breaks, some order of accidents makes replicas disagree, lose what was acknowledged,
-// answer a read from the past, or never recover. The seed in the failure plays it again: SEED=n
-// node --test …
+// A failure means that replicas diverge, lose an acknowledged write, serve a stale read, or never
+// recover. To replay it, run this file with SEED=n.
 
 const seedsDefault = 200
 const only = process.env['SEED']

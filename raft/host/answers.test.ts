@@ -1,7 +1,6 @@
-// If this breaks: a client is told "it will never happen" about a write that happens, waits for
-// ever, or is answered twice (HOST-3).
-// Leaders change, nodes are cut off, logs are compacted and snapshots installed, hosts stop; then
-// every answer is compared with what the state machines hold.
+// Checks that every proposal gets exactly one answer, and that the answer is true (HOST-3). The
+// test changes leaders, partitions nodes, compacts logs, installs snapshots and stops hosts. It
+// then compares each answer with the state machines.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -69,7 +68,7 @@ function disturb({ trio, prng }: Run): void {
       return
     default: {
       const meta = node.handle.appliedMeta()
-      // As if memory were short: what is applied is forgotten, so that snapshots are needed.
+      // Compact all applied entries, so that lagging followers need snapshots.
       if (meta !== undefined && meta.index > 0 && node.core.firstIndex <= meta.index) {
         node.core.compact(meta.index)
         node.disk.releaseUpTo(meta)
@@ -82,7 +81,7 @@ async function settle({ trio }: Run): Promise<void> {
   trio.network.cutOff.clear()
   for (const { disk } of trio.nodes) disk.release()
   for (;;) {
-    // Short: an entry that a new leader replaced is answered at its deadline.
+    // The deadline is short, because a proposal that a new leader replaced is answered only then.
     const outcome = await propose(await trio.leading(), 'last', systemClock.monotonicMs() + 50)
     if (outcome.type === 'applied') break
     await nextTurn()
@@ -90,7 +89,7 @@ async function settle({ trio }: Run): Promise<void> {
   await until(() => trio.nodes.every(({ machine }) => machine.texts.includes('last')))
 }
 
-/** What the machine that is furthest holds; the others hold the beginning of it. */
+/** Returns the longest applied history. The other replicas must hold prefixes of it. */
 function historyOf({ trio }: Run): readonly string[] {
   const lists = trio.nodes.map(({ machine }) => machine.texts).sort((a, b) => b.length - a.length)
   const longest = lists[0] ?? []

@@ -1,4 +1,5 @@
-// If this breaks: callers wait a tick for their answer, or a follower never catches up.
+// Tests when committed entries are applied. A failure means that callers wait an extra tick for
+// their answer, or that a follower never catches up.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks, followers take the time that a peak needs, or they fall behind without a bound,
-// or somebody reads the old state of a follower that has postponed entries.
+// Tests followers that postpone applying entries during a peak of late tasks. A failure means that
+// they compete with those tasks, fall behind without bound, or serve outdated state.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks: a leader whose process ended is missed for as long as one that fell silent, and
-// on a busy machine, whose ticks come late, for half a minute.
+// Checks that a refused connection to the leader triggers an election immediately. Otherwise, a
+// crashed leader is replaced only after the election timeout, which can take half a minute on a
+// busy machine.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -29,7 +30,8 @@ test('a leader whose process ended is succeeded before any timer ends', async (t
     await propose(trio.leader(), 'before')
     const dead = isAsleep ? await trio.asleep() : trio.leader()
     trio.network.cutOff.add(dead.id)
-    // The first to hear of it asks the other, which still waits for the leader and says nothing.
+    // The first follower to notice requests a vote, but the other still trusts the leader and
+    // ignores it.
     await refusesAll(trio, dead)
     await refusesAll(trio, dead)
     const successor = trio.leader()

@@ -1,4 +1,5 @@
-// If this breaks: a state store that hangs fills the memory of its node, or its group stands still.
+// Tests the limit on the log's size. A failure means that a hanging state store exhausts the node's
+// memory, or that its Raft group stays blocked.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -35,7 +36,8 @@ test('a state that does not become durable fills no memory', { timeout: 60_000 }
     const { promise, resolve } = Promise.withResolvers<ProposalOutcome>()
     leader.handle.propose(payload, Number.MAX_VALUE, resolve)
     taken.push(promise)
-    // On disk, not only stepped: a late tick steps what waits, the round behind it takes it on.
+    // Wait until the entry is on disk. A late tick can step a message that only the following round
+    // writes.
     await until(() => trio.nodes.every(({ disk }) => disk.lastIndex === before + 1))
   }
   const refused = await propose(leader, 'one more')
@@ -89,7 +91,7 @@ test('a full log that a snapshot replaces is empty again', { timeout: 60_000 }, 
   }
   for (let bytes = 0; bytes < logBytesMax; bytes += payload.length) await proposeOne()
   await until(() => follower.disk.lastIndex === lastOf(leader))
-  // It is full, hears nothing more, and the others forget what it misses.
+  // Cut off the follower whose log is full, while the others compact the entries that it misses.
   trio.network.cutOff.add(follower.id)
   for (let i = 0; i < 4; i += 1) await proposeOne()
   await until(() => {

@@ -1,4 +1,5 @@
-// If this breaks: a promise is made that a power failure can break, or somebody waits for ever.
+// Tests the Raft host with three nodes. A failure means that a node acknowledges something that a
+// power failure could undo, or that a caller waits forever.
 
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
@@ -28,7 +29,7 @@ async function applied(trio: Trio, text: string): Promise<TrioNode> {
     const leader = await trio.leading()
     const outcome = await propose(leader, text)
     if (outcome.type === 'applied') return leader
-    // An election in between: on a busy machine it happens by itself.
+    // Retry, because a busy machine can cause an election at any time.
     await nextTurn()
   }
 }
@@ -229,7 +230,7 @@ test('a deadline that passes leaves the outcome unknown, not wrong', limits, asy
   assert.equal((await read(leader, systemClock.monotonicMs() + 1)).type, 'refused')
   trio.network.cutOff.delete(leader.id)
   for (const { disk } of trio.nodes) disk.release()
-  // It was maybe done: here it was.
+  // The outcome was reported as unknown, and here the entry does commit.
   await applyEverywhere(trio, 2)
   trio.check()
 })
@@ -301,7 +302,8 @@ test('a lagging follower gets a snapshot, and continues from it', limits, async 
   trio.network.cutOff.add(lagging.id)
   const big = 'x'.repeat(600_000)
   for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${big}`)
-  // Long silent, so not worth memory; then the flush lets the log go.
+  // The leader keeps no entries for a follower that has long been silent, so the flush compacts the
+  // log.
   const now = await trio.leading()
   await until(() => {
     const meta = now.handle.appliedMeta()
@@ -330,7 +332,7 @@ test(
     const leader = await applied(trio, 'first')
     await applyEverywhere(trio, 1)
     const early = defined(leader.handle.appliedMeta(), 'nothing is installed')
-    // More than is kept for anybody who lags.
+    // Write more than the leader retains for a lagging follower.
     const big = 'x'.repeat(retainedBytesMax / 16)
     for (let i = 0; i < 20; i += 1) await applied(trio, `${i} ${big}`)
     await until(() => leader.core.applied === leader.core.lastIndex)
@@ -364,7 +366,7 @@ test(
     trio.network.holdsChunks = true
     trio.network.cutOff.delete(lagging.id)
     await until(() => trio.network.chunksLeft > 0)
-    // More than is kept for others that lag.
+    // Write more than the leader retains for a lagging follower.
     const big = 'x'.repeat(retainedBytesMax / 16)
     for (let i = 0; i < 20; i += 1) {
       await applied(trio, `big ${i} ${big}`)
@@ -395,7 +397,7 @@ test(
       return now.core.firstIndex > 5
     })
     trio.network.cutOff.delete(old.id)
-    // Without a deadline, and without anything that is proposed after the snapshot.
+    // The snapshot alone must answer these proposals, without a deadline or a later entry.
     for (const outcome of await Promise.all(outcomes)) assert.equal(outcome.type, 'unknown')
     assert.ok(old.machine.installs >= 1)
     assert.deepEqual(old.machine.texts, now.machine.texts)
@@ -424,7 +426,7 @@ test('an interrupted snapshot resumes instead of restarting (HOST-9)', limits, a
     trio.check()
     return lagging.machine.texts.length >= 9
   })
-  // Of each of the nine texts one chunk, and the one that the break swallowed.
+  // There is one chunk for each of the nine texts, plus the one that was lost in the break.
   assert.equal(trio.network.chunksLeft - before, 10)
   assert.equal(now.host.stats().snapshotsResumed, 1)
   await applied(trio, 'after')
@@ -453,7 +455,7 @@ test(
     assert.deepEqual(answer, { staged: false, chunks: 0 })
     assert.equal(handler?.onSnapshotAsked(route, head), 0)
     assert.equal(follower.machine.stagedChunks('old'), 0, 'it was not even looked at')
-    // What has come of a newer leader's stream, which broke off, is still there.
+    // The chunks from a newer leader's interrupted stream are still stored.
     async function* broken(): AsyncGenerator<Uint8Array> {
       yield* chunks()
       throw new Error('the connection broke')

@@ -1,5 +1,5 @@
-// If this broke: what was said to a member that is gone would be answered by the one that took its
-// place on the same node, and the new one would keep the promises of the old one, or break them.
+// Checks that a replica ignores messages for the previous Raft member on its node. Otherwise it
+// would answer for votes and entries that it never had.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -15,7 +15,7 @@ const one = 1 as NodeId
 const former = 3 as NodeId
 const present = memberId(former, 1)
 
-/** One node whose group runs under the given member; what leaves is kept. */
+/** Starts one node as the given member, and records its outgoing messages. */
 function startMember(t: TestContext, self: NodeId, membership: Membership) {
   const disk = new HeldLog()
   const machine = new ListMachine()

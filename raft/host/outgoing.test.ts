@@ -1,5 +1,6 @@
-// If this breaks: a heartbeat gets lost, doubled or altered on its way into the beat, and with it
-// the term, the commit index or the read that it vouches for.
+// Tests combining the heartbeats of many Raft groups into one message, called a beat. A failure
+// means that a heartbeat is lost, duplicated or altered, along with its term, commit index or read
+// confirmation.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,7 +10,7 @@ import type { PeerMessage } from '#raft/core'
 import { Outgoing } from './outgoing.ts'
 import { beatMessagesMax, type RaftGroupMessage, type NodeBeat, type Transport } from './ports.ts'
 
-/** A port that keeps what leaves, flush by flush. */
+/** A port that records the messages of each flush. */
 class Port {
   readonly flushes: { to: NodeId; messages: RaftGroupMessage[]; isBeat: boolean }[][] = []
   private queued: { to: NodeId; messages: RaftGroupMessage[]; isBeat: boolean }[] = []

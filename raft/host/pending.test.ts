@@ -1,4 +1,5 @@
-// If this breaks: a client waits for ever, is answered twice, or is told the wrong fate (HOST-3).
+// Tests the tables of pending proposals and reads. A failure means that a client gets no answer,
+// two answers, or a wrong one (HOST-3).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -48,7 +49,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { maxLength: 60 },
 )
 
-/** What a log does to its waiters, kept apart: one row per proposal. */
+/** The model's record of one proposal. */
 interface Row {
   readonly index: number
   readonly term: number
@@ -59,7 +60,7 @@ interface Row {
 class Model {
   readonly pending = new PendingProposals()
   readonly rows: Row[] = []
-  /** Without an answer when the step began. */
+  /** The proposals that were unanswered when the step began. */
   openBefore: Row[] = []
   lastIndex = 0
   applied = 0
@@ -128,7 +129,7 @@ class Model {
     return row.outcomes.length === 0
   }
 
-  /** Those of these rows that waited have their answer now: one of the types. */
+  /** Asserts that each selected proposal that was pending now has one answer of the given types. */
   private judge(isMeant: (row: Row) => boolean, types: readonly string[]): void {
     for (const row of this.openBefore.filter(isMeant)) {
       assert.equal(row.outcomes.length, 1, `index ${row.index} of term ${row.term} is answered`)

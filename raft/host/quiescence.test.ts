@@ -1,5 +1,5 @@
-// If this breaks: a group sleeps through the death of its leader, or what sleeps answers for what
-// it does not know.
+// Tests idle Raft groups, which sleep instead of ticking. A failure means that a sleeping Raft
+// group misses its leader's death, or serves a stale answer.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -73,7 +73,7 @@ test('whatever is asked of a sleeping replica, it is awake when it looks at it (
   }
   for (const [name, wish] of Object.entries(wishes)) {
     wish()
-    // At once: with its clock standing nothing that waits here would ever be late.
+    // It must wake immediately, because nothing can time out while its ticks are stopped.
     assert.ok(!trio.isAsleep(leader), name)
     await trio.asleep()
   }
@@ -107,10 +107,11 @@ test('when the leader’s node falls silent another one leads (HOST-6)', async (
     const ticks = await trio.ticksUntil('a new leader', () =>
       others.some(({ core }) => core.role === 'leader'),
     )
-    // The first of two timers, each drawn from one to two timeouts; a split vote costs another.
+    // The earlier of two timers fires after one to two election timeouts. A split vote doubles
+    // that.
     assert.ok(ticks <= 4 * electionTicks, `seed ${seed}: ${ticks} ticks`)
     assert.equal((await propose(trio.leader(), 'after')).type, 'applied')
-    // The old one is told by its members' silence, and does not lead on for ever (thesis 6.2).
+    // The old leader steps down because its followers are silent (Raft thesis, section 6.2).
     await trio.ticksUntil('it steps down', () => dead.core.role !== 'leader', 3 * electionTicks)
     trio.network.cutOff.delete(dead.id)
     await trio.asleep()

@@ -1,4 +1,4 @@
-// If this breaks: a deposed leader answers a read from the past.
+// Tests linearizable reads. A failure means that a deposed leader serves stale data.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a node whose own event loop stood still takes that for the death of its leader.
+// Tests late ticks. A failure means that a node mistakes a stall of its own event loop for its
+// leader's death.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -9,7 +10,7 @@ import { group1, HeldLog, MemoryNetwork, nodeIds } from './testing/memory-ports.
 import { startNode, type TrioNode } from './testing/trio.ts'
 import { createTicker } from './ticker.ts'
 
-/** An event loop by hand: timers, then sockets, then what asked for a later turn. */
+/** A manual event loop. Each turn runs timers, then socket events, then deferred callbacks. */
 class HandLoop implements Clock {
   #nowMs = 0
   #timers: { readonly atMs: number; readonly act: () => void }[] = []
@@ -103,7 +104,7 @@ describe('a follower', () => {
     readContext: 0,
   } as const satisfies PeerMessage
 
-  /** Node 2 of three; nobody else is there but for what arrives by hand. */
+  /** Starts node 2 of three. The test injects the other nodes' messages. */
   function start(seed: number): {
     readonly loop: HandLoop
     readonly node: TrioNode
@@ -112,7 +113,7 @@ describe('a follower', () => {
   } {
     const loop = new HandLoop()
     const network = new MemoryNetwork()
-    // Its leader's term is known: nothing has to be written before it asks.
+    // Start in the leader's term, so that no disk write delays a vote request.
     const disk = new HeldLog()
     disk.hardState = { ...disk.hardState, term: heartbeat.term }
     const self = nodeIds[1] as never
@@ -124,7 +125,7 @@ describe('a follower', () => {
     return { loop, node, network, arrive }
   }
 
-  /** Ticks that it lets pass in silence before it asks for votes. */
+  /** Returns how many silent ticks pass before the node requests votes. */
   function timeoutOf(seed: number): number {
     const { loop, network, arrive } = start(seed)
     arrive()
@@ -149,7 +150,7 @@ describe('a follower', () => {
       loop.turn(60_000)
       loop.turn(0)
       assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: it heard its leader`)
-      // Whoever is silent afterwards is given the whole time again, not what the stall left of it.
+      // After the stall, the leader gets a full election timeout again.
       for (let ticks = 2; ticks < timeoutTicks; ticks += 1) loop.turn(1)
       assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: the stall was one tick`)
       await settled()

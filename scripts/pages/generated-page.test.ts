@@ -1,4 +1,4 @@
-// If this breaks: the reference says something other than the code does.
+// Checks that the generated reference pages match the code.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

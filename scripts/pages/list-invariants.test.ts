@@ -1,4 +1,5 @@
-// If this breaks, an invariant's number means two things or nothing.
+// Tests the list of invariants. A failure means that an invariant's name is defined twice, or is
+// cited without being defined.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// If this breaks: users read limits that are not the ones in force.
+// Checks that the reference page shows the limits that the code enforces.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

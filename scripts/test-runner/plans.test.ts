@@ -1,4 +1,5 @@
-// If this breaks, `npm test` or CI outgrows its time, or some test is in no run any more.
+// Tests how test files are selected for a run. A failure means that `npm test` or CI exceeds its
+// time budget, or that some test is never run.
 
 import assert from 'node:assert/strict'
 import { globSync } from 'node:fs'

@@ -1,4 +1,5 @@
-// If this breaks, a test that judges delays has company, or CI overruns or drops what it must run.
+// Tests running test jobs in parallel. A failure means that a timing-sensitive test does not run
+// alone, or that CI overruns or drops a required job.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks, a rule of .oxlintrc.json has gone blind, or holds in the wrong folders. One run
-// of oxlint sees all snippets, each in a file of its own.
+// Checks that each rule of .oxlintrc.json catches violations, and applies to the right folders.
+// Each snippet is a separate file, and one run of oxlint checks them all.
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

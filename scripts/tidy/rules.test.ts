@@ -1,6 +1,5 @@
-// If this breaks, a rule of tidy.test.ts has gone blind: it would pass whatever the code
-// says. Each rule is shown a bad snippet, which it must name, and a good one next to it, on which
-// it must be silent.
+// Checks that the rules of tidy.test.ts can fail. Each rule must report a bad snippet and accept a
+// similar good one.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

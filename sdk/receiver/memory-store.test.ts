@@ -1,4 +1,5 @@
-// If this breaks, a receiver forgets what it has handled, and handles it twice.
+// Tests the in-memory dedupe store. A failure means that a receiver forgets a task and handles it
+// twice.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -25,7 +26,7 @@ test('a full store refuses what is new, and still knows the rest', async () => {
   assert.deepEqual(await once('a'), { type: 'REPEATED', answer: 'a' })
 })
 
-// If it broke, work would be repeated because the place where it is remembered was away a while.
+// Otherwise, a short outage of the store would cause finished work to be repeated.
 test('done work whose mark can not be written is done, and marked when it can be', async () => {
   let failures = 2
   let remembered: string | undefined

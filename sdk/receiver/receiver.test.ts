@@ -1,5 +1,5 @@
-// If a test in here breaks, a receiver does what nobody signed, does things twice, or tells schedd
-// the wrong thing of them.
+// Tests the SDK's webhook receiver. A failure means that it accepts unsigned requests, handles a
+// task twice, or reports the wrong outcome.
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
@@ -22,7 +22,7 @@ interface Sent {
   readonly headers?: Record<string, string>
 }
 
-/** As schedd sends it. */
+/** Builds a signed request as schedd would send it. */
 function signed({ id = 'task-1', attempt = 1, token = 10, body = '{"a":1}', headers }: Sent) {
   const seconds = `${Math.floor(wallMs() / 1_000)}`
   const signature = createHmac('sha256', key).update(`${id}.${seconds}.${body}`).digest('base64')

@@ -1,4 +1,5 @@
-// If a test in here breaks, receivers take requests that nobody signed, or refuse those of schedd.
+// Tests the verification of webhook signatures. A failure means that receivers accept forged
+// requests or reject genuine ones.
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
@@ -31,7 +32,7 @@ test('the published vectors are right, symmetric and asymmetric', () => {
   const symmetric = createVerifier({ secrets: [secret], now })
   assert.deepEqual(symmetric(headers(signature), body), { id, sentAt: new Date(now()) })
   assert.equal(symmetric(new Headers(headers(signature)), Buffer.from(body)).id, id)
-  // Every byte there is: what is signed are bytes, not text.
+  // Use all byte values, because the signature covers bytes and not text.
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i)
   const ofBytes = 'v1,sEcZ042G8Crqgxbybb3y0eDxQR3TcfYsk11I1XULhSI='
   assert.equal(symmetric(headers(ofBytes), bytes).id, id)

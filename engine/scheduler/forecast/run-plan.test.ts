@@ -10,7 +10,7 @@ import { paceLimits, Pacer } from './pacer.ts'
 import { RunPlan } from './run-plan.ts'
 import type { ScheduleGroup } from './schedule-groups.ts'
 
-/** Whatever is timed by it has taken a whole slice. */
+/** A clock on which every measured step appears to take a whole time slice. */
 class SlowClock extends StandingClock {
   override monotonicMs(): number {
     this.monotonic += paceLimits.sliceMax / 1_000 + 1

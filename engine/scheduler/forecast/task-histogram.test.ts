@@ -30,7 +30,9 @@ const change = fc.record({
   next: fc.constantFrom('nothing', 'flush', 'scan', 'settle'),
 })
 
-/** From records, from the index of queues, and from a sample that is whole or half. */
+/**
+ * These limits force counting from records, from the queue index, and from a full or half sample.
+ */
 const limitsToTry: readonly CountLimits[] = [
   countLimits,
   { recordsMax: 0, listedMax: 100, sampleEvery: 2 },
@@ -156,7 +158,7 @@ test('tasks are read once: a further forecast reads none, and still sees a new o
   const place: Placed = (at) => ({ queue: 'default', afterMs: pageMs + at * 1_000 })
   const { shard, create, count, read } = await filledShard(t, 6_000, place)
   assert.equal(await count(), 6_000)
-  // With one queue, not even the first reads a record.
+  // With a single queue, even the first forecast reads no record.
   assert.deepEqual(read, { records: 0, rows: 6_000 })
   await apply(shard, [create(6_000)])
   assert.equal(await count(), 6_001)
@@ -190,7 +192,8 @@ test('FORECAST-4: large queues are sampled, a small one is exact, and next week 
   const { shard, create, forecast, read } = await filledShard(t, spread + burst + later, place)
   const { taskSlots, sampledQueues } = await forecast()
   assert.deepEqual(sampledQueues?.toSorted(), ['default/default', 'default/mail'])
-  // The burst lies in pages of 32. The rest is the look ahead, and the index of the small queue.
+  // The burst is stored in pages of 32. The other reads are the look-ahead and the small queue's
+  // index.
   assert.ok(read.rows < spread + burst / 16 + countLimits.recordsMax, `${read.rows} rows`)
   assert.ok(read.records < (spread + burst) / 50, `${read.records} records`)
 
@@ -202,7 +205,7 @@ test('FORECAST-4: large queues are sampled, a small one is exact, and next week 
   assert.equal(sumOf(of('/mail'), isBurst), burst)
   const mailCount = sumOf(of('/mail'), (slot) => !isBurst(slot))
   assert.ok(Math.abs(mailCount / (spread / 2) - 1) < 0.16, `${mailCount} in mail`)
-  // No lumps of a sample's weight, which would look late behind a rate limit.
+  // Sampling must not create spikes, which would look like delays behind a rate limit.
   assert.ok(of('/default').every(({ counts }) => Math.max(...counts) <= 10))
 
   // A task that is created after the scan is counted by its queue.

@@ -1,4 +1,5 @@
-// If this breaks, the forecast takes an idle, limited or failing queue for the cluster's capacity.
+// Tests how throughput is measured. A failure means that the forecast mistakes the rate of an idle,
+// limited or failing queue for the cluster's capacity.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -16,7 +17,7 @@ interface Starts {
   readonly count: number
   readonly rate: number
   readonly dueMs?: number
-  /** Each attempt ends so, after a millisecond. */
+  /** The outcome with which each attempt ends after one millisecond. */
   readonly outcome?: AttemptOutcome
 }
 
@@ -77,7 +78,7 @@ test('the probes of an open circuit measure nothing, and do not slow what follow
 
 test('a standstill within a backlog is left out, but a slow and steady pace is measured', () => {
   const meter = new ThroughputMeter(free)
-  // As after a pause, a restart of the cluster, or a worker that was away.
+  // Such gaps occur after a pause, a cluster restart, or a worker's absence.
   for (const fromMs of [10_000, 30_000, 50_000]) {
     start(meter, { queue: 'q', fromMs, count: 500, rate: 100, dueMs: 0 })
   }

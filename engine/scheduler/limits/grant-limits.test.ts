@@ -1,4 +1,5 @@
-// If a test in here breaks, a queue's limit is passed, or its tasks wait for ever.
+// Tests rate and concurrency limits across shards. A failure means that a queue exceeds its limit,
+// or that its tasks wait forever.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -158,7 +159,10 @@ for (const ratePerSecond of [free, 100]) {
   })
 }
 
-/** Tokens in hand are good for a while: a span may be longer than it looks by so much. */
+/**
+ * Asserts the rate over many time spans, allowing for tokens that a shard received earlier and may
+ * still use.
+ */
 function assertRate(startedMs: readonly number[], rate: number, burst: number): void {
   for (let first = 0; first < startedMs.length; first += 7) {
     for (let last = first; last < startedMs.length; last += 5) {

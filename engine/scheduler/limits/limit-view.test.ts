@@ -1,4 +1,5 @@
-// If this breaks: a limit that was set is not kept, or one of another queue is.
+// Tests which limits apply to a task. A failure means that a limit is ignored, or is applied to the
+// wrong queue.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,4 @@
-// If a test in here breaks: while leaders move, a queue, a key or a host gets less than its limit
-// allows, or more.
+// Checks that a queue, key or host reaches its limit without exceeding it while shard leaders move.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -14,7 +13,7 @@ const ratePerSecond = 100
 const burst = 10
 const concurrentMax = 50
 const runMs = 60_000
-/** After the slow start of a queue. */
+/** Measuring begins after the queue's slow start. */
 const measuredFromMs = 20_000
 
 type Limit =
@@ -24,7 +23,10 @@ type Limit =
 const rate: Limit = { maxDispatchesPerSecond: ratePerSecond, maxBurstSize: burst }
 const concurrency: Limit = { maxConcurrentDispatches: concurrentMax }
 
-/** The limit as an operator sets it; the rest of a queue, its slow start too, is by default. */
+/**
+ * Encodes the limit as an operator would set it. All other settings, including the slow start, are
+ * the defaults.
+ */
 const records = {
   queue: (rateLimit: Limit) => apiCodec('Queue').encode({ rateLimit }),
   key: (limit: Limit) => apiCodec('Key').encode({ limit }),
@@ -67,7 +69,10 @@ function extremes(startedMs: readonly number[]): readonly [least: number, most: 
   return [Math.min(...spans), Math.max(...spans)]
 }
 
-/** Each of the sixteen shards is handed over every sixteen seconds: somewhere one each second. */
+/**
+ * Each of the sixteen shards changes its leader every sixteen seconds, which makes one change per
+ * second.
+ */
 const moving = { movesEveryMs: 16_000, unledMs: 60 }
 const still = { movesEveryMs: 0, unledMs: 0 }
 
@@ -131,7 +136,7 @@ test('a low rate holds for what comes now and then, however many scopes there ar
       const { tokens } = limiter.give(1, asked, limit, atMs)
       if (place === 'default/q') given += tokens
     }
-    // So that the others are many again each time.
+    // Rename the other scopes, so that each round adds many new ones.
     others.splice(0, others.length, ...others.map((place) => `${place}'`))
   }
   const most = 1 + minutes * 60 * limit.ratePerSecond

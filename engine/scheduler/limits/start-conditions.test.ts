@@ -1,5 +1,5 @@
-// If this breaks: a task waits in a wait list that is never released, or a start that does not
-// happen uses up what others could have started with.
+// Tests the conditions that a task must meet to start. A failure means that it waits in a list that
+// is never released, or consumes capacity without starting.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks: a long outage is caught up with by other bounds than it was met with, takes for
-// ever, or one hostile schedule stops the others.
+// Tests the steps in which the leader advances a schedule. A failure means that catching up after
+// an outage changes its bounds midway or never ends, or that one expensive schedule blocks the
+// others.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -70,7 +71,7 @@ function scheduleOf(spec: object, more: Partial<ScheduleLife> = {}): ScheduleRec
   return schedule
 }
 
-/** As the machine takes a step, for what the next one needs. */
+/** Applies a step to the fields that the next step reads, as the state machine would. */
 function taken(schedule: ScheduleRecord, step: ScheduleStep): ScheduleRecord {
   const { settledMs, backlog, nextNominalMs } = step
   return { ...schedule, nextNominalMs, life: { ...lifeOf(schedule), settledMs, backlog } }
@@ -131,7 +132,8 @@ test('a million missed occurrences are collapsed or caught up with in seconds (S
 })
 
 test('the bounds of a backlog stay while the clock goes on (SCHEDULE-6)', () => {
-  // One step in ten seconds: what came meanwhile is late, and not of this backlog.
+  // Steps are ten seconds apart. Occurrences that fall due in between are late, but not part of
+  // this backlog.
   const catchup = { ...policy, catchup: 'ALL', catchupRunsMax: 30 } as const
   const schedule = scheduleOf({ cron: ['* * * * *'] }, { policy: catchup })
   const outageMs = startMs + 3 * 3_600_000
@@ -254,7 +256,7 @@ test('a monthly run that an outage of two days took is made up for, or as a wind
   const { catchupWindowMsDefault } = apiLimits
   assert.deepEqual(runs(catchupWindowMsDefault, 2 * dayMs), [first])
   assert.deepEqual(runs(catchupWindowMsDefault, 27 * dayMs), [first])
-  // Only the newest one: those before it had their time.
+  // Only the newest occurrence runs, because it supersedes the earlier ones.
   assert.deepEqual(runs(catchupWindowMsDefault, 31 * dayMs), [Date.UTC(2026, 2, 1)])
   assert.deepEqual(runs(dayMs / 2, 2 * dayMs), [])
   assert.deepEqual(runs(3 * dayMs, 2 * dayMs), [first])
@@ -271,12 +273,12 @@ test('of many in one minute the newest stands for all, also for those that are o
 })
 
 test('a time that was written down by other zone rules does not run, and none runs twice', () => {
-  // Nine o'clock in Berlin, as it would be if its clock had another offset than it has.
+  // Simulate 09:00 in Berlin as computed by time zone rules with a different offset.
   const daily = { cron: ['0 9 * * *'], timeZone: 'Europe/Berlin' }
   const hourMs = 3_600_000
   const eight = Date.UTC(2026, 0, 10, 8)
   for (const shiftMs of [-2 * hourMs, -hourMs, hourMs, 2 * hourMs]) {
-    // Yesterday's ran by the old rules, too.
+    // Yesterday's run also followed the old rules.
     const schedule = scheduleOf(daily, { settledMs: eight - dayMs + shiftMs })
     const storedMs = eight + shiftMs
     const stored = { ...schedule, nextNominalMs: storedMs }
@@ -291,7 +293,7 @@ test('SCHEDULE-11: what a calendar left out is settled in bounded steps before t
   const closed = new ScheduleCache({ ...plainSources, calendars })
   const spec = { cron: ['* * * * *'], calendars: [{ calendarId: 'free' }] }
   const settledMs = Date.UTC(2026, 0, 1, 23, 59)
-  // The fourth was left out, too, when this was planned.
+  // January 4 was also excluded when this next time was planned.
   let schedule = { ...scheduleOf(spec, { settledMs }), nextNominalMs: Date.UTC(2026, 0, 5) }
   const nowMs = Date.UTC(2026, 0, 3, 12)
   let [skipped, steps] = [0, 0]
@@ -307,7 +309,8 @@ test('SCHEDULE-11: what a calendar left out is settled in bounded steps before t
 })
 
 test('SCHEDULE-11: a run does not come again by other zone rules because a calendar changed', () => {
-  // It ran at nine by the clock that Berlin had then, which is an hour before that of now.
+  // The last run was at 09:00 by Berlin's old rules, which is an hour earlier than by the current
+  // ones.
   const ranMs = Date.UTC(2026, 0, 10, 7)
   const daily = { cron: ['0 9 * * *'], timeZone: 'Europe/Berlin' }
   const schedule = { ...scheduleOf(daily, { settledMs: ranMs }), lastNominalMs: ranMs }

@@ -1,5 +1,5 @@
-// If this breaks: a schedule that was changed, or made anew under the same name, or whose calendar
-// was changed, goes on firing by what it was (S-15); or it fires by the times of another.
+// Tests the cache of schedules' times. A failure means that a schedule keeps its old times after it
+// or its calendar was changed or recreated (S-15), or uses another schedule's times.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

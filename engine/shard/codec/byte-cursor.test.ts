@@ -1,4 +1,5 @@
-// If this breaks: a number of a log entry reaches the followers as another number.
+// Tests the compact encoding of numbers. A failure means that followers read a different number
+// from a log entry than the leader wrote.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks: an entry of the log means something else after a restart than when it was
-// proposed, or a node applies what it does not understand.
+// Tests the encoding of commands. A failure means that a log entry changes its meaning after a
+// restart, or that a node applies a command that it does not understand.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -43,7 +43,7 @@ test('fields that a newer build added at the end are ignored', () => {
   fc.assert(
     fc.property(command, fc.array(fc.oneof(natural, fc.string())), (drawn, more) => {
       const whole = [...commandToFields(drawn)]
-      // What came to a command later and is not there holds its place with 0.
+      // A field that was added in a later version is stored as the placeholder 0 when it is absent.
       const least: Partial<Record<Command['type'], number>> = {
         CreateTask: 7,
         CancelTask: 5,
@@ -52,7 +52,7 @@ test('fields that a newer build added at the end are ignored', () => {
         DeleteTask: 7,
         RemoveSchedule: 7,
       }
-      // Here 0 is a value.
+      // In these fields 0 is a real value, so the placeholder is null.
       if (drawn.type === 'AdvanceClock') while (whole.length < 5) whole.push(null)
       if (drawn.type === 'DefineSchedule' && drawn.lastOccurrence === undefined) whole.push(null)
       const length = least[drawn.type] ?? whole.length

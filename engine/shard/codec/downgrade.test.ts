@@ -1,5 +1,5 @@
-// If this breaks: during an upgrade, node by node, replicas of two builds make different things of
-// one entry (TOPOLOGY-17).
+// Tests removing new fields from commands during a rolling upgrade. A failure means that replicas
+// of two versions interpret one entry differently (TOPOLOGY-17).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -72,7 +72,8 @@ test('TOPOLOGY-17: a later command, or a field that must not be dropped, is refu
 })
 
 test('TOPOLOGY-17: a command is treated alike, whether or not a newer one shares its call', () => {
-  // With it, all commands are decoded and searched. Without, the stored fields decide that.
+  // Adding this command forces all commands to be decoded and searched. Otherwise that depends on
+  // their stored fields.
   const newer = commandToFields({ ...create, reservation: { ...reservation, maxWaitMs: 1 } })
   const property = fc.property(anyCommand, (drawn) => {
     const fields = commandToFields(drawn)

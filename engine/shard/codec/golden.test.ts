@@ -1,6 +1,6 @@
-// If this breaks: a log or a state that an older build wrote is read as something else, or not at
-// all. Formats are for ever: a line of shard/codec/testdata/golden.txt is never changed. A format
-// that grows gets a new line and a new case; the old line stays and must be read as what it meant.
+// Checks that logs and state written by older versions are still read correctly. Never change a
+// line of shard/codec/testdata/golden.txt. When a format grows, add a new line and a new case; the
+// old line must keep its meaning.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -72,7 +72,7 @@ const once: TaskDefinition = {
     maxAgeMs: 259_200_000,
   },
 }
-/** What few definitions say. */
+/** A definition with the rarely used fields. */
 const spread: TaskDefinition = {
   ...definition,
   extra: {
@@ -370,7 +370,9 @@ const spec = {
 }
 interface Case {
   readonly name: string
-  /** What today's build writes for it; undefined: an old form that is only read. */
+  /**
+   * The bytes that the current version writes, or undefined for an old format that is only read.
+   */
   readonly bytes: Uint8Array | undefined
   readonly value: unknown
   readonly read: (bytes: Uint8Array) => unknown
@@ -388,7 +390,7 @@ const ofTask = (name: string, record: TaskRecord): Case => ({
   value: record,
   read: decodeTask,
 })
-/** No reader in this folder: the bytes alone are compared. */
+/** Builds a case that compares only the bytes, because its decoder is not in this folder. */
 const bytesOnly = (name: string, bytes: Uint8Array): Case => ({
   name,
   bytes,
@@ -457,7 +459,7 @@ const firstCases: readonly Case[] = [
   ...metadataCommands.map(([name, bytes]) => bytesOnly(`directory.${name}`, bytes)),
 ]
 
-/** Every task also in state format 2. */
+/** Each task is also checked in state format 2. */
 const cases = firstCases.flatMap((one): Case[] => {
   if (one.read !== decodeTask) return [one]
   return [

@@ -1,4 +1,4 @@
-// If this breaks: a task comes back from disk as another task.
+// Checks that tasks and other records are read from disk exactly as they were written.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

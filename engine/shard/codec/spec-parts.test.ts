@@ -1,4 +1,5 @@
-// If this breaks, a webhook is sent with another URL, header or secret than its task names.
+// Compares the partial reader of a task's spec with the full decoder. A failure means that a
+// webhook could be sent with the wrong URL, header or secret.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -58,7 +59,7 @@ test('damaged bytes throw, or give parts that lie within them', () => {
     const bytes = Buffer.from(encodeSpec(drawn))
     bytes[at % bytes.length] = byte
     const cut = bytes.subarray(0, bytes.length - (byte % 3))
-    // For indexes and limits, nothing throws.
+    // The readers that indexes and limits use must never throw.
     assert.ok(payloadLengthOf(cut) <= cut.length)
     assert.equal(typeof searchedPart(cut).target, 'string')
     assert.ok((locateAddress(cut)?.until ?? 0) <= cut.length)

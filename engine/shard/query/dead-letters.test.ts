@@ -1,4 +1,5 @@
-// If this breaks: what is not dead is listed among the dead letters, and redriven with them.
+// Tests the query for dead letters. A failure means that other tasks are listed among them, and
+// redriven with them.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -61,13 +62,13 @@ test('a page shows what is dead now, whatever the index on disk says', async (t)
     first.tasks.map(({ key }) => key),
     ['default/a'],
   )
-  // One is put back to work, one is removed: the rows of both are on disk still.
+  // Redrive one task and delete another. The index rows of both are still on disk.
   await apply(
     { type: 'RetryTask', key: 'default/b', fireAtMs: clock.wallMs(), ...asked },
     { type: 'DeleteTask', key: 'default/c', force: false, memoryMs: 0, ...asked },
     { type: 'CreateTask', key: 'default/c', definition, requestHash: 0 },
   )
-  // Another task of its name, that ends in the same millisecond, has its place elsewhere.
+  // A new task with the same id that fails in the same millisecond has a different position.
   await fail('c')
   const rest = await page(first.next)
   assert.deepEqual(

@@ -1,4 +1,5 @@
-// If this broke: a list shows what was not asked for, or a bulk cancel ends other tasks than meant.
+// Tests task filters. A failure means that a list shows the wrong tasks, or that a bulk cancel ends
+// them.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -83,7 +84,7 @@ const failed = (changes: Partial<AttemptRecord>) => ({
   attempts: [{ outcome: 'FAILED_RETRYABLE' as const, status: 0, ...changes }],
 })
 
-// Each filter with a task that it means and one that it does not.
+// Each row has a filter, a task that matches, and a task that does not.
 const table: readonly (readonly [MessageInputs['TaskFilter'], Shape, Shape])[] = [
   [{ states: ['TASK_STATE_PENDING'] }, {}, { changes: { state: 'COMPLETED' } }],
   [{ queues: ['a', 'b'] }, { queue: 'b' }, { queue: 'c' }],
@@ -133,7 +134,7 @@ test('each field means the tasks that it says, and no others', () => {
     const what = JSON.stringify(filter)
     assert.deepEqual(parsed(filter).said, [], what)
     assert.equal(matches(filter, taskOf(meant)), true, what)
-    // Webhooks are the only targets so far: there is no other kind to leave out.
+    // This test builds only webhook tasks, so a filter by kind has no counterexample.
     if (filter.targetKinds === undefined) assert.equal(matches(filter, taskOf(other)), false, what)
   }
 })

@@ -1,5 +1,5 @@
-// If this broke: a list or a bulk operation misses tasks that it means, or names some twice; the
-// index says other than the records (INDEX-1–INDEX-3).
+// Compares indexed searches with the task records. A failure means that a list or bulk operation
+// misses matching tasks or returns some twice (INDEX-1–INDEX-3).
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -57,7 +57,7 @@ function anyCreate(prng: Prng): Command {
   return { type: 'CreateTask', key, definition, requestHash: 0 }
 }
 
-/** What clients, the leader and its executors may do next. */
+/** Draws random commands of clients, the leader and its executors. */
 function nextCommands(prng: Prng, { replica }: SoloShard, nowMs: number): Command[] {
   const { machine } = replica
   const commands: Command[] = [{ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false }]
@@ -192,7 +192,7 @@ function matching(shard: SoloShard, namespace: string, filter: TaskFilter): Task
     .filter((task) => matches(task, { state: machine.stateOf(task), nowMs: machine.clockMs }))
 }
 
-/** Undefined: the shard refused. */
+/** Lists the tasks newest first, or returns undefined if the shard rejects the query. */
 async function newestOf(shard: SoloShard, asked: Omit<NewestQuery, 'before'>) {
   const found: string[] = []
   for (let before = 0; ; ) {
@@ -283,7 +283,7 @@ test('INDEX-1, INDEX-3: whatever happened, a filter finds exactly the tasks that
 })
 
 test('what a flush under way is writing is found, too', async (t) => {
-  // Acknowledged, and on its way to disk: a bulk cancellation that missed it would let it run.
+  // A bulk cancel must find an acknowledged task that is being flushed, or the task would run.
   const shard = await startSoloShard(t)
   const empty = { payload: new Uint8Array(0), contentType: '', metadata: {} }
   const webhook = { url: 'http://h.example/x', method: 0, headers: {} }
@@ -331,7 +331,7 @@ test('a page that goes on at a new leader misses nothing that the old one had', 
   const [old, fresh] = [await startSoloShard(t), await startSoloShard(t)]
   for (const shard of [old, fresh]) await write(shard, commands)
   const first = await pageOf(old, '')
-  // Of what the new leader has applied nothing is on its disk.
+  // The new leader has not flushed anything that it has applied.
   assert.ok(fresh.replica.machine.dirtyCount > 0)
   const second = await pageOf(fresh, first.nextAfterId ?? '')
   assert.deepEqual(
