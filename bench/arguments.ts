@@ -12,18 +12,23 @@ export interface BenchArguments {
   readonly repeat: number
   readonly batch: boolean
   readonly archive: boolean
-  /** Each repetition is a pair of runs, with and without the archive. */
+  /**
+   * Whether each repetition is a pair of runs, with and without continuous backup (the archive).
+   */
   readonly paired: boolean
   readonly json: string | undefined
   readonly profile: string | undefined
   readonly directory: string
-  /** Ids of the peers in a comparison; empty: there is none. */
+  /**
+   * The ids of the systems (peers) to compare with, such as BullMQ. It is empty if there is no
+   * comparison.
+   */
   readonly peers: readonly string[]
   readonly cold: boolean
   readonly kill: boolean
-  /** The earlier version that runs beside this one. */
+  /** An earlier release of schedd to run at the same time, for comparison. */
   readonly against: Release | undefined
-  /** For the JavaScript engine of the nodes. */
+  /** Extra Node.js command-line arguments for the cluster's nodes. */
   readonly nodeArguments: readonly string[]
 }
 
@@ -59,10 +64,10 @@ export const usage = `npm run bench -- [name…] [options]
   --directory DIR    where the data lies (default: the temporary directory)
 `
 
-/** The command line can not be used; the message says why. */
+/** The error for an invalid command line. */
 export class UsageError extends Error {}
 
-/** Throws {@link UsageError}. */
+/** Parses the command line, and throws a {@link UsageError} if it is invalid. */
 export function parseArguments(args: readonly string[]): BenchArguments {
   const { values, positionals } = parsed(args)
   const nodes = positive('--nodes', values.nodes)

@@ -1,4 +1,5 @@
-// Keeps runs that happen side by side in step, so that their measured phases begin together.
+// Synchronizes benchmark runs that execute at the same time, so that their measured phases start
+// together.
 
 export class Barrier {
   readonly #runCount: number
@@ -6,7 +7,7 @@ export class Barrier {
   #round = Promise.withResolvers<number>()
   #failure: Error | undefined
 
-  /** With one run, nobody ever waits. */
+  /** With a `runCount` of 1, the barrier never blocks. */
   constructor(runCount: number) {
     this.#runCount = runCount
   }

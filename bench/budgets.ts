@@ -1,8 +1,9 @@
-// The cost sketch made before the code, beside what a profiled run measured: microseconds of CPU
-// per task, all replicas together.
-// Owns: the sketch.  Does not: measure.
-// `batched` is 64 commands an entry and rows for every change; `limit` is 256 and more an entry,
-// and write-behind: nothing is written that does not outlive it.
+// Prints the CPU budget that was estimated during the design next to the results of a profiled run.
+// All figures are microseconds of CPU per task, summed over all replicas.
+//
+// There are two estimates. `batched` assumes 64 commands per log entry, and a write to the state
+// store for every change. `limit` assumes at least 256 commands per entry, and a write-behind cache
+// that writes only the records that still exist at the next flush.
 
 import type { Costs } from './cost-meter.ts'
 import type { StepName } from './profile-steps.ts'
@@ -47,7 +48,7 @@ const budgets: readonly Budget[] = [
     steps: ['raft core', 'raft host', 'peer transport'],
   },
   { name: 'apply creations × 3', scenario: 'ingest', batched: 27, limit: 1.5, steps: apply },
-  // All of these tasks outlive a flush.
+  // In this scenario all tasks still exist at the next flush, so write-behind saves nothing.
   { name: 'write-behind × 3', scenario: 'ingest', batched: 24, limit: 24, steps: writeBehind },
   {
     name: 'decide what fires',
@@ -87,7 +88,7 @@ export interface ProfiledRun {
   readonly tasks: number
 }
 
-/** Prints nothing when none of the runs is in the sketch. */
+/** Prints the comparison for those runs whose scenario has a budget. */
 export function printBudgets(runs: readonly ProfiledRun[]): void {
   const known = runs.filter(({ scenario }) => budgets.some((b) => b.scenario === scenario))
   if (known.length === 0) return

@@ -11,7 +11,7 @@ export interface TimedCall {
 }
 
 export interface CallBucket extends Percentiles {
-  /** Counted from the start of the peak. */
+  /** The start of the bucket, relative to the start of the peak. */
   readonly fromMs: number
   readonly count: number
   readonly slowCount: number

@@ -7,20 +7,21 @@ import type { CallOptions } from './options.ts'
 import { msOf, wireDuration } from './wire-values.ts'
 
 export interface ReportedFailure {
-  /** Human-readable. */
+  /** A human-readable description of the failure. */
   readonly message?: string
-  /** For the retry rules of the task. */
+  /** The type of the error, which the task's retry rules can match. */
   readonly errorType?: string
-  /** The task must not be retried. */
+  /** Fails the task without further retries. Defaults to false. */
   readonly permanent?: boolean
   /** The minimum delay before the next attempt. */
   readonly retryAfterMs?: number
 }
 
 /**
- * For receivers that answer 202 with `task-report-within: <seconds>`. `token` is the request's
- * header `task-report-token`. All reject with STALE_LEASE when the attempt is over: it was
- * reported, timed out or cancelled.
+ * Reports the outcome of a webhook after its receiver has responded with 202 and
+ * `task-report-within: <seconds>`. `token` is the value of the request's `task-report-token`
+ * header. All methods reject with STALE_LEASE if the attempt has already been reported, has timed
+ * out or was cancelled.
  */
 export class ReportClient {
   private readonly calls: Calls
@@ -47,7 +48,10 @@ export class ReportClient {
     await this.calls.call('FailTask', { report: { reportToken: token }, failed }, options)
   }
 
-  /** A heartbeat: extends the deadline by `withinMs` from now, or by the previous duration. */
+  /**
+   * Reports that the work is still running. The new deadline is `withinMs` from now, which defaults
+   * to the previous duration.
+   */
   async goesOn(
     token: string,
     heartbeat: { readonly withinMs?: number; readonly progress?: string } = {},

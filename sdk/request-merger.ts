@@ -1,7 +1,7 @@
-// Lets the small batches that concurrent callers send to one node share a request. A request costs
-// the client and the node together as much as fifty tasks in it.
-//   CLIENT-18. No batch is refused because of another: after a refusal of the whole request, each
-//       is sent again alone.
+// Merges the small batches that concurrent callers send to one node into one request. The overhead
+// of a request, on the client and the node together, equals the cost of fifty tasks.
+//   CLIENT-18. A batch is never refused because of another batch. If a merged request is refused as
+//       a whole, each of its batches is sent again separately.
 
 import type { Connection } from './connection.ts'
 import type { SchedulerError } from './errors.ts'
@@ -20,7 +20,10 @@ export interface Failure<Entry> {
   readonly error: SchedulerError
 }
 
-/** How a request ended: refused or unanswered as a whole, or with these failures of entries. */
+/**
+ * The outcome of a request: either one error for the whole request, or the list of entries that
+ * failed.
+ */
 export type Sent<Entry> = { readonly error: SchedulerError } | Failure<Entry>[]
 
 export interface Sender<Entry> {
@@ -91,7 +94,10 @@ function answer<Entry>(members: readonly Member<Entry>[], sent: Sent<Entry>): vo
   }
 }
 
-/** Nothing happened, and the cause may be one batch: a full queue, a value that has no encoding. */
+/**
+ * Returns true if the request had no effect and one of its batches may be the cause, for example
+ * because of a full queue or a value that cannot be encoded.
+ */
 function isRefusal({ answered, tryAgain }: SchedulerError): boolean {
   return tryAgain === 'no' || (answered && tryAgain === 'yes')
 }

@@ -1,4 +1,6 @@
-// Declarative apply of any number of resources: validates all, then applies and prunes in parts.
+// Applies a declarative set of resources of any size. If they do not fit into one API call, they
+// are split into parts. All parts are validated first, then applied in order, and finally
+// undeclared resources are pruned.
 //   CLIENT-16. Nothing changes until everything has passed a dry run. The reported changes come
 //       from that dry run, because a retried call cannot know what its first attempt did.
 
@@ -11,7 +13,7 @@ import { nameOf, type Part, partsOf, type Resource } from './resource-parts.ts'
 
 export type Change = MessageOutputs['ResourceChange']
 
-/** Any way to call a cluster. */
+/** A function that calls an API method. */
 type Call = <M extends MethodName>(
   method: M,
   request: RequestOf<M>,
@@ -24,14 +26,16 @@ export interface ApplyRequest {
   readonly dryRun: boolean
   /** A label selector: undeclared resources of the declared kinds that match it are deleted. */
   readonly prune: string
-  /** Kinds that count as declared even if no resource is of them. */
+  /** Kinds that count as declared for pruning, even if `resources` contains none of that kind. */
   readonly declaredKinds?: readonly Change['kind'][]
-  /** 0 means the default, 10. */
+  /** The maximum number of resources to prune. 0 selects the default, which is 10. */
   readonly maxDeletions: number
   readonly requestId?: string
 }
 
-/** One change for each resource, in their order, then the deletions. */
+/**
+ * Applies the resources. Returns one change for each resource, in order, followed by the deletions.
+ */
 export async function applyResources(call: Call, all: ApplyRequest): Promise<Change[]> {
   refuseTwice(all.resources)
   const slices = new KeySlices(all.resources)
@@ -83,7 +87,8 @@ async function inParts(call: Call, all: Sliced, parts: readonly Part[]): Promise
   const prunable = all.prune === '' ? [] : await findPrunable(call, all)
   if (all.dryRun) return [...all.slices.join(planned), ...prunable.map(({ change }) => change)]
   const changes = all.slices.join(await makeParts(call, all, { parts, planned }))
-  // Nothing is deleted while its possible replacement has not been applied.
+  // Prune only if everything was applied, because a failed resource may be a pruned one's
+  // replacement.
   const isWhole = changes.every(({ error }) => error === null)
   for (const one of prunable) {
     changes.push({ ...one.change, error: isWhole ? await prune(call, all, one) : notPruned })
@@ -117,7 +122,10 @@ async function checked(call: Call, all: Sliced, parts: readonly Part[]): Promise
   throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
 }
 
-/** Once a part has been applied, a failed call is reported per resource instead of thrown. */
+/**
+ * Applies the parts that have changes. Once one part has been applied, a failed call is reported in
+ * the changes of its resources instead of being thrown.
+ */
 async function makeParts(
   call: Call,
   all: Sliced,
@@ -126,7 +134,8 @@ async function makeParts(
   const outcome = [...planned]
   let hasMade = false
   let failure: SchedulerError | undefined
-  // A queue's first slice has its etag, so it is sent whichever slice changes.
+  // A queue with many keys is split into slices, of which the first carries the etag. Send that
+  // slice if any of them has changes.
   const joined = all.slices.join(planned)
   for (const { own } of parts) {
     const sent = own.filter((at) => !isNone(joined[at] ?? planned[at]))
@@ -181,14 +190,14 @@ function inAll({ slices }: Sliced, text: string, sent: readonly number[]): strin
   return slices.inGiven(inSliced)
 }
 
-// Pruning. When one call holds all resources, the server prunes instead.
+// The client prunes only when the resources span several calls. Otherwise the server does it.
 
 interface Prunable {
   readonly change: Change
   readonly etag: string
 }
 
-/** Lists dependents first. Throws if there are more than `maxDeletions`. */
+/** Lists the resources to prune, dependents first. Throws if there are more than `maxDeletions`. */
 async function findPrunable(call: Call, all: ApplyRequest): Promise<Prunable[]> {
   const { namespace, prune: labelSelector, resources, declaredKinds = [] } = all
   const given = new Set(resources.map(nameOf))

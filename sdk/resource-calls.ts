@@ -29,7 +29,7 @@ export class ResourceCalls<Name extends ResourceName, Result> {
     this.fromWire = fromWire
   }
 
-  /** `more` holds the fields that the request has beside the resource. */
+  /** Creates a resource. `more` holds any request fields other than the resource itself. */
   create(message: MessageInputs[Name], options: NamespaceOptions, more?: object): Promise<Result> {
     const resource = { ...this.calls.scope(options), ...(message as object) }
     return this.fetch('Create', { ...more, [this.names.field]: resource }, options)
@@ -68,7 +68,10 @@ export class ResourceCalls<Name extends ResourceName, Result> {
     await this.calls.call(`Delete${this.name}`, request, options)
   }
 
-  /** For clients whose `delete` was released without `namespace`, `etag` and `allowMissing`. */
+  /**
+   * Deletes a resource for the clients whose released `delete` has no `namespace`, `etag` or
+   * `allowMissing` options.
+   */
   async deletePlainly(id: string, options: CallOptions): Promise<void> {
     await this.calls.call(`Delete${this.name}`, this.identify(id), options)
   }
@@ -86,8 +89,9 @@ export class ResourceCalls<Name extends ResourceName, Result> {
 }
 
 /**
- * Connections, channels and rules were released without the option `namespace`. A program that
- * shares one object of options among its calls must still reach those of the client's namespace.
+ * Removes the `namespace` option. The clients for connections, channels and rules were released
+ * without it, so a program that passes the same options object to all calls expects them to keep
+ * using the client's namespace.
  */
 export function inOwnNamespace(options: ChangeOptions): ChangeOptions {
   const { namespace: _, ...others } = options

@@ -6,18 +6,23 @@ import type { MessageInputs } from '../proto/index.ts'
 export type Resource = MessageInputs['Resource']
 
 export interface Part {
-  /** Positions among the resources that were given. */
+  /** The indexes of the resources that this part applies. */
   readonly own: readonly number[]
   /** Dependencies that other parts apply; they are included in this part's dry run. */
   readonly used: readonly number[]
 }
 
 export const partLimits = {
-  /** Resources and keys applied per call, so that it ends before the attempt times out. */
+  /**
+   * The maximum number of resources and keys to apply in one call, so that the call does not time
+   * out.
+   */
   ownMax: 100,
-  /** Including dependencies; the server accepts 1,000. */
+  /**
+   * The maximum number of resources in one call, including dependencies. The server accepts 1,000.
+   */
   allMax: 900,
-  /** Rough bytes of one call; the server takes 4 MiB. */
+  /** The approximate maximum size of one call. The server accepts 4 MiB. */
   bytesMax: 1 << 20,
 } as const
 
@@ -26,7 +31,7 @@ export type KindField = (typeof kinds)[number]
 
 type Message = Readonly<Record<string, unknown>>
 
-/** For example `queue/mail`; undefined for an unknown kind. */
+/** Returns a resource's kind and id, such as `queue/mail`, or undefined for an unknown kind. */
 export function nameOf(resource: Resource): `${KindField}/${string}` | undefined {
   const kind = kinds.find((field) => (resource[field] ?? null) !== null)
   if (kind === undefined) return undefined
@@ -34,7 +39,10 @@ export function nameOf(resource: Resource): `${KindField}/${string}` | undefined
   return `${kind}/${typeof id === 'string' ? id : ''}`
 }
 
-/** A dependency is in the same part as its dependent, or in an earlier one. */
+/**
+ * Splits resources into parts. A dependency is in the same part as its dependent, or in an earlier
+ * one.
+ */
 export function partsOf(resources: readonly Resource[]): Part[] {
   const names = resources.map(nameOf)
   const positions = new Map(names.map((name, at) => [name as string | undefined, at]))
@@ -75,7 +83,7 @@ function partOf(own: readonly number[], used: ReadonlySet<number>): Part {
   return { own, used: [...used].filter((at) => !owned.has(at)) }
 }
 
-/** Only schedules and rules use other resources. */
+/** Lists the resources that a resource depends on. Only schedules and rules have dependencies. */
 function usedBy({ schedule, rule }: Resource): string[] {
   if (rule?.queue) return [`queue/${rule.queue}`]
   if (schedule === undefined || schedule === null) return []
@@ -90,7 +98,9 @@ function usedBy({ schedule, rule }: Resource): string[] {
   return [...found]
 }
 
-/** An estimate: one byte per character, and a few for any other value. */
+/**
+ * Estimates a value's encoded size as one byte per character and a few bytes for any other value.
+ */
 function sizeOf(value: unknown): number {
   if (typeof value === 'string') return value.length + 4
   if (value instanceof Uint8Array) return value.length + 4

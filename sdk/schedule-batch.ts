@@ -1,6 +1,6 @@
-// Creates schedules in batches: those of `batchCreate`, and `create` calls that come together.
-// A batch is tried once. What it leaves open is repeated by single calls under the same request
-// ids, which also serves nodes that have no batch call.
+// Creates schedules in batches, for `batchCreate` and for concurrent `create` calls. A batch is
+// sent only once. Schedules without a final result are then retried with individual calls under the
+// same request ids, which also works with older nodes that lack the batch method.
 
 import {
   apiCodec,
@@ -19,7 +19,10 @@ export interface NewSchedule {
   readonly schedule: WireSchedule & { readonly namespace: string; readonly scheduleId: string }
   readonly allowExisting: boolean
   readonly budget: Budget
-  /** Its place in a `batchCreate`. Absent: it is a call of its own, which returns the schedule. */
+  /**
+   * The schedule's index in a `batchCreate`. It is absent for a `create` call, which needs the
+   * created schedule in its response.
+   */
   readonly position?: number
 }
 
@@ -47,7 +50,10 @@ export class ScheduleBatches {
   private readonly cluster: Cluster
   private readonly calls: Calls
   private readonly lanes = new Map<string, Lane>()
-  /** The node for schedules without a known leader, while any lane is in use. */
+  /**
+   * The node that receives the schedules whose leader is unknown. It stays the same while any lane
+   * is in use, so that they share batches.
+   */
   private fallback: Connection | undefined
 
   constructor(calls: Calls) {
@@ -55,7 +61,10 @@ export class ScheduleBatches {
     this.calls = calls
   }
 
-  /** Schedules of one `group` must have the same signal and about the same deadline. */
+  /**
+   * Adds a schedule to a batch. Schedules with the same `group` must have the same signal and about
+   * the same deadline.
+   */
   add(one: NewSchedule, group = ''): Promise<Created> {
     return new Promise((settle) => {
       const { limits, scheduleGrowMsMax } = this.calls.defaults
@@ -65,7 +74,7 @@ export class ScheduleBatches {
       if (lane.waiting.length >= tasksMax || lane.bytes + length > bytesMax) this.launch(lane)
       lane.bytes += length
       if (lane.waiting.push({ ...one, settle }) > 1) return
-      // Behind a batch in flight the next one grows.
+      // While a batch is in flight, let the next one collect more schedules.
       if (lane.inFlight > 0) lane.timer = setTimeout(() => this.launch(lane), scheduleGrowMsMax)
       else setImmediate(() => this.launch(lane))
     })
@@ -90,7 +99,7 @@ export class ScheduleBatches {
     lane.waiting = []
     lane.bytes = 0
     lane.inFlight += 1
-    // Never rejects: failures settle the schedules.
+    // This promise never rejects, because failures are reported to each schedule's caller.
     void this.send(lane.connection, waiting).finally(() => {
       lane.inFlight -= 1
       if (lane.waiting.length > 0) setImmediate(() => this.launch(lane))
@@ -122,7 +131,7 @@ export class ScheduleBatches {
       }
       const callInfo = { requestId: one.budget.requestId, endpoint: connection.address }
       const error = errorOfItem(result.error, callInfo, pathOf(one))
-      // Schedules do not leave by themselves as tasks do, so a batch does not wait for room.
+      // `batchCreate` does not wait for quota. Unlike tasks, schedules do not free it by finishing.
       const isFinal = error.tryAgain === 'no' || (isQuotaError(error) && one.position !== undefined)
       one.settle(isFinal ? Promise.reject(error) : this.alone(one, error))
     }
@@ -144,7 +153,9 @@ export class ScheduleBatches {
     return answer as BatchCreateSchedulesResponse__Output
   }
 
-  /** `before`: why its batch has not settled it. */
+  /**
+   * Creates one schedule with its own call. `before` is the error that it got in its batch, if any.
+   */
   private async alone(one: NewSchedule, before?: Error): Promise<Created> {
     const { schedule, allowExisting, budget } = one
     const { requestId, signal } = budget
@@ -156,13 +167,17 @@ export class ScheduleBatches {
     } catch (error) {
       const isInDoubt = before instanceof SchedulerError && before.tryAgain === 'sameRequestId'
       if (!isInDoubt || !(error instanceof SchedulerError)) throw error
-      // A call that is cancelled before it is sent would say that nothing was written.
+      // If the batch was cancelled, report that error. The individual call was cancelled before
+      // being sent, so its error would wrongly claim that nothing was written.
       const last = before.code === 'CANCELLED' ? before : error
       throw withRequestId(finalError(last, before), requestId)
     }
   }
 
-  /** With each field named as in its caller's request, which the batch is not. */
+  /**
+   * Passes warnings to `onWarning`, with field paths rewritten from the batch to each caller's
+   * request.
+   */
   private passOnWarnings(
     { warnings }: BatchCreateSchedulesResponse__Output,
     batch: readonly Waiting[],
@@ -173,7 +188,7 @@ export class ScheduleBatches {
       try {
         this.calls.defaults.onWarning({ ...warning, field })
       } catch (error) {
-        // The schedules are created, and some may be another caller's.
+        // Do not throw, because the schedules have been created and may belong to other callers.
         console.error('schedd: onWarning has failed:', error)
       }
     }

@@ -68,7 +68,7 @@ import {
   wireTime,
 } from './wire-values.ts'
 
-/** Schedules of a `batchCreate` that are under way at a time. */
+/** The maximum number of schedules that `batchCreate` has in flight at a time. */
 const underWayMax = 1_000
 
 export class ScheduleClient {
@@ -83,10 +83,11 @@ export class ScheduleClient {
   }
 
   /**
-   * Creates a schedule. Each matching time becomes exactly one task, `schedule@time`. With
-   * `allowExisting` an identical schedule is returned instead of an error, which suits start-up
-   * code. Calls that come together share a batch, unless `autoBatch` is off or the call has a
-   * `requestId`, a deadline or a signal of its own.
+   * Creates a schedule. Each matching time becomes exactly one task, with the id `schedule@time`.
+   *
+   * With `allowExisting`, an identical existing schedule is returned instead of an error, which
+   * suits start-up code. Concurrent calls share a batch, unless `autoBatch` is off or the call has
+   * its own `requestId`, deadline or signal.
    */
   async create(
     input: ScheduleInput,
@@ -105,8 +106,9 @@ export class ScheduleClient {
   }
 
   /**
-   * Creates any number of schedules, with one result each, in order. Each thousand has the whole
-   * deadline. Repeated with the same `requestId` and inputs, it creates only what is missing.
+   * Creates any number of schedules, and returns one result for each, in order. The deadline
+   * applies to every 1,000 schedules separately. Repeating the call with the same `requestId` and
+   * inputs creates only the missing schedules.
    */
   async batchCreate(
     inputs: readonly ScheduleInput[],
@@ -141,7 +143,7 @@ export class ScheduleClient {
     return scheduleOf(await this.calls.fetch('GetSchedule', 'schedule', request, options))
   }
 
-  /** One page. {@link all} iterates over all of them. */
+  /** Returns one page of matching schedules. Use {@link all} to iterate over all pages. */
   async list(options: ListSchedulesOptions = {}): Promise<SchedulePage> {
     const query = { orderBy: options.orderBy ?? '', filter: scheduleFilterToWire(options) }
     const request = { ...this.calls.scope(options), ...pageOf(options), ...query }
@@ -186,7 +188,10 @@ export class ScheduleClient {
     return operationOf(await this.calls.fetch('BulkResumeSchedules', 'operation', request, options))
   }
 
-  /** Starts an operation that deletes all matching schedules. Tasks stay, unless `cancelTasks`. */
+  /**
+   * Starts an operation that deletes all matching schedules. Their tasks are kept unless
+   * `cancelTasks` is set.
+   */
   async deleteAll(
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly cancelTasks?: boolean } = {},
@@ -197,8 +202,9 @@ export class ScheduleClient {
   }
 
   /**
-   * Creates the schedule, or replaces its whole definition: what `input` leaves out is cleared. A
-   * pause stays. Any number of instances may call it at every start.
+   * Creates the schedule, or replaces its whole definition, clearing the fields that `input` omits.
+   * A paused schedule stays paused. It is safe for every instance of an application to call this at
+   * start-up.
    */
   async apply(
     input: ScheduleInput & { readonly scheduleId: string },
@@ -228,7 +234,7 @@ export class ScheduleClient {
     return scheduleOf(await this.calls.fetch('UpdateSchedule', 'schedule', request, options))
   }
 
-  /** Deletes the schedule. Its existing tasks stay, unless `cancelTasks`. */
+  /** Deletes the schedule. Its existing tasks are kept unless `cancelTasks` is set. */
   async delete(
     scheduleId: string,
     options: DeleteScheduleOptions & ChangeOptions & { readonly cancelTasks?: boolean } = {},
@@ -238,7 +244,10 @@ export class ScheduleClient {
     await this.calls.call('DeleteSchedule', request, options)
   }
 
-  /** Each occurrence is SKIPPED until it is resumed, or until `until`. */
+  /**
+   * Pauses the schedule. Its occurrences are SKIPPED until it is resumed or the time `until` is
+   * reached.
+   */
   async pause(scheduleId: string, options: PauseOptions = {}): Promise<Schedule> {
     const { reason = '', etag = '' } = options
     const until = wireTime(options.until, 'until')
@@ -246,7 +255,9 @@ export class ScheduleClient {
     return scheduleOf(await this.calls.fetch('PauseSchedule', 'schedule', request, options))
   }
 
-  /** Occurrences that fell into the pause do not run, unless `catchUp`. */
+  /**
+   * Resumes the schedule. Occurrences that were due during the pause run only if `catchUp` is set.
+   */
   async resume(scheduleId: string, options: ResumeOptions = {}): Promise<Resumed> {
     const { catchUp = false, validateOnly = false, etag = '' } = options
     const request = { ...this.named(scheduleId, options), catchUp, validateOnly, etag }
@@ -266,7 +277,10 @@ export class ScheduleClient {
     return taskOf(await this.calls.fetch('TriggerSchedule', 'task', request, options))
   }
 
-  /** Runs the occurrences of a range of the past; those that have run do not run again. */
+  /**
+   * Starts an operation that runs the occurrences of a past period, except those that have already
+   * run.
+   */
   async backfill(scheduleId: string, options: BackfillOptions): Promise<BegunOperation> {
     const request = {
       ...this.named(scheduleId, options),
@@ -322,7 +336,7 @@ export class ScheduleClient {
     schedule: string | ScheduleTimes,
     options: NamespaceOptions & {
       readonly at?: TimeInput
-      /** How far ahead to report special days. Default 366 days. */
+      /** How far ahead to look for special days to report. Defaults to 366 days. */
       readonly horizonMs?: number
     } = {},
   ): Promise<ScheduleExplanation> {
@@ -340,7 +354,10 @@ export class ScheduleClient {
     return scheduleExplanationOf(await this.calls.call('ExplainSchedule', request, options))
   }
 
-  /** The tasks and runs that fall due in the next hours or days, and where they will be late. */
+  /**
+   * Predicts how many tasks and schedule runs fall due in the next hours or days, and when they
+   * will start late.
+   */
   async forecast(options: ForecastOptions = {}): Promise<Forecast> {
     const namespace = options.namespace ?? this.calls.namespace
     const request = { namespace, ...forecastQueryToWire(options) }

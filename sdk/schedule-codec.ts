@@ -1,4 +1,5 @@
-// What a schedule's conversion takes beyond sdk/generated: its id, update masks and short cuts.
+// Converts schedules to and from API messages. It adds ids, update masks and convenience fields to
+// the generated conversions in sdk/generated.
 
 import type {
   MessageOutputs,
@@ -27,7 +28,10 @@ import { idFromRequestId, newRequestId } from './task-id.ts'
 import { dateOf, maskOf, optionalName, shortName } from './wire-values.ts'
 import { createWarningEmitter } from './warnings.ts'
 
-/** A schedule to create, with its id. */
+/**
+ * Validates a new schedule and converts it to its API message. A missing id is derived from
+ * `requestId`.
+ */
 export function wireScheduleOf(
   input: ScheduleInput,
   requestId: string = newRequestId(),
@@ -35,12 +39,15 @@ export function wireScheduleOf(
   checkScheduleInput(input, '')
   checkTemplate(input.task)
   const wire = scheduleFieldsToWire(input)
-  // Without a jitter of its own it has its queue's.
+  // Leave the jitter unset, so that the queue's jitter applies.
   if (!input.jitterMs) wire.jitter = null
   return { ...wire, scheduleId: input.scheduleId || idFromRequestId(requestId) }
 }
 
-/** Fields of a task that programs have always been able to pass in a template, to no effect. */
+/**
+ * Task fields that have no effect in a template. Earlier releases accepted them, so they cause only
+ * a warning.
+ */
 const ignoredInTemplates = ['jitter', 'dedupe', 'orderingKey', 'traceContext']
 const warn = createWarningEmitter()
 
@@ -62,7 +69,7 @@ export const definitionPaths: readonly string[] = [
   ...new Set(Object.values(scheduleFieldsPaths).map((path) => path.replace(/\..*/, ''))),
 ]
 
-/** The message and its update mask. */
+/** Converts changes to a schedule into the API's message and update mask. */
 export function wireScheduleChangesOf(changes: ScheduleSettings): {
   readonly schedule: WireSchedule
   readonly paths: string[]
@@ -80,7 +87,7 @@ export function wireScheduleChangesOf(changes: ScheduleSettings): {
   return { schedule, paths }
 }
 
-/** Only the times, to preview an unsaved schedule. */
+/** Converts only a schedule's times, which is enough to preview an unsaved schedule. */
 export function wireTimesOf(times: ScheduleTimes): WireSpec {
   checkScheduleTimes(times, '')
   return scheduleSpecToWire(times)

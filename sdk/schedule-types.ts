@@ -15,10 +15,10 @@ import type {
 import type { TimeInput } from './wire-values.ts'
 
 export interface Schedule extends ScheduleFields {
-  /** As in `task`. */
+  /** A shorthand for `task.webhook`. */
   readonly webhook: Task['webhook']
   readonly message: Task['message']
-  /** As in `stats`. */
+  /** A shorthand for `stats.runCount`. */
   readonly runCount: number
 }
 
@@ -36,73 +36,88 @@ export type RunOverrides = Pick<
   'payload' | 'contentType' | 'labels' | 'metadata' | 'queue' | 'priority' | 'webhook' | 'message'
 >
 
-/** One occurrence: a task that was made, or one that did not run. */
+/** One of the times at which a schedule was due. It either became a task or was skipped. */
 export interface Occurrence {
   readonly taskId: string
   readonly nominalTime: Date
   readonly state: Task['state']
-  /** SKIPPED: why. */
+  /** The reason why the occurrence did not run, if its state is SKIPPED. */
   readonly skipReason: SkipReason | undefined
   readonly triggerSource: string
-  /** Missed occurrences that it stands for. */
+  /** The number of missed occurrences that this record also represents. */
   readonly missedCount: number
   readonly endTime: Date | undefined
 }
 
 export interface SchedulePage {
   readonly schedules: readonly Schedule[]
-  /** Empty: there are no more. */
+  /** The token for the next page, or '' if this is the last page. */
   readonly nextPageToken: string
 }
 
 export interface PauseOptions extends ChangeOptions {
   readonly reason?: string
-  /** Resumes automatically at this time. Default: never. */
+  /** The time at which the pause ends automatically. By default it lasts until you resume. */
   readonly until?: TimeInput
 }
 
 export interface ResumeOptions extends ChangeOptions {
-  /** Treats the occurrences during the pause as missed, so that the catch-up policy applies. */
+  /**
+   * Treats the occurrences during the pause as missed, so that the catch-up policy applies to them.
+   * Defaults to false.
+   */
   readonly catchUp?: boolean
-  /** A dry run: only counts the occurrences that would be released. */
+  /** Only counts the occurrences that would run, without resuming. Defaults to false. */
   readonly validateOnly?: boolean
 }
 
 export interface Resumed {
   readonly schedule: Schedule
-  /** Occurrences that run as a result of resuming. */
+  /** The number of occurrences that run as a result of resuming. */
   readonly releasedCount: number
 }
 
 export interface TriggerOptions extends NamespaceOptions, RunOverrides {
-  /** Default: the schedule's. */
+  /** The overlap policy for this run. Defaults to the schedule's policy. */
   readonly overlap?: OverlapPolicy
-  /** Default: now. */
+  /** The scheduled time that the run is recorded for. Defaults to now. */
   readonly nominalTime?: TimeInput
 }
 
 export interface BackfillOptions extends NamespaceOptions, RunOverrides {
-  /** First nominal time, included. */
+  /** The start of the period to backfill, inclusive. */
   readonly from: TimeInput
-  /** Last nominal time, excluded; not in the future. */
+  /** The end of the period to backfill, exclusive. It must not be in the future. */
   readonly until: TimeInput
-  /** Default: the schedule's. */
+  /** The overlap policy for the backfilled runs. Defaults to the schedule's policy. */
   readonly overlap?: OverlapPolicy
-  /** Tasks made per second. Default 10. */
+  /** The maximum number of tasks to create per second. Defaults to 10. */
   readonly perSecond?: number
-  /** Only counts. */
+  /** Only counts the occurrences, without running them. Defaults to false. */
   readonly dryRun?: boolean
-  /** If more occurrences match, none is created. Default 10,000. */
+  /**
+   * A safety limit. If the period has more occurrences than this, none are created. Defaults to
+   * 10,000.
+   */
   readonly maxAffected?: number
   readonly newestFirst?: boolean
 }
 
 export interface BulkScheduleOptions extends NamespaceOptions {
-  /** Only counts; the returned operation has the count. */
+  /**
+   * Only counts the matches, without changing them. The returned operation has the count. Defaults
+   * to false.
+   */
   readonly dryRun?: boolean
-  /** If more match, nothing is changed. Default: unlimited. */
+  /**
+   * A safety limit. If more items than this match, nothing is changed. By default there is no
+   * limit.
+   */
   readonly maxAffected?: number
-  /** Changes per second. Default: unlimited. */
+  /**
+   * The maximum number of changes per second. By default there is no limit, except for redrives,
+   * which default to 10.
+   */
   readonly perSecond?: number
   /** A human-readable reason, stored with each changed resource. */
   readonly reason?: string
@@ -115,23 +130,29 @@ export interface ScheduleCount {
 }
 
 export interface UpdateScheduleOptions extends ChangeOptions {
-  /** Creates the schedule if it does not exist; the changes must then include `task`. */
+  /**
+   * Creates the schedule if it does not exist. The changes must then include `task`. Defaults to
+   * false.
+   */
   readonly allowMissing?: boolean
-  /** Also applies the new template to the schedule's pending tasks. */
+  /** Also applies the new template to the schedule's pending tasks. Defaults to false. */
   readonly updatePendingTasks?: boolean
 }
 
 export interface OccurrenceOptions extends NamespaceOptions {
   readonly states?: readonly Task['state'][]
-  /** Nominal times from this one on. */
+  /** Lists only the occurrences that were scheduled at or after this time. */
   readonly from?: TimeInput
-  /** Nominal times before this one. */
+  /** Lists only the occurrences that were scheduled before this time. */
   readonly until?: TimeInput
   readonly pageSize?: number
 }
 
 export interface ListSchedulesOptions extends NamespaceOptions, ScheduleFilterOptions {
-  /** `schedule_id`, `create_time`, `update_time` or `next_run_time`; append ` desc` to reverse. */
+  /**
+   * The field to sort by: `schedule_id`, `create_time`, `update_time` or `next_run_time`. Append `
+   * desc` to reverse the order.
+   */
   readonly orderBy?: string
   readonly pageSize?: number
   readonly pageToken?: string
@@ -140,7 +161,10 @@ export interface ListSchedulesOptions extends NamespaceOptions, ScheduleFilterOp
 /** The result for one schedule of a batch. It was created unless `error` is set. */
 export interface ScheduleBatchResult {
   readonly scheduleId: string
-  /** It was there before: by the same request id, or equal under `allowExisting`. */
+  /**
+   * Whether the schedule already existed, either from a call with the same request id, or as an
+   * identical schedule with `allowExisting`.
+   */
   readonly existing: boolean
   readonly error: SchedulerError | undefined
 }

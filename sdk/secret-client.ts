@@ -32,13 +32,13 @@ export interface RotateOptions extends SecretOptions, SecretRotation {}
 export interface SecretOptions extends NamespaceOptions {}
 
 export interface DeleteSecretOptions extends SecretOptions {
-  /** Succeeds even if it does not exist. */
+  /** Makes the call succeed even if the resource does not exist. Defaults to false. */
   readonly allowMissing?: boolean
 }
 
 export type CredentialKind = NonNullable<MessageOutputs['Credential']['kind']>
 
-/** Set exactly one of these. */
+/** The secret part of a credential. Set exactly one of its fields. */
 export interface CredentialMaterial extends Pick<CredentialInput, CredentialKind> {}
 
 /** The metadata of a credential, without its secret part. */
@@ -53,7 +53,10 @@ export class SecretClient {
     this.resource = new ResourceCalls(calls, 'WebhookSecret', webhookSecretOf)
   }
 
-  /** Returns the secret. A retry with the same `requestId` returns it again. */
+  /**
+   * Creates a signing secret and returns its value. Only a retry with the same `requestId` returns
+   * the value again.
+   */
   async create(input: WebhookSecretInput = {}, options: SecretOptions = {}): Promise<MadeSecret> {
     const { calls } = this.resource
     const request = { ...secretCreationToWire(input), ...calls.scope(options) }
@@ -69,14 +72,17 @@ export class SecretClient {
     yield* this.resource.all(options)
   }
 
-  /** The old and the new secret both sign until the old one expires, so receivers can switch. */
+  /**
+   * Replaces a secret. Webhooks are signed with both the old and the new one until the old one
+   * expires, so that receivers have time to switch.
+   */
   async rotate(secretId: string, options: RotateOptions = {}): Promise<MadeSecret> {
     const { calls } = this.resource
     const request = { ...secretRotationToWire(options), ...calls.scope(options), secretId }
     return madeOf(await calls.call('RotateWebhookSecret', request, options), 'Rotate')
   }
 
-  /** Takes effect at once: webhooks that use the secret fail until it is recreated. */
+  /** Deletes a secret immediately. Webhooks that use it fail until it is created again. */
   async delete(secretId: string, options: DeleteSecretOptions = {}): Promise<void> {
     await this.resource.delete(secretId, options)
   }
@@ -108,13 +114,13 @@ export class CredentialClient {
     changes: Omit<CredentialInput, 'credentialId'>,
     options: SecretOptions & { readonly etag?: string } = {},
   ): Promise<Credential> {
-    // The server judges the names that this version does not know.
+    // Pass unknown field names on, so that the server can accept or reject them.
     const known: Readonly<Record<string, string>> = credentialPaths
     const paths = definedKeys(changes).map((name) => known[name] ?? snakeCase(name))
     return await this.resource.update(credentialId, paths, credentialToWire(changes), options)
   }
 
-  /** Takes effect at once: deliveries that use the credential fail until it is recreated. */
+  /** Deletes a credential immediately. Deliveries that use it fail until it is created again. */
   async delete(
     credentialId: string,
     options: DeleteSecretOptions & { readonly etag?: string } = {},

@@ -6,23 +6,28 @@ import { ChannelCredentials, type ChannelOptions, credentials, Metadata } from '
 import { invalidArgument } from './errors.ts'
 
 export interface SecurityOptions {
-  /** Enables TLS. `true` trusts Node's default CAs. */
+  /** Enables TLS. `true` trusts Node's default CAs. By default the connection is not encrypted. */
   readonly tls?: true | TlsOptions | undefined
   /**
    * An API key or a JWT. A function is called for each request, which suits expiring tokens.
    * Without TLS the key is sent in the clear.
    */
   readonly apiKey?: string | (() => string) | undefined
-  /** Instead of `tls`: `ChannelCredentials` of `@grpc/grpc-js` 1.13 or later. */
+  /** Your own `ChannelCredentials` from `@grpc/grpc-js` 1.13 or later, to use instead of `tls`. */
   readonly credentials?: AnyChannelCredentials | undefined
 }
 
-/** To TypeScript, the whole classes of two versions of grpc-js differ. */
+/**
+ * A loose type for credentials, because TypeScript considers the full classes of two grpc-js
+ * versions incompatible.
+ */
 type AnyChannelCredentials = Pick<ChannelCredentials, '_isSecure'>
 
 /** All values are PEM contents, not file names. */
 export interface TlsOptions {
-  /** The CA that signed the nodes' certificates. Default: Node's CAs. */
+  /**
+   * The certificate of the CA that signed the nodes' certificates. Defaults to Node's built-in CAs.
+   */
   readonly authority?: string | Uint8Array | undefined
   /** The client certificate for mutual TLS; needs `key`. */
   readonly certificate?: string | Uint8Array | undefined
@@ -30,7 +35,7 @@ export interface TlsOptions {
 }
 
 export interface ClientSecurity {
-  /** Sent with every call. */
+  /** Returns the gRPC metadata that authenticates a call. */
   metadata(): Metadata
   channelTo(address: string): {
     readonly credentials: ChannelCredentials
@@ -38,17 +43,19 @@ export interface ClientSecurity {
   }
 }
 
-/** The SNI name for a node that is addressed by IP, which SNI does not allow. */
+/**
+ * The SNI name to send to a node that is addressed by IP, because SNI does not allow IP addresses.
+ */
 const unnamed = 'schedd'
 
 export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions): ClientSecurity {
-  const shows = (key: string | undefined): Metadata => {
+  const buildMetadata = (key: string | undefined): Metadata => {
     const shown = new Metadata()
     if (key !== undefined) shown.set('authorization', `Bearer ${sendable(key)}`)
     return shown
   }
-  const always = typeof apiKey === 'function' ? undefined : shows(apiKey)
-  const metadata = (): Metadata => always ?? shows((apiKey as () => string)())
+  const always = typeof apiKey === 'function' ? undefined : buildMetadata(apiKey)
+  const metadata = (): Metadata => always ?? buildMetadata((apiKey as () => string)())
   if (given !== undefined || tls === undefined) {
     const channel = { credentials: adopted(given ?? credentials.createInsecure()), options: {} }
     return { metadata, channelTo: () => channel }
@@ -75,7 +82,10 @@ export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions)
 
 // oxlint-disable no-underscore-dangle -- grpc-js names the methods of its credentials so.
 
-/** The package has its own copy of grpc-js, which refuses the application's by `instanceof`. */
+/**
+ * Wraps credentials from the application's copy of grpc-js. This package bundles its own copy,
+ * whose `instanceof` check would reject them.
+ */
 function adopted(given: AnyChannelCredentials): ChannelCredentials {
   if (given instanceof ChannelCredentials) return given
   const foreign = given as ChannelCredentials
@@ -109,7 +119,10 @@ class CredentialsAdapter extends ChannelCredentials {
 
 type NewConnector = ChannelCredentials['_createSecureConnector']
 
-/** A key from a file ends with a line break. The error of gRPC would quote the key. */
+/**
+ * Trims a key, which ends in a line break if it was read from a file, and validates it. gRPC's own
+ * error for an invalid value would reveal the key.
+ */
 function sendable(key: string): string {
   const trimmed = `${key}`.trim()
   if (/^[ -~]*$/.test(trimmed)) return trimmed

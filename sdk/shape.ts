@@ -1,10 +1,11 @@
-// Combinators that check field names and types for callers without a type checker: a misspelt field
-// would otherwise vanish, and a wrong type be coerced. The server checks lengths and ranges.
+// Combinators that check the field names and types of arguments at run time, for callers without a
+// type checker. A misspelt field would otherwise be ignored, and a wrong type would be coerced.
+// Lengths and ranges are checked by the server.
 
 import { readChoice, shown } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 
-/** Throws an error that names the field. */
+/** Checks a value, and throws an error that names `field` if it is invalid. */
 export type Check = (value: unknown, field: string) => void
 
 /** A check for every field of T. */
@@ -30,7 +31,10 @@ export const flag: Check = (value, field) => {
   }
 }
 
-/** Checked where it is used: times and durations by wire-values.ts, payloads by field-codecs.ts. */
+/**
+ * Accepts any value, for a field that is checked where it is converted. For example, wire-values.ts
+ * checks times and durations.
+ */
 export const elsewhere: Check = () => {}
 
 export const texts: Check = (value, field) => {
@@ -49,8 +53,8 @@ export function oneOf(...names: readonly string[]): Check {
   return (value, field) => {
     if (known.has(value)) return
     const guess = readChoice(String(value), names)
-    const mend = guess.ok ? `write ${guess.value}` : guess.mend
-    throw invalidArgument(field, `${shown(value)} is not known: ${mend}`)
+    const advice = guess.ok ? `write ${guess.value}` : guess.mend
+    throw invalidArgument(field, `${shown(value)} is not known: ${advice}`)
   }
 }
 
@@ -61,7 +65,10 @@ export function listOf(check: Check): Check {
   }
 }
 
-/** Undefined fields count as omitted. `field` is empty for the argument itself. */
+/**
+ * Builds the check for an object, which rejects unknown fields. Undefined fields count as omitted.
+ * Pass '' as `field` for a top-level argument.
+ */
 export function shape<T extends object>(fields: Fields<T>): Check {
   const checks = new Map<string, Check>(Object.entries(fields))
   return (value, field) => {
@@ -80,7 +87,7 @@ export function shape<T extends object>(fields: Fields<T>): Check {
   }
 }
 
-/** Also accepts a string: `webhook` is a URL or an object. */
+/** Extends a check to also accept a string. For example, `webhook` can be a URL or an object. */
 export function textOr(other: Check): Check {
   return (value, field) => {
     if (typeof value !== 'string') other(value, field)

@@ -1,6 +1,7 @@
-// A weighted semaphore for the batches in flight to one node; every holder has its own deadline.
-// A small batch takes a fraction of a slot. Otherwise, at high latency, callers with few tasks
-// would time out waiting for each other while the node is idle.
+// A weighted semaphore that limits the batches in flight to one node. It needs no timeout, because
+// each holder has its own deadline. A small batch takes only a fraction of a slot. Otherwise, at
+// high latency, callers with few tasks would time out waiting for each other while the node is
+// idle.
 
 /** This many small batches may be in flight instead of one full batch. */
 export const partsPerSlot = 16
@@ -15,7 +16,10 @@ export class Slots {
     this.free = max * partsPerSlot
   }
 
-  /** Returns undefined if acquired at once. `parts` is 1 to {@link partsPerSlot}. */
+  /**
+   * Acquires between 1 and {@link partsPerSlot} parts. Returns a promise if the caller has to wait,
+   * and otherwise undefined.
+   */
   acquire(parts: number, isRepeated: boolean): Promise<void> | undefined {
     if (this.queue.length === 0 && parts <= this.free) {
       this.free -= parts

@@ -1,11 +1,15 @@
-// Sticky sharding: tasks without an id that are created together get ids on the same shard, where
-// they share a request, a log entry and its fsyncs. An outdated shard count only loses that gain.
+// Chooses ids so that tasks that are created together land on the same shard, where they share a
+// request, a log entry and its fsyncs. This applies only to tasks that have no id of their own. If
+// the known shard count is outdated, the ids are still valid and only the benefit is lost.
 
 import type { Cluster } from './cluster.ts'
 import type { TaskInput } from './generated/types.ts'
 import { newRequestId } from './task-id.ts'
 
-/** Larger bursts are spread over several shards, whose leaders work in parallel. */
+/**
+ * The maximum number of consecutive tasks for one shard. Larger bursts are spread over several
+ * shards, whose leaders work in parallel.
+ */
 const togetherMax = 64
 
 export class StickyShard {
@@ -21,7 +25,10 @@ export class StickyShard {
     this.namespace = namespace
   }
 
-  /** The request id of a batch item. An item without a task id is identified by its position. */
+  /**
+   * Returns the request id for one item of a batch. If the caller gave an id for the whole batch,
+   * items without a task id get their position appended, so that they derive distinct task ids.
+   */
   requestIdOf(input: TaskInput, position: number, given: string | undefined): string {
     if (given === undefined) return this.newRequestId(input)
     return input.taskId || position === 0 ? given : `${given}-${position}`

@@ -1,7 +1,8 @@
-// Sends tasks in batches: splits them by leader and size, and retries the transient failures.
+// Sends new tasks to the cluster in batches. It splits them by leader and size, and retries
+// transient failures. Each task is an entry, which is settled when its caller is given a result.
 //   CLIENT-6. Every entry is settled exactly once, by its own result.
 //   CLIENT-7. An entry keeps its request id and its task id over all its tries.
-//   CLIENT-19. A queue that is draining or full fails no task of another queue.
+//   CLIENT-19. A queue that is draining or full never causes tasks of other queues to fail.
 
 import type {
   BatchCreateTasksResponse__Output,
@@ -31,16 +32,18 @@ import { warningsOf } from './warnings.ts'
 
 export interface Created {
   readonly taskId: string
-  /** An earlier attempt with the same request id had already created the task. */
+  /** Whether an earlier call with the same request id had already created the task. */
   readonly existing: boolean
-  /** Null unless requested. */
+  /** The created task, or null if the caller did not ask for it. */
   readonly task: Task__Output | null
 }
 
 export interface Entry {
   readonly wire: WireTask & { readonly taskId: string }
   readonly namespace: string
-  /** Per entry, because a retry may put it in another batch (CLIENT-7). */
+  /**
+   * Each entry has its own request id, because a retry may put it into another batch (CLIENT-7).
+   */
   readonly requestId: string
   readonly bytes: number
   /** The prefix of its fields in the caller's request: `task.`, `tasks[3].`. */
@@ -56,9 +59,9 @@ type Group = Batch<Entry>
 type Failed = Failure<Entry>
 
 interface Tries {
-  /** Attempts that have failed so far. */
+  /** The number of attempts that have failed so far. */
   readonly failed: number
-  /** How many of them timed out. */
+  /** The number of those attempts that timed out. */
   readonly timedOut: number
   readonly onTried?: () => void
 }
@@ -66,9 +69,11 @@ interface Tries {
 export interface BatchOptions {
   readonly budget: Budget
   readonly returnTasks: boolean
-  /** First attempts may share their requests with other calls of this event-loop turn. */
+  /**
+   * Whether first attempts may be merged with the requests of other calls in this event-loop turn.
+   */
   readonly mayShare?: boolean
-  /** Default true: tasks that exceed a quota are retried. */
+  /** Whether tasks that exceed a quota are retried. Defaults to true. */
   readonly waitForQuota?: boolean
   /** Called once, when all first attempts have ended; retries may still be running. */
   readonly onFirstTried?: () => void
@@ -126,7 +131,10 @@ export class TaskBatches {
     ])
   }
 
-  /** A caller that may give up before the usual timeout would end the request for all. */
+  /**
+   * A call with a signal or a short deadline must not share a request, because giving up would
+   * cancel the request for the other callers too.
+   */
   private mayShare({ mayShare, budget }: BatchOptions): boolean {
     if (mayShare !== true || budget.signal !== undefined) return false
     return leftMs(budget) > this.settings.attemptTimeoutMs
@@ -180,19 +188,26 @@ export class TaskBatches {
     { failed, timedOut }: Tries,
   ): Promise<void> {
     const open = entries.filter((entry) => !entry.isSettled)
-    // After a failure shards travel alone: one without a leader must not hold up the others.
+    // After a failure, send one batch per shard, so that a shard without a leader cannot delay the
+    // others.
     const groups = this.split(open, failed > 0)
     await Promise.all(groups.map((group) => this.writeGroup(group, options, { failed, timedOut })))
   }
 
-  /** The batch's weight in parts of a slot, by tasks or bytes, whichever is more. */
+  /**
+   * Computes how many parts of an in-flight slot a batch takes, by task count or size, whichever is
+   * more.
+   */
   private partsOf({ entries, bytes }: Group): number {
     const { tasksMax, bytesMax } = this.settings.limits
     const share = Math.max(entries.length / tasksMax, bytes / bytesMax)
     return Math.min(partsPerSlot, Math.max(1, Math.ceil(share * partsPerSlot)))
   }
 
-  /** Whether the node failed or lost the lead while the batch queued: each would time out there. */
+  /**
+   * Returns true if the node failed or lost the leadership while the batch waited for a slot.
+   * Without this check, each waiting batch would time out on that node in turn.
+   */
   private hasMoved({ connection, entries }: Group): boolean {
     const [{ namespace, wire }] = entries as [Entry]
     const leader = this.cluster.leaderFor(namespace, wire.taskId)
@@ -227,7 +242,10 @@ export class TaskBatches {
     }
   }
 
-  /** With each field named as in its caller's request, which the batch is not. */
+  /**
+   * Passes warnings to `onWarning`, with field paths rewritten from the batch to each caller's
+   * request.
+   */
   private passOnWarnings(answer: object, entries: readonly Entry[]): void {
     const pathAt = (own: string, position: string): string => entries[Number(position)]?.path ?? own
     for (const warning of warningsOf(answer)) {
@@ -235,13 +253,15 @@ export class TaskBatches {
       try {
         this.settings.onWarning({ ...warning, field })
       } catch (error) {
-        // The tasks are created, and some may be another caller's.
+        // Do not throw, because the tasks have been created and may belong to other callers.
         console.error('schedd: onWarning has failed:', error)
       }
     }
   }
 
-  /** By node, or by shard, in batches within the limits; the order of entries stays. */
+  /**
+   * Splits entries by node or by shard into batches within the size limits, preserving their order.
+   */
   private split(entries: readonly Entry[], byShard: boolean): Group[] {
     try {
       return this.groupsOf(entries, byShard)
@@ -284,7 +304,10 @@ export class TaskBatches {
   }
 }
 
-/** A node refuses a whole request for one queue, and names it. Tasks of others are `spared`. */
+/**
+ * Determines which entries have failed. A node may refuse a whole request because of one queue,
+ * which its error names. The tasks of other queues are then returned as `spared`, to be sent again.
+ */
 function outcomeOf({ entries }: Group, sent: Sent<Entry>): { failures: Failed[]; spared: Entry[] } {
   if (Array.isArray(sent)) return { failures: sent, spared: [] }
   const { error } = sent
@@ -334,20 +357,28 @@ export function settleWith(entry: Entry, error: SchedulerError): void {
   entry.fail(withRequestId(error, entry.requestId))
 }
 
-/** The deadline came while the batch waited behind others. */
+/**
+ * Builds the error for a task whose deadline passed while its batch was still waiting to be sent.
+ */
 export function notSent(): SchedulerError {
   const message = 'the deadline came before the task was sent'
   return new SchedulerError('DEADLINE_EXCEEDED', message, { tryAgain: 'yes', answered: true })
 }
 
-/** Any other exception is local, such as a value that cannot be encoded: nothing was sent. */
+/**
+ * Wraps an exception that is not a SchedulerError. It has a local cause, such as a value that
+ * cannot be encoded, so nothing was sent.
+ */
 function ownError(error: unknown): SchedulerError {
   if (error instanceof SchedulerError) return error
   const message = error instanceof Error ? error.message : String(error)
   return new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', cause: error })
 }
 
-/** One task of batchCreateTasks. A class, so that 100,000 tasks do not need closures each. */
+/**
+ * One task of a `batchCreateTasks` call. This is a class so that 100,000 tasks do not each allocate
+ * closures.
+ */
 export class BatchEntry implements Entry {
   readonly wire: Entry['wire']
   readonly namespace: string

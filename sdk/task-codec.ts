@@ -1,5 +1,6 @@
-// What a task's conversion takes beyond sdk/generated: its id, update masks and overrides. Only
-// input that encoding would lose is refused, such as a misspelt field; the server checks the rest.
+// Converts tasks to API messages. It adds ids, update masks and overrides to the generated
+// conversions in sdk/generated. It rejects only input that encoding would lose, such as a misspelt
+// field, and leaves other validation to the server.
 
 import type { Task as WireTask, TaskOverrides } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
@@ -17,22 +18,27 @@ import type { TaskChanges, TaskInput, Webhook } from './generated/types.ts'
 import { idFromRequestId, newRequestId } from './task-id.ts'
 import { maskOf, noTexts } from './wire-values.ts'
 
-/** A task to create, with its id. Always the same shape: the encoder is twice as fast with it. */
+/**
+ * Validates a new task and converts it to its API message. A missing id is derived from
+ * `requestId`. The result always has the same object shape, which makes the encoder twice as fast.
+ */
 export function wireTaskOf(
   input: TaskInput,
   requestId: string = newRequestId(),
 ): WireTask & { readonly taskId: string } {
   checkTaskInput(input, '')
   const task = taskToWire(input)
-  // With a key the server picks the id, so that the task lands on the key's shard.
   if (input.ifExists && input.ifExists !== 'FAIL' && !input.taskId) {
     throw invalidArgument('ifExists', 'needs a taskId; for a dedupe key there is dedupe.onConflict')
   }
+  // With a dedupe or ordering key, the server picks an id that is on the key's shard.
   if (!input.dedupe && !input.orderingKey) task.taskId ||= idFromRequestId(requestId)
   return task as WireTask & { readonly taskId: string }
 }
 
-/** The message and its update mask, which lists the fields that are not undefined. */
+/**
+ * Converts changes to a task into the API's message and an update mask of the fields that are set.
+ */
 export function wireChangesOf(changes: TaskChanges): { task: WireTask; paths: string[] } {
   const paths = maskOf(changes, taskPaths, 'is not a field that can be changed')
   if (paths.length === 0) throw invalidArgument('changes', 'are empty: say what to change')
@@ -41,7 +47,10 @@ export function wireChangesOf(changes: TaskChanges): { task: WireTask; paths: st
   return { task, paths: paths.flatMap((path) => innerPaths(path, changes)) }
 }
 
-/** Converts changes, which need not name the target that a whole definition has. */
+/**
+ * Converts changes with a function that requires a target. If the changes have no target, a
+ * placeholder is supplied and then removed.
+ */
 export function withAnyTarget<Wire extends Pick<WireTask, 'target'>>(
   changes: TaskChanges,
   convert: (whole: TaskChanges) => Wire,
@@ -50,14 +59,17 @@ export function withAnyTarget<Wire extends Pick<WireTask, 'target'>>(
   return { ...convert({ ...changes, webhook: '' }), target: null }
 }
 
-/** Of a webhook, a message or a retry policy only the given fields change. */
+/**
+ * Expands the mask path of a webhook, message or retry policy, so that only the given subfields
+ * change.
+ */
 function innerPaths(path: string, { webhook, message, retry }: TaskChanges): string[] {
   const under = (inner: string[]): string[] => inner.map((one) => `${path}.${one}`)
   if (path === taskPaths.webhook) return under(webhookPaths(webhook ?? ''))
   if (path === taskPaths.message) return under(maskOf(message ?? {}, queueTargetPaths))
   if (path === taskPaths.worker) return ['target']
   const ofRetry = path === taskPaths.retry ? maskOf(retry ?? {}, retryPolicyPaths) : []
-  // An empty policy resets the task to its queue's.
+  // An empty retry policy replaces the whole field, which resets the task to its queue's policy.
   return ofRetry.length === 0 ? [path] : under(ofRetry)
 }
 
@@ -69,7 +81,7 @@ function webhookPaths(webhook: Webhook | string): string[] {
   return maskOf({ ...webhook, ...both }, webhookTargetPaths)
 }
 
-/** Estimates the encoded size for the batch limit; never much too low. */
+/** Estimates a task's encoded size for the batch limit. The estimate is never much too low. */
 export function roughBytesOf(task: WireTask): number {
   const { payload, target, labels, metadata } = task
   let bytes = 256 + (payload?.length ?? 0) + 3 * (target?.webhook?.url?.length ?? 0)
@@ -86,7 +98,7 @@ function mapBytes(map: Readonly<Record<string, string>> | undefined): number {
   return bytes
 }
 
-/** Null if nothing is overridden. */
+/** Builds the overrides for a redrive or a manual run. Returns null if nothing is overridden. */
 export function overridesOf(options: TaskChanges): TaskOverrides | null {
   const { payload, contentType, labels, metadata, queue, priority, webhook, message } = options
   const target = webhook ?? message
@@ -105,7 +117,10 @@ export function overridesOf(options: TaskChanges): TaskOverrides | null {
   }
 }
 
-/** The server tells the type of a new payload from its bytes, and would take '42' for a number. */
+/**
+ * Returns true for a string such as '42'. It needs an explicit content type, because the server
+ * would otherwise detect it as JSON.
+ */
 function isTextLikeJson(payload: unknown): boolean {
   if (typeof payload !== 'string') return false
   try {

@@ -11,14 +11,17 @@ const alphabet = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'
 const timeChars = 10
 const randomBytesPerId = 10
 
-// Filled in bulk: a call to the generator costs more than the bytes.
+// Random bytes are generated in bulk, because each call to the generator costs more than its bytes.
 const pool = Buffer.alloc(randomBytesPerId * 256)
 let poolAt = pool.length
 
 let prefixMs = -1
 let prefix = ''
 
-/** A new id for a task or a schedule: unguessable, unique, ordered by time. */
+/**
+ * Generates an id for a task or a schedule. Ids are unique and unguessable, and sort by creation
+ * time.
+ */
 export function newTaskId(nowMs: number = wallMs()): string {
   if (nowMs !== prefixMs) {
     prefixMs = nowMs
@@ -42,7 +45,10 @@ export interface Location {
   readonly shardCount: number
 }
 
-/** A new request id. With a location, its last two characters steer the task to that shard. */
+/**
+ * Generates a request id. If `location` is given, the last two characters are chosen so that the
+ * derived task id hashes to that shard.
+ */
 export function newRequestId(location?: Location): string {
   const id = newTaskId()
   if (location === undefined) return ownPrefix + id
@@ -50,7 +56,10 @@ export function newRequestId(location?: Location): string {
   return ownPrefix + (idOnShard(namespace, id.slice(0, -2), { shard, shardCount, alphabet }) ?? id)
 }
 
-/** The id that a request id implies (CLIENT-14); empty if the server has to derive it. */
+/**
+ * Derives a task id from a request id that this SDK generated (CLIENT-14). For any other request id
+ * it returns '', and the server derives the id.
+ */
 export function idFromRequestId(requestId: string): string {
   return ownRequestId.exec(requestId)?.[1] ?? ''
 }
@@ -65,7 +74,7 @@ function timePrefix(ms: number): string {
   return text
 }
 
-/** 40 bits as 8 characters. */
+/** Encodes 40 random bits from the pool as 8 characters. */
 function fiveBytes(at: number): string {
   const high = pool.readUInt16BE(at) * 16 + (pool.readUInt8(at + 2) >>> 4)
   const low = ((pool.readUInt8(at + 2) & 15) << 16) + pool.readUInt16BE(at + 3)

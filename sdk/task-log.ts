@@ -9,21 +9,24 @@ import { persistently } from './call-retry-state.ts'
 import { wireDuration } from './wire-values.ts'
 
 export interface TaskLogOptions extends NamespaceOptions {
-  /** Of an earlier answer: only later lines are returned. */
+  /**
+   * The `cursor` of an earlier result, to get only the lines after it. By default all lines are
+   * returned.
+   */
   readonly cursor?: string
 }
 
 export interface TaskLog {
-  /** Oldest first. */
+  /** The log lines, oldest first. */
   readonly lines: readonly LogLine[]
   readonly cursor: string
-  /** Its `inFlightAttempt` has the progress. */
+  /** The task's current state. Its `inFlightAttempt` contains the reported progress. */
   readonly task: Task
-  /** The task has ended: no more lines will come. */
+  /** Whether the task has ended, so that no more lines will follow. */
   readonly ended: boolean
 }
 
-/** One long poll stays well within the timeout of an attempt. */
+/** The length of one long poll, which stays below the default timeout of a call's attempt. */
 const pollMs = 3_000
 
 export async function readTaskLog(

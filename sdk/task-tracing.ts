@@ -8,7 +8,7 @@ import type { TaskInput } from './generated/types.ts'
 
 type Send<Result> = (traceContext?: TraceContext) => Promise<Result>
 
-/** A task that names its own context gets no span here. */
+/** Runs `send` in a span, unless the task already has its own trace context. */
 export function tracedCreate<Created extends { readonly taskId: string }>(
   input: TaskInput,
   send: Send<Created>,
@@ -18,7 +18,7 @@ export function tracedCreate<Created extends { readonly taskId: string }>(
   return span === undefined ? send() : within(span, send, ({ taskId }) => ({ taskId }))
 }
 
-/** One span for the whole batch. It fails if any task does. */
+/** Runs `send` in one span for the whole batch. The span is marked as failed if any task fails. */
 export async function tracedBatch(
   inputs: readonly TaskInput[],
   send: Send<BatchResult[]>,
@@ -51,7 +51,7 @@ async function within<Result>(
   }
 }
 
-/** What is no object is left for the input checks to refuse. */
+/** Returns false for input that is not an object, so that validation can report it later. */
 function lacksContext(input: TaskInput): boolean {
   return typeof input === 'object' && input !== null && input.traceContext === undefined
 }

@@ -9,7 +9,9 @@ export type Span = { seconds: number; nanos: number }
 /** A decoded Timestamp or Duration. */
 type WireTime = { readonly seconds?: unknown; readonly nanos?: number }
 
-/** Shared by all messages that leave such a field unset. */
+/**
+ * Shared empty values, which save an allocation for each message that leaves such a field unset.
+ */
 export const noBytes = new Uint8Array(0)
 export const noTexts: Record<string, string> = {}
 
@@ -34,7 +36,10 @@ export function wireTime(value: TimeInput | undefined, field: string): Span | nu
   return { seconds, nanos: (ms - seconds * 1_000) * 1_000_000 }
 }
 
-/** Such numbers were meant as seconds: as ms they are before 1974, and would run at once. */
+/**
+ * A time in this range was almost certainly meant as seconds. As milliseconds it is before 1974, so
+ * the task would run immediately.
+ */
 const [secondsMin, secondsMax] = [1e9, 1e11]
 
 function msIn(text: string, field: string): number {
@@ -98,12 +103,12 @@ export function wireEnums<P extends string, N extends string>(prefix: P, names: 
   return names.map((name) => `${prefix}${name}` as const)
 }
 
-/** The fields that need no conversion. Not for hot paths. */
+/** Copies the fields that need no conversion. It is too slow for hot paths. */
 export function pick<T, K extends keyof T>(wire: T, ...keys: K[]): Pick<T, K> {
   return Object.fromEntries(keys.map((key) => [key, wire[key]])) as Pick<T, K>
 }
 
-/** The given 64-bit fields, which arrive as strings, as numbers. */
+/** Converts the given 64-bit fields, which are decoded as strings, to numbers. */
 export function counts<T, K extends keyof T>(wire: T, ...keys: K[]): Record<K, number> {
   return Object.fromEntries(keys.map((key) => [key, Number(wire[key])])) as Record<K, number>
 }
@@ -129,7 +134,9 @@ export function withoutUnset<T>(fields: { [K in keyof T]: T[K] | undefined }): T
 /** The path of each field in an update mask. */
 export type Paths<T> = Readonly<Record<keyof T, string>>
 
-/** The update mask of the defined settings. Throws for a name that has no path. */
+/**
+ * Builds the update mask for the settings that are defined. Throws if a setting is not in `paths`.
+ */
 export function maskOf(
   settings: object,
   paths: Readonly<Record<string, string>>,

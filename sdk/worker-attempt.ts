@@ -1,4 +1,4 @@
-// One attempt on a worker: runs its handler, and holds the outcome until a node has accepted it.
+// Runs the handler for one attempt on a worker, and holds its outcome until a node has accepted it.
 
 import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
 import { encodeResult } from './base/handler-result.ts'
@@ -17,18 +17,27 @@ import { AttemptOutput, logOf, textOf } from './worker-output.ts'
 import { addWatchedSignal, type SignalWatch } from './worker-signal.ts'
 import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
-/** Longer attempts are reported as RUNNING; for shorter ones that is not worth a write. */
+/**
+ * An attempt is reported as RUNNING only after this time. For shorter attempts, that is not worth a
+ * write.
+ */
 const shownAfterMs = 1_000
-/** A handler that still runs this long after it was told to stop is overdue. */
+/** A handler counts as overdue if it is still running this long after its signal was aborted. */
 export const overdueAfterMs = 5_000
 
-/** What the client's own wrappers of handlers tell the worker. */
+/**
+ * Properties that the SDK's handler wrappers, such as jobs and batches, set to change how the
+ * worker treats them.
+ */
 export interface HandlerTraits {
-  /** It reads `payloadBytes`, and has its own words for a malformed payload. */
+  /** The handler decodes `payloadBytes` itself, and reports malformed payloads in its own way. */
   readonly decodesPayload?: boolean
-  /** It throws if the signal has cut its work short, so a return is always a success. */
+  /** The handler throws if its signal interrupts the work, so returning always means success. */
   readonly throwsIfStopped?: boolean
-  /** `flush` runs what has been collected. */
+  /**
+   * This is set if the handler collects tasks into batches. `flush` runs the tasks collected so
+   * far.
+   */
   readonly batch?: { readonly size: number; readonly flush: () => void } | undefined
 }
 
@@ -36,7 +45,7 @@ export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTra
 
 interface Reporting {
   readonly started: () => void
-  /** Returns false if there is no stream. */
+  /** Sends a progress report. Returns false if the worker is not connected. */
   readonly progress: (progress: MessageInputs['AttemptProgress']) => boolean
   readonly overdue: (reason: AttemptAborted) => void
   readonly failed: (error: unknown, attempt: FailedAttempt) => void
@@ -45,21 +54,24 @@ interface Reporting {
 export class WorkerAttempt {
   readonly taskId: string
   readonly leaseToken: string
-  /** Undefined while the handler runs. */
+  /** The outcome to report. It is undefined while the handler is running. */
   outcome: ReportedOutcome | undefined
   /** How often the server has refused the outcome as invalid, and a fallback has replaced it. */
   fallbackCount = 0
   private readonly assignment: MessageOutputs['WorkerAssignment']
   private readonly controller = new AbortController()
   private readonly watch: SignalWatch = { signal: this.controller.signal, wasRead: false }
-  /** The server has ended the attempt, so only a success is still worth a report. */
+  /** Whether the server has ended the attempt. Only a success is then still worth reporting. */
   isRevoked = false
-  /** The outcome does not count, but its report frees the task's place in the queue's limits. */
+  /**
+   * Whether the task was cancelled. The outcome is still reported, because that frees the task's
+   * slot in its queue's limits.
+   */
   isCancelled = false
   isOverdue = false
   private onOverdue: Reporting['overdue'] | undefined
   private overdueTimer: NodeJS.Timeout | undefined
-  /** Undefined until the handler logs or reports progress. */
+  /** The attempt's log and progress. It is created when the handler first uses either. */
   output: AttemptOutput | undefined
 
   constructor(assignment: MessageOutputs['WorkerAssignment']) {
@@ -103,13 +115,16 @@ export class WorkerAttempt {
         () => handler(task, context),
       )
       const seenStop = this.watch.wasRead && !handler.throwsIfStopped ? this.abortReason : undefined
-      // It may have returned early (CLIENT-25). A run that is replaced is allowed to.
+      // A handler that has read its signal may have returned early, so this is not a success
+      // (CLIENT-25). The exception is a schedule run that a later run replaces, which may end
+      // early.
       if (seenStop !== undefined && seenStop.cause !== 'REPLACED') throw seenStop
       const acceptLate = this.mayOverrun && seenStop === undefined
       return { completed: { ...(await encodeResult(result)), acceptLate } }
     } catch (error) {
       if (this.isFailure(error)) this.tell(report.failed, error)
-      // The report lets the next attempt start, which must not run beside this one.
+      // Wait until the handler has really ended. The report lets the next attempt start, and the
+      // two must not overlap.
       if (this.mayOverrun && this.abortReason?.cause === 'TIMED_OUT') await this.watch.handlerEnd
       return outcomeOfError(error, this.abortReason?.cause)
     } finally {
@@ -125,7 +140,10 @@ export class WorkerAttempt {
     return this.controller.signal.reason as AttemptAborted | undefined
   }
 
-  /** A handler that stops when it is told to has not failed, unless it has taken too long. */
+  /**
+   * Decides whether to pass a thrown value to `onHandlerError`. A snooze is not a failure, and
+   * neither is stopping on an aborted signal, unless the cause was a timeout.
+   */
   private isFailure(thrown: unknown): boolean {
     const reason = this.abortReason
     if (reason === undefined || reason.cause === 'TIMED_OUT') return !(thrown instanceof Snooze)
@@ -152,7 +170,7 @@ export class WorkerAttempt {
     const { task, attempt, lastAttempt, idempotencyKey } = this.assignment
     const output = (): AttemptOutput => {
       this.output ??= new AttemptOutput(send)
-      // A callback may outlive its handler.
+      // The handler may have left a callback that logs after the attempt has ended.
       if (this.outcome !== undefined) this.output.close()
       return this.output
     }

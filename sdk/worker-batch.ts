@@ -1,5 +1,5 @@
-// Handlers that take many tasks at once. To the worker each task stays an attempt of its own, with
-// its lease, timeout and signal; only the call is shared.
+// Worker handlers that process many tasks in one call. Each task remains a separate attempt, with
+// its own lease, timeout and signal.
 
 import { monotonicMs } from './base/clock.ts'
 import { invalidArgument } from './errors.ts'
@@ -14,13 +14,19 @@ export interface BatchItem<Payload = unknown> {
 }
 
 export interface BatchOptions {
-  /** The most tasks in one call. The worker's `concurrency` has to be at least this. */
+  /** The maximum number of tasks in one call. The worker's `concurrency` must be at least this. */
   readonly size: number
-  /** How long the first task waits for more; at most half of a task's timeout, which it uses. */
+  /**
+   * How long the first task of a batch waits for more tasks. The wait counts towards the task's
+   * timeout, and is capped at half of it.
+   */
   readonly waitMs: number
 }
 
-/** One result or error for each item, in their order. A throw fails them all. */
+/**
+ * Processes a batch, and returns one result or error for each item, in order. Throwing fails all
+ * items.
+ */
 export type BatchHandler<Payload = unknown, Result = unknown> = (
   items: readonly BatchItem<Payload>[],
 ) => Promise<readonly (Result | Error)[]> | readonly (Result | Error)[]
@@ -32,7 +38,7 @@ interface Waiting<Payload> extends BatchItem<Payload> {
 
 const waitMsMax = 86_400_000
 
-/** Makes a worker's handler of one that takes up to `size` tasks, each with its own outcome. */
+/** Turns a batch handler into a worker handler. Each task in a batch gets its own outcome. */
 export function batched<Payload = unknown, Result = unknown>(
   handler: BatchHandler<Payload, Result>,
   options: BatchOptions,
@@ -65,7 +71,8 @@ export function batched<Payload = unknown, Result = unknown>(
       signal.addEventListener('abort', leave)
       waiting.add(item)
       if (waiting.size >= options.size) return flush()
-      // A task that timed out while it was collected would do so in every attempt.
+      // Cap the wait, because a task that timed out while waiting would do so again in every
+      // attempt.
       const waitMs = Math.min(options.waitMs, (task.attemptTimeoutMs ?? Infinity) / 2)
       if (waiting.size > 1 && flushAtMs <= monotonicMs() + waitMs) return
       clearTimeout(timer)
@@ -83,8 +90,8 @@ async function runBatch<Payload>(
     const outcomes: unknown = await handler(batch.map(({ task, context }) => ({ task, context })))
     if (!Array.isArray(outcomes) || outcomes.length !== batch.length) {
       const what = Array.isArray(outcomes) ? `a list of ${outcomes.length}` : 'no list'
-      const mend = 'return one result or error for each, in their order'
-      throw new Error(`the batch handler returned ${what} for ${batch.length} tasks: ${mend}`)
+      const advice = 'return one result or error for each, in their order'
+      throw new Error(`the batch handler returned ${what} for ${batch.length} tasks: ${advice}`)
     }
     // One item's signal may have made the handler return early for all of them (CLIENT-25).
     const watches = batch.map(({ context }) => findWatch(context))

@@ -8,11 +8,20 @@ import { findWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 export interface DedupeOptions {
-  /** A key prefix, for when several namespaces or clusters share one store. */
+  /**
+   * A prefix for the keys in the store. Set it if several namespaces or clusters share one store.
+   * Defaults to no prefix.
+   */
   readonly scope?: string
-  /** The handler's timeout; the attempt's signal may abort it earlier. Default an hour. */
+  /**
+   * How long the handler may run. The attempt's own signal may abort it earlier. Defaults to one
+   * hour.
+   */
   readonly workMsMax?: number
-  /** How long an attempt waits for another that is still running. Default 10,000. */
+  /**
+   * How long an attempt waits for another attempt of the same task that is still running. Defaults
+   * to 10,000.
+   */
   readonly waitMsMax?: number
 }
 
@@ -21,8 +30,9 @@ const waitMsDefault = 10_000
 const retryAfterMs = 1_000
 
 /**
- * Wraps a handler so that it succeeds at most once per task; later attempts get the stored result.
- * With `postgresStore`, `transaction` is the one that stores the result. Errors work as usual.
+ * Wraps a handler so that it succeeds at most once per task. Later attempts get the stored result.
+ * With `postgresStore`, the `transaction` argument is the transaction that also stores the result.
+ * Thrown errors fail the attempt as usual.
  */
 export function dedupe<Context, Payload = unknown, Result = unknown>(
   handler: (
@@ -36,7 +46,9 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
   const { scope = '', workMsMax = workMsDefault, waitMsMax = waitMsDefault } = options
   return async (task, context) => {
     const { fencingToken: token, signal, attemptNumber } = context
-    // An occurrence has its time in its id, and stays the same if a restore makes it again.
+    // The creation time distinguishes tasks that reuse an id. It is ignored for schedule runs:
+    // their id contains their time, and a run that is recreated after a restore is still the same
+    // run.
     const createdMs = task.scheduleId === undefined ? task.createTime?.getTime() : undefined
     const once = (key: string, work: RunOptions<Context>['work']): Promise<Outcome> =>
       runOnce({ store, workMsMax, waitMsMax, key, token, signal, work })
@@ -46,8 +58,8 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
       const returned = await handling
       return { answer: await textOf(returned, createdMs), final: true }
     }
-    // The first task of an id is stored under the id. One that gets the id later, when it is free
-    // again, has a key of its own. A retry looks there first, since the id may be forgotten by now.
+    // The first task with an id is stored under `idKey`. A later task that reuses the id is stored
+    // under `ownKey`. A retry checks `ownKey` first, because `idKey` may have expired by then.
     const idKey = `${scope}${context.idempotencyKey}`
     const ownKey = `${idKey}/${createdMs}`
     const mayBeDone = attemptNumber > 1 && createdMs !== undefined
@@ -76,14 +88,20 @@ function isOfAnotherTask(answer: string, createdMs: number | undefined): boolean
 }
 
 interface Stored {
-  /** Tells tasks with the same id apart. An answer without it counts for all of them. */
+  /**
+   * The task's creation time, which distinguishes tasks with the same id. A record without it
+   * matches all of them.
+   */
   readonly createdMs?: number | undefined
-  /** Omitted if the handler returned nothing. */
+  /** The handler's result. It is omitted if the handler returned nothing. */
   readonly value?: unknown
   readonly base64?: string
 }
 
-/** Never rejects, because that would roll back completed work (CLIENT-13). */
+/**
+ * Serializes a result for the store. It never rejects, because that would roll back completed work
+ * (CLIENT-13).
+ */
 async function textOf(result: unknown, createdMs: number | undefined): Promise<string> {
   const bytes = isUnread(result) ? (await encodeResult(result)).data : binaryOf(result)
   const stored: Stored = bytes

@@ -1,6 +1,8 @@
-// What a worker reports when a node has refused its outcome as invalid.
-//   CLIENT-20. A refused outcome is replaced by the nearest that may be accepted: completed work
-//       stays completed, and a wait becomes the longest that the node allows, never none.
+// Chooses the outcome that a worker reports instead when a node has rejected an attempt's outcome
+// as invalid.
+//   CLIENT-20. A rejected outcome is replaced by the closest one that may be accepted. Completed
+//       work stays completed, and a delay that is too long is shortened to the node's maximum
+//       rather than dropped.
 
 import { noteOf, omissionNote } from './base/handler-result.ts'
 import { wallMs } from './base/clock.ts'
@@ -15,14 +17,17 @@ const olderRetryAfterMsMax = 7 * dayMs
 
 export interface Fallback {
   readonly outcome: ReportedOutcome
-  /** What has changed, for people. */
+  /** A description of the change, for the message to the user. */
   readonly change: string
 }
 
-/** Bounds the refusals of one attempt's outcome; a snooze has the most steps to go. */
+/** The maximum number of fallbacks for one attempt. A snooze needs the most. */
 export const fallbacksMax = 4
 
-/** Each fallback asks for less than the one before. Undefined: there is nothing left to try. */
+/**
+ * Returns the next outcome to try, which always asks for less than the rejected one. Returns
+ * undefined if there is none left.
+ */
 export function fallbackFor(outcome: ReportedOutcome, why: string): Fallback | undefined {
   const { completed, snoozed, failed } = outcome
   if (snoozed) return ofSnooze(snoozed, why)

@@ -3,7 +3,10 @@
 import type { MessageInputs } from '../proto/index.ts'
 import { wireDuration, wireTime } from './wire-values.ts'
 
-/** Fails the attempt; the retry waits at least `delayMs`, up to 366 days. */
+/**
+ * Throw this to fail the attempt and delay the retry by at least `delayMs`, which can be up to 366
+ * days.
+ */
 export class RetryAfter extends Error {
   override readonly name: string = 'RetryAfter'
   readonly delayMs: number
@@ -14,20 +17,29 @@ export class RetryAfter extends Error {
   }
 }
 
-/** Fails the task permanently: it becomes a dead letter. */
+/** Throw this to fail the task without further retries. The task becomes a dead letter. */
 export class NonRetryableError extends Error {
   override readonly name: string = 'NonRetryableError'
 }
 
 export interface SnoozeOptions {
-  /** Resets the retry policy's attempt count; attempt numbers keep rising. Default false. */
+  /**
+   * Resets the count of attempts that the retry policy limits. Attempt numbers still keep
+   * increasing. Defaults to false.
+   */
   readonly resetAttempts?: boolean
 }
 
-/** Postpones the task without a failure. This attempt does not count. */
+/**
+ * Throw this to postpone the task. The attempt is not a failure, and does not count towards the
+ * retry limit.
+ */
 export class Snooze extends Error {
   override readonly name: string = 'Snooze'
-  /** Milliseconds from now, or a time: 1 second to 366 days from now. */
+  /**
+   * When to run the task again, as a delay in milliseconds or as a time. It must be 1 second to 366
+   * days away.
+   */
   readonly until: number | Date
   readonly resetAttempts: boolean
 
@@ -38,20 +50,20 @@ export class Snooze extends Error {
   }
 }
 
-/** Why an attempt is to stop. */
+/** The reason why a handler's signal was aborted. */
 export type AbortCause =
   | 'CANCELLED'
   | 'TIMED_OUT'
   /** Another worker holds the lease, or may soon. */
   | 'LEASE_LOST'
-  /** The overlap policy of its schedule ended it. */
+  /** The schedule's overlap policy has terminated this run. */
   | 'TERMINATED'
   /** A later occurrence is waiting. The handler should end soon; its outcome is still reported. */
   | 'REPLACED'
   /** `stop()` was called, and its deadline has passed. */
   | 'WORKER_STOPPED'
 
-/** The reason of a handler's signal. */
+/** The `reason` of a handler's aborted signal. */
 export class AttemptAborted extends Error {
   override readonly name: string = 'AttemptAborted'
   override readonly cause: AbortCause
@@ -81,7 +93,10 @@ const stackCharsMax = 8 * 1024
 const messageCharsMax = 4 * 1024
 const errorTypeCharsMax = 128
 
-/** For a handler that ended with `thrown`, maybe after its signal was aborted for `cause`. */
+/**
+ * Converts the value that a handler threw into the outcome to report. `cause` is set if its signal
+ * had been aborted.
+ */
 export function outcomeOfError(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   try {
     return thrownOutcome(thrown, cause)
@@ -92,8 +107,8 @@ export function outcomeOfError(thrown: unknown, cause?: AbortCause): ReportedOut
 }
 
 /**
- * For a handler that ignores the stop of its worker. Its task waits as long as its lease would have
- * lasted, in which the process usually ends.
+ * Builds the outcome for a handler that is still running when its worker shuts down. The retry is
+ * delayed by one lease time, within which the process usually exits.
  */
 export function abandoned(leaseTtlMs: number): ReportedOutcome {
   const message = 'the worker stopped, and its handler did not end when it was told to'
@@ -107,7 +122,8 @@ function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   const error = thrown instanceof Error ? thrown : new Error(String(thrown))
   const retryAfterMs = thrown instanceof RetryAfter ? finite(thrown.delayMs) : undefined
   const permanent = thrown instanceof NonRetryableError
-  // An abort surfaces as any error, but these two are the handler's own verdict.
+  // An abort can surface as any error. These two, however, are deliberate, so they do not count as
+  // an interruption.
   const isVerdict = permanent || thrown instanceof RetryAfter
   return {
     failed: {
@@ -122,11 +138,11 @@ function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   }
 }
 
-/** Infinity has no encoding, and means the longest wait that there is. */
+/** Caps a delay at a century. Infinity cannot be encoded, and means "as long as possible". */
 const finite = (ms: number): number => (ms > centuryMs ? centuryMs : ms)
 const centuryMs = 36_525 * 86_400_000
 
-/** Causes can form a circle. */
+/** Limits the chain of causes in a stack trace, because it may be circular. */
 const causesMax = 5
 
 function stackOf(error: Error, causesLeft: number = causesMax): string {
@@ -140,7 +156,7 @@ function snoozed({ until, resetAttempts }: Snooze): ReportedOutcome {
   return { snoozed: { delay: wireDuration(finite(until), 'until'), resetAttempts } }
 }
 
-/** Decodes by content type. A malformed payload fails permanently. */
+/** Decodes a payload according to its content type. Malformed JSON fails the task permanently. */
 export function decodedPayload(bytes: Uint8Array, contentType: string): unknown {
   const type = contentType.split(';')[0]?.trim().toLowerCase() ?? ''
   if (type.startsWith('text/')) return Buffer.from(bytes).toString()

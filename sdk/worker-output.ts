@@ -1,6 +1,7 @@
-// The log and the progress of one attempt, until a node has them.
-//   CLIENT-21. A line stays buffered until a node has confirmed it, or newer lines need its room.
-//       Its number makes sending it again harmless.
+// Buffers the log lines and the progress of one attempt, and sends them to the cluster
+// periodically.
+//   CLIENT-21. A line stays buffered until a node has confirmed it, or until newer lines push it
+//       out. Lines are numbered, so sending one twice is harmless.
 
 import { inspect } from 'node:util'
 import type { MessageInputs } from '../proto/index.ts'
@@ -19,19 +20,24 @@ const logCharsMax = 16_384
 const lineCharsMax = 2_048
 const progressBytesMax = 1_024
 
-/** A handler that ends sooner sends everything with its outcome, which costs no write. */
+/**
+ * The delay before the first report. A handler that ends sooner sends its output with its outcome,
+ * which saves a write.
+ */
 const firstReportMs = 200
 const reportEveryMs = 1_000
 
 export class AttemptOutput {
-  /** Returns false if there is no stream. */
+  /** Sends a report. Returns false if the worker is not connected. */
   private readonly send: (report: Report) => boolean
   private lines: Line[] = []
   private lineCount = 0
   private chars = 0
   private progress = { progress: '', done: 0, total: 0 }
   private hasNews = false
-  /** The last line of the report in flight. Undefined: none is in flight. */
+  /**
+   * The number of the last line in the report in flight, or undefined if no report is in flight.
+   */
   private sentThrough: number | undefined
   private timer: NodeJS.Timeout | undefined
   private delayMs = firstReportMs
@@ -53,7 +59,10 @@ export class AttemptOutput {
     this.changed()
   }
 
-  /** An urgent report waits only for the one in flight. */
+  /**
+   * Replaces the progress. If `isUrgent` is set, it is sent as soon as no other report is in
+   * flight.
+   */
   setProgress(given: Progress | undefined, isUrgent = false): void {
     if (this.isClosed) return
     const { done, total, message = '' } = given ?? {}
@@ -63,7 +72,9 @@ export class AttemptOutput {
     this.changed()
   }
 
-  /** The report in flight has been answered, or was lost with its stream. */
+  /**
+   * Called when the report in flight has been answered, or has been lost because the stream ended.
+   */
   settle(isStored: boolean): void {
     const { sentThrough } = this
     if (sentThrough === undefined) return
@@ -72,7 +83,7 @@ export class AttemptOutput {
     if (!this.isClosed && (this.hasNews || !isStored)) this.changed()
   }
 
-  /** The handler has ended: what is left goes with its outcome. */
+  /** Called when the handler has ended. Any remaining output is sent with its outcome. */
   close(): void {
     this.isClosed = true
     clearTimeout(this.timer)
@@ -106,7 +117,10 @@ export class AttemptOutput {
 
 const countOf = (value: unknown): number => (typeof value === 'number' ? value : 0)
 
-/** `output` is called at the first line, so that a silent handler costs nothing. */
+/**
+ * Creates a handler's logger. `output` is called only when a line is written, so that a handler
+ * that does not log allocates no buffer.
+ */
 export function logOf(output: () => AttemptOutput): Log {
   return {
     debug: (message, fields) => output().write('DEBUG', lineOf(message, fields)),
@@ -119,7 +133,7 @@ export function logOf(output: () => AttemptOutput): Log {
 function lineOf(message: unknown, fields: LogFields | undefined): string {
   const text = textOf(message)
   if (fields === undefined) return text
-  // As in `log.error('failed', error)`.
+  // Support calls such as `log.error('failed', error)`.
   if (typeof fields !== 'object' || fields instanceof Error) return `${text} ${textOf(fields)}`
   try {
     const pairs = Object.entries(fields).map(([key, value]) => `${key}=${fieldText(value)}`)
@@ -135,7 +149,7 @@ function fieldText(value: unknown): string {
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
 }
 
-/** Never throws: a report must not fail the work that it is about. */
+/** Formats any value as text. It never throws, because logging must not fail the handler. */
 export function textOf(value: unknown): string {
   try {
     if (typeof value === 'string' || value instanceof Error) return String(value)

@@ -1,21 +1,24 @@
-// A handler's stop signal, and whether the handler has looked at it.
-//   CLIENT-25. A handler that returns after it was told to stop has succeeded only if it never
-//       looked at its signal. Otherwise it may have returned early, and its work would be lost.
-// Reading `context.signal` counts as a look, and so does spreading the context. The client's own
-// wrappers of handlers therefore use the functions of this file.
+// Tracks whether a handler has accessed its abort signal.
+//   CLIENT-25. A handler that returns after its signal was aborted has succeeded only if it never
+//       accessed the signal. Otherwise it may have returned early, and work would be lost.
+//
+// Reading `context.signal` counts as an access, and so does spreading the context. The SDK's own
+// handler wrappers therefore use the functions in this file.
 
 import type { WorkerContext } from './worker-types.ts'
 
 export interface SignalWatch {
   readonly signal: AbortSignal
   wasRead: boolean
-  /** Settles when the handler has ended, if a wrapper may give up on it before that. */
+  /**
+   * Settles when the user's handler has ended. It is set by wrappers that may return before that.
+   */
   handlerEnd?: Promise<unknown>
 }
 
 const watchKey = Symbol('signal watch')
 
-/** Gives a context the signal of `watch`, and notes there when it is read. */
+/** Adds a `signal` property to a context. Reading it sets `watch.wasRead`. */
 export function addWatchedSignal(
   context: Omit<WorkerContext, 'signal'>,
   watch: SignalWatch,
@@ -32,13 +35,16 @@ export function addWatchedSignal(
   return Object.defineProperties(context, added) as WorkerContext
 }
 
-/** Gives access to the signal without a look. A context that no worker made counts as read. */
+/**
+ * Returns a context's watch, through which the signal can be used without marking it as read. A
+ * context that was not created by a worker counts as read.
+ */
 export function findWatch(context: WorkerContext): SignalWatch {
   const watch = (context as { [watchKey]?: SignalWatch })[watchKey]
   return watch ?? { signal: context.signal, wasRead: true }
 }
 
-/** Like `{ ...context, ...more }`, but without a look at the signal. */
+/** Works like `{ ...context, ...more }`, but does not mark the signal as read. */
 export function extendContext<Context extends WorkerContext, More extends object>(
   context: Context,
   more: More,

@@ -21,11 +21,16 @@ const welcomeMsMax = 10_000
 const silentShare = 0.6
 
 export interface StreamEvents {
-  /** The leases in the hello have been renewed, except for `lost`. */
+  /**
+   * Called when the node accepts the worker. The leases listed in the hello message have been
+   * renewed, except for `lost`.
+   */
   readonly onWelcome: (lost: readonly HeldLease[], warnings: readonly Warning[]) => void
-  /** For each keepalive: the handlers that ignore the request to stop. */
+  /**
+   * Returns the number of handlers that are ignoring their abort signal. Each keepalive reports it.
+   */
   readonly overdueCount: () => number
-  /** All leases are valid for `ttlMs` from `sentMs`. */
+  /** Called when all leases have been renewed until `ttlMs` after `sentMs`. */
   readonly onRenewed: (sentMs: number, ttlMs: number) => void
   readonly onAssignment: (assignment: Assignment) => void
   readonly onRevocation: (revocation: Revocation) => void
@@ -45,7 +50,10 @@ export class WorkerStream {
   private silence: NodeJS.Timeout
   private sequence = 0
   private isOver = false
-  /** Waits for a keepalive's response, which follows everything the node sent earlier. */
+  /**
+   * The pending `caughtUp` call. It waits for a keepalive's response, which arrives after
+   * everything that the node sent earlier.
+   */
   private barrier: { readonly sequence: number; readonly pass: () => void } | undefined
 
   constructor(connection: Connection, hello: Hello, events: StreamEvents) {
@@ -127,7 +135,7 @@ export class WorkerStream {
   private renewed({ sequence, leaseTtl }: MessageOutputs['WorkerKeepaliveResult']): void {
     const sentMs = this.sentMs.get(sequence)
     if (sentMs === undefined) return
-    // Only the newest is answered: those before it never will be.
+    // The node may answer only the newest keepalive, so forget the earlier ones too.
     for (const earlier of [...this.sentMs.keys()]) {
       if (Number(earlier) <= Number(sequence)) this.sentMs.delete(earlier)
     }

@@ -5,9 +5,12 @@ import type { SchedulerError } from './errors.ts'
 import type { Task } from './generated/types.ts'
 import type { SecurityOptions } from './security.ts'
 
-/** A task that is to be run now. */
+/** The task that a handler receives. */
 export interface WorkerTask<Payload = unknown> extends Omit<Task, 'payload'> {
-  /** JSON as its value, `text/…` as a string, anything else as bytes, by `contentType`. */
+  /**
+   * The payload, decoded according to `contentType`. JSON is parsed, `text/…` becomes a string, and
+   * anything else stays bytes.
+   */
   readonly payload: Payload
   /** The undecoded payload. */
   readonly payloadBytes: Uint8Array
@@ -16,41 +19,58 @@ export interface WorkerTask<Payload = unknown> extends Omit<Task, 'payload'> {
 /** The context of one attempt. */
 export interface WorkerContext {
   /**
-   * Stop when it fires: the task was cancelled, took too long, or may soon be another worker's. Its
-   * reason is an {@link AttemptAborted}. Pass it on to whatever waits: `fetch(url, { signal })`.
-   * A handler that has read this property and returns after it has fired has not succeeded, unless
-   * the cause is `REPLACED`.
+   * This signal is aborted when the handler should stop, for example because the task was
+   * cancelled, has timed out, or may soon be given to another worker. Its reason is an {@link
+   * AttemptAborted}. Pass it to anything that waits, as in `fetch(url, { signal })`.
+   *
+   * If a handler has read this property and returns after the abort, the attempt does not count as
+   * a success, unless the cause is `REPLACED`.
    */
   readonly signal: AbortSignal
-  /** From 1. */
+  /** The number of this attempt, starting at 1. */
   readonly attemptNumber: number
-  /** A failure ends the task. False promises no other attempt: the task may grow too old for it. */
+  /**
+   * Whether a failure of this attempt fails the task. False does not guarantee a retry, because the
+   * task may reach its maximum age first.
+   */
   readonly lastAttempt: boolean
-  /** The same for all attempts of a task; use it to deduplicate side effects. */
+  /** A key that is the same for all attempts of a task. Use it to deduplicate side effects. */
   readonly idempotencyKey: string
   /**
-   * Rises with every attempt. A store that remembers the highest token it has seen can refuse late
-   * writes from an attempt that was presumed dead.
+   * A number that increases with every attempt. A store that remembers the highest token it has
+   * seen can reject late writes from an attempt that was presumed dead.
    */
   readonly fencingToken: number
-  /** The attempt's W3C trace context, if any. With OpenTelemetry set up it is active already. */
+  /**
+   * The attempt's W3C trace context, if any. If OpenTelemetry is set up, it is already the active
+   * context.
+   */
   readonly traceContext?: { readonly traceparent: string; readonly tracestate: string } | undefined
-  /** Reports progress, up to 1 KiB: text, or anything else as JSON. Leases last without it. */
+  /**
+   * Reports progress as text or JSON of up to 1 KiB. Calling it is optional, because the worker
+   * renews its leases automatically.
+   */
   readonly heartbeat: (progress: string | number | object) => void
-  /** Replaces the attempt's progress. Cheap: at most one report a second is sent. */
+  /**
+   * Replaces the attempt's progress. You can call it often, because at most one report per second
+   * is sent.
+   */
   readonly progress: (progress: Progress) => void
-  /** The attempt's log on the server, which keeps the last 200 lines. Never throws or blocks. */
+  /**
+   * Writes to the attempt's log on the server, which keeps the last 200 lines. It never throws or
+   * blocks.
+   */
   readonly log: Log
 }
 
 export interface Progress {
   readonly done?: number
   readonly total?: number
-  /** Up to 1 KiB. */
+  /** A description of the current step, truncated to 1 KiB. */
   readonly message?: string
 }
 
-/** Written after the message as `key=value`. */
+/** Extra fields for a log line, which are appended to the message as `key=value`. */
 export type LogFields = Readonly<Record<string, unknown>> | Error
 
 export type Log = Readonly<
@@ -67,7 +87,10 @@ export type WorkerHandler<Payload = unknown, Result = unknown> = (
   context: WorkerContext,
 ) => Promise<Result> | Result
 
-/** Handlers by name; `*` is the fallback. A sole handler also runs tasks that name none. */
+/**
+ * The handlers by name. `*` handles tasks that no other entry matches. If there is only one
+ * handler, it also runs tasks that do not name a handler.
+ */
 export type WorkerHandlers<Payloads extends object> = {
   readonly [Name in keyof Payloads]: WorkerHandler<Payloads[Name]>
 }
@@ -75,34 +98,44 @@ export type WorkerHandlers<Payloads extends object> = {
 export interface FailedAttempt {
   readonly taskId: string
   readonly queue: string
-  /** Empty if the task names none. */
+  /** The handler name in the task, or '' if it has none. */
   readonly handler: string
   readonly attemptNumber: number
   readonly lastAttempt: boolean
 }
 
 export interface WorkerSettings<Payloads extends object> {
-  /** The queues to pull from, up to 100. Default: `default`. */
+  /** The queues to pull tasks from, at most 100. Defaults to the queue `default`. */
   readonly queues?: readonly string[]
   readonly handlers: WorkerHandlers<Payloads>
-  /** Attempts at the same time, up to 10,000. Default 10. */
+  /** The maximum number of tasks that this worker runs at once, up to 10,000. Defaults to 10. */
   readonly concurrency?: number
-  /** Default: `default`, whatever the client's is; if they differ, Node prints a warning. */
+  /**
+   * The namespace to pull tasks from. Defaults to `default`, even if the client uses another
+   * namespace. In that case a warning is printed.
+   */
   readonly namespace?: string
-  /** Unique among live workers; leases survive a reconnect under it. Default: host:pid:random. */
+  /**
+   * The worker's id, which must be unique among running workers. A worker that reconnects with the
+   * same id keeps its leases. Defaults to `host:pid:random`.
+   */
   readonly workerId?: string
-  /** Tasks are reassigned after this long without contact: 5 s to 10 min. Default 15,000. */
+  /**
+   * How long the worker may be out of contact before its tasks are given to other workers, from 5
+   * seconds to 10 minutes. Defaults to 15,000.
+   */
   readonly leaseTtlMs?: number
-  /** For people and filters. */
+  /** Labels that are shown in the list of workers, and by which that list can be filtered. */
   readonly labels?: Readonly<Record<string, string>>
   /**
-   * Called for errors outside handlers (a lost node, a late result). The worker continues. Without
-   * it, a handler that ignores its signal and an outcome that had to be changed are still logged.
+   * Called for errors outside handlers, such as a lost connection or a result that came too late.
+   * The worker keeps running. By default only two cases are logged: a handler that ignores its
+   * signal, and an outcome that the server rejected as invalid.
    */
   readonly onError?: (error: SchedulerError) => void
   /**
-   * Called with what a handler has thrown to fail its attempt, as for an error tracker. Default:
-   * `console.error`, with the task, the handler and the stack.
+   * Called with the error when a handler fails, for example to send it to an error tracker. By
+   * default the task, the handler and the stack are logged with `console.error`.
    */
   readonly onHandlerError?: (error: unknown, attempt: FailedAttempt) => void
 }
@@ -119,8 +152,11 @@ export type WorkerOptions<Payloads extends object = Record<string, unknown>> =
     )
 
 export interface StopOptions {
-  /** Handlers that run longer are aborted, which uses up no attempt. Default 30,000. */
+  /**
+   * How long to wait for running handlers before aborting them. An attempt that is aborted this way
+   * does not count towards the retry limit. Defaults to 30,000.
+   */
   readonly deadlineMs?: number
-  /** How long aborted handlers may take to end. Default 1,000. */
+  /** How long to wait for aborted handlers to return. Defaults to 1,000. */
   readonly graceMs?: number
 }

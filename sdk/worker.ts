@@ -1,5 +1,6 @@
-// Worker: pulls tasks from a schedd cluster and runs them with your handlers.
-// Owns: the held leases, credit-based flow control, and failover between nodes.
+// The worker, which pulls tasks from a schedd cluster over a gRPC stream and runs the user's
+// handlers. It tracks the leases that it holds, and fails over to another node when the stream
+// ends. For flow control it grants the node credits, each of which allows one task assignment.
 //   CLIENT-11. A worker runs at most `concurrency` attempts, and holds at most as many results that
 //       no node has accepted.
 //   CLIENT-12. An outcome is resent, across connections, until a node accepts it or refuses it
@@ -35,15 +36,21 @@ const concurrencyDefault = 10
 const concurrencyMax = 10_000
 const stopMsDefault = 30_000
 const graceMsDefault = 1_000
-/** How long `stop` waits for a node to hear of the handlers that it gives up on. */
+/** How long `stop` waits for a node to acknowledge the reports about abandoned handlers. */
 const lastReportsMsMax = 1_000
 const leaseTtlMsDefault = 15_000
 const clientVersion = '@schedd/client 0.7.0'
 
-/** These refuse the report itself; other errors concern the node or connection, and are retried. */
+/**
+ * These error codes reject the report itself. Other errors concern the node or the connection, and
+ * are retried.
+ */
 const reportRefusals = new Set(['STALE_LEASE', 'TASK_NOT_FOUND', 'INVALID_ARGUMENT'])
 
-/** A worker that is given `queue` instead of `queues` would take another queue's tasks. */
+/**
+ * Rejects unknown options. A worker that was given `queue` instead of `queues` would otherwise run
+ * the default queue's tasks.
+ */
 const checkNames = shape<Record<keyof WorkerOptions | keyof SecurityOptions, unknown>>({
   ...securityFields,
   client: elsewhere,
@@ -78,7 +85,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly cluster: Cluster
   private readonly onWarning: (warning: Warning) => void
   private readonly leaseDeadline = new LeaseDeadline()
-  /** By task and token: running attempts, and finished ones that no node has acknowledged. */
+  /**
+   * The running attempts, and the finished attempts that no node has acknowledged yet, keyed by
+   * task id and lease token.
+   */
   private readonly attempts = new Map<string, WorkerAttempt>()
   /** Unacknowledged reports on the current stream, by sequence number. */
   private readonly reports = new Map<
@@ -208,7 +218,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.started?.resolve()
     for (const { taskId, leaseToken } of lost) {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
-      // A finished attempt is still reported: its lease is also gone if the outcome was recorded.
+      // A finished attempt is still reported. Its lease may be gone only because its outcome was
+      // already recorded.
       if (attempt?.outcome === undefined) attempt?.abort('LEASE_LOST')
     }
     for (const attempt of this.attempts.values()) this.reportOutcome(attempt)
@@ -241,7 +252,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.finish(error)
   }
 
-  /** For what changes the fate of tasks, and so must not pass unseen without an `onError`. */
+  /**
+   * Reports a problem that affects the outcome of tasks. Unlike other errors, it is logged if there
+   * is no `onError`.
+   */
   private complain(code: string, message: string, cause?: Error): void {
     const { onError } = this.options
     if (onError === undefined) console.warn(`schedd worker: ${message}`)
@@ -255,7 +269,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.watchLeaseDeadline()
   }
 
-  /** Timers may fire early: the clock decides (CLIENT-10). */
+  /**
+   * Aborts all handlers when the leases are about to expire, before another worker can get their
+   * tasks (CLIENT-10). It checks the clock again, because timers may fire early.
+   */
   private watchLeaseDeadline(): void {
     clearTimeout(this.leaseTimer)
     const leftMs = this.leaseDeadline.leftMs(monotonicMs())
@@ -270,7 +287,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
     if (attempt === undefined) return
     const cause = shortName('REVOCATION_REASON_', reason)
-    // These only ask the handler to finish, and the lease stays valid.
+    // These causes only ask the handler to finish, and the lease stays valid.
     const isHeld = cause === 'REPLACED' || (cause === 'TIMED_OUT' && attempt.mayOverrun)
     if (cause === 'CANCELLED' || cause === 'TERMINATED') attempt.isCancelled = true
     else if (!isHeld) attempt.isRevoked = true
@@ -310,7 +327,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       failed: this.options.onHandlerError ?? logFailure,
     })
     this.running -= 1
-    // A stop has given up on this handler, and said so.
+    // `stop` has abandoned this handler, and has already set the attempt's outcome.
     if (attempt.outcome !== undefined) return
     attempt.outcome = outcome
     if (attempt.isRevoked && !outcome.completed?.acceptLate) this.forget(attempt)
@@ -328,7 +345,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   // ---- reports
 
-  /** Does nothing while the handler runs (CLIENT-12). */
+  /** Sends the attempt's outcome if it has one. Sending it again is safe (CLIENT-12). */
   private reportOutcome(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) this.report(attempt, 'outcome', attempt.outcome)
   }
@@ -353,7 +370,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const error = status && errorOfItem(status, {}, '')
     if (kind !== 'outcome') {
       if (error?.code === 'STALE_LEASE') attempt.abort('LEASE_LOST')
-      // What is refused for good is not sent again.
+      // Treat permanently rejected progress as stored, so that it is not sent again.
       if (kind === 'progress') attempt.output?.settle(!error || reportRefusals.has(error.code))
     } else if (error === null) this.forget(attempt)
     else this.refused(attempt, error)
@@ -424,7 +441,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.finish()
   }
 
-  /** A lease that expires would use up an attempt. But a cancelled task has to keep its place. */
+  /**
+   * Gives up on a handler during shutdown. The attempt is reported as interrupted, because letting
+   * its lease expire would count towards the retry limit. A cancelled task is not reported, so that
+   * it keeps its concurrency slot while the handler may still be running.
+   */
   private abandon(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) return
     attempt.output?.close()
@@ -453,8 +474,9 @@ function newWorkerId(): string {
 }
 
 /**
- * A worker cannot simply take its client's namespace: a deployed one that relies on `default` would
- * then abandon its own tasks and run those of another tenant.
+ * Warns if a worker defaults to a different namespace than its client. The default cannot be
+ * changed to the client's, because a deployed worker that relies on `default` would then abandon
+ * its own tasks and run another tenant's.
  */
 function warnOfOtherNamespace(ofClient = 'default'): void {
   if (ofClient === 'default') return

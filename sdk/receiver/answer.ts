@@ -1,15 +1,22 @@
-// Turns a handler's return value into an HTTP response that any server can send and a store hold.
+// Converts a webhook handler's return value into an HTTP response (an answer) that any server can
+// send and that a dedupe store can save.
 //   RECEIVER-9. A handler that returned has done the work, unless its status is 300 or more. Parts
 //       of the response that cannot be sent are dropped, and reported to `onError`.
 
 import { apiLimits } from '../../proto/limits.ts'
 import { encodeResult, isFetchResponse } from '../base/handler-result.ts'
 
-/** A handler's response; the default is 204. A 2xx status marks the work as done for good. */
+/**
+ * A handler's response. The status defaults to 200, or to 204 without a body. A 2xx status marks
+ * the work as done, so that the handler does not run again for this task.
+ */
 export interface Answer {
   readonly status?: number
   readonly headers?: Readonly<Record<string, string>>
-  /** Bytes, text and streams as they are; all else as JSON. Cut after 64 KiB. */
+  /**
+   * The response body. Bytes, text and streams are sent as they are, and anything else as JSON. It
+   * is truncated after 64 KiB.
+   */
   readonly body?: unknown
 }
 
@@ -19,15 +26,20 @@ export interface WireAnswer {
   readonly body: Uint8Array
 }
 
-/** Slightly more than schedd stores, so that it flags a body truncated here as truncated. */
+/**
+ * This is slightly more than schedd stores, so that schedd still notices that a body was truncated.
+ */
 const bodyBytesMax = apiLimits.responseBytesMax + 4
-/** For all headers together: clients refuse larger responses. */
+/** The limit for all headers together. HTTP clients reject responses with very large headers. */
 const headerCharsMax = 8 * 1024
 
 const noBytes = new Uint8Array()
 const bodiless: ReadonlySet<number> = new Set([204, 205, 304])
 
-/** Reports dropped parts to `warn`. Never rejects. */
+/**
+ * Builds the response for a handler's return value, and reports dropped parts to `warn`. It never
+ * rejects.
+ */
 export async function wireAnswerOf(
   returned: unknown,
   warn: (why: string) => void,

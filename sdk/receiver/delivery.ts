@@ -2,26 +2,35 @@
 
 import { headerOf, type HeaderSource } from './headers.ts'
 
-/** One attempt of a task, as it came by HTTP. */
+/** One attempt of a task, received as an HTTP request. */
 export interface Delivery {
   /** The task's id, the same for all its attempts. */
   readonly id: string
   readonly body: Uint8Array
   readonly contentType: string
   readonly headers: HeaderSource
-  /** Counts from 1; also 1 if the header is missing. */
+  /** The number of the attempt, starting at 1. It is also 1 if the header is missing. */
   readonly attempt: number
-  /** Rises with every attempt; pass it to stores that can refuse stale writes. 0 if missing. */
+  /**
+   * A number that increases with every attempt. Pass it to stores that can reject writes from
+   * outdated attempts. It is 0 if the header is missing.
+   */
   readonly fencingToken: number
-  /** When it was due. */
+  /** The time at which the task was due. */
   readonly scheduledTime: Date | undefined
-  /** Set if a schedule created the task. */
+  /** The id of the schedule that created the task, if any. */
   readonly scheduleId: string | undefined
   /** The counts of the children or predecessors that the task has waited for, if any. */
   readonly awaited?: AwaitedCounts | undefined
-  /** For `client.reports`, after a 202 with `task-report-within`; undefined if unsupported. */
+  /**
+   * The token to pass to `client.reports` if you finish the work later, after responding with 202
+   * and a `task-report-within` header. It is undefined if the sender does not support this.
+   */
   readonly reportToken: string | undefined
-  /** Aborts when the handler's time is up. Stop then: the task will be retried. */
+  /**
+   * This signal is aborted when the handler times out. The handler should then stop, because the
+   * task will be retried.
+   */
   readonly signal: AbortSignal
   text(): string
   json(): unknown

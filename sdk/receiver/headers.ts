@@ -5,7 +5,10 @@ export type HeaderSource =
   | { get(name: string): string | null }
   | Readonly<Record<string, string | readonly string[] | undefined>>
 
-/** `name` in lower case. Undefined if there is none, or more than one. */
+/**
+ * Returns a header's value, or undefined if it is missing or is a list. `name` must be in lower
+ * case.
+ */
 export function headerOf(headers: HeaderSource, name: string): string | undefined {
   if (isHeaders(headers)) return headers.get(name) ?? undefined
   const value = headers[name] ?? headers[spelledOtherwise(headers, name)]
@@ -15,7 +18,9 @@ export function headerOf(headers: HeaderSource, name: string): string | undefine
 const isHeaders = (headers: HeaderSource): headers is { get(name: string): string | null } =>
   typeof headers['get'] === 'function'
 
-/** Serverless gateways preserve the sender's capitalization. */
+/**
+ * Finds a header's name in any capitalization, because serverless gateways do not lower-case names.
+ */
 function spelledOtherwise(headers: object, name: string): string {
   return Object.keys(headers).find((key) => key.toLowerCase() === name) ?? name
 }

@@ -1,4 +1,5 @@
-// HTTP adapters of the receiver, for `node:http` and for Fetch: read a bounded body, and respond.
+// Adapts the webhook receiver to `node:http` and to the Fetch API. Each adapter reads a body of
+// bounded size and sends the response.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { WireAnswer } from './answer.ts'
@@ -6,7 +7,7 @@ import type { HeaderSource } from './headers.ts'
 
 export interface RawRequest {
   readonly headers: HeaderSource
-  /** The whole body; rejects with a {@link Refusal} if it is longer than that. */
+  /** Reads the whole body. Rejects with a {@link Refusal} if it is longer than `bytesMax`. */
   readonly read: (bytesMax: number) => Promise<Uint8Array>
 }
 
@@ -35,7 +36,9 @@ async function readChunks(source: Chunks, bytesMax: number): Promise<Uint8Array>
   return chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
 }
 
-/** `next` receives errors in this process's own setup, as with Express middleware. */
+/**
+ * As in Express middleware, `next` receives unexpected errors, such as a misconfigured body parser.
+ */
 export type NodeHandler = (
   request: IncomingMessage,
   response: ServerResponse,

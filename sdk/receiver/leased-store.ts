@@ -1,7 +1,9 @@
-// A lease-based dedupe store over any table with atomic single-record updates, such as Redis.
-//   RECEIVER-7. After `leaseMs`, an attempt with the same or a higher token takes over from a
-//       crashed holder. It cannot know how far that holder got: only a store whose transaction also
-//       holds the effects can (postgres-store.ts).
+// A dedupe store, which prevents a task's work from running twice, built on any table with atomic
+// single-record updates, such as Redis. An attempt holds a lease on the task's key while it works,
+// and then stores its answer for later attempts to replay.
+//   RECEIVER-7. After `leaseMs`, an attempt with the same or a higher fencing token takes over from
+//       a holder that has crashed. It cannot know how much work that holder did. That is possible
+//       only if the work and the record share a transaction (postgres-store.ts).
 //   RECEIVER-8. A holder that cannot renew its lease is aborted before another can take over; if it
 //       continues anyway, its answer is refused.
 
@@ -17,34 +19,46 @@ export type Claimed =
 
 export interface Holder {
   readonly key: string
-  /** Unique per claim. */
+  /** A random id that is unique to this claim. */
   readonly holder: string
 }
 
-/** Each method must be atomic. */
+/** The storage behind a leased store. Each method must be atomic. */
 export interface ClaimTable {
   /**
-   * In this order: ANSWERED if there is an answer; STALE if a higher token was seen; BUSY if
-   * somebody holds it whose lease has not ended; else HELD, with `token` remembered.
+   * Tries to acquire a key, and returns the first result that applies:
+   * - ANSWERED if an answer is stored.
+   * - STALE if a higher token has been seen.
+   * - BUSY if another holder's lease has not expired.
+   * - HELD otherwise. The table must then store `token`.
    */
   claim(claim: Holder & { readonly token: number; readonly leaseMs: number }): Promise<Claimed>
-  /** False if this holder does not hold it any more. */
+  /** Extends the lease. Returns false if this holder no longer holds the key. */
   renew(claim: Holder & { readonly leaseMs: number }): Promise<boolean>
-  /** Remembers the answer; false, and nothing changed, if this holder does not hold it any more. */
+  /**
+   * Stores the answer. If this holder no longer holds the key, it changes nothing and returns
+   * false.
+   */
   answer(claim: Holder & { readonly answer: string }): Promise<boolean>
   /** Releases the key if this holder holds it. The token stays stored. */
   release(claim: Holder): Promise<void>
 }
 
 export interface LeaseOptions {
-  /** A holder that does not renew for this long is presumed dead. Default 10,000. */
+  /**
+   * How long a key stays locked without a renewal before its holder is presumed dead. Defaults to
+   * 10,000.
+   */
   readonly leaseMs?: number
 }
 
 const leaseMsDefault = 10_000
 const answerTriesMax = 4
 const answerPauseMs = 50
-/** Renewals per lease time; the last interval is reserved for the handler to stop. */
+/**
+ * The lease time is divided into this many renewal intervals. The last one is reserved for the
+ * handler to stop.
+ */
 const partsOfLease = 4
 
 export function leasedStore(table: ClaimTable, options: LeaseOptions = {}): DedupeStore<undefined> {
@@ -83,8 +97,8 @@ async function finish(table: ClaimTable, held: Holder, done: Done): Promise<Resu
 }
 
 /**
- * False if another attempt has taken over. If the table is unreachable the answer is sent anyway,
- * because refusing it would certainly repeat the work.
+ * Stores the answer, and returns false if another attempt has taken over. If the table stays
+ * unreachable it returns true, because failing the attempt would certainly repeat the work.
  */
 async function remembered(table: ClaimTable, held: Holder, answer: string): Promise<boolean> {
   for (let tries = 1; ; tries += 1) {

@@ -5,9 +5,12 @@ import { type ClaimTable, type Holder, leasedStore, type LeaseOptions } from './
 import { type DedupeStore, keepMsDefault } from './store.ts'
 
 export interface MemoryStoreOptions extends LeaseOptions {
-  /** How long a key is retained after its last use. Default ten days. */
+  /** How long a key is retained after its last use. Defaults to ten days. */
   readonly keepMs?: number
-  /** More keys are refused, because evicting one could repeat its work. Default 1,000,000. */
+  /**
+   * The maximum number of keys. When it is reached, new tasks fail, because evicting a key could
+   * repeat its work. Defaults to 1,000,000.
+   */
   readonly keysMax?: number
 }
 
@@ -23,7 +26,7 @@ const keysMaxDefault = 1_000_000
 
 export function memoryStore(options: MemoryStoreOptions = {}): DedupeStore<undefined> {
   const { keepMs = keepMsDefault, keysMax = keysMaxDefault } = options
-  /** In expiry order: every write moves its entry to the end. */
+  /** The entries are in order of expiry, because every write moves its entry to the end. */
   const entries = new Map<string, Entry>()
   const put = (key: string, entry: Omit<Entry, 'expiresMs'>): void => {
     entries.delete(key)

@@ -10,7 +10,10 @@ export interface PostgresClient {
 
 export interface Borrowed<Client> {
   readonly client: Client
-  /** Call once. A connection in an unknown state is closed, which ends its transaction. */
+  /**
+   * Returns the connection to its pool. Call it exactly once. If `isClean` is false, the connection
+   * is closed instead, which rolls back any open transaction.
+   */
   readonly giveBack: (isClean: boolean) => void
 }
 
@@ -30,12 +33,15 @@ export async function borrow<Client extends PostgresClient>(
   }
 }
 
-/** The name is interpolated into SQL. */
+/** Validates a table name, because it will be interpolated into SQL. */
 export function checkedTable(table: string): string {
   if (/^[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?$/.test(table)) return table
   throw new TypeError(`table: "${table}" is not a plain name in lower case`)
 }
 
-/** Serializes migrations: of two concurrent `create … if not exists`, one would fail. */
+/**
+ * Returns SQL that serializes migrations. Otherwise one of two concurrent `create … if not exists`
+ * statements could fail.
+ */
 export const migrationLock = (table: string): string =>
   `select pg_advisory_xact_lock(hashtext('${table}'));`

@@ -7,17 +7,19 @@ import { borrow, checkedTable, migrationLock, type PostgresClient } from './post
 import { type DedupeStore, keepMsDefault, type Result } from './store.ts'
 
 export interface PostgresStoreOptions<Client extends PostgresClient> {
-  /** A connection for one transaction: `() => pool.connect()`. */
+  /** Returns a database connection for one transaction, for example `() => pool.connect()`. */
   readonly connect: () => Promise<Client>
-  /** Default `schedd_done`; may name its schema, too. */
+  /** The name of the table, optionally with its schema. Defaults to `schedd_done`. */
   readonly table?: string
-  /** How long a key is retained after its last use. Default ten days. */
+  /** How long a key is retained after its last use. Defaults to ten days. */
   readonly keepMs?: number
 }
 
 const tableDefault = 'schedd_done'
 
-/** The table and its index; run it once, or as one of your migrations. */
+/**
+ * Returns the SQL that creates the table and its index. Run it once, for example as a migration.
+ */
 export function postgresStoreSchema(table: string = tableDefault): string {
   const name = checkedTable(table)
   return `${migrationLock(name)}
@@ -37,7 +39,10 @@ create index if not exists ${name.replaceAll('.', '_')}_forgotten_at on ${name} 
 const claimsPerSweep = 100
 const sweptKeysMax = 500
 
-/** The handler's second argument is the transaction's client: write through it, never commit. */
+/**
+ * Creates a dedupe store in PostgreSQL. The handler receives a client with an open transaction. It
+ * must make its writes through that client, and must not commit.
+ */
 export function postgresStore<Client extends PostgresClient>(
   options: PostgresStoreOptions<Client>,
 ): DedupeStore<Client> {
@@ -61,7 +66,8 @@ export function postgresStore<Client extends PostgresClient>(
           return whyUnclaimed(rows[0], token)
         }
         await client.query('savepoint schedd_work')
-        // From here on, undoing the work keeps its fencing token (RECEIVER-4).
+        // From here on, a failure rolls back only the handler's writes. The fencing token is still
+        // committed, so that an older attempt cannot start afterwards (RECEIVER-4).
         undo = 'rollback to savepoint schedd_work; commit'
         const { answer, final } = await work(client)
         if (final) {

@@ -26,7 +26,11 @@ import { createVerifier, SignatureError, type Verify } from './signature.ts'
 import type { DedupeStore, Done, Result } from './store.ts'
 
 export interface ReceiverOptions<Context> {
-  /** `whsec_…` or `whpk_…`; several during a rotation. `UNSIGNED` accepts anyone's requests. */
+  /**
+   * The secrets (`whsec_…`) or public keys (`whpk_…`) that verify requests. List both the old and
+   * the new one during a rotation. `UNSIGNED` turns verification off and accepts requests from
+   * anyone.
+   */
   readonly secrets: readonly string[] | 'UNSIGNED'
   /** Records which tasks are done. */
   readonly store: DedupeStore<Context>
@@ -38,26 +42,42 @@ export interface ReceiverOptions<Context> {
     delivery: Delivery,
     context: Context,
   ) => Promise<Answer | Response | undefined | void> | Answer | Response | undefined | void
-  /** Gets handler and store errors, and unsendable response parts. Default: `console.error`. */
+  /**
+   * Receives errors from the handler and the store, and reports of response parts that could not be
+   * sent. Defaults to logging with `console.error`.
+   */
   readonly onError?: (error: unknown, id: string) => void
-  /** A key prefix, for when several namespaces or clusters share one store. */
+  /**
+   * A prefix for the keys in the store. Set it if several namespaces or clusters share one store.
+   * Defaults to no prefix.
+   */
   readonly scope?: string
-  /** How far the time of a request may be from now. Default five minutes. */
+  /** How far a request's timestamp may differ from the current time. Defaults to five minutes. */
   readonly toleranceMs?: number
-  /** Default 1 MiB: no payload is larger. */
+  /**
+   * The maximum size of a request body. Defaults to 1 MiB, the largest payload that schedd allows.
+   */
   readonly bodyBytesMax?: number
-  /** The handler's timeout. Default 60,000. */
+  /**
+   * How long the handler may run before its signal is aborted and the attempt fails. Defaults to
+   * 60,000.
+   */
   readonly workMsMax?: number
-  /** How long an attempt waits for another that is still running. Default 10,000. */
+  /**
+   * How long a request waits for a running attempt of the same task before it gets a 503. Defaults
+   * to 10,000.
+   */
   readonly waitMsMax?: number
-  /** Concurrent requests; more get a 503. Default 1,000. */
+  /** The maximum number of concurrent requests. Further requests get a 503. Defaults to 1,000. */
   readonly requestsMax?: number
 }
 
 export interface Receiver {
-  /** For `http.createServer`, Express and other `(request, response)` servers. */
+  /** The handler for `http.createServer`, Express and other `(request, response)` servers. */
   readonly node: NodeHandler
-  /** For servers and functions that take a `Request` and give a `Response`. */
+  /**
+   * The handler for servers and serverless functions that take a `Request` and return a `Response`.
+   */
   readonly fetch: FetchHandler
 }
 

@@ -4,15 +4,17 @@
 import { type Claimed, type ClaimTable, leasedStore, type LeaseOptions } from './leased-store.ts'
 import { type DedupeStore, keepMsDefault } from './store.ts'
 
-/** The signature of `ioredis`. For `node-redis` see docs/guides/exactly-once.md. */
+/**
+ * The method of `ioredis` that the store uses. For `node-redis`, see docs/guides/exactly-once.md.
+ */
 export interface RedisClient {
   eval(script: string, keyCount: number, ...args: (string | number)[]): Promise<unknown>
 }
 
 export interface RedisStoreOptions extends LeaseOptions {
-  /** The key prefix. Default `schedd:done:`. */
+  /** The prefix of the store's Redis keys. Defaults to `schedd:done:`. */
   readonly prefix?: string
-  /** How long a key is retained after its last use. Default ten days. */
+  /** How long a key is retained after its last use. Defaults to ten days. */
   readonly keepMs?: number
 }
 

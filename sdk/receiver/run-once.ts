@@ -1,4 +1,5 @@
-// Runs work through a dedupe store: polls while another attempt holds the key; has timeouts.
+// Runs work through a dedupe store, with a timeout. While another attempt holds the task's key, it
+// polls until the key is free.
 
 import { monotonicMs } from '../base/clock.ts'
 import type { DedupeStore, Done, Result } from './store.ts'
@@ -7,12 +8,14 @@ export interface RunOptions<Context> {
   readonly store: DedupeStore<Context>
   readonly key: string
   readonly token: number
-  /** Abandoned when the signal aborts, even if it keeps running. */
+  /**
+   * The work to run. Once its signal is aborted, its result is ignored, even if it keeps running.
+   */
   readonly work: (context: Context, signal: AbortSignal) => Promise<Done>
-  /** For the work alone, not for waits. */
+  /** The timeout of the work. Time spent waiting for another attempt does not count. */
   readonly workMsMax: number
   readonly waitMsMax: number
-  /** Ends the work as well. */
+  /** Aborting this signal ends both the wait and the work. */
   readonly signal?: AbortSignal
 }
 

@@ -7,16 +7,22 @@ import { wallMs } from '../base/clock.ts'
 import { headerOf, type HeaderSource } from './headers.ts'
 
 export interface VerifierOptions {
-  /** `whsec_…` (HMAC-SHA256) or `whpk_…` (ed25519). One must match; give both in a rotation. */
+  /**
+   * The accepted keys, each either `whsec_…` (HMAC-SHA256) or `whpk_…` (ed25519). A request must
+   * match one of them. List both the old and the new key during a rotation.
+   */
   readonly secrets: readonly string[]
-  /** How far the time of a request may be from now, both ways. Default five minutes. */
+  /**
+   * How far a request's timestamp may be before or after the current time. Defaults to five
+   * minutes.
+   */
   readonly toleranceMs?: number
-  /** Milliseconds since 1970. Default: the clock of this machine. */
+  /** Returns the current time in milliseconds since 1970. Defaults to the system clock. */
   readonly now?: () => number
 }
 
 export interface VerifiedWebhook {
-  /** The same for every attempt: the deduplication key. */
+  /** The webhook's id. It is the same for all attempts, so use it to detect duplicates. */
   readonly id: string
   /** When this attempt was sent. */
   readonly sentAt: Date
@@ -29,7 +35,7 @@ export type SignatureFault =
   | 'TOO_NEW'
   | 'NO_MATCH'
 
-/** The request is not to be trusted. */
+/** The error for a request that fails verification, and so must not be trusted. */
 export class SignatureError extends Error {
   override readonly name = 'SignatureError'
   readonly code: SignatureFault
@@ -51,7 +57,10 @@ const secretBytesMin = 24
 const secretBytesMax = 64
 const publicKeyBytes = 32
 
-/** The returned function takes the raw body, and throws a {@link SignatureError} if invalid. */
+/**
+ * Creates a function that verifies a request's headers and raw body. That function throws a {@link
+ * SignatureError} if verification fails.
+ */
 export function createVerifier(options: VerifierOptions): Verify {
   const keys = options.secrets.map(keyOf)
   if (keys.length === 0) throw new TypeError('secrets: give at least one, whsec_… or whpk_…')
@@ -102,7 +111,7 @@ function timeOf(seconds: string, nowMs: number, toleranceMs: number): Date {
 /** Whether a signature was made with this key. */
 type Key = (signed: Uint8Array, signature: string) => boolean
 
-/** Error messages omit the secret, because they end up in logs. */
+/** Parses a secret into a key. The error messages omit the secret, because they end up in logs. */
 function keyOf(secret: string, position: number): Key {
   const field = `secrets[${position}]`
   if (secret.startsWith('whpk_')) {
@@ -141,7 +150,9 @@ function asymmetricKey(bytes: Buffer): Key {
   }
 }
 
-/** Undefined for invalid base64, which Node's decoder would silently accept. */
+/**
+ * Decodes base64 strictly. Returns undefined for invalid input, which Node's decoder would accept.
+ */
 function decodeBase64(text: string): Buffer | undefined {
   const bytes = Buffer.from(text, 'base64')
   const plain = (encoded: string): string => encoded.replace(/=+$/, '')

@@ -5,9 +5,12 @@
 
 /** An attempt's request to run. */
 export interface Claim {
-  /** The same for all attempts of a task. */
+  /** The deduplication key, which is the same for all attempts of a task. */
   readonly key: string
-  /** Grows from attempt to attempt; 0 if the sender has none. At most 2^53 - 1. */
+  /**
+   * The fencing token, which increases with every attempt, up to 2^53 - 1. It is 0 if the sender
+   * supplies none.
+   */
   readonly token: number
   /**
    * Aborted by the caller on a timeout, or by the store when another attempt may take over. A store
@@ -28,12 +31,18 @@ export type Result =
   | { readonly type: 'REPEATED'; readonly answer: string }
   /** Another attempt is running, or holds a lock that this one needs. */
   | { readonly type: 'BUSY' }
-  /** A later attempt has come, with this token. */
+  /** This attempt is outdated, because a later attempt with the given token has been seen. */
   | { readonly type: 'STALE'; readonly token: number }
 
-/** `Context` is passed to the work, such as a transaction. store-suite.ts tests the contract. */
+/**
+ * Records which tasks are done. `Context` is the value that the store passes to the work, such as a
+ * transaction.
+ */
 export interface DedupeStore<Context> {
-  /** Runs the work, or returns why not. If the work throws, rejects and lets a retry run. */
+  /**
+   * Runs the work, or returns the reason for not running it. If the work throws, this rejects, and
+   * a later attempt may run the work again.
+   */
   once(claim: Claim, work: (context: Context) => Promise<Done>): Promise<Result>
 }
 

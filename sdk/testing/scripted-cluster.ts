@@ -28,7 +28,10 @@ export interface SeenCall {
   readonly request: ScriptedRequest
 }
 
-/** Throws a {@link Refusal} to refuse; a promise that stays open is a node that says nothing. */
+/**
+ * Computes a response. It throws a {@link Refusal} to refuse the call, or never resolves to
+ * simulate a hung node.
+ */
 type Answer = (request: ScriptedRequest, node: FakeNode) => object | Promise<object>
 
 export const notLeader = (leader: number): Refusal =>
@@ -48,11 +51,11 @@ export class ScriptedCluster {
   readonly shardCount: number
   /** Every call but GetShardMap, in the order of arrival. */
   readonly calls: SeenCall[] = []
-  /** Task id → the request id that created it. */
+  /** Maps each task id to the request id that created the task. */
   readonly tasks = new Map<string, string>()
   private readonly answers = new Map<string, Answer>()
   private readonly waiting: { method: string; count: number; resolve: () => void }[] = []
-  /** Leader of each shard, from shard 1 on. */
+  /** The node id of each shard's leader. Index 0 is shard 1. */
   leaders: number[]
 
   private constructor(nodeCount: number, shardCount: number) {
@@ -86,7 +89,10 @@ export class ScriptedCluster {
     this.answers.set(method, answer)
   }
 
-  /** These answers first, one for each call; afterwards as before. */
+  /**
+   * Uses these answers for the next calls, one per call, and then returns to the previous
+   * behaviour.
+   */
   script(method: string, ...script: readonly Answer[]): void {
     const usual = this.answers.get(method)
     const left = [...script]
@@ -100,7 +106,7 @@ export class ScriptedCluster {
     return this.calls.filter((call) => call.method === method)
   }
 
-  /** Resolves when so many calls of a method have arrived since the start. */
+  /** Resolves once a total of `count` calls of the method have arrived. */
   async arrived(method: string, count: number): Promise<void> {
     if (this.of(method).length >= count) return
     await new Promise<void>((resolve) => this.waiting.push({ method, count, resolve }))

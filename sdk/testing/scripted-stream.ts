@@ -11,9 +11,9 @@ type Request = MessageOutputs['PollTasksRequest']
 export class ScriptedStream {
   readonly heard: Request[] = []
   isOver = false
-  /** Keepalives are answered, reports taken. */
+  /** Whether the node responds to keepalives and reports. */
   isWilling = true
-  /** The next report is answered with this. */
+  /** The error with which the next report is rejected, if any. */
   refusal: object | null = null
   private readonly call: ServerDuplexStream<Request, object>
   readonly ttlMs: number
@@ -78,7 +78,7 @@ export const wireMs = (ms: number): object => ({
   nanos: (ms % 1_000) * 1_000_000,
 })
 
-/** Nothing in a test takes this long unless it never comes. */
+/** A wait in a test reaches this limit only if its condition never becomes true. */
 const timeoutMs = 20_000
 
 export async function until(holds: () => boolean): Promise<void> {

@@ -1,15 +1,17 @@
-// What every dedupe store has to do, as tests: RECEIVER-2 to RECEIVER-4 and RECEIVER-7, RECEIVER-8
-// of store.ts and leased-store.ts.
-// Owns: the questions.  Does not: know a store; each has a test file that asks them of it.
+// The contract tests that every dedupe store must pass. They cover the invariants at the top of
+// receiver/store.ts and receiver/leased-store.ts. Each store has a test file that runs them.
 
 import assert from 'node:assert/strict'
 import { monotonicMs } from '../base/clock.ts'
 import type { Claim, DedupeStore, Done, Result } from '../receiver/store.ts'
 
-/** Leases end after {@link suiteLeaseMs}, if the store has them. */
+/** Opens the store under test. If it uses leases, they must last {@link suiteLeaseMs}. */
 export type OpenStore = (options: { readonly keepMs: number }) => Promise<DedupeStore<unknown>>
 
-/** `test` of node:test, or that of a test that has started what the store needs. */
+/**
+ * Registers a test. Pass `test` from node:test, or the subtest function of a test that has started
+ * the store's server.
+ */
 export type Ask = (question: string, check: () => Promise<void>) => Promise<void>
 
 const keepMs = 3_600_000
@@ -23,7 +25,7 @@ const claimOf = (key: string, token = 1): Claim => ({ key, token, control: new A
 
 const final = (answer: string) => async (): Promise<Done> => ({ answer, final: true })
 
-/** Work that ends when it is told to. */
+/** Creates work that keeps running until the test resolves `end`. */
 function heldWork() {
   const begun = Promise.withResolvers<void>()
   const end = Promise.withResolvers<Done>()
@@ -52,7 +54,8 @@ const questions: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = 
     const key = newKey()
     const answer = 'an answer with "quotes", \n lines and ✓'
     assert.deepEqual(await store.once(claimOf(key), final(answer)), { type: 'WORKED', answer })
-    // The same attempt again, a later one, and one that was late on its way.
+    // The tokens represent a repeat of the same attempt, a later attempt, and a delayed earlier
+    // attempt.
     for (const token of [1, 9, 0]) {
       const again = await store.once(claimOf(key, token), () => assert.fail('worked twice'))
       assert.deepEqual(again, { type: 'REPEATED', answer })
@@ -80,12 +83,13 @@ const questions: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = 
     const { work, begun, end } = heldWork()
     const first = store.once(claimOf(key, 1), work)
     await begun
-    // Longer than a lease: who lives keeps its claim.
+    // Keep trying for longer than a lease, to check that a live holder keeps its claim.
     const untilMs = monotonicMs() + 2 * suiteLeaseMs
     while (monotonicMs() < untilMs) {
       const second = await store.once(claimOf(key, 2), () => assert.fail('two at work'))
       assert.deepEqual(second, { type: 'BUSY' })
-      // A store without I/O would keep its own timers from running.
+      // Yield to the event loop. With an in-memory store, this loop would starve the renewal
+      // timers.
       await new Promise((resolve) => setImmediate(resolve))
     }
     end.resolve({ answer: 'first', final: true })
