@@ -1,4 +1,5 @@
-// If this breaks, a handler that gave up passes for a success, or finished work is repeated.
+// Tests handlers that return after their abort signal has fired. A failure means that an aborted
+// handler counts as a success, or that finished work is repeated.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

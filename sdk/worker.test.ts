@@ -1,5 +1,5 @@
-// If a test in here breaks: a worker goes on with what another one runs, loses a result, or takes
-// more than it can do.
+// Tests the SDK's worker against a fake gateway. A failure means that it continues a task that has
+// passed to another worker, loses a result, or exceeds its concurrency.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -50,7 +50,7 @@ const json = (value: unknown): object => ({
   contentType: 'application/json',
 })
 
-/** A handler that a test ends, and what it was given. */
+/** Creates a handler that records its contexts and runs until the test ends it. */
 function held(): { handler: Handler; contexts: WorkerContext[]; end: (result: unknown) => void } {
   const { promise, resolve } = Promise.withResolvers<unknown>()
   const contexts: WorkerContext[] = []
@@ -207,11 +207,11 @@ test('a task that names no handler is run by the only one', async (t) => {
 test('a lost node is tried again with pauses that grow, however long it was there', async (t) => {
   let tries = 0
   const { gateway, worker } = await start(t, () => {}, { onError: () => (tries += 1) })
-  // As after a stream of many hours.
+  // Simulate a stream that has been open for many hours.
   worker['welcomedMs'] = Number.NEGATIVE_INFINITY
   gateway.stop()
   await until(() => tries >= 5)
-  // The pauses grow with it.
+  // The reconnection backoff grows with this count.
   assert.equal(worker['failures'], tries)
 })
 
@@ -220,7 +220,7 @@ test('it asks for as much as it can do at the same time (CLIENT-11)', async (t) 
   const { stream } = await start(t, handler)
   await until(() => stream.credits === 2)
   for (const id of ['a', 'b', 'c']) stream.assign(id)
-  // One too many goes back.
+  // The worker releases the task that exceeds its capacity.
   await until(() => stream.reports('c').length > 0)
   assert.ok(stream.reports('c')[0]?.released)
   assert.equal(contexts.length, 2)
@@ -266,7 +266,7 @@ test('trust ends before the lease does, counted from when it was renewed (CLIENT
   assert.ok(trust.leftMs(0) <= 0)
   trust.renewed(1_000, 10_000)
   assert.equal(trust.leftMs(1_000), 9_000)
-  // An answer that was overtaken takes nothing back.
+  // A reply that arrives out of order must not shorten the lease.
   trust.renewed(500, 10_000)
   assert.equal(trust.leftMs(9_999), 1)
   trust.renewed(2_000, 1_000)

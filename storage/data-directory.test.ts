@@ -81,7 +81,7 @@ test('every flipped bit of node.json is refused, or changes nothing (STORAGE-17)
       assert.ok(error instanceof DataDirectoryError, String(error))
     }
   }
-  // The line feed at the end may become another space.
+  // Some bit flips harmlessly turn the final line feed into other whitespace.
   assert.ok(accepted <= 8, `${accepted} bits accepted`)
   writeFileSync(file, '')
   refuses(requestFor(path), 'DATA_DIR_DAMAGED', /Move the directory aside/)
@@ -179,7 +179,7 @@ test('a second process is refused while the first lives, not after it was killed
   const mine = openDataDirectory(requestFor(path))
   refuses(requestFor(path), 'DATA_DIR_LOCKED', new RegExp(`process ${process.pid}`))
   mine.release()
-  // The pid was given to another process since: its start differs.
+  // The pid now belongs to another process, as the different start time shows.
   writeFileSync(join(path, 'schedd.pid'), `${process.pid} 1\n`)
   if (process.platform === 'linux') openDataDirectory(requestFor(path)).release()
 })

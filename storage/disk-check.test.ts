@@ -1,5 +1,5 @@
-// If this breaks: an operator is told that a disk is well that is not, or a node that is well is
-// taken for damaged because it was writing.
+// Tests checking a running node's files. A failure means that damage is missed, or that a
+// concurrent write is mistaken for damage.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ import { openWal } from './wal.ts'
 const group = 1 as RaftGroupId
 const fast = { bytesPerSecondMax: Infinity }
 
-/** A node's files while it runs. The state of the session before is in a table. */
+/** Opens a node's files. The state from its previous run is in a LevelDB table. */
 async function start(t: TestContext) {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-check-'))
   t.after(() => rmSync(directory, { recursive: true, force: true }))

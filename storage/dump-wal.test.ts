@@ -1,4 +1,4 @@
-// The printer shows everything that can be read, and survives everything that cannot.
+// Checks that the dump of a write-ahead log shows all readable data, and tolerates any damage.
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
@@ -14,7 +14,7 @@ async function linesOf(disk: SimulatedDisk, path: string = directory): Promise<s
 }
 
 describe('printing a log', () => {
-  // An operator is told that a healthy log is bad, or does not see a round.
+  // If this breaks, an operator is told that a healthy log is bad, or does not see a round.
   it('shows every round of a whole log and calls nothing bad', async () => {
     const wal = { segmentBytesMax: 1 << 20 }
     const { disk } = await record({ seed: 2, rounds: 20, close: true, wal })
@@ -26,7 +26,7 @@ describe('printing a log', () => {
     assert.ok(lines.some((line) => /hardState term \d+ vote (none|\d) commit \d+/.test(line)))
   })
 
-  // The tool for the worst day throws on the worst day, or hides what can still be read.
+  // The tool is needed most for a damaged log, so it must neither throw nor hide readable data.
   it('never throws, and goes on behind damage', async () => {
     const { disk } = await record({ seed: 3, rounds: 25, neverReleased: [0, 1, 2] })
     const image = disk.image()
@@ -46,7 +46,7 @@ describe('printing a log', () => {
     assert.ok(unreadable > 50, `${unreadable} logs with a gap that was skipped`)
   })
 
-  // A path that is not there, or a disk that cannot be read, ends in a stack trace.
+  // If this breaks, a path that is not there, or a disk that cannot be read, ends in a stack trace.
   it('says what it could not open', async () => {
     const { disk } = await record({ seed: 4, rounds: 3 })
     assert.deepEqual(await linesOf(disk, '/nowhere'), ['/nowhere: no segments'])

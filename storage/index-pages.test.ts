@@ -1,5 +1,5 @@
-// If this breaks: a timer is lost or comes back, or a list misses tasks, because of where their
-// index entries happen to be stored.
+// Tests index pages, which store neighbouring index entries in one row. A failure means that a
+// timer is lost or reappears, or that a list misses tasks.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -39,12 +39,15 @@ async function all(pages: AsyncIterable<readonly Row[]>): Promise<Row[]> {
   return rows
 }
 
-/** An index beside what it should hold. */
+/** An index together with a model of its expected entries. */
 class Modelled {
   readonly entries = new Map<string, Row>()
   readonly store: StateStore
   readonly keyOf: (prefix: number, number: number) => Uint8Array
-  /** As a flush does whose batch takes no more pages. */
+  /**
+   * If set, entries are written as single rows, as in a flush whose batch has no room for more
+   * pages.
+   */
   writesRows = false
 
   constructor(store: StateStore, keyOf: typeof keys.dueKey) {
@@ -103,7 +106,7 @@ class Modelled {
   }
 }
 
-// Around 2^32, where a number's upper half begins to count.
+// The numbers straddle 2^32, so that their upper half is tested too.
 const firstNumber = 2 ** 32 - 100
 const anyNumber = (prng: Prng): number => firstNumber + prng.range(0, 300)
 

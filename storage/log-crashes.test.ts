@@ -1,6 +1,6 @@
-// The write-ahead log on a disk that loses power, and fails, at every point.
-// The yardstick in every case is the list of model states, one per round: a restart must find the
-// state of the last acknowledged round, or of the one in flight, and never anything else.
+// Tests the write-ahead log with a power loss at every point. A model gives the expected state
+// after each round of writes. A restart must find the state of the last acknowledged round or of
+// the round in flight, and nothing else.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -24,8 +24,8 @@ import { describeRaftGroups, type Step, Workload } from './testing/store-workloa
 import { emptyHardState, emptySnapshot } from './wal-ledger.ts'
 
 describe('the log and crashes', () => {
-  // An acknowledged task, vote or membership change is gone after a power loss; or the node refuses
-  // to start after an ordinary one; or a half-written round comes back (WAL-1).
+  // If this breaks, an acknowledged task, vote or membership change is gone after a power loss; or
+  // the node refuses to start after an ordinary one; or a half-written round comes back (WAL-1).
   it('WAL-1: a power loss at every byte of every write leaves all acknowledged data', async () => {
     const run = await record({ seed: 7, rounds: 18, neverReleased: [1] })
     let images = 0
@@ -38,7 +38,7 @@ describe('the log and crashes', () => {
     assert.ok(images > 2500, `the workload is too small to prove anything: ${images} images`)
   })
 
-  // The same, for disks that write sectors in any order.
+  // This repeats the test above for disks that write sectors in any order.
   it('WAL-1: a power loss that keeps any sectors leaves the acknowledged rounds', async () => {
     for (let seed = 0; seed < 12; seed += 1) {
       const run = await record({
@@ -53,8 +53,8 @@ describe('the log and crashes', () => {
     }
   })
 
-  // What a restarted node has read and acted on (a vote, an acknowledged append) is gone with the
-  // next power loss: it was in the page cache only, or its fsync had failed (PITFALL-20).
+  // A restarted node may read a vote or append that is only in the page cache, or whose fsync
+  // failed. If it acted on that without syncing, the next power loss would undo it (PITFALL-20).
   it('makes what it recovered durable before it returns', async () => {
     let seen = 0
     for (let seed = 0; seed < 40; seed += 1) {
@@ -77,14 +77,15 @@ describe('the log and crashes', () => {
       const added = { ...more, snapshot: emptySnapshot }
       const known = describeRaftGroups(seed % 2 === 0 ? [...groups, added] : groups)
       assert.equal(await restart(disk), known, `seed ${seed}`)
-      // The round whose sync failed was seen, or the case would be empty.
+      // Count the recoveries that found the round whose sync failed. Without any, the test proves
+      // nothing.
       seen += groups.length > 0 ? 1 : 0
     }
     assert.ok(seen > 30)
   })
 
-  // The node promises durability for what it wrote after a crash, on top of a tail that was
-  // repaired badly; or the repair itself does not survive a crash.
+  // If this breaks, the node promises durability for what it wrote after a crash, on top of a tail
+  // that was repaired badly; or the repair itself does not survive a crash.
   it('goes on after any number of crashes', async () => {
     await fc.assert(fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), checkLives), {
       numRuns: 60,
@@ -93,11 +94,13 @@ describe('the log and crashes', () => {
   })
 })
 
-/** For a write: every prefix of its bytes. For anything else: nothing or all of what is pending. */
+/**
+ * Lists what may survive a crash: each prefix of a write, or all or nothing for other operations.
+ */
 function prefixPolicies(last: DiskStep): readonly CrashPolicy[] {
   if (last.type !== 'write') return [loseEverything, keepEverything]
   const lengths = Array.from({ length: last.bytes.length + 1 }, (_, i) => i)
-  // The zeros laid out behind a frame are alike: their middle proves nothing new.
+  // The preallocated zeros after a frame are all alike, so only sample the cuts among them.
   const content = last.bytes.findLastIndex((byte) => byte !== 0) + 1
   const useful = lengths.filter((n) => n <= content + 1 || n === last.bytes.length || n % 97 === 0)
   return useful.map((length) => ({ names: (pending) => pending, data: () => [[0, length]] }))
@@ -135,7 +138,7 @@ async function checkLives(seed: number): Promise<void> {
   }
 }
 
-/** One more round, during which the machine dies; a restart tells whether it counts. */
+/** Crashes during one more round, and restarts to find out whether the round survived. */
 async function crashInRound(life: Life, store: LogStore): Promise<void> {
   const { prng, workload, disk } = life
   const undo = workload.save()
@@ -159,7 +162,7 @@ async function crashInRound(life: Life, store: LogStore): Promise<void> {
     assert.equal(found, describeRaftGroups(life.model.recovered()))
     undo()
   }
-  // Whatever the restart found is a promise now: a crash on its heels changes nothing.
+  // What the restart found must now be durable, so an immediate second crash changes nothing.
   disk.crash(loseSectors(prng))
 }
 

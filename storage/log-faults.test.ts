@@ -1,8 +1,7 @@
-// The write-ahead log on a disk that refuses: at each write, sync, rename and removal, in every
-// life of a log: while it is written, opened after a crash, or quarantined with its damage.
-// The promise is the same everywhere: whatever refuses, and whatever a power loss then leaves, the
-// next start gives back what was acknowledged, or that and the round that failed, whole; and no
-// group is lost for it. What rots at rest is in log-rot.test.ts.
+// Tests the write-ahead log with an I/O error at each write, sync, rename and removal: during
+// normal writing, during recovery, and while damaged files are quarantined. After any error and any
+// following power loss, the next start must return the acknowledged rounds, plus at most the whole
+// failed round, and lose no Raft group. log-rot.test.ts covers corruption at rest.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -30,8 +29,8 @@ import { SegmentReader } from './wal-reader.ts'
 import { preallocatedSize } from './wal-scan.ts'
 
 describe('the log after a torn tail', () => {
-  // The rest of a torn round lies behind the new end for ever, or the file stays shorter than the
-  // next start expects and an honest log is refused.
+  // Otherwise, the rest of a torn round would remain after the new end, or the next start would
+  // reject a valid file as too short.
   it('leaves zeros behind the last frame, laid out to the full step', async () => {
     for (let seed = 0; seed < 40; seed += 1) {
       const run = await record({ seed, rounds: 12 })
@@ -60,7 +59,7 @@ describe('the log after a torn tail', () => {
   })
 })
 
-/** What refuses, and how far a write got before it did. */
+/** An injected error, and how many bytes the write completed before it. */
 interface Refusal {
   readonly code: 'EIO' | 'ENOSPC'
   readonly writtenBytes: number
@@ -77,28 +76,29 @@ const refusals: readonly Refusal[] = [
 
 type Crash = (disk: SimulatedDisk, seed: number) => void
 
-/** How the life ends that met the refusal. */
+/** The ways in which a run can end after the error. */
 const crashes: readonly Crash[] = [
-  // The process only: what it wrote is in the page cache, what failed to sync may be too.
+  // Only the process dies, so the page cache keeps its writes, possibly including those that failed
+  // to sync.
   (disk) => disk.kill(),
   (disk) => disk.crash(loseEverything),
   (disk) => disk.crash(keepEverything),
   (disk, seed) => disk.crash(loseSectors(createPrng(seed))),
 ]
 
-/** What is read may be refused too, but that is rot (log-rot.test.ts). */
+/** Identifies reads, whose errors are covered by log-rot.test.ts. */
 const isReading = ({ operation, path }: DiskRequest): boolean =>
   operation === 'read' || (operation === 'open' && !path.endsWith('.new'))
 
-/** Segments that nobody needs go in the background, and may go on doing so. */
+/** Identifies the background removal of unneeded segments, which may continue after an error. */
 const isReclaiming = ({ operation }: DiskRequest): boolean =>
   operation === 'remove' || operation === 'syncDirectory'
 
 /** Lets the operation at `position` fail. */
 class Refuser {
-  /** The refused one. */
+  /** The operation that failed. */
   struckAt: DiskRequest | undefined
-  /** What changed the disk after it. */
+  /** The operations that changed the disk after the failure. */
   later: DiskRequest[] = []
   private count = 0
 
@@ -114,7 +114,7 @@ class Refuser {
   }
 }
 
-/** What a start in vain, or a stop, said. */
+/** Opens and closes the log, and returns the error if either step fails. */
 async function openAndClose(disk: SimulatedDisk): Promise<unknown> {
   try {
     const store = await open(disk)
@@ -125,7 +125,7 @@ async function openAndClose(disk: SimulatedDisk): Promise<unknown> {
   }
 }
 
-/** What a start finds, and that it loses nobody. */
+/** Returns what a start recovers, and asserts that no Raft group is damaged. */
 async function soundStart(disk: SimulatedDisk): Promise<string> {
   const store = await open(disk)
   assert.deepEqual(store.damagedRaftGroups(), [])
@@ -146,9 +146,9 @@ const shapes: readonly WorkloadOptions[] = [
 ]
 
 describe('the log and a disk that refuses', () => {
-  // After a failed write or fsync the log goes on: what is on disk then has a hole, or a lie
-  // (PITFALL-20). Or a full disk is reported as a broken one; or what was acknowledged before is
-  // lost with it.
+  // The log must stop after a failed write or fsync, or the file could have a hole or wrong data
+  // (PITFALL-20). It must also distinguish a full disk from a broken one, and keep what it has
+  // acknowledged.
   for (const [at, shape] of shapes.entries()) {
     it(`stops for good, wherever it strikes, and loses nothing: shape ${at}`, async () => {
       const struck = new Map<string, number>()
@@ -167,7 +167,10 @@ describe('the log and a disk that refuses', () => {
   }
 })
 
-/** One life with a refusal, its end, and two starts. What was refused, if a write met it. */
+/**
+ * Runs a workload with one injected error, crashes, and restarts twice. Returns the failed
+ * operation, if a write was affected.
+ */
 async function strike(
   shape: WorkloadOptions,
   { position, refusal, seed }: { position: number; refusal: Refusal; seed: number },
@@ -189,15 +192,15 @@ async function strike(
   const what = `seed ${seed}: ${refuser.struckAt?.operation} at ${position}, ${refusal.code}`
   const found = await soundStart(disk)
   assert.ok(legal.includes(found), what)
-  // What a start has found is a promise: whoever lives on has told it.
+  // What the first start recovered must be durable, because the node may have acted on it.
   disk.crash(loseEverything)
   assert.equal(await soundStart(disk), found, what)
   return refuser.struckAt?.operation
 }
 
 describe('the log and a disk that refuses while it is opened', () => {
-  // A start that fails half-way leaves a log that the next one reads otherwise: a torn tail half
-  // cut, a segment without a name.
+  // A failed start must not change what the next one reads, for example by leaving a half-truncated
+  // tail or an unnamed segment.
   it('the next start finds the same', async () => {
     let struck = 0
     for (let seed = 0; seed < 24; seed += 1) {
@@ -213,7 +216,7 @@ describe('the log and a disk that refuses while it is opened', () => {
         const error = await openAndClose(disk)
         if (refuser.struckAt === undefined) break
         struck += 1
-        // What refuses a end marker harms nobody: it only vouches.
+        // An error on the end marker is harmless, because the marker is only a cross-check.
         assert.ok(error === undefined || error instanceof WalWriteError, String(error))
         ;(crashes[position % crashes.length] as Crash)(disk, seed)
         assert.equal(await soundStart(disk), expected, `seed ${seed}, operation ${position}`)
@@ -224,7 +227,8 @@ describe('the log and a disk that refuses while it is opened', () => {
 })
 
 describe('the log and a process that may not read it', () => {
-  // A node that is started by the wrong user, or with too few descriptors, loses its own log.
+  // If this breaks, a node that is started by the wrong user, or with too few descriptors, loses
+  // its own log.
   it('changes nothing and says why', async () => {
     const run = await record({ seed: 3, rounds: 40, rest: true, neverReleased: [0, 1, 2] })
     const image = run.disk.image()
@@ -251,7 +255,7 @@ describe('the log and a process that may not read it', () => {
 })
 
 describe('the log and a disk that refuses while damage is quarantined (STORAGE-20)', () => {
-  // A disk that is worn fails at the worst time; or it fills up with the copy of what is sound.
+  // A worn disk may fail during the quarantine, or fill up with the copy of the intact data.
   it('whatever refuses and is lost, the next start comes to the same groups', async () => {
     let struck = 0
     for (let seed = 0; seed < 6; seed += 1) {
@@ -269,7 +273,7 @@ describe('the log and a disk that refuses while damage is quarantined (STORAGE-2
         assert.ok(error === undefined || error instanceof WalWriteError, String(error))
         ;(crashes[position % crashes.length] as Crash)(disk, seed * 1000 + position)
         assert.deepEqual(await verdictOf(disk), expected, `seed ${seed}, operation ${position}`)
-        // Nor does it change once it was told.
+        // Once reported, the result must survive another power loss.
         disk.crash(loseEverything)
         assert.deepEqual(await verdictOf(disk), expected, `seed ${seed}, after ${position}`)
       }
@@ -277,7 +281,7 @@ describe('the log and a disk that refuses while damage is quarantined (STORAGE-2
     assert.ok(struck > 60, `only ${struck}`)
   })
 
-  // The power goes, and again while the start goes on from where the first one ended.
+  // Power fails again while a start is resuming the interrupted work.
   it('power losses on each other’s heels end at the same groups', async () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const prng = createPrng(seed)
@@ -298,7 +302,7 @@ describe('the log and a disk that refuses while damage is quarantined (STORAGE-2
   })
 })
 
-/** A log that came to rest, with a flipped bit in a frame of few of its groups. */
+/** Builds a fully written log with a flipped bit in a frame that affects only some Raft groups. */
 async function damagedImage(seed: number): Promise<DiskImage> {
   const run = await record({ seed, rounds: 30, rest: true, neverReleased: [1], groupCount: 5 })
   const image = run.disk.image()
@@ -323,7 +327,7 @@ async function verdictOf(disk: SimulatedDisk) {
 }
 
 describe('the log and a removal that fails', () => {
-  // Old segments pile up until the disk is full, and nobody is told why.
+  // If this breaks, old segments pile up until the disk is full, and nobody is told why.
   it('refuses the next write', async () => {
     const disk = new SimulatedDisk()
     const store = await open(disk)

@@ -1,5 +1,5 @@
-// The write-ahead log on a disk that rots: whatever happens to its files, a restart gives back what
-// was acknowledged of a group or names the group, and the others go on.
+// Tests the write-ahead log with corrupted files. For each Raft group, a restart must either return
+// what was acknowledged or report the group as damaged. The other groups must keep working.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -31,7 +31,7 @@ import {
 import { emptySnapshot } from './wal-ledger.ts'
 import { raftGroupsOf, type WalPart } from './wal-parts.ts'
 
-/** What a start makes of a disk. */
+/** Opens the log and returns the recovered and the damaged Raft groups. */
 async function foundIn(disk: SimulatedDisk) {
   const store = await open(disk)
   const damaged = new Map(store.damagedRaftGroups().map(({ group, reason }) => [group, reason]))
@@ -71,8 +71,8 @@ function flipped(image: DiskImage, path: string, at: number): DiskImage {
 }
 
 describe('rot (PITFALL-21)', () => {
-  // Some damage deletes acknowledged rounds in silence, or ends a node with a stack trace. The
-  // whole of it: `npm run fuzz:log`.
+  // No damage may silently drop acknowledged rounds or crash the node. `npm run fuzz:log` runs the
+  // long version.
   it('is never silent, in every kind of log and of damage', async () => {
     const tally: RotTally = new Map()
     const outcomes = new Map<RotOutcome, number>()
@@ -86,7 +86,7 @@ describe('rot (PITFALL-21)', () => {
     }
   })
 
-  // Some byte of the log is looked at by nobody.
+  // If this breaks, some byte of the log is not verified.
   it('is never silent at any byte of a log', async () => {
     const shape = { ...(logShapes[0] as (typeof logShapes)[number]), rounds: 8 }
     const history = await recordHistory(shape, 5)
@@ -101,7 +101,7 @@ describe('rot (PITFALL-21)', () => {
 })
 
 describe('damage and groups (STORAGE-18)', () => {
-  // One rotten sector costs a node every replica that it has.
+  // If this breaks, one rotten sector costs a node every replica that it has.
   it('loses the groups of a lost frame and no others', async () => {
     const groupCount = 8
     const wal = { segmentBytesMax: 1 << 20 }
@@ -123,7 +123,8 @@ describe('damage and groups (STORAGE-18)', () => {
     assert.ok(sound > 80, `${sound} sound groups`)
   })
 
-  // Damage in a part of the log that nobody needs any more takes groups out of service.
+  // If this breaks, damage in a part of the log that nobody needs any more takes groups out of
+  // service.
   it('a checkpoint behind the damage is a new beginning (STORAGE-19)', async () => {
     const disk = new SimulatedDisk()
     const clock = new HandClock()
@@ -150,7 +151,8 @@ describe('damage and groups (STORAGE-18)', () => {
     assert.ok(mended > 20, `${mended} frames that nobody needed`)
   })
 
-  // A damaged replica is started after all by the second start, or never again by any.
+  // If this breaks, a second restart starts a damaged replica, or the replica can never be started
+  // again.
   it('a damaged group stays damaged, over restarts and rotations, until it is erased', async () => {
     const run = await record({ seed: 3, rounds: 40, rest: true, neverReleased: [0, 1, 2] })
     const image = run.disk.image()
@@ -178,7 +180,7 @@ describe('damage and groups (STORAGE-18)', () => {
     assert.match(last.groups.get(group) ?? '', /1@1 command/)
   })
 
-  // What was quarantined is read again, or nobody can look at it.
+  // Quarantined files must not be read again, but must remain available for inspection.
   it('keeps the damaged files under other names', async () => {
     const run = await record({ seed: 3, rounds: 40, rest: true, neverReleased: [0, 1, 2] })
     const image = run.disk.image()
@@ -195,8 +197,8 @@ describe('damage and groups (STORAGE-18)', () => {
 })
 
 describe('the end of a log that nobody vouches for', () => {
-  // A file system check or a copy that ran out of space cut the last segment: far more than one
-  // round is gone, nothing valid follows, and only the size tells.
+  // A file system check or an incomplete copy can truncate the last segment by many rounds. No
+  // valid frame follows the cut, so only the file's size reveals it.
   it('a last segment that was cut at any byte is damage', async () => {
     const wal = { segmentBytesMax: 1 << 20, growthBytes: 8192 }
     const run = await record({ seed: 5, rounds: 60, wal })
@@ -211,8 +213,8 @@ describe('the end of a log that nobody vouches for', () => {
     }
   })
 
-  // What the disk can not read, or what a write to a wrong place has covered, passes for a round
-  // that a crash tore.
+  // If this breaks, an unreadable page or a misdirected write is mistaken for a round that a crash
+  // tore.
   it('an unreadable page, or a frame of the past, is no torn tail', async () => {
     const run = await record({ seed: 5, rounds: 20, wal: { segmentBytesMax: 1 << 20 } })
     const image = run.disk.image()
@@ -237,7 +239,7 @@ describe('the end of a log that nobody vouches for', () => {
 })
 
 describe('putting a log aside (STORAGE-20)', () => {
-  // A power loss while a damaged log is quarantined leaves one that is worse, or another verdict.
+  // A power loss during the quarantine must neither worsen the damage nor change the result.
   it('survives a power loss at every step', async () => {
     let steps = 0
     for (let seed = 0; seed < 6; seed += 1) {
@@ -259,7 +261,7 @@ describe('putting a log aside (STORAGE-20)', () => {
     assert.ok(steps > 60, `${steps} steps`)
   })
 
-  // The disk gets worse while its damage is quarantined: the node turns in circles.
+  // If this breaks, a disk that keeps corrupting data makes the node repeat the quarantine forever.
   it('gives up on a disk that damages what is written to it', async () => {
     const run = await record({ seed: 3, rounds: 40, rest: true, neverReleased: [0, 1, 2] })
     const image = run.disk.image()
@@ -277,7 +279,7 @@ describe('putting a log aside (STORAGE-20)', () => {
 interface Rewrite {
   readonly path: string
   readonly change: (part: WalPart) => WalPart
-  /** This frame alone: those behind it continue what it was. */
+  /** Changes only this frame. The later frames still chain to its original checksum. */
   readonly only?: number
 }
 
@@ -314,7 +316,7 @@ describe('the log and its files', () => {
   const without = (image: DiskImage, path: string): DiskImage =>
     new Map([...image].filter(([name]) => name !== path))
 
-  // The middle of the log is gone and the node starts as if it had never been.
+  // If this breaks, a node starts normally although the middle of its log is gone.
   it('says that a segment is missing in the middle', async () => {
     const image = (await whole()).disk.image()
     const paths = segmentsIn(image)
@@ -329,7 +331,7 @@ describe('the log and its files', () => {
     await lost(without(image, segmentsIn(image)[0] as string), /gone with a lost segment/)
   })
 
-  // The newest segments, or all of them, are gone: a node starts with an older or an empty log.
+  // If this breaks, a node that lost its newest segments starts with an older or empty log.
   it('says that the newest segments are gone', async () => {
     const image = (await whole()).disk.image()
     const paths = segmentsIn(image)
@@ -338,7 +340,8 @@ describe('the log and its files', () => {
     assert.deepEqual(await lost(none, /was written, the log ends/), allGroups)
   })
 
-  // A segment restored from a backup or from another node is taken for this log's own.
+  // If this breaks, a segment restored from a backup or from another node is taken for this log's
+  // own.
   it('believes nothing when a segment of another log is among its own', async () => {
     const image = (await whole()).disk.image()
     const run = await record({ seed: 4, rounds: 40, neverReleased: [0, 1, 2] })
@@ -350,8 +353,8 @@ describe('the log and its files', () => {
     }
   })
 
-  // A bug in writing checkpoints stays hidden until the older segments are gone, and then it is the
-  // truth: a forgotten vote, an older term.
+  // Otherwise, a wrong checkpoint would go unnoticed until the older segments are deleted, and then
+  // lose a vote or term.
   it('loses the group whose checkpoint contradicts the segments before', async () => {
     const image = (await whole()).disk.image()
     const path = segmentsIn(image).at(-1) as string
@@ -367,7 +370,7 @@ describe('the log and its files', () => {
     assert.deepEqual(await lost(without(changed, endMarker), /the checkpoint says/), [1])
   })
 
-  // Files that do not belong together: each is whole by itself.
+  // Each file is valid by itself, but they do not belong together.
   it('believes nothing when a segment continues from somewhere else', async () => {
     const image = (await whole()).disk.image()
     const path = segmentsIn(image).at(-1) as string
@@ -380,7 +383,7 @@ describe('the log and its files', () => {
     }
   })
 
-  // A block from a copy of this log that went another way is taken for what was acknowledged.
+  // If this breaks, a block from a diverged copy of this log is accepted as acknowledged data.
   it('believes nothing when a frame is of another history of the same segment', async () => {
     const image = (await whole()).disk.image()
     const inverted = (part: WalPart): WalPart =>
@@ -401,8 +404,8 @@ describe('the log and its files', () => {
     }
   })
 
-  // An older release opens a newer log, misreads it, and writes on.
-  // Or data from before the task index is opened, and searches silently miss tasks.
+  // If this breaks, an older release opens a newer log, misreads it, and writes on. Or data from
+  // before the task index is opened, and searches silently miss tasks.
   for (const [version, message] of [
     [3, /or a newer one$/],
     [1, /start schedd 0\.1\.0 on this data first/],
@@ -419,8 +422,8 @@ describe('the log and its files', () => {
     })
   }
 
-  // A crash while a segment was being made keeps the node from starting, or leaves the file for
-  // ever.
+  // If this breaks, a crash while a segment was being made keeps the node from starting, or leaves
+  // the file for ever.
   it('removes a segment that never got its name', async () => {
     const run = await whole()
     const leftover = `${join(directory, segmentName(99))}.new`
@@ -430,7 +433,7 @@ describe('the log and its files', () => {
     assert.equal(disk.image().has(leftover), false)
   })
 
-  // A log is lost because a file that only vouches for it is gone.
+  // The end marker is only a cross-check, so losing it must not invalidate the log.
   it('a lost or damaged end marker harms nobody', async () => {
     const run = await whole()
     const path = join(directory, endMarkerName)

@@ -1,4 +1,5 @@
-// If this breaks, an installed snapshot leaves a mix of old and new rows.
+// Tests staging and installing a snapshot. A failure means that the store ends up with a mix of old
+// and new rows.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -25,10 +26,7 @@ class Crash extends Error {
   override readonly name = 'Crash'
 }
 
-/**
- * A store whose process dies before its write number `writesLeft`; clear() dies half-way like the
- * rest.
- */
+/** Wraps a store so that it crashes after `writesLeft` writes, even in the middle of clear(). */
 function dyingStore(store: StateStore, writesLeft: { count: number }): StateStore {
   const write = async (batch: StateBatch): Promise<void> => {
     if (writesLeft.count === 0) throw new Crash()
@@ -83,7 +81,7 @@ async function sourceOf(t: TestContext): Promise<Source> {
   return { chunks, rows }
 }
 
-/** A whole stream; true: it is staged. */
+/** Stages a complete stream, and returns whether that succeeded. */
 async function stage(
   store: StateStore,
   group: RaftGroupId,
@@ -164,7 +162,7 @@ test('a crash before any write leaves the old rows or all new ones (STORAGE-14, 
   assert.ok(seen.new >= 10, JSON.stringify(seen))
 })
 
-/** Stages and installs until write number `point`; true: it came to the end. */
+/** Stages and installs, with a crash at write number `point`. Returns true if it finished first. */
 async function dieAt(
   store: StateStore,
   at: { readonly source: Source; readonly point: number },

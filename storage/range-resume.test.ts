@@ -1,5 +1,5 @@
-// If this breaks: a snapshot that broke off begins from nothing for ever, or two streams are mixed
-// to a state that no leader ever had.
+// Tests resuming an interrupted snapshot transfer. A failure means that it restarts from zero each
+// time, or mixes two streams into a state that no leader ever had.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -82,7 +82,7 @@ test('a stream goes on behind its last chunk, wherever it broke (STORAGE-25)', a
   }
 })
 
-/** Its process dies before write number `writes`. */
+/** Wraps a store so that it crashes after `writes` writes. */
 function dying(store: StateStore, writes: number): StateStore {
   let left = writes
   return Object.create(store, {
@@ -139,7 +139,7 @@ test('chunks of two streams never mix: another name begins with nothing (HOST-9)
   assert.equal(stagedChunks(store, group1, 'other'), 0)
   const rest = { name: 'other', first: 5, chunks: broken(other, 5, other.chunks.length) }
   assert.deepEqual(await stageRange(store, group1, rest, options), { isWhole: false, chunks: 0 })
-  // One that goes on elsewhere than where it stopped is told where that was.
+  // A stream that resumes at the wrong chunk gets the correct position in the answer.
   const gap = { name: 'one', first: 7, chunks: broken(one, 7, one.chunks.length) }
   assert.deepEqual(await stageRange(store, group1, gap, options), { isWhole: false, chunks: 5 })
   const whole = { name: 'other', first: 0, chunks: broken(other, 0, other.chunks.length) }

@@ -1,4 +1,4 @@
-// If this breaks, a snapshot carries other rows than its group's.
+// Checks that a snapshot stream carries exactly its Raft group's rows, and that damage is detected.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

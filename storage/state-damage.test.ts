@@ -1,4 +1,4 @@
-// If this breaks, damaged state files are read as if they were whole.
+// Checks that damage to LevelDB's files is detected instead of being read as valid data.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -41,11 +41,11 @@ const batchRows = 20
 interface Sample {
   readonly directory: string
   readonly contents: readonly string[]
-  /** What it held before the last of its batches: what ends there is older, but whole. */
+  /** The store's contents before its last batch. These states are outdated but consistent. */
   readonly older: ReadonlySet<string>
 }
 
-/** One session: everything is in the write log, one batch after the other. */
+/** Builds a store whose batches are all in LevelDB's write log. */
 async function sampleInLog(t: TestContext, batches: number): Promise<Sample> {
   const directory = join(temporaryDirectory(t), 'state')
   const store = await openStateStore(directory)
@@ -78,7 +78,7 @@ async function sampleInTables(t: TestContext, compression: boolean): Promise<Sam
   return { directory, contents, older }
 }
 
-/** Opens a copy and reads every row both ways; the outcome of one injury. */
+/** Opens a damaged copy, reads every row by key and by scan, and returns the outcome. */
 async function openInjured(
   sample: Sample,
   directory: string,
@@ -169,7 +169,8 @@ test('every bit of a table: refused, but for the padding of its footer (STORAGE-
       if (!isTableRefused(bytes)) harmless.add(bit >> 3)
       bytes.writeUInt8(bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3)
     }
-    // Between the two handles and the magic number; one bit makes a handle longer by a zero.
+    // Flips are harmless only in the footer's padding, or where they extend a block handle by a
+    // zero byte.
     for (const at of harmless) assert.ok(at >= bytes.length - 48 && at < bytes.length - 8, `${at}`)
     assert.ok(harmless.size < 36)
   }
@@ -298,7 +299,7 @@ test('an emptied record is not the end of a log (STORAGE-9)', async (t) => {
 })
 
 test('a table whose footer points elsewhere is refused (STORAGE-10)', async (t) => {
-  // If this breaks, rows hide behind a sound block that is not the one it should be.
+  // If this breaks, a valid block in the wrong place hides rows.
   const { directory } = await sampleInTables(t, true)
   const bytes = readFileSync(filesOf(directory, /\.ldb$/)[0] ?? '')
   const footer = bytes.subarray(-48, -8)
@@ -374,7 +375,8 @@ test('a scrub passes over a store that is written and compacted meanwhile', asyn
 })
 
 test('a half-created database is created again, if it never held anything', async (t) => {
-  // If this breaks, a power loss at its first start leaves a node down; or a lost state for a new.
+  // If this breaks, a power loss at the first start leaves a node down, or a lost state is mistaken
+  // for a new one.
   const halfMade = (): string => {
     const folder = temporaryDirectory(t)
     mkdirSync(join(folder, 'state'))

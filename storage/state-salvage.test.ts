@@ -1,5 +1,5 @@
-// A damaged state and its groups: what is sound is saved, what is not is named, and the node's own
-// metadata are never lost with it.
+// Tests salvaging a damaged state store. Intact Raft groups must be saved, damaged ones must be
+// reported, and the node's own metadata must survive.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -42,9 +42,9 @@ const groups = [0, 1, 2, 3, 7].map(raftGroupId)
 const small = { writeBufferBytes: 64 * 1024, maxFileBytes: 1024 * 1024 }
 
 interface Sample {
-  /** Of `state`, the metadata copy and the quarantined files. */
+  /** The folder that holds `state`, the metadata copy and the quarantined files. */
   readonly folder: string
-  /** By group, its rows after each batch; the last is what was acknowledged. */
+  /** Each Raft group's rows after each batch. The last entry is the acknowledged state. */
   readonly histories: ReadonlyMap<RaftGroupId, readonly string[]>
   /** Names of the files of the state. */
   readonly files: readonly string[]
@@ -57,7 +57,7 @@ function openIn(folder: string): Promise<StateStore> {
   return openStateStore(stateIn(folder), { ...small, metadataCopyFile: metadataCopyIn(folder) })
 }
 
-/** Everything in one log, then in one table, readable as it is. */
+/** Opens the store without compression, so that a test can find values in its files. */
 function openPlain(folder: string): Promise<StateStore> {
   return openStateStore(stateIn(folder), {
     compression: false,
@@ -142,7 +142,9 @@ const injuries: Readonly<Record<string, Injury>> = {
   lose: (_prng, file) => rmSync(file),
 }
 
-/** Throws when a group is neither what it was, nor a whole older state, nor named. */
+/**
+ * Asserts that each Raft group is unchanged, in a consistent older state, or reported as damaged.
+ */
 async function judge(sample: Sample, folder: string): Promise<Map<string, number>> {
   const outcomes = new Map<string, number>()
   const store = await openIn(folder)
@@ -172,7 +174,8 @@ async function judge(sample: Sample, folder: string): Promise<Map<string, number
 }
 
 test('any injury: every group is whole, or older and whole, or named (STORAGE-23)', async (t) => {
-  // If this breaks, a replica serves rows that never were, or one bad block takes all groups along.
+  // If this breaks, a replica serves rows that were never written, or one bad block loses all Raft
+  // groups.
   const total = new Map<string, number>()
   const copy = join(temporaryDirectory(t), 'copy')
   for (let seed = 1; seed <= 2; seed += 1) {
@@ -220,10 +223,10 @@ test('a flipped bit or a cut in any file of a state: it opens (STORAGE-26)', asy
 })
 
 test('what LevelDB refuses though it looks sound loses all groups (STORAGE-26)', async (t) => {
-  // If this breaks, a node ends at each start, with files of which our own check knows nothing bad.
+  // If this breaks, damage that only LevelDB detects makes the node fail at every start.
   const sample = await sampleOf(t, 4)
   const [manifest] = filesOf(stateIn(sample.folder), /^MANIFEST/)
-  // Deletes a table from level 99, which there is not.
+  // This manifest record deletes a table from level 99, which does not exist.
   const record = Buffer.from([1, 6, 99, 1])
   const sum = crc32c(record, 0, record.length)
   const head = Buffer.alloc(6)
@@ -333,7 +336,7 @@ test("the node's metadata outlive the state, and the state their second home (ST
     flipBit(metadataCopyIn(damagedFile), at * 8)
     await isWhole(damagedFile)
   }
-  // Both at once: nobody knows whose directory this is.
+  // With both copies of the metadata lost, the directory's owner is unknown.
   const both = copyOf(sample.folder, `${sample.folder}-d`)
   rmSync(metadataCopyIn(both))
   const [manifest] = filesOf(stateIn(both), /^MANIFEST/)
@@ -362,7 +365,7 @@ test('after a damaged value was read, the next start checks everything (STORAGE-
     await store.write(batch)
   }
   await store.close()
-  // Altered before LevelDB took it: to LevelDB all is well.
+  // Write a corrupt value through LevelDB, so that LevelDB's own checksums are valid.
   const level = new Level<Uint8Array, Uint8Array>(stateIn(folder), {
     keyEncoding: 'view',
     valueEncoding: 'view',
@@ -414,7 +417,7 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
   await (await openPlain(folder)).close()
   const [table] = filesOf(stateIn(folder), /\.ldb$/)
   const bytes = readFileSync(table ?? '')
-  // Where the markers are lost, nobody knows whose live rows were being replaced.
+  // If the install markers are lost, it is unknown which Raft group's rows were being replaced.
   const unmarked = copyOf(folder, `${folder}-unmarked`)
   flipBit(join(stateIn(unmarked), basename(table ?? '')), bytes.lastIndexOf('member/') * 8)
   store = await openIn(unmarked)
@@ -423,7 +426,7 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
     [waiting, moving, clean].sort((a, b) => a - b),
   )
   await store.close()
-  // Well inside the rows of each: a block at their border would hold others' rows as well.
+  // Flip bits well inside each range, because a block at its border also holds other rows.
   for (const place of [bytes.indexOf('staged') + 15_000, bytes.lastIndexOf('staged') - 15_000]) {
     flipBit(table ?? '', place * 8)
   }
@@ -441,7 +444,7 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
 })
 
 test('a state that could not be saved is saved by the next try of the same process', async (t) => {
-  // If this breaks, a node that waits for room on its disk meets its own lock, and ends.
+  // If this breaks, a node that retries on a full disk fails on its own lock.
   const folder = temporaryDirectory(t)
   const store = await openIn(folder)
   await writeEntry(store, memberEntry(groups[1] as RaftGroupId), '1')
@@ -449,7 +452,7 @@ test('a state that could not be saved is saved by the next try of the same proce
   const backup = await readMetadataCopy(metadataCopyIn(folder))
   assert.ok(backup !== undefined)
   truncateSync(filesOf(stateIn(folder), /^MANIFEST/)[0] ?? '')
-  // No key has room for it: the writing of the fresh state fails when all else is done.
+  // This name is too long for a key, so the salvage fails at its last step, writing the new state.
   const metadata = new Map([...backup.metadata, ['x'.repeat(100_000), Buffer.of(1)]])
   await writeMetadataCopy(metadataCopyIn(folder), { ...backup, metadata })
   for (let tries = 0; tries < 2; tries += 1) await assert.rejects(openIn(folder), /keyBytesMax/)

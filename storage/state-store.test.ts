@@ -1,4 +1,4 @@
-// If this breaks, the state store returns other rows than were written.
+// Checks that the state store returns exactly the rows that were written, and detects damage.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -169,7 +169,7 @@ test('a flipped bit in a value is found, and the store stays failed (STORAGE-7, 
   await assert.rejects(byScrub.scrub(), StateDamageError)
   assert.throws(() => byScrub.get(row(1).key), StateDamageError)
   await byScrub.close()
-  // The store that failed has left word for the next start, which looks at everything.
+  // The failed store has left a marker that makes the next start check everything.
   const { damagedRaftGroups } = await openStateStore(directory)
   assert.deepEqual(
     damagedRaftGroups.map(({ group }) => group),
@@ -242,7 +242,7 @@ test('a value that stands under another key is damage (STORAGE-7)', async (t) =>
   const moved = await openStateStore(directory)
   assert.throws(() => moved.get(row(2).key), StateDamageError)
   await moved.close()
-  // No block is damaged, so only who looks at each value finds it: the next start does.
+  // No block is damaged, so only the next start's check of every value finds this.
   const salvaged = await openStateStore(directory)
   assert.equal(salvaged.damagedRaftGroups[0]?.group, group1)
   assert.equal(salvaged.get(row(3).key), undefined)
@@ -333,7 +333,7 @@ test('keys, values and batches have limits', async (t) => {
 })
 
 test('a group is as large as its rows, and others do not count', async (t) => {
-  // If this breaks, an operator looks for the space that one shard takes at another one.
+  // If this breaks, disk usage is attributed to the wrong shard.
   const options = { writeBufferBytes: 1 << 16, compression: false }
   const store = await openStateStore(temporaryDirectory(t), options)
   t.after(() => store.close())

@@ -1,6 +1,6 @@
-// The bytes of the log are a promise to every later release. The example here is the one in
-// docs/internals/storage-layout-wal.md; regenerate it by hand only together with a new format
-// version.
+// Pins the byte format of the write-ahead log, which every later release must be able to read. The
+// example is the one in docs/internals/storage-layout-wal.md. Regenerate it by hand, and only for a
+// new format version.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
@@ -72,12 +72,12 @@ function hexDump(bytes: Uint8Array): string[] {
 }
 
 describe('the format of the log', () => {
-  // A log on disk can no longer be read by the next release, or the document lies about it.
+  // If this breaks, the next release cannot read existing logs, or the document is wrong.
   it('is byte for byte what the document shows', async () => {
     const disk = await workedExample()
     const bytes = disk.image().get(`/log/${segmentName(1)}`) as Uint8Array
     const text = await readFile(layoutDocument, 'utf8')
-    // Comments behind the bytes are the document's own.
+    // Ignore the document's annotations after the bytes.
     const shown = text
       .split('\n')
       .map((line) => /^([0-9a-f]{4} {2}[0-9a-f]{2}(?: [0-9a-f]{2})*)(?: {2}.*)?$/.exec(line)?.[1])
@@ -85,7 +85,7 @@ describe('the format of the log', () => {
     assert.deepEqual(shown, hexDump(bytes))
   })
 
-  // What the document shows of the printer is not what an operator will see.
+  // The document's sample dump must match the real output.
   it('is printed as the document shows', async () => {
     const disk = await workedExample()
     const printed: string[] = []
@@ -94,7 +94,7 @@ describe('the format of the log', () => {
     assert.ok(text.includes(printed.map((line) => `    ${line}`).join('\n')), printed.join('\n'))
   })
 
-  // A log in a retired format is taken for damage and quarantined.
+  // If this breaks, a log in a retired format is taken for damage and quarantined.
   it('refuses version 1 by name, and changes nothing', async () => {
     const image = () => new Map([[`/log/${segmentName(1)}`, new Uint8Array(versionOne)]])
     const disk = new SimulatedDisk(image())
@@ -103,7 +103,6 @@ describe('the format of the log', () => {
     assert.deepEqual(disk.image(), image())
   })
 
-  // Some record comes back other than it went in.
   it('reads back every part that it can write', () => {
     fc.assert(
       fc.property(fc.array(anyPart(), { maxLength: 8 }), fc.nat(600), (parts, inlineBytesMax) => {
@@ -123,8 +122,7 @@ describe('the format of the log', () => {
     )
   })
 
-  // Bytes that are nobody's record crash the node with a RangeError, or make it allocate without
-  // bound.
+  // Arbitrary bytes must not cause a RangeError or an unbounded allocation.
   it('answers any bytes with a part or a DecodeError', () => {
     const bytes = fc.uint8Array({ maxLength: 80 })
     const plausible = fc.tuple(fc.integer({ min: 1, max: 8 }), bytes).map(([kind, rest]) => {
@@ -148,7 +146,7 @@ describe('the format of the log', () => {
     )
   })
 
-  // Segments are read in a wrong order, or a stray file is read as one.
+  // If this breaks, segments are read in a wrong order, or a stray file is read as one.
   it('names segments so that their order is that of their names', () => {
     assert.equal(segmentName(26), 'wal-000000000000001a.log')
     for (const sequence of [1, 255, 2 ** 32, Number.MAX_SAFE_INTEGER]) {
@@ -160,7 +158,7 @@ describe('the format of the log', () => {
     assert.equal(segmentHeaderBytes, 64)
   })
 
-  // A number above 2^53 is rounded on its way to or from the disk.
+  // If this breaks, a number above 2^53 is rounded on its way to or from the disk.
   it('keeps safe integers exact and refuses larger ones', () => {
     fc.assert(
       fc.property(fc.maxSafeNat(), (value) => {
@@ -214,7 +212,8 @@ function anyPart(): fc.Arbitrary<WalPart> {
     .map((value) => structuredClone(value))
 }
 
-// A round whose snapshot meta straddles the end of the encoder's buffer stops the node.
+// If this breaks, a round whose snapshot meta straddles the end of the encoder's buffer stops the
+// node.
 it('writes a single byte that makes the buffer grow', () => {
   const writer = new WalFieldWriter(4)
   writer.u32(1)

@@ -1,4 +1,4 @@
-// Frames are found wherever they are, through windows of any size.
+// Checks that the log reader finds a frame at any offset, with any size of read window.
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
@@ -10,7 +10,8 @@ import { SegmentReader } from './wal-reader.ts'
 const mark = 0x51ab_0001
 
 /**
- * A file of noise with one frame at `offset`; the noise holds the beginning of a mark everywhere.
+ * Builds a file with one frame at `offset`, surrounded by noise that resembles the start of a frame
+ * marker.
  */
 async function fileWithFrame(offset: number, noiseBytes: number): Promise<SimulatedDisk> {
   const encoder = new FrameEncoder(1000)
@@ -24,8 +25,8 @@ async function fileWithFrame(offset: number, noiseBytes: number): Promise<Simula
 }
 
 describe('finding frames', () => {
-  // A valid frame behind a bad one is overlooked when it lies across two windows: damage then
-  // passes for a torn tail, and acknowledged rounds are cut off.
+  // If this breaks, a valid frame behind a bad one is overlooked when it lies across two windows:
+  // damage then passes for a torn tail, and acknowledged rounds are cut off.
   it('finds a frame at every offset, with every small window', async () => {
     for (const windowBytes of [16, 33, 64, 200]) {
       for (let offset = 0; offset < 140; offset += 1) {
@@ -38,7 +39,8 @@ describe('finding frames', () => {
     }
   })
 
-  // The rest of a torn frame is taken for zeros, or zeros for the rest of a torn frame.
+  // If this breaks, the rest of a torn frame is taken for zeros, or zeros for the rest of a torn
+  // frame.
   it('finds the last byte that is not zero', async () => {
     for (const windowBytes of [16, 33, 512]) {
       for (let at = 0; at < 100; at += 1) {

@@ -1,4 +1,5 @@
-// Space comes back, and never at the price of an entry that somebody needs.
+// Checks that the write-ahead log reclaims disk space without deleting entries that are still
+// needed.
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
@@ -79,7 +80,7 @@ const entryAt = (index: number): Entry => ({
 })
 
 describe('reclaiming segments', () => {
-  // The disk fills up although everything was released.
+  // If this breaks, the disk fills up although everything was released.
   it('keeps few segments when everything is released', async () => {
     const disk = new SimulatedDisk()
     const store = await open(disk)
@@ -95,8 +96,8 @@ describe('reclaiming segments', () => {
     assert.ok(removed > 20, `${removed} segments removed`)
   })
 
-  // One group that is never released (a stuck state store, an idle shard) holds all segments for
-  // ever.
+  // If this breaks, one group that is never released (a stuck state store, an idle shard) holds all
+  // segments for ever.
   it('moves the entries of a stuck group out of the way', async () => {
     const disk = new SimulatedDisk()
     const store = await open(disk)
@@ -127,7 +128,7 @@ describe('reclaiming segments', () => {
     assert.equal(await restart(disk), describeRaftGroups(model.recovered()))
   })
 
-  // Copying what is live anyway: the disk writes everything again and again and frees nothing.
+  // Copying mostly live segments would rewrite the log repeatedly and free nothing.
   it('copies nothing while most of the log is live', async () => {
     // In small segments, most of a log of small entries is checkpoints.
     const wal = { segmentBytesMax: 8192 }
@@ -145,14 +146,14 @@ describe('reclaiming segments', () => {
     const sizes = segmentsIn(image).map((path) => (image.get(path) as Uint8Array).length)
     const total = sizes.reduce((sum, bytes) => sum + bytes, 0)
     const live = usage.final.split('\n').reduce((sum, line) => sum + line.length / 2, 0)
-    // Small segments: what is laid out ahead is a third of each.
+    // With segments this small, preallocation adds a third to each.
     const bound = (4 / 3) * (Math.max(2 * segmentBytesMax, 2 * live) + 5 * segmentBytesMax)
     assert.ok(total <= bound, `${total} bytes on disk for ${live} live ones`)
     assert.ok(usage.writtenBytes < 12 * usage.payloadBytes, 'most writing is copying')
     assert.equal(await restart(usage.disk), usage.final)
   })
 
-  // Every other test of crashes would be empty if its workload never reclaimed anything.
+  // The crash tests cover reclaiming only if their workloads trigger it.
   it('happens in the histories that the crash tests use', async () => {
     const { disk } = await record({ seed: 7, rounds: 18, neverReleased: [1] })
     const removed = disk.steps.filter((step) => step.type === 'remove').length

@@ -1,4 +1,5 @@
-// If this breaks: what people write in a request over REST is misread, or refused without a word.
+// Tests hand-written REST requests. A failure means that they are misread, or rejected without an
+// explanation.
 // Covers: proto/ engine/api/rest/ engine/api/request/
 
 import assert from 'node:assert/strict'
@@ -25,7 +26,7 @@ test('JSON as people write it', async (t) => {
     const body = { task: { namespace: 'other', taskId: 'p', target } }
     const { status, json: told } = await ask('POST', tasks, body)
     assert.equal(status, 400)
-    // What GET answered may be sent back: there the number of a node is a number.
+    // A GET response can be sent back unchanged, although its node id is a JSON number.
     const { node } = (await ask('GET', 'cluster/nodes/1')).json
     const same = await ask('PATCH', 'cluster/nodes/1', { node, updateMask: 'labels' })
     assert.equal(same.status, 200, JSON.stringify(same.json))

@@ -1,4 +1,5 @@
-// If this breaks: a user with only curl can not use the cluster, or is not told what is wrong.
+// Tests the REST API on a real cluster. A failure means that someone with only curl cannot use it,
+// or gets unclear errors.
 // Covers: proto/ engine/api/rest/ engine/api/request/
 
 import assert from 'node:assert/strict'
@@ -71,7 +72,7 @@ async function askByOtherNames(admin: string): Promise<void> {
   const askAs = async (name: string, path: string): Promise<string> => {
     const socket = connect(Number(port), host)
     const page = `host: ${name}:${port}\r\naccept-language: en`
-    // Not ended: a client that hung up gets no answer that takes a moment.
+    // Keep the socket open, because a client that has hung up gets no asynchronous answer.
     socket.write(`GET ${path} HTTP/1.1\r\n${page}\r\nconnection: close\r\n\r\n`)
     return String(Buffer.concat(await socket.toArray()))
   }

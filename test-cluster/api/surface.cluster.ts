@@ -1,4 +1,4 @@
-// Every method of the API is built.
+// Checks that a real node implements every method of the API.
 // Covers: proto/ engine/api/server.ts
 
 import assert from 'node:assert/strict'
@@ -7,7 +7,7 @@ import { Client, credentials, status } from '@grpc/grpc-js'
 import { loadSchedV1 } from '#proto'
 import { startFixture } from '../rig/cluster-fixture.ts'
 
-/** Of one call: long enough to be refused, too short for one that waits. */
+/** The deadline of each call. It leaves time for a rejection, and cuts off calls that block. */
 const callMs = 5_000
 
 interface Called {
@@ -31,7 +31,7 @@ function everyMethod(): Called[] {
     )
 }
 
-/** The code of an empty call. */
+/** Returns the status code for an empty request. */
 function codeOf(client: Client, method: Called): Promise<number> {
   const { path, requestStream, responseStream, requestSerialize, responseDeserialize } = method
   const how = [path, requestSerialize, responseDeserialize] as const
@@ -47,7 +47,7 @@ function codeOf(client: Client, method: Called): Promise<number> {
     call.on('error', () => {})
     call.on('data', () => call.cancel())
     call.on('status', ({ code }: { readonly code: number }) => resolve(code))
-    // A stream that is open has been taken: what is not built refuses it at once.
+    // A stream that opens is implemented, because an unimplemented one is rejected immediately.
     call.on('metadata', () => call.cancel())
   })
 }

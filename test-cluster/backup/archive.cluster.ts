@@ -1,5 +1,5 @@
-// The worst day, with continuous backup to a real S3 server: every node and disk is lost under
-// load, or a bulk delete was wrong.
+// Tests restoring from a continuous backup on a real S3 server: after the loss of every node and
+// disk under load, and after a mistaken bulk delete.
 // Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
@@ -22,7 +22,9 @@ import { configure, finished, keyFor, metric, patiently, schedctl, startWith } f
 const lostMsMax = 10_000
 const rootKey = 'root'.repeat(10)
 
-/** A cluster with its first backup done. Undefined: there is no S3 server. */
+/**
+ * Starts a cluster and waits for its first backup. Returns undefined if no S3 server is available.
+ */
 async function startArchiving(t: TestContext, options: ClusterOptions) {
   const server = await serverFor(t, startMinio)
   if (server === undefined) return undefined
@@ -123,7 +125,7 @@ test('all nodes and disks are lost under load', { timeout: 500_000 }, async (t) 
   await within(90_000, 'many tasks are there', load.reached(1_000))
   await archivedUntil(cluster, Date.now())
   await within(90_000, 'more are there', load.reached(load.acknowledged.size + 120))
-  // Those that were acknowledged by then must survive, whenever the nodes die.
+  // The tasks acknowledged so far must survive, whenever the nodes die.
   const safe = [...load.acknowledged.keys()]
   const safeMs = Date.now()
   await eventually('ten seconds pass', async () => Date.now() > safeMs + lostMsMax || 'not yet')
@@ -199,7 +201,7 @@ test('a restore to a time undoes a bulk delete', { timeout: 400_000 }, async (t)
   }
   assert.equal((await tasksOf(client)).size, 0)
   await archivedUntil(cluster, Date.now())
-  // A stop in good order archives the last moments too.
+  // A graceful stop also archives the last entries.
   await client.createTask({ ...task, taskId: 'last' })
   await cluster.process(1).stop()
   const verify = ['backup', 'verify', '-c', cluster.process(1).configPath, ...key.flag]

@@ -1,4 +1,5 @@
-// If this breaks: a log kept for the archive stays in memory, and its shard refuses writes.
+// Checks that log entries kept for the archive are released. Otherwise they stay in memory, and
+// their shard rejects writes.
 // Run: slow
 // Covers: engine/cluster/backup/archiver.ts raft/host/handle.ts raft/host/raft-group.ts
 

@@ -123,7 +123,10 @@ test('a restored family is whole, and repeats no at-most-once member', {
     policy,
     children,
   })
-  /** Plays the handler, which starts one more. The ends of that one, the children and the root. */
+  /**
+   * Acts as the handler, which starts one more child. Returns the outcomes of that child, the other
+   * children and the root.
+   */
   const finish = async (at: SchedulerClient) => {
     const wanted = { workerId: 'w', queues: ['default'], wait: { seconds: 20 } }
     const [leased] = (await at.call('LeaseTasks', wanted)).assignments

@@ -1,4 +1,4 @@
-// A cluster is backed up while it works, and lost; another one is made of the backup.
+// Backs up a cluster under load, destroys it, and restores a new cluster from the backup.
 // Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
@@ -25,7 +25,7 @@ function locationFor(t: TestContext): string {
   return location
 }
 
-/** As an operator does it, node after node. */
+/** Restores the nodes one by one, as an operator would. */
 async function restoreAll(
   cluster: ProcessCluster,
   location: string,
@@ -38,7 +38,7 @@ async function restoreAll(
   }
 }
 
-/** It takes the new nodes for its peers. */
+/** Starts a node of the old cluster, which mistakes the new nodes for its peers. */
 async function oldNodeComesBack(
   cluster: ProcessCluster,
   restored: ProcessCluster,
@@ -67,8 +67,8 @@ async function oldNodeComesBack(
   }
 }
 
-// If it broke, a backup would forget what was acknowledged before it, or what is made of it would
-// run tasks again that had ended, under fencing tokens that were given out before (PITFALL-30).
+// Otherwise, a restore would lose acknowledged tasks, repeat finished ones, or reuse fencing tokens
+// (PITFALL-30).
 test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   const location = locationFor(t)

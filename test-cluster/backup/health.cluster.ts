@@ -1,4 +1,5 @@
-// If this breaks, only an operator with Prometheus hears that backups have stopped.
+// Checks that failing backups appear in the cluster's health and problems, and not only in its
+// metrics.
 // Covers: engine/api/cluster/backup-health cli/commands/cluster-health
 
 import assert from 'node:assert/strict'
@@ -17,7 +18,7 @@ test('health and problems tell of a lost share', { timeout: 400_000 }, async (t)
     rmSync(mount, { force: true })
     symlinkSync(target, mount)
   }
-  // Nothing can be made below a file.
+  // Point the mount at a regular file, so that nothing can be created under it.
   mountAs(import.meta.filename)
   const backup = { location: join(mount, 'backups'), every: '360d', continuous: true }
   const { cluster, client } = await startWith(t, { nodes: 1, shards: 1 }, backup)

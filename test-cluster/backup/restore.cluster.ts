@@ -1,4 +1,4 @@
-// What a backup and a restore refuse, report and keep, with real nodes and schedctl.
+// Tests the safety checks and reports of backup and restore, with real nodes and schedctl.
 // Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
@@ -61,7 +61,7 @@ test('a restore checks keys, is on record, and keeps incidents', {
     assert.equal(code, 1)
     assert.match(text, /encrypted under the key \w{8}, which the configuration lacks/)
   }
-  // It clears what the refused one has left.
+  // This restore cleans up what the rejected one left behind.
   const forced = await backup(keyless, 'restore', '--without-secrets', '--if-empty')
   assert.match(forced.text, /can not be opened\n.*restored for cluster new/)
   await keyless.start()
@@ -122,7 +122,8 @@ test('nodes that hold different points do not form a cluster', { timeout: 300_00
   await restored.start()
 })
 
-// If it broke, one mistake on one node would cost the restore of all, or "no" would restore.
+// Otherwise, a mistake on one node would force restoring all nodes again, or a value of "no" would
+// trigger a restore.
 test('a node that started unrestored is restored alone', { timeout: 300_000 }, async (t) => {
   const location = temporaryDirectory(t)
   const { cluster, client } = await startWith(t, single, {})

@@ -1,5 +1,5 @@
-// If this breaks: a few bad seconds of a bucket end a restore, an upload that broke off counts as
-// stored, or one cold backup hides all others.
+// Tests the S3 store with a faulty server. A failure means that a brief outage aborts a restore, an
+// interrupted upload counts as stored, or one backup in cold storage hides all others.
 // Run: slow
 // Covers: engine/cluster/backup/s3- engine/cluster/backup/backup-
 

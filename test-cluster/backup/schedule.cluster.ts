@@ -1,5 +1,5 @@
-// Scheduled backups of real clusters, through the deaths of nodes and of the store, and what
-// schedctl makes of them.
+// Tests scheduled backups of real clusters while nodes and the backup store fail, and checks them
+// with schedctl.
 // Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
@@ -51,7 +51,7 @@ test('one backup for a due time, whichever node is down', { timeout: 170_000 }, 
     ...patiently,
     everyMs: 20,
   })
-  // It leads the metadata group of a new cluster, and writes the first part.
+  // Node 1 leads a new cluster's metadata group and writes the first part.
   await cluster.process(1).kill()
   const first = await grown(cluster, lastSuccess, 0, 2)
   const [id = '', ...others] = readdirSync(location)
@@ -96,7 +96,7 @@ test('encrypted backups in S3 outlast an outage, and restore', { timeout: 175_00
   await server.end('SIGKILL')
   await grown(cluster, 'failures_total', 0)
   await cluster.process(1).event('warning', (line) => /backup failed/.test(JSON.stringify(line)))
-  // It is retried for ever, so it is due in whatever is made of the backup.
+  // The task keeps being retried, so it is also due in the restored cluster.
   const retry = { maxAttempts: 1_000, minBackoffMs: 200, maxBackoffMs: 200 }
   const task = { webhook: receiver.url, payload: 'private words', delayMs: 0, retry }
   const { taskId } = await client.createTask(task)
@@ -153,7 +153,7 @@ test('the location has no say in the keys of a backup', { timeout: 170_000 }, as
   const location = temporaryDirectory(t)
   const [key, other] = [await keyFor(t), await keyFor(t)]
   const { client } = await startWith(t, single, { location, encryptTo: [key.recipient] })
-  // Slowly, so that later parts begin after the marker is replaced.
+  // Throttle the backup, so that later parts begin after the marker is replaced.
   const { backup } = await client.call('CreateBackup', { maxBytesPerSecond: '1000' })
   const id = backup?.backupId ?? ''
   const store = openBackupStore(location, { addressing: 'path' })
@@ -169,7 +169,8 @@ test('the location has no say in the keys of a backup', { timeout: 170_000 }, as
 // If it broke, a backup would fill the disk that its node writes to, and so stop the node.
 test('a full disk fails the backup, not the node (BACKUP-9)', { timeout: 170_000 }, async (t) => {
   const location = temporaryDirectory(t)
-  // In a mount namespace of the node's own. What is left free is just below the reserve.
+  // Mount a small disk in the node's own mount namespace, with slightly less free space than the
+  // reserve.
   const script = 'mount -t tmpfs -o size=20m small "$0" && head -c 19500K /dev/zero >"$0/other"'
   const unshare = ['--map-root-user', '--mount', 'sh', '-c']
   if (spawnSync('unshare', [...unshare, script, location]).status !== 0) {

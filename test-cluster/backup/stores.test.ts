@@ -1,5 +1,5 @@
-// The stores of backups against a real directory and a real S3 server, and encryption against the
-// age program. If this breaks: a backup is not stored as it was written, or half a file passes.
+// Tests the backup stores against a real directory and S3 server, and encryption against the `age`
+// program. A failure means that a backup is stored incorrectly, or that a partial file is accepted.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -28,7 +28,7 @@ import { scripted } from './scripted-s3.ts'
 
 const id = '20261127T132600Z-1a2b3c4d'
 
-/** No two stretches of it are equal. */
+/** Builds content that never repeats, so that a misplaced part is noticed. */
 function contentOf(bytes: number): Buffer {
   const words = Uint32Array.from({ length: Math.ceil(bytes / 4) }, (_, at) => at)
   return Buffer.from(words.buffer, 0, bytes)

@@ -1,5 +1,5 @@
-// What every driver has to do, with the real broker of its kind. If this broke, a message that was
-// "published" is nowhere, or a failure says "not sent" of one that the broker has.
+// Runs the same checks for every driver against its real broker. A failure means that a message
+// that was reported as published is missing, or that one reported as not sent has arrived.
 // Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
@@ -38,12 +38,15 @@ const kinds: Readonly<Record<string, () => Promise<Broker>>> = {
 
 const sendersCount = 100
 const killedAfter = 1_000
-/** Each silent step of an opening waits this long. */
+/** The timeout for each step of opening a connection. */
 const silenceMs = 300
-/** Below the libraries' own timeouts and heartbeats, which would hide a missing one of ours. */
+/**
+ * This is shorter than the libraries' own timeouts and heartbeats, which would mask a missing
+ * timeout in our code.
+ */
 const stepMsMax = 8_000
 
-/** Of all: what is granted together has one token. */
+/** All messages share a fencing token, as tasks that are granted together do. */
 const token = 7
 
 function messageFor(destination: MessageDestination, id: number): OutgoingMessage {
@@ -179,7 +182,7 @@ async function survives(broker: Broker, process: ServerProcess): Promise<void> {
   const publisher = await open(broker, { onLost: lost.resolve })
   const outcomes = new Map<string, PublishOutcome | 'CONFIRMED'>()
   const enough = Promise.withResolvers<void>()
-  // Each of them goes on until something fails: so the broker always has some that are unconfirmed.
+  // Each sender publishes until it fails, so that some messages are always unconfirmed.
   const senders = Array.from({ length: sendersCount }, async () => {
     for (;;) {
       const id = 1_000 + outcomes.size

@@ -1,6 +1,5 @@
-// What a partition of Kafka answers. If this broke: messages that Kafka has are sent again or
-// called lost since others were refused, or land where no consumer of other clients looks for their
-// key.
+// Tests the Kafka driver's handling of partitions. A failure means that one rejected message makes
+// stored ones count as failed, or that a key goes to a different partition than with other clients.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,6 +1,6 @@
-// Thousands of messages through a real cluster to three real brokers, while a node and a broker
-// die. If this broke: a task says that it was delivered and no broker has its message, a message is
-// there twice though nothing was unknown, or an AT_MOST_ONCE task is there twice at all.
+// Sends thousands of messages through a real cluster to three real brokers while a node and a
+// broker die. A failure means that a completed task's message is missing, a message is duplicated
+// without an unknown outcome, or an AT_MOST_ONCE message is duplicated at all.
 // Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
@@ -53,7 +53,7 @@ async function ended(client: SchedulerClient, count: number): Promise<Map<string
   return done
 }
 
-/** What of an attempt's end leaves open whether the broker has the message. */
+/** Returns whether it is unknown if this attempt's message reached the broker. */
 const isUnknown = ({ outcome, error }: Attempt): boolean =>
   outcome === 'LEASE_EXPIRED' ||
   outcome === 'TIMED_OUT' ||
@@ -83,7 +83,7 @@ test('every task is where it says, as often as it may', async (t) => {
   const inputs = kinds.flatMap((kind) =>
     Array.from({ length: eachCount }, (_, i) => inputOf(kind, i)),
   )
-  // Held back until all are there, so that they flow while things die.
+  // Pause until all tasks exist, so that they are sent during the faults.
   await client.call('PauseQueue', { queueId: 'default' })
   await Promise.all(inputs.map((input) => client.createTask(input)))
   await assert.rejects(client.connections.delete('redis'), /is used by task redis-/)
@@ -125,7 +125,8 @@ async function checkTask(
   if (state === 'COMPLETED') assert.ok(count >= 1, what)
   else assert.doesNotMatch(task.lastError?.message ?? '', /^never sent/, what)
   if (count < 2) return
-  // Twice only after an attempt of which nobody knows; each with a number and a token of its own.
+  // A duplicate requires an attempt with an unknown outcome, and has its own attempt number and
+  // token.
   const attempts = await client.listAttempts(taskId)
   assert.ok(attempts.filter(isUnknown).length >= count - 1, what)
   const tokens = new Set(arrived.map(({ headers }) => headers['task-fencing-token']))

@@ -1,5 +1,5 @@
-// What JetStream counts and forbids. If this broke: the task of one namespace vanishes since
-// another has one of its name, or a message that the server refuses takes others with it.
+// Tests the NATS driver against JetStream's deduplication and limits. A failure means that a task
+// is dropped because another namespace uses the same id, or that one rejected message fails others.
 // Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
@@ -21,7 +21,7 @@ authorization { users: [
 ] }
 `
 
-/** With a stream that has the subjects `orders.>`. */
+/** Starts a server with a stream for the subjects `orders.>`. */
 async function started(t: TestContext): Promise<Delivery | undefined> {
   const folder = mkdtempSync(join(tmpdir(), 'schedd-nats-settings-'))
   t.after(() => rmSync(folder, { recursive: true }))

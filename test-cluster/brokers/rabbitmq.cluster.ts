@@ -1,5 +1,5 @@
-// What RabbitMQ forbids. If this broke: a task that may not publish somewhere leaves a thousand
-// others with an unknown outcome, and those are delivered twice or never.
+// Tests messages that RabbitMQ rejects. A failure means that one forbidden message leaves a
+// thousand others with an unknown outcome, so that they are delivered twice or never.
 // Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
@@ -105,7 +105,7 @@ test('what RabbitMQ refuses has an answer of its own, and harms no other', async
 
 type Send = (exchange: string, routingKey?: string, more?: Partial<TestMessage>) => Promise<string>
 
-/** Twice, amid others that are all taken. */
+/** Sends a bad message twice among good ones, which must all be accepted. */
 async function refused(send: () => Promise<string>, other: () => Promise<string>, why: RegExp) {
   const others = Array.from({ length: othersCount }, other)
   const both = [send(), send()]
@@ -126,7 +126,7 @@ async function exchanges(send: Send): Promise<void> {
 async function gone(send: Send, connection: Connection): Promise<void> {
   assert.equal(await send('passing'), 'SUCCEEDED')
   await connection.exchangeDelete({ exchange: 'passing' })
-  // Of two at once it can not be said which was refused.
+  // With two messages in flight, the driver cannot tell which one was rejected.
   const why = /^(BROKEN_OFF outcome unknown|FAILED_RETRYABLE not taken): .*no exchange /
   await refused(
     () => send('passing'),
@@ -141,7 +141,7 @@ async function topics(send: Send): Promise<void> {
   assert.equal(await other(), 'SUCCEEDED')
   const forbidden = /^FAILED_RETRYABLE not taken: .*ACCESS_REFUSED - .*access to topic 'secret.a'/
   assert.match(await send('topics', 'secret.a'), forbidden)
-  // From then on it is known, and kept apart.
+  // The driver now knows that this destination fails, and isolates its messages.
   await refused(() => send('topics', 'secret.a'), other, forbidden)
 }
 

@@ -1,5 +1,5 @@
-// Redis as it is run: with replicas, as a cluster, with users that may do little. If this broke:
-// every task fails while a server that takes messages is there.
+// Tests the Redis driver with replicas, Redis Cluster and restricted users. A failure means that
+// tasks fail although a writable server is available.
 // Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
-// The SQS driver against Moto. If this broke: the driver and our own stand-in agree on a protocol
-// that nobody else speaks.
+// Tests the SQS driver against Moto, an independent emulator. This catches protocol mistakes that
+// the driver shares with our own fake server.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

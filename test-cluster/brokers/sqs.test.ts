@@ -1,6 +1,6 @@
-// What SQS groups and counts. If this broke: one tenant of a standard queue holds up all others,
-// the task of one namespace vanishes since another has one of its name, or a batch is refused for
-// its length.
+// Tests the SQS driver's message groups, deduplication and batch sizes. A failure means that one
+// tenant of a standard queue blocks the others, a task is dropped because another namespace uses
+// the same id, or a batch is too large.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,6 +1,5 @@
-// Brokers by TLS. If this broke: messages and passwords go to whoever answers at a broker's
-// address, a broker with an authority of its own can not be used, or the history of an attempt does
-// not say why.
+// Tests TLS connections to brokers. A failure means that messages and passwords could go to an
+// impostor, a private CA cannot be used, or a failed attempt does not say why.
 // Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
@@ -25,11 +24,11 @@ const pathOf = (name: string): string => join(import.meta.dirname, '../testdata'
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
 
 const key = pathOf('key')
-/** Signed all others whose names begin with `issued`. */
+/** The CA that signed all certificates whose names begin with `issued`. */
 const authority = pathOf('authority')
 
 interface ServerSettings {
-  /** For the name `localhost`. */
+  /** The server's certificate, issued for `localhost`. */
   readonly certificate: 'issued' | 'issued-expired'
   /** A client needs a certificate too, which the same authority signed. */
   readonly asksForCertificate: boolean
@@ -43,7 +42,7 @@ interface SecureBroker {
 interface Kind {
   readonly destination: MessageDestination
   readonly start: (settings: ServerSettings) => Promise<SecureBroker>
-  /** Besides its certificate; undefined: it lets everybody in. */
+  /** The login that is needed in addition to TLS, or undefined if the broker needs none. */
   readonly credential: BrokerCredential | undefined
 }
 
@@ -129,7 +128,10 @@ const kinds: Readonly<Record<string, Kind>> = {
   },
 }
 
-/** Its brokers name each other by their plain ports: answers name the gateways instead. */
+/**
+ * Starts Kafka behind TLS gateways, which replace the plaintext addresses that the brokers
+ * advertise.
+ */
 async function startSecureKafka(settings: ServerSettings): Promise<SecureBroker> {
   const { server, ports } = await startKafka()
   const place = (host: string, port: number): Buffer => {
@@ -149,7 +151,7 @@ async function startSecureKafka(settings: ServerSettings): Promise<SecureBroker>
     ports.map((toPort) => startTlsGateway({ tls: nodeTls(settings), toPort, answers })),
   )
   for (const [i, { port }] of gateways.entries()) {
-    // Both names have nine letters.
+    // Both host names have nine characters, so the response keeps its length.
     others.push({ from: place('127.0.0.1', ports[i] ?? 0), to: place('localhost', port) })
   }
   const stop = async (): Promise<void> => {
@@ -161,7 +163,7 @@ async function startSecureKafka(settings: ServerSettings): Promise<SecureBroker>
 
 // ------------------------------------------------------------------------------------------- tests
 
-/** What an attempt's history has of one message. */
+/** Sends one message, and returns what its attempt would record. */
 async function send(
   kind: Kind,
   port: number,
@@ -214,7 +216,7 @@ for (const [name, kind] of Object.entries(kinds)) {
     const port = await started(t, kind, settings)
     if (port === undefined) return
     assert.match(await send(kind, port, { credential, ca: 'authority' }), /^SUCCEEDED/)
-    // Signed by nobody that is trusted; then by the right one, for another name.
+    // Try untrusted CAs first, and then the right CA with the wrong host name.
     assert.match(await send(kind, port, { credential }), refused)
     assert.match(await send(kind, port, { credential, ca: 'localhost' }), refused)
     const host = '127.0.0.1'
@@ -232,7 +234,7 @@ for (const [name, kind] of Object.entries(kinds)) {
     assert.match(report, /CERT_HAS_EXPIRED/)
   })
 
-  // Of SQS there is nothing that a certificate would say.
+  // SQS does not use client certificates.
   if (credential?.type === 'aws') continue
   test(`${name}: clients with certificates`, async (t) => {
     const settings = { certificate: 'issued', asksForCertificate: true } as const
@@ -241,7 +243,7 @@ for (const [name, kind] of Object.entries(kinds)) {
     const own = { certificatePem: read('issued-client'), privateKeyPem: read('key') }
     const certificate = { type: 'tls', ...own, caPem: read('authority') } as const
     assert.match(await send(kind, port, { credential: certificate }), /^SUCCEEDED/)
-    // Servers say so by an alert, or just hang up.
+    // A server rejects a missing certificate with a TLS alert, or by closing the connection.
     const unproved = await send(kind, port, { credential, ca: 'authority' })
     assert.match(unproved, /^FAILED_RETRYABLE (TLS|CONNECT) never sent: /)
   })

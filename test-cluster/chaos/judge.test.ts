@@ -1,5 +1,5 @@
-// If this breaks: a run of real processes could lose, double or forget a task, and be called sound.
-// Good evidence comes from a simulation of the simulation; each test falsifies one thing in it.
+// Checks that the judge of chaos runs notices lost, duplicated and unfinished tasks. Valid evidence
+// comes from a simulated cluster, and each test falsifies one part of it.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -15,7 +15,7 @@ import type { StoredShard } from '../rig/stored-state.ts'
 import { deriveExecutorFaults } from './executor-faults.ts'
 import { type Evidence, judge, type StoredNode } from './judge.ts'
 
-/** Their simulations have tasks of every kind of end, schedules, changes and readings. */
+/** These seeds produce every kind of task outcome, as well as schedules, updates and reads. */
 const seeds = [10, 26]
 const triesPerKind = 8
 
@@ -30,7 +30,7 @@ before(async () => {
   }
 })
 
-/** The simulation's end as if it had been read from disks. */
+/** Converts the simulation's final state into evidence, as if it had been read from disks. */
 function evidenceOf(sim: Simulation): Evidence {
   const { history, receivers, entryTimes, queue } = sim
   const untilMs = Math.floor((queue.nowMs - 6_000) / 1_000) * 1_000
@@ -93,7 +93,7 @@ function some<T>(prng: Prng, items: readonly T[]): T | undefined {
   return items.length === 0 ? undefined : prng.pick(items)
 }
 
-/** The record as it is said to be on all disks, or on those that are named; undefined: gone. */
+/** Changes a record on all disks or on the given ones. A change to undefined deletes it. */
 function withRecord(
   evidence: Evidence,
   key: string,
@@ -141,7 +141,7 @@ const falsifications: Readonly<Record<string, Falsify>> = {
   'an acknowledged task is on no disk': (evidence, prng) => {
     const record = endedAs(evidence, prng, 'COMPLETED')
     const creation = evidence.history.tasks.get(record?.key ?? '')?.writes[0]
-    // One whose creation was never answered may be gone.
+    // A task whose creation was never acknowledged may legitimately be missing.
     if (record === undefined || creation?.outcome !== 'done') return undefined
     return withRecord(evidence, record.key, () => undefined)
   },
@@ -187,7 +187,7 @@ const falsifications: Readonly<Record<string, Falsify>> = {
       evidence,
       prng,
       (one) => [{ ...one, sentMs: one.scheduledMs - epochMs - 1 }],
-      // What is asked to run at once has no time of its own.
+      // Use only unchanged tasks, because "run now" legitimately starts a task early.
       ({ key }) => evidence.history.tasks.get(key)?.writes.length === 1,
     ),
   'another body': (evidence, prng) =>
@@ -203,7 +203,7 @@ const falsifications: Readonly<Record<string, Falsify>> = {
       evidence,
       prng,
       (one) => [{ ...one, token: one.token + 1 }],
-      // Of a task that was started anew, or is gone, nobody knows the tokens any more.
+      // The tokens of a redriven or deleted task are no longer on record.
       ({ key, token }) =>
         records.get(key)?.attempts.some((attempt) => attempt.token === token) === true,
     )

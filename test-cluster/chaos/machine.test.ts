@@ -1,5 +1,5 @@
-// If this breaks: a run says that clocks lied, disks failed or power was lost, and nothing was
-// wrong.
+// Checks that injected clock errors, disk failures and power losses really affect a process.
+// Otherwise, a chaos run would report faults that never happened.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -18,7 +18,10 @@ const source = join(import.meta.dirname, 'machine.c')
 let built: Promise<true> | undefined
 after(() => rmSync(folder, { recursive: true }))
 
-/** False: the test is skipped and has to return. */
+/**
+ * Builds the fault injection library. If this returns false, the test has been skipped and must
+ * return.
+ */
 async function hasLibrary(t: TestContext): Promise<boolean> {
   built ??= build(source, library, ['-shared', '-fPIC']).then(() => true)
   return (await orSkip(t, built)) === true
@@ -30,7 +33,7 @@ function machineNamed(name: string): { readonly machine: Machine; readonly data:
   return { machine: new Machine({ folder: join(folder, name), library, keepsUndo: true }), data }
 }
 
-/** A process on that machine runs this; what it prints. */
+/** Runs a script under the machine's faults and returns its output. */
 function run(machine: Machine, cwd: string, script: string): string {
   const env = { ...process.env, ...machine.env }
   return execFileSync(process.execPath, ['-e', script], { cwd, env, encoding: 'utf8' }).trim()
@@ -44,7 +47,7 @@ test('the wall clock jumps and runs fast, the other one does not', async (t) => 
   assert.ok(Math.abs(ahead - 3_600_000) < 10_000, `${ahead} ms ahead`)
   assert.ok(machine.count('clockLies') > 0)
   machine.setClock({ aheadMs: -5_000, ratePpm: 100_000 })
-  // Both clocks at one moment: again, if the machine did something else in between.
+  // Read both clocks at the same moment, and retry if the process was interrupted in between.
   const script = `const both = () => {
       for (;;) {
         const [before, wall, after] = [performance.now(), Date.now(), performance.now()]

@@ -1,5 +1,5 @@
-// If this breaks: a kind of fault is there that no scenario has, or docs/internals/testing.md is
-// silent about one.
+// Checks that every kind of fault has a chaos scenario, and that docs/internals/testing.md covers
+// them.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// What `npm start` runs, as somebody sees it who has just cloned this: tasks of all three kinds of
-// targets arrive, and Ctrl-C ends all of it.
+// Runs the demo of `npm start` as a newcomer would. Tasks must reach all three kinds of target, and
+// Ctrl-C must stop every process.
 // Run: quick
 
 import assert from 'node:assert/strict'
@@ -17,14 +17,16 @@ import { claimPorts } from './dev-ports.ts'
 
 const program = join(import.meta.dirname, '../../cli/main.ts')
 
-/** What lets the demo find Redis's server and client. Rejects with MissingTool. */
+/**
+ * Returns the environment in which the demo finds Redis's server and client. Rejects with
+ * MissingTool if they are unavailable.
+ */
 async function redisEnv(): Promise<NodeJS.ProcessEnv> {
   const [server, client] = [await redisProgram('redis-server'), await redisProgram('redis-cli')]
   const PATH = [dirname(server.path), dirname(client.path), process.env['PATH']].join(delimiter)
   return { ...server.env, ...client.env, PATH }
 }
 
-// If it broke, the first thing that anybody tries would show nothing, or stay behind.
 test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
   const redis = redisEnv()
   // Only the subtest for the broker needs it, and reports why it is missing.
@@ -51,7 +53,7 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
   }
   const arrivesBy = (kind: string) =>
     eventually(`a task arrives by ${kind}`, async () => {
-      // Time, kind, task, attempt, how late.
+      // The columns are the time, kind of target, task, attempt and delay.
       const line = new RegExp(`^ +[\\d:.]+ +${kind} +demo-\\S+ +1 +\\d+ ms$`, 'm')
       return line.test(said) || `it says\n${said}`
     })

@@ -1,4 +1,4 @@
-// If this breaks, `schedctl dev` stays behind after a start that failed, and ignores Ctrl-C.
+// Checks that `schedctl dev` exits after a failed start, instead of hanging and ignoring Ctrl-C.
 // Covers: cli/commands/dev cli/local-cluster/
 
 import assert from 'node:assert/strict'

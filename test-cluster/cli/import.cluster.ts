@@ -1,5 +1,6 @@
-// Imported files against a real node, and `worker exec` as a real process. If a test in here
-// breaks, an import cannot be applied, or a command does not run, runs on, or runs unasked.
+// Tests imported files against a real node, with `worker exec` as a real process. A failure means
+// that an import cannot be applied, or that a command does not run, cannot be stopped, or runs
+// without being requested.
 // Covers: cli/import/ cli/exec/
 
 import assert from 'node:assert/strict'
@@ -252,7 +253,8 @@ class Home {
   }
 
   remove(): void {
-    // At a later signal a worker kills its commands, which SIGKILL would leave running.
+    // Repeat SIGTERM, because a second signal makes a worker kill its commands. SIGKILL would leave
+    // them running.
     const signal = (): void => this.children.forEach((child) => child.kill('SIGTERM'))
     signal()
     setInterval(signal, 500).unref()

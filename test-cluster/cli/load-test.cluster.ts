@@ -1,5 +1,5 @@
-// `schedctl bench` on a running cluster. If a test in here breaks, operators are told that tasks
-// were lost where none were, or find thousands of tasks that are not theirs.
+// Tests `schedctl bench` on a running cluster. A failure means that it wrongly reports lost tasks,
+// or leaves thousands of its own behind.
 // Covers: cli/commands/bench
 
 import assert from 'node:assert/strict'

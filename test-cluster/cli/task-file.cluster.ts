@@ -1,5 +1,5 @@
-// `schedctl task create --file` against a real node. If this breaks, a row becomes another task
-// than it says, is lost without a word, or is created twice.
+// Tests `schedctl task create --file` against a real node. A failure means that a row is misread,
+// silently dropped, or created twice.
 // Covers: cli/task-file/ cli/options/task-options.ts
 
 import assert from 'node:assert/strict'

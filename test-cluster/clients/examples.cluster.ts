@@ -1,5 +1,5 @@
-// The programs of sdk/examples as users run them, against a real cluster. If it broke, what the
-// documents show would not work.
+// Runs the programs of sdk/examples against a real cluster, as users would. A failure means that
+// the manual shows examples that do not work.
 // Covers: sdk/examples/ sdk/worker
 
 import assert from 'node:assert/strict'

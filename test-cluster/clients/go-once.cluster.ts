@@ -1,4 +1,5 @@
-// If this breaks, a Go application loses a task of its transaction, or does one twice.
+// Tests Go's outbox and dedupe store. A failure means that a task of a committed transaction is
+// lost, or handled twice.
 // Covers: clients/go/ sdk/outbox-rows.ts sdk/worker-dedupe.ts
 
 import { test } from 'node:test'

@@ -1,11 +1,15 @@
-// If this breaks, a job means something else in one language than in another.
+// Runs the conformance suite for jobs in every client language. A failure means that a job behaves
+// differently in one of them.
 // Covers: sdk/jobs/ test-cluster/conformance/ clients/python/ clients/go/
 
 import { type TestContext, test } from 'node:test'
 import { type Program, runJobConformance } from '../conformance/job-suite.ts'
 import { buildGoDriver, findPythonDriver, typescriptDriver } from './drivers.ts'
 
-/** Undefined: its tools are missing, and it has skipped its test. */
+/**
+ * Prepares a language's driver program. If its tools are missing, it skips the test and returns
+ * undefined.
+ */
 type Prepare = (t: TestContext) => Promise<Omit<Program, 'language'> | undefined>
 
 const languages: Readonly<Record<string, Prepare>> = {

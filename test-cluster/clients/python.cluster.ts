@@ -5,8 +5,8 @@ import { describe, test } from 'node:test'
 import { runConformance } from '../conformance/suite.ts'
 import { findPythonDriver } from './drivers.ts'
 
-// Side by side, since both mostly wait for leases. The blocking worker runs the asyncio one, so
-// that is tried on both versions.
+// The two variants run concurrently, because both mostly wait for leases. The blocking worker wraps
+// the asyncio worker, which is therefore tested on both Python versions.
 describe('the Python client passes the conformance suite', { concurrency: 2 }, () => {
   test('blocking, on the oldest Python', async (t) => {
     const driver = await findPythonDriver(t, 'oldest', 'blocking')

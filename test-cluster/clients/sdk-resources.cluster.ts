@@ -1,5 +1,5 @@
-// Queues, namespaces, calendars and declared resources through the SDK, on a real node: what is
-// written comes back as it was, and what is left out stays as it is.
+// Tests queues, namespaces, calendars and declared resources through the SDK, on a real node.
+// Written fields must read back unchanged, and omitted fields must keep their values.
 // Covers: sdk/ engine/api/config/
 
 import assert from 'node:assert/strict'
@@ -34,7 +34,7 @@ const settings: QueueSettings = {
 }
 
 const checks: Readonly<Record<string, (client: SchedulerClient) => Promise<void>>> = {
-  // If it broke, a deploy would go on sending what the code no longer says.
+  // Otherwise, a schedule would keep settings that were removed from the deployed code.
   'apply replaces the definition of a schedule, and keeps its pause': async ({ schedules }) => {
     const plain = { scheduleId: 'applied', task: { worker: { handler: 'a' } } }
     await schedules.apply({ ...plain, cron: '@yearly', timeZone: 'Asia/Tokyo', labels: { a: 'b' } })

@@ -1,5 +1,6 @@
-// If this breaks: a group of failures hides a cause or sends tasks to another's endpoint, or the
-// lists of tasks and schedules cannot be searched, counted, changed or taken elsewhere.
+// Tests failure causes and lists in a browser. A failure means that grouping hides a cause or
+// redirects tasks to the wrong endpoint, or that tasks and schedules cannot be searched, counted,
+// changed or exported.
 // Covers: web/
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,4 @@
-// If this breaks: a page cannot be used with a screen reader, in the dark, or on a phone.
+// Checks that every dashboard page works with a screen reader, in the dark theme, and on a phone.
 // Covers: web/
 
 import assert from 'node:assert/strict'
@@ -13,10 +13,10 @@ import {
   startDashboard,
 } from './support.ts'
 
-/** Those that no navigation lists. */
+/** The pages that the navigation does not link to. */
 const detailPages = ['tasks/invoice-1001', 'schedules/nightly-backup', 'queues/mail', 'nothing']
 
-/** Users choose the names, and a layout has to bear long ones. */
+/** Adds resources with long names, which the layout must accommodate. */
 async function addLongNames({ client }: Shown, url: string): Promise<void> {
   const queue = 'quarterly_revenue_recognition_exports_for_the_auditors'
   const task = {

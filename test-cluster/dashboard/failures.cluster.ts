@@ -181,7 +181,8 @@ async function retryGroup(scene: Scene): Promise<void> {
   await page.getByRole('listitem').filter({ hasText: title }).getByText('invoice-v2').waitFor()
   await page.getByRole('link', { name: '8 retrying' }).waitFor()
   await look(page, 'failures')
-  // A URL that is typed for one group comes back in sight, and for no other group.
+  // A URL typed for one cause must be visible when its dialog reopens, and must not carry over to
+  // another cause.
   await press(page, /^Retry 1: HTTP 422/)
   await dialog.getByText('Change them first').click()
   await dialog.getByLabel('New URL').fill(`${receiver.url}elsewhere`)
@@ -363,7 +364,7 @@ async function dueOrder({ page, client, receiver }: Scene): Promise<void> {
     delayMs: hours * 3_600_000,
   })
   await client.batchCreateTasks([5, 3, 8, 4].map((hours, i) => task(`order-${i}`, hours)))
-  // More than a page, and newer.
+  // Add more than a page of newer tasks.
   await client.batchCreateTasks(Array.from({ length: 100 }, (_, i) => task(`later-${i}`, 9)))
   await navigate(page, 'Tasks')
   await page.getByRole('link', { name: 'upcoming tasks' }).click()
@@ -382,7 +383,7 @@ async function deadLetterPages({ page, client, receiver }: Scene): Promise<void>
   await page.goto('/#/default/dead-letters?error=400')
   await page.getByRole('link', { name: 'Next page' }).click()
   await page.getByText('101 to 121').waitFor()
-  // Somebody else removes one that stands on the second page.
+  // Another user deletes a task that is on the second page.
   const row = page.getByRole('row', { name: /status-400-json/ })
   await row.waitFor()
   await client.deleteTask('status-400-json')

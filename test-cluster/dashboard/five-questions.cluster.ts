@@ -1,5 +1,5 @@
-// If this breaks: somebody on call needs more than two clicks for one of their five questions, or
-// is misled when a node dies, be it the one that serves the page.
+// Checks that the dashboard answers each of an on-call engineer's five main questions within two
+// clicks. It must stay accurate when a node dies, including the node that serves the page.
 // Covers: web/
 
 import assert from 'node:assert/strict'
@@ -25,7 +25,7 @@ test('five questions, each in two clicks, while nodes die', async (t) => {
     webhook: receiver.url,
     delayMs: 0,
   })
-  // Elections and the notice of a death take their time on a busy machine.
+  // Elections and failure detection can be slow on a busy machine.
   page.setDefaultTimeout(60_000)
   await page.goto('/')
   const steps = {
@@ -53,7 +53,7 @@ const problems = (page: Page): Locator =>
   page.getByRole('region', { name: 'What needs attention' }).getByRole('listitem')
 const hostOf = (url: string): string => new URL(url).host
 
-/** No click. */
+/** Answers "Is everything fine?" without a click. */
 async function isAllFine({ page, billingUrl, crmUrl }: Scene): Promise<void> {
   await page.getByRole('heading', { name: /^\d problems need attention\.$/ }).waitFor()
   const expected = [
@@ -64,7 +64,7 @@ async function isAllFine({ page, billingUrl, crmUrl }: Scene): Promise<void> {
   for (const hasText of expected) await problems(page).filter({ hasText }).waitFor()
 }
 
-/** One click. */
+/** Answers "Which receiver is failing?" with one click. */
 async function whichReceiver({ page, crmUrl, receiver }: Scene): Promise<void> {
   await link(page, 'Receivers').click()
   const row = (url: string): Locator => page.getByRole('row').filter({ hasText: hostOf(url) })
@@ -101,7 +101,7 @@ async function otherNodeDies({ page, cluster }: Scene): Promise<void> {
   assert.deepEqual((await started()).slice(0, before.length), before)
 }
 
-/** Two clicks, and the beginning of the id. */
+/** Answers "Why has this task not run?" with two clicks and the start of its id. */
 async function whyNot({ page }: Scene): Promise<void> {
   await page.getByRole('button', { name: 'Search' }).click()
   await page.getByRole('combobox', { name: 'Search' }).fill('export-4')
@@ -123,7 +123,7 @@ async function servingNodeDies({ page, cluster }: Scene): Promise<void> {
   await cluster.processes[0]?.kill()
   await page.getByText('This node does not answer.').waitFor()
   await page.getByRole('banner').getByText('offline').waitFor()
-  // What was known stays in sight, below one banner.
+  // The data that was already loaded stays visible, under a single banner.
   await page.getByRole('link', { name: 'nightly-backup' }).waitFor()
   assert.equal(await page.getByRole('alert').count(), 0)
   await screenshots(page, 'offline')
@@ -132,7 +132,7 @@ async function servingNodeDies({ page, cluster }: Scene): Promise<void> {
   assert.equal(page.url(), `http://${cluster.nodes[1]?.admin}/#/default/schedules`)
 }
 
-/** One click. */
+/** Answers "What runs tonight?" with one click. */
 async function tonight({ page }: Scene): Promise<void> {
   await page.getByRole('link', { name: 'See what runs' }).click()
   await page.getByRole('heading', { name: 'Forecast', level: 1 }).waitFor()
@@ -142,7 +142,7 @@ async function tonight({ page }: Scene): Promise<void> {
     .waitFor()
 }
 
-/** One click. */
+/** Answers "What failed?" with one click. */
 async function whatFailed({ page, billingUrl }: Scene): Promise<void> {
   await page.getByRole('link', { name: /^success rate/i }).click()
   await page
@@ -153,7 +153,7 @@ async function whatFailed({ page, billingUrl }: Scene): Promise<void> {
   assert.equal(await page.getByLabel('Time range').inputValue(), '1h')
 }
 
-/** Two clicks. */
+/** Retries the failed tasks with two clicks. */
 async function retry({ page, client, repair }: Scene): Promise<void> {
   repair()
   const problem = problems(page).filter({ hasText: 'dead letters in queue' })

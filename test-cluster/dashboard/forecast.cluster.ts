@@ -82,7 +82,7 @@ async function flatten(shown: Shown): Promise<void> {
     .waitFor()
   await page.getByLabel('Run at another time').fill('')
   await page.getByLabel('Spread over').fill('2h')
-  // Not 3: those tasks are in another queue.
+  // The result must not be 3, which would include the tasks of another queue.
   await dialogOf(page)
     .getByText(/^12 → [12]$/)
     .waitFor()
@@ -94,10 +94,10 @@ async function flatten(shown: Shown): Promise<void> {
   await press(page, 'Apply to 12 schedules')
   await page.getByText('No known limit makes anything late.').waitFor()
   assert.equal((await client.getSchedule('report-11')).jitterMs, 2 * hourMs)
-  // Of the loop, one round is enough.
+  // Run only one iteration of the displayed shell loop.
   await runShownCommand(shown, command.replace(/in [^;]+;/, 'in report-0;').replace('2h', '3h'))
   assert.equal((await client.getSchedule('report-0')).jitterMs, 3 * hourMs)
-  // That one has a row of its own now, and is changed with the others only on request.
+  // report-0 now has its own row, and is changed with the others only on request.
   await page.reload()
   await page
     .getByRole('button', { name: /^What if … report-1/ })
@@ -328,7 +328,7 @@ async function edit(shown: Shown): Promise<void> {
   assert.deepEqual(await definitionOf(shown, 'by-form'), await definitionOf(shown, 'by-command'))
 }
 
-/** The forecast is whole without that node, and schedules are deleted. */
+/** Checks that the forecast is complete despite the dead node, and then deletes schedules. */
 async function remove({ page, client }: Shown): Promise<void> {
   await page.goto('/#/default/forecast?queue=reports')
   await page.getByText(/^1[23] schedule runs and \d+ tasks?$/).waitFor()

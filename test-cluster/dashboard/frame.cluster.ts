@@ -1,5 +1,5 @@
-// If this breaks: what all pages share fails its user: the keyboard, the search, forms, long
-// tables, time zones; or the overview, events or alerts say something else than what is.
+// Tests what all dashboard pages share (keyboard, search, forms, long tables and time zones), and
+// checks that the overview, events and alerts are accurate.
 // Covers: web/
 
 import assert from 'node:assert/strict'

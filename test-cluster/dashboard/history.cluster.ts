@@ -1,4 +1,5 @@
-// If this breaks, people cannot see what happened by queue and receiver, or take a gap for calm.
+// Tests the history page in a browser. A failure means that users cannot see activity by queue and
+// receiver, or mistake missing data for a quiet period.
 // Covers: web/
 
 import assert from 'node:assert/strict'

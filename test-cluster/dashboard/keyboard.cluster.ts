@@ -1,5 +1,5 @@
-// If this breaks: a user without a mouse cannot answer the five questions, or is lost in a dialog;
-// or a shortcut, the way back to a list, a saved view or a frozen page misleads its user.
+// Tests the dashboard without a mouse: dialogs, shortcuts, returning to a list, saved views, frozen
+// pages, and the on-call questions of five-questions.cluster.ts.
 // Covers: web/
 
 import assert from 'node:assert/strict'
@@ -53,7 +53,7 @@ async function visit(page: Page, place: string): Promise<void> {
   await settled(page)
 }
 
-/** By page: the buttons that open a dialog of each design. */
+/** The buttons on each page that together open every type of dialog. */
 const openers = {
   'tasks/invoice-1001': ['Edit and retry', 'Duplicate'],
   'schedules/nightly-backup': ['Edit'],
@@ -86,7 +86,7 @@ async function shortcuts({ page }: Scene): Promise<void> {
   await keyboard.type('gt')
   await heading(page, 'Tasks')
   await keyboard.press('/')
-  // Within a field, g and t are letters.
+  // In an input field, g and t are typed instead of acting as shortcuts.
   await keyboard.type('gt')
   assert.equal(await page.getByLabel('Id begins with').inputValue(), 'gt')
   await page.getByLabel('Id begins with').fill('')
@@ -104,7 +104,7 @@ async function shortcuts({ page }: Scene): Promise<void> {
   await keyboard.press('u')
   await heading(page, 'Failures')
   assert.match(page.url(), /dead-letters\?queue=billing$/)
-  // The mouse needs only the row.
+  // A click anywhere in the row opens it.
   await page.getByRole('row', { name: third }).getByRole('cell', { name: 'billing' }).click()
   await page.getByText('3 of 12').waitFor()
   await keyboard.press('?')
@@ -155,7 +155,7 @@ async function freeze({ page, client, receiver }: Scene): Promise<void> {
   ])
   await settled(page)
   assert.equal(await link(page, 'new-2').count(), 0)
-  // What the user does thaws it, so that its outcome can be seen.
+  // A user's action unfreezes the page, so that its result is visible.
   await button(page, 'Resume cluster').press('Enter')
   await link(page, 'new-2').waitFor()
 }

@@ -17,7 +17,8 @@ test('many tasks on three nodes', async (t) => {
   await started.page.close()
   // The metadata leader runs the operations; the page is served by another node.
   const leader = (await client.call('GetClusterStatus', {})).directory?.leaderNodeId ?? 0
-  // Not `open`: during a failover a poll may rightly be answered with 503.
+  // The `open` helper is too strict here, because a poll may legitimately get a 503 during a
+  // failover.
   const page = await browser.newPage({ baseURL: `http://${cluster.nodes[leader % 3]?.admin}` })
   const errors: Error[] = []
   page.on('pageerror', (error) => errors.push(error))

@@ -105,7 +105,7 @@ async function conflict(t: TestContext, all: Setting): Promise<void> {
   const { maxDispatchesPerSecond, maxConcurrentDispatches } = (await queueOf(all))?.rateLimit ?? {}
   assert.deepEqual([maxDispatchesPerSecond, maxConcurrentDispatches], [20, 4])
 
-  // The same in place, where an empty field means no limit.
+  // Repeat the check with the inline editor, where an empty field means no limit.
   await page.getByRole('button', { name: /^4: change tasks at a time of/ }).click()
   await all.client.call('UpdateQueue', { queue: { queueId: 'reports', description: 'PDFs' } })
   await page.getByLabel('Tasks at a time', { exact: true }).fill('')
@@ -154,7 +154,7 @@ async function empty(all: Setting): Promise<void> {
   const { page, client, receiver } = all
   const fromMenu = async (name: string): Promise<void> => {
     await button(page, 'Resume queue reports').waitFor()
-    // Later, that click would close the menu.
+    // Dismiss the notices now, because that click would close the menu later.
     await dismissNotices(page)
     await page.keyboard.press('Escape')
     await page.getByText('More', { exact: true }).click()
@@ -163,7 +163,7 @@ async function empty(all: Setting): Promise<void> {
   await fromMenu('Purge queue reports')
   const asked = await openForm(page, 'Purge queue reports')
   await asked.getByText('the 30 tasks waiting in reports').waitFor()
-  // One more than the user has agreed to.
+  // Add one more task than the user has confirmed.
   await client.createTask({ queue: 'reports', webhook: receiver.url, delayMs: 0 })
   await submit(page, /31/)
   await fromMenu('Drain')

@@ -83,7 +83,10 @@ interface Twins {
   readonly files?: Readonly<Record<string, string>>
 }
 
-/** Creates one by the form and a twin by the form's command. The cluster must hold the same. */
+/**
+ * Creates one resource with the form and another with the command that the form shows, and checks
+ * that they are equal.
+ */
 async function createTwins(all: Setting, { noun, collection, entries, files = {} }: Twins) {
   const { page, cluster } = all
   const form = await openForm(page, `New ${noun}`, { ...entries, Name: `${entries.Name}-2` })
@@ -365,7 +368,10 @@ async function apply(all: Setting): Promise<void> {
 
 const namespaced = (collection: string): string => `namespaces/default/${collection}`
 
-/** Each field of each form has a command, and emptying all does the same by form and by command. */
+/**
+ * Checks that every form field has a command, and that clearing all fields has the same effect
+ * either way.
+ */
 async function edits(all: Setting): Promise<void> {
   const { page } = all
   const forms = [
@@ -407,7 +413,7 @@ async function edits(all: Setting): Promise<void> {
 async function prune({ page, client }: Setting): Promise<void> {
   const create = (queueId: string) =>
     client.call('CreateQueue', { queue: { queueId, labels: { from: 'git' } } })
-  // Their form has emptied their labels.
+  // Restore the labels, which the form cleared earlier.
   for (const queueId of ['full-a', 'full-b']) {
     const queue = { queueId, labels: { from: 'git' } }
     await client.call('UpdateQueue', { queue, updateMask: { paths: ['labels'] } })
@@ -426,7 +432,7 @@ async function prune({ page, client }: Setting): Promise<void> {
     await commandIn(page.locator('.card', { hasText: 'would change' })),
     /--prune from=git --max-deletions 2/,
   )
-  // More than were shown, and more than the default bound.
+  // Create more resources than the preview showed, and more than the default deletion limit.
   for (let i = 0; i < 9; i += 1) await create(`late-${i}`)
   await button(page, 'Apply, and delete 2').click()
   await page.getByText(/Nothing was applied.*11 deleted/).waitFor()

@@ -92,7 +92,7 @@ async function nextUser(t: TestContext, all: Setting): Promise<void> {
   await signIn(page, rootKey, at)
   await page.getByText('for editors').first().waitFor()
   await page.getByRole('button', { name: 'Sign out' }).click()
-  // Without a reload, so that anything the page has kept would show.
+  // Sign in again without a reload, so that any leftover state would show.
   await page.getByLabel('API key').fill((await all.keyFor('VIEWER')).key)
   await page.keyboard.press('Enter')
   await page.getByText('requires the editor role').waitFor()
@@ -118,7 +118,7 @@ async function halves(t: TestContext, { newBrowser, url }: Setting): Promise<voi
   const statuses = [cookie, secret, { ...cookie, ...secret }].map(statusWith)
   assert.deepEqual(await Promise.all(statuses), [401, 401, 200])
 
-  // What a form of another site could send, and what it would have to ask first.
+  // Send the requests of another site: a plain form post, and a CORS preflight.
   const body = JSON.stringify({ key: rootKey, origin: url })
   const posted = await fetch(`${url}auth/key`, { method: 'POST', body })
   assert.deepEqual([posted.status, posted.headers.get('set-cookie')], [400, null])
@@ -143,7 +143,7 @@ async function refusals(t: TestContext, { newBrowser, provider }: Setting): Prom
   await page.getByRole('button', { name: 'Cancel' }).click()
   await alert(page, /the login was cancelled/)
 
-  // An answer that belongs to another visit.
+  // Simulate a provider's response that belongs to another sign-in.
   await page.getByRole('button', { name: 'Sign in with Example' }).click()
   await page.getByLabel('Account').waitFor()
   await page.goto(`/?code=made-up&state=another&iss=${encodeURIComponent(provider.issuer)}`)
@@ -205,7 +205,7 @@ async function withProvider(t: TestContext, all: Setting): Promise<void> {
   await heading(page, 'Queues')
   assert.equal(page.url(), `${url}#/default/queues?id=def`)
 
-  // The only node that this browser has ever spoken to.
+  // Kill the only node that this browser has used.
   await cluster.process(1).kill()
   behind.push(...others)
   await page.reload()

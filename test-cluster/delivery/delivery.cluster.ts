@@ -1,4 +1,5 @@
-// The plain life of tasks on a healthy cluster: registered, delivered on time and once, on record.
+// Tests the basic path on a healthy cluster: each task is created, delivered once and on time, and
+// recorded.
 // Run: quick
 
 import assert from 'node:assert/strict'
@@ -11,7 +12,6 @@ import { headerOf, type ReceivedRequest } from '../receiver/receiver.ts'
 const taskCount = 1_000
 const spreadMs = 10_000
 
-// If it broke, the cluster would not do the one thing it is for, without any fault around.
 test('a thousand tasks in ten seconds: once each, never early, intact, on record', async (t) => {
   const requests = new Map<string, ReceivedRequest>()
   const { client, receiver } = await startFixture(t, {
@@ -73,12 +73,12 @@ test('a thousand tasks in ten seconds: once each, never early, intact, on record
   assert.equal(Number(attempts[0]?.leaseToken), receiver.of('task-123')[0]?.token)
 })
 
-/** Distinct for each task, with every byte value, and sometimes empty. */
+/** Builds a payload that varies by task. Payloads cover every byte value, and some are empty. */
 function payloadOf(i: number): Buffer {
   return Buffer.from(Array.from({ length: (i * 31) % 600 }, (_, k) => (i + k * 7) % 256))
 }
 
-/** All tasks by id, when none is on its way any more; fails on one that is listed twice. */
+/** Waits until all tasks have ended and returns them by id. Fails if a task is listed twice. */
 async function statesOf(
   count: number,
   list: () => AsyncIterable<Task>,

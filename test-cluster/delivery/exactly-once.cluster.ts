@@ -1,5 +1,5 @@
-// The example of docs/guides/exactly-once.md under fire: its receivers, its relays and the nodes of
-// the cluster are killed, one after the other, while orders come in.
+// Runs the example of docs/guides/exactly-once.md while its receivers, its relays and the cluster's
+// nodes are killed in turn. Every order must be charged exactly once.
 // Covers: examples/exactly-once/ sdk/outbox sdk/receiver/
 
 import assert from 'node:assert/strict'
@@ -20,7 +20,7 @@ const accountCount = 7
 /** Seven programs start here, five of them twice: on a busy machine that takes its time. */
 const msMax = 280_000
 const ordersPerTurn = 5
-/** Orders that are not charged yet: so many are on their way whenever something dies. */
+/** The maximum number of uncharged orders. About this many are in flight at each kill. */
 const openMax = 30
 
 const isThere = <T>(value: T | undefined): value is T => value !== undefined
@@ -97,13 +97,12 @@ class Customers {
   }
 }
 
-/** A charge takes its time, so that each death finds some half done. */
+/** Slows down charges, so that each kill interrupts some of them. */
 const slowCharges = `
   create function take_time() returns trigger language plpgsql as
     $$ begin perform pg_sleep(0.05); return new; end $$;
   create trigger slow after insert on charges for each row execute function take_time();`
 
-// If it broke, "exactly once" would be a word on a page.
 test('whatever is killed, each order is charged exactly once', { timeout: msMax }, async (t) => {
   const database = await serverFor(t, startPostgres)
   if (database === undefined) return
@@ -113,7 +112,7 @@ test('whatever is killed, each order is charged exactly once', { timeout: msMax 
   t.after(() => pool.end())
   await createTables(pool)
   await pool.query(slowCharges)
-  // What is tried here is not how fast leaders change.
+  // Use a long election timeout, because the speed of failover is not under test.
   const cluster = await clusterFor(t, { shards: 2, timing: { electionTicks: 30 } })
   await cluster.start()
 
@@ -153,8 +152,8 @@ test('whatever is killed, each order is charged exactly once', { timeout: msMax 
 })
 
 /**
- * A node, a program, a node …: what was killed comes back while the next one dies. Only one node at
- * a time, since a majority has to live.
+ * Kills nodes and programs alternately. Each restarts while the next is killed. Only one node is
+ * down at a time, so that a majority survives.
  */
 async function killAll(
   cluster: ProcessCluster,

@@ -1,5 +1,5 @@
-// One shard, so that one node leads all there is, and a receiver that is slow: the executors of the
-// other nodes take what the leader has no room for, and it is theirs until they have ended it.
+// Tests work stealing with a single shard and a slow receiver. The other nodes must take the tasks
+// for which the leader has no free slot, and keep them until they finish.
 // Covers: engine/scheduler/work-stealing engine/scheduler/executor- engine/node/work-stealer
 
 import assert from 'node:assert/strict'
@@ -20,7 +20,7 @@ async function start(t: TestContext, delayMs: number, more: ClusterOptions = {})
   })
 }
 
-/** All due at once. */
+/** Creates tasks that are all due at the same time. */
 async function createTasks(
   { client, receiver }: Fixture,
   count: number,
@@ -28,7 +28,7 @@ async function createTasks(
   const dueMs = Date.now() + 500
   const ids = Array.from({ length: count }, (_, i) => `t${i}`)
   const { port } = new URL(receiver.url)
-  // A host for each: one that is slow does not get all slots.
+  // Give each task its own host, because a single slow host may not use all slots.
   await client.batchCreateTasks(
     ids.map((taskId, i) => {
       return { taskId, at: dueMs, webhook: `http://127.0.1.${i + 1}:${port}/`, payload: taskId }
@@ -72,7 +72,7 @@ interface Running {
   readonly nodeOf: Map<string, string>
 }
 
-/** As many as all nodes together have slots, and each node has its part of them. */
+/** Creates enough tasks to fill every node's slots, and waits until they all run. */
 async function allRunning(fixture: Fixture, nodeCount = nodes.length): Promise<Running> {
   const tasks = await createTasks(fixture, concurrency * nodeCount)
   await eventually('all are under way', () => {
@@ -96,7 +96,7 @@ async function checkRepeated(
 ): Promise<void> {
   const { client, receiver } = fixture
   await eventually('all have ended', () => openTasks(client, tasks), { timeoutMs: 60_000 })
-  // Which includes that numbers and tokens grow.
+  // This also checks that attempt numbers and tokens increase.
   const { missing, faults, repeated } = checkDeliveries(tasks, receiver.arrivals)
   assert.deepEqual([missing, faults], [[], []])
   const lost = [...nodeOf].filter(([, node]) => node === `node/${dead}`).map(([id]) => id)
@@ -133,7 +133,7 @@ test('a leadership moves: what runs on every node goes on, and counts', async (t
   await checkRepeated(fixture, running)
 })
 
-// If it broke, more nodes than replicas would be no help, or run what was cancelled to its end.
+// Otherwise, a node without a replica would take no work, or would finish cancelled tasks.
 test('a node without a replica helps, and hears of cancellations', async (t) => {
   const fixture = await start(t, 15_000, { nodes: 4, replicationFactor: 3 })
   const { client } = fixture

@@ -1,4 +1,5 @@
-// One bad receiver of a hundred costs the others nothing, and a target that is gone is left alone.
+// Checks that a bad receiver among a hundred does not delay the others, and that a target that
+// answers 410 is no longer called.
 // Covers: engine/delivery/circuit-breaker engine/api/targets/
 
 import assert from 'node:assert/strict'
@@ -11,12 +12,15 @@ import { headerOf } from '../receiver/receiver.ts'
 const hostCount = 98
 const perHost = 10
 const spreadMs = 4_000
-/** For each bad receiver: many times what all executors together have room for. */
+/** The number of tasks for each bad receiver. It far exceeds the slots of all executors. */
 const badCount = 600
-/** The others may be so many times as late as without: hanging attempts cost them far more. */
+/**
+ * The factor by which bad receivers may increase the others' delay. Without isolation it would be
+ * far higher.
+ */
 const ratioMax = 5
 
-/** Everything of 127.0.0.0/8 is this machine: one port is as many hosts as we like. */
+/** All of 127.0.0.0/8 is loopback, so one port can serve any number of hosts. */
 const hostOf = (i: number): string => `127.0.1.${i + 1}`
 const hangingHost = '127.0.2.1'
 
@@ -60,7 +64,7 @@ test('with a dead host and one that hangs, the others are as punctual as without
     t.diagnostic(`${run}: p50 ${sorted[sorted.length >> 1]} ms, p95 ${p95} ms late`)
     return p95
   }
-  // Twice without, around the one with: what the machine does besides is in both.
+  // Measure the baseline both before and after, to account for other load on the machine.
   const before = await dispatchDelayOf('before', false)
   const withBad = await dispatchDelayOf('with', true)
   // The queue and each of its tasks show which host they wait for.

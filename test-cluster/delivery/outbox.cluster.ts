@@ -1,4 +1,5 @@
-// The outbox on a real PostgreSQL and a real node: what is committed becomes a task, once.
+// Tests the outbox with a real PostgreSQL and a real node. Each committed row must become exactly
+// one task.
 // Covers: sdk/outbox
 
 import assert from 'node:assert/strict'
@@ -57,7 +58,7 @@ async function transaction(
   }
 }
 
-/** Why each row that is left was refused, if it was. */
+/** Returns the rejection reason of each remaining row, or null if it was not rejected. */
 async function left({ pool }: Outbox): Promise<(string | null)[]> {
   const query = 'select refused from schedd_outbox order by id'
   const { rows } = await pool.query<{ refused: string | null }>(query)
@@ -109,7 +110,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     const before = (await client.countTasks()).count
     const tasks = Array.from({ length: 150 }, (_, i) => ({ taskId: `t${i}`, webhook, delayMs }))
     const dedupe = { key: 'once', windowMs: delayMs }
-    // Equal in all, and three tasks all the same: the cluster names them.
+    // Identical rows must still become three tasks. The cluster assigns their ids.
     const same = { webhook, delayMs, orderingKey: 'account 7' }
     const ordered = [same, same, same]
     await transaction(outbox, [{ webhook, delayMs, dedupe }, ...ordered, ...tasks])
@@ -129,7 +130,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     await assert.rejects(dying.forward())
     await outbox.database.start()
     assert.equal((await left(outbox)).length, 155)
-    // Other batches than before, two relays at the same time.
+    // Resume with two concurrent relays and different batch sizes.
     const others = [7, 30].map((rowsMax) => createOutboxRelay({ connect, client, rowsMax }))
     while ((await left(outbox)).length > 0) {
       for (const { left: failed } of await Promise.all(others.map((other) => other.forward()))) {
@@ -197,7 +198,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal((await client.getTask('behind')).state, 'PENDING')
   },
 
-  // If it broke, a refund would go to another account (OUTBOX-4).
+  // Otherwise, a long account number could be rounded and a refund misdirected (OUTBOX-4).
   'a payload that SQL has built keeps its digits': async ({ pool, client, webhook, connect }) => {
     await pool.query(
       `insert into schedd_outbox (task) values (json_build_object('taskId', 'digits', 'webhook',

@@ -1,5 +1,5 @@
-// A receiver for every fault: the history of attempts has to say of each what happened, so that
-// whoever reads it knows whether the request left, whether its effect may be there, and what to do.
+// Tests what attempts record for each kind of receiver fault. The record must show whether the
+// request was sent, whether it may have taken effect, and what to do about it.
 // Covers: engine/delivery/webhook/ engine/delivery/failures
 
 import assert from 'node:assert/strict'
@@ -12,7 +12,7 @@ import {
   startFaultyReceivers,
 } from '../receiver/faulty-receivers.ts'
 
-/** One line for each attempt: outcome, kind of failure, status, and what its words have to say. */
+/** The expected outcome, kind of failure, status and message of each attempt. */
 interface Expected {
   readonly url: string
   readonly attempts: readonly (readonly [is: string, message: RegExp])[]
@@ -137,7 +137,7 @@ test('every fault of receivers is on record as what it was', async (t) => {
     if (made.length !== attempts.length) faults.push(`${taskId}: ${made.length} attempts`)
     const { pathname } = new URL(url)
     const came = receivers.cameTo(pathname)
-    // None is sent a second time behind the record's back.
+    // The receiver must get exactly as many requests as there are recorded attempts.
     if (url.startsWith(`${receivers.http}/`) && came !== attempts.length) {
       faults.push(`${taskId}: it came ${came} times`)
     }

@@ -1,5 +1,5 @@
-// Receivers that answer 202 and report later: over the death of the node that sent the attempt and
-// leads its shard, once, and never under an old token.
+// Tests receivers that answer 202 and report their result later. A report must count exactly once,
+// even after the sending leader has died, and never under an old token.
 // Covers: engine/delivery/webhook/ sdk/report-client
 
 import assert from 'node:assert/strict'
@@ -15,12 +15,12 @@ interface Sent {
   readonly token: string
 }
 
-/** Takes everything over, and remembers by which token it has to report. */
+/** Starts a receiver that answers every request with 202 and records its report token. */
 async function slowReceiver(
   t: TestContext,
   options: {
     readonly withinS: (sent: Sent) => number
-    /** Before it answers. */
+    /** Runs before the receiver answers. */
     readonly work: (sent: Sent) => Promise<void>
   },
 ) {
@@ -50,7 +50,10 @@ const arrivalAt = (sent: readonly Sent[], taskId: string, attempt: number): Prom
     return sent.find(isIt) ?? 'it has not come'
   })
 
-/** The receiver has it from when the deadline is the one that it named. */
+/**
+ * Waits until the attempt has the deadline that the receiver requested, which shows that the 202
+ * was recorded.
+ */
 const handedOver = (client: SchedulerClient, taskId: string): Promise<true> =>
   eventually(`${taskId} is its receiver's`, async () => {
     const { inFlightAttempt } = await client.getTask(taskId)
@@ -121,7 +124,7 @@ test('a report counts after its sender died; a late one does not', async (t) => 
     ['TIMED_OUT', 'FAILED_PERMANENT'],
   )
 
-  // Done before its answer has left: the answer changes nothing any more.
+  // This receiver reports before it answers, so its answer must change nothing.
   await send('hasty')
   await client.waitTask('hasty')
   const hasty = await client.getTask('hasty')

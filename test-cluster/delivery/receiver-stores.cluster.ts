@@ -1,4 +1,5 @@
-// The stores of the SDK's receiver against the real servers, and what each does when one dies.
+// Tests the SDK's dedupe stores against real Redis and PostgreSQL servers, including a server's
+// death.
 // Covers: sdk/receiver/
 
 import assert from 'node:assert/strict'
@@ -37,7 +38,7 @@ interface Database {
   readonly server: ServerProcess
   readonly pool: Pool
   readonly store: DedupeStore<PoolClient>
-  /** Texts that work has written, in the order of the alphabet. */
+  /** Returns the texts that handlers have written, in alphabetical order. */
   readonly effects: () => Promise<string[]>
 }
 
@@ -47,7 +48,7 @@ async function databaseFor(t: TestContext): Promise<Database | undefined> {
   const pool = new Pool({ host: '127.0.0.1', port: server.port, user: 'postgres', max: 20 })
   pool.on('error', () => {})
   t.after(() => pool.end())
-  // Twice: every start of an application may run it.
+  // The schema must be idempotent, because an application may run it at every start.
   await pool.query(postgresStoreSchema())
   await pool.query(postgresStoreSchema())
   await pool.query('create table effects (text text not null)')

@@ -1,4 +1,5 @@
-// Receivers that fail in every way: what is on record is what happened, and what follows is right.
+// Tests receivers that fail in every possible way. The recorded attempts must match what happened,
+// and each failure must lead to the right retry or final state.
 // Covers: engine/delivery/retry-rules engine/machine/attempts/retry.ts engine/machine/attempts
 
 import assert from 'node:assert/strict'
@@ -53,7 +54,7 @@ const expectations: Readonly<Record<string, Expectation>> = {
   refused: failed('PERMANENT_ERROR', 'FAILED_PERMANENT'),
   hanging: succeeded('TIMED_OUT'),
   reset: succeeded(again),
-  // Its status has come.
+  // A truncated response counts as a success, because its status has arrived.
   half: succeeded(),
   exhausted: failed('MAX_ATTEMPTS', less, less, less),
   nobody: failed('MAX_ATTEMPTS', unmet, unmet, unmet),
@@ -61,7 +62,7 @@ const expectations: Readonly<Record<string, Expectation>> = {
   onceHanging: failed('OUTCOME_UNKNOWN', 'TIMED_OUT'),
 }
 
-/** Told on its own below: the record does not yet say that nobody knows. */
+/** The cases whose end reason is checked separately below. */
 const unnamed: Readonly<Record<string, true>> = { parked: true, onceReset: true }
 
 const eachCount = 5
@@ -83,7 +84,10 @@ function inputsFor(url: string, nobody: string): TaskInput[] {
   )
 }
 
-/** Nobody listens there, nor can: the port is the near end of a connection of ours. */
+/**
+ * Returns a URL on which nothing can listen, because its port is the local end of one of our
+ * connections.
+ */
 async function urlOfNobody(t: TestContext): Promise<string> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -96,7 +100,7 @@ async function urlOfNobody(t: TestContext): Promise<string> {
   return `http://127.0.0.1:${held.localPort}/`
 }
 
-/** The attempts on record against the arrivals: the same ones, in their time. */
+/** Compares the recorded attempts and their times with the requests that arrived. */
 function timeFaults(
   taskId: string,
   attempts: readonly Attempt[],
@@ -176,7 +180,7 @@ function waitFaults(taskId: string, arrivals: readonly Arrival[]): string[] {
   return faults
 }
 
-/** All but the parked ones are at their end; those wait as long as their policy says. */
+/** Waits until all tasks have ended, except the "parked" ones, whose long backoff it checks. */
 async function settled(
   client: SchedulerClient,
   inputs: readonly TaskInput[],
@@ -198,7 +202,8 @@ async function settled(
     if (!task.taskId.startsWith('parked')) continue
     const [attempt] = await client.listAttempts(task.taskId)
     const waitMs = (task.nextAttemptTime?.getTime() ?? 0) - (attempt?.endTime?.getTime() ?? 0)
-    // From the end of the attempt to its record is a moment more, on a slow machine a long one.
+    // Allow for the time between an attempt's end and its recording, which can be long on a slow
+    // machine.
     assert.ok(waitMs >= 48_000, `${task.taskId} waits ${waitMs} ms`)
     assert.ok(waitMs <= 72_000 + 20_000, `${task.taskId} waits ${waitMs} ms`)
   }
@@ -217,7 +222,7 @@ test('a receiver that puts its task off gets it then, and has no attempt less', 
       },
     },
   })
-  // One attempt, and too old a second later: neither counts from before.
+  // The policy allows one attempt and one second. A snooze must use up neither.
   const retry = { maxAttempts: 1, maxAgeMs: 1_000 }
   await client.createTask({ taskId: 'later', webhook: receiver.url, retry })
   const { state, attemptCount } = await client.waitTask('later')

@@ -1,5 +1,5 @@
-// Workers that pull tasks from a real cluster, over raw streams: what they are given is theirs
-// alone, and outlives the nodes between them and the shards.
+// Tests workers that pull tasks from a real cluster over raw streams. A lease must be exclusive,
+// and must survive the death of the worker's gateway node or the shard's leader.
 // Covers: engine/api/workers/ engine/scheduler/worker-
 
 import assert from 'node:assert/strict'
@@ -17,7 +17,7 @@ async function eventually(what: string, look: () => boolean, timeoutMs = 15_000)
 interface Fixture {
   readonly cluster: ProcessCluster
   readonly client: SchedulerClient
-  /** Connects a worker to a node; it goes with the test. */
+  /** Connects a worker to a node, and closes it when the test ends. */
   readonly worker: (node: number, hello: object, credits?: number) => RawWorker
 }
 
@@ -196,7 +196,7 @@ test('single calls: lease, heartbeat, snooze, give back, complete, from any node
   const progress = { progress: 'half' }
   const beat = await client.call('HeartbeatTask', { report: done, progress } as never)
   assert.equal(beat.cancelRequested, false)
-  // What its attempt may take is less than the minute of its lease.
+  // The lease is capped by the attempt's timeout, which is less than a minute.
   assert.ok(Number(beat.leaseTtl?.seconds) <= 40)
   assert.equal((await read(client, done?.taskId ?? '')).state, 'TASK_STATE_RUNNING')
   await client.call('CompleteTask', { report: done, completed: {} } as never)
@@ -216,7 +216,7 @@ test('a paused queue gives workers nothing; what misses its start meanwhile is o
   const { client, worker } = await start(t)
   await client.call('CreateQueue', { queue: { queueId: 'slow' } })
   const startDeadline = { seconds: '2' }
-  // Nobody takes it: it waits for a worker, and then no more.
+  // No worker takes this task before its start deadline.
   await create(client, 'missed', { queue: 'slow', startDeadline })
   await create(client, 'kept', { queue: 'slow' })
   const isOver = async (): Promise<string | true> => {
@@ -242,7 +242,7 @@ test('more work and room than one entry grants: all is given out and done', asyn
   const tasks = Array.from({ length: total }, (_, i) => ({ taskId: `t-${i}`, target }))
   await client.call('BatchCreateTasks', { tasks: tasks.slice(0, 1_000) } as never)
   await client.call('BatchCreateTasks', { tasks: tasks.slice(1_000) } as never)
-  // Of one node: their orders go in one call.
+  // All workers use one node, so their requests are combined in one call.
   const workers = [1, 2, 3, 4].map((n) => worker(1, { capacity: 400, workerId: `w-${n}` }, 400))
   const given = (): number => workers.reduce((sum, { assigned }) => sum + assigned.length, 0)
   await eventually('all are given out', () => given() === total, 30_000)

@@ -1,4 +1,5 @@
-// If this breaks, the core has an unsafe state, or the exploration misses states.
+// Explores all states of the Raft core within small bounds. A failure means that the core has an
+// unsafe state, or that the exploration misses states.
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -10,8 +11,8 @@ import { openCore } from './open-core.ts'
 import type { Scope } from './scope.ts'
 import { quickScopes, scopeWith } from './scopes.ts'
 
-// If this breaks, there is a way, by loss, repetition, disorder, timeouts and a crash alone, in
-// which three replicas disagree or lose what was committed. `npm run explore` prints it.
+// A failure means that message loss, duplication, reordering, timeouts and a crash can make three
+// replicas diverge or lose a committed entry. `npm run explore` prints the sequence.
 // Run: slow
 // Covers: raft/core/
 
@@ -47,7 +48,7 @@ test('what is left out for being equal up to names is just what would be counted
 })
 
 test('messages that may be thought to be sent hide no state of the ones that are', () => {
-  // Each commits as much, and the freer one reaches it in no more steps.
+  // Both modes commit as many entries, and the less constrained one needs no more steps.
   const scope = scopeWith({ termMax: 1, entriesMax: 1, crashesMax: 0 })
   const any = explore(scope)
   const real = explore({ ...scope, flow: 'real' })

@@ -1,4 +1,5 @@
-// If this breaks, some command treats a family or a digest otherwise than the manual says.
+// Compares the state machine with a naive model of task families and digests. A failure means that
+// some command contradicts the manual.
 
 import { test } from 'node:test'
 import { play } from './play.ts'

@@ -1,4 +1,4 @@
-// Nodes whose log nobody reads: they serve, and they end.
+// Checks that nodes keep serving, and can stop, while nothing reads their log output.
 // Covers: engine/node/log
 
 import assert from 'node:assert/strict'
@@ -26,7 +26,7 @@ function fullPipe(t: TestContext): number {
     },
     { code: 'EAGAIN' },
   )
-  // Of its own: what the nodes write to waits, as the pipe of a supervisor does.
+  // Open a separate, blocking descriptor for the nodes, like a supervisor's pipe.
   const end = openSync(path, constants.O_RDWR)
   t.after(() => {
     closeSync(end)
@@ -44,8 +44,7 @@ async function readiness(cluster: ProcessCluster): Promise<true | string> {
   return true
 }
 
-// If it broke, a log collector that hangs would hang the cluster; or a node that has to end, for a
-// failed disk or an upgrade, would not.
+// Otherwise, a hanging log collector would block the cluster, or keep a node from exiting.
 test('logs that nobody reads hold nothing up: tasks are done, a stop ends (PITFALL-27)', async (t) => {
   const pipe = fullPipe(t)
   const cluster = await clusterFor(t, { shards: 4, stdout: pipe, log: { level: 'debug' } })

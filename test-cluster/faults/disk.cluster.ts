@@ -1,4 +1,5 @@
-// Disks that fill up, and nodes that were away too long for the log: both come back as equals.
+// Checks that a node catches up to the others' state after its disk was full, and after it was down
+// for longer than the log is kept.
 // Covers: storage/ engine/shard/replica
 
 import assert from 'node:assert/strict'
@@ -39,7 +40,7 @@ async function receiverFor(t: TestContext): Promise<Receiver> {
   return receiver
 }
 
-/** All that was acknowledged came once, in its time, and is on record as done. */
+/** Asserts that every acknowledged task arrived once and on time, and is recorded as completed. */
 async function assertDelivered(
   t: TestContext,
   cluster: ProcessCluster,
@@ -71,7 +72,7 @@ function assertEqualStates(states: readonly Map<number, StoredShard>[]): void {
   }
 }
 
-/** All replicas have applied the same, by what each says itself. */
+/** Waits until all replicas report the same applied index. */
 async function caughtUp(t: TestContext, cluster: ProcessCluster): Promise<void> {
   const client = clientFor(t, cluster)
   await eventually('all replicas are at the same place', async () => {
@@ -88,12 +89,15 @@ async function caughtUp(t: TestContext, cluster: ProcessCluster): Promise<void> 
   })
 }
 
-/** Less than half of what the test writes; more than enough for all of it. */
+/**
+ * The small disk holds less than half of what the test writes, and the large one holds all of it.
+ */
 const diskMebibytes = { small: 14, large: 512 } as const
 
 /**
- * A disk of its own for one node; undefined where this is not allowed. Returns what enlarges it.
- * Ask before the cluster is made: what is mounted has to go before its directory does.
+ * Mounts a small disk for one node, and returns a function that enlarges it, or undefined if
+ * mounting is not permitted. Call it before creating the cluster, so that the disk is unmounted
+ * before its directory is removed.
  */
 function mountDisk(t: TestContext, path: string): (() => void) | undefined {
   mkdirSync(path, { recursive: true })

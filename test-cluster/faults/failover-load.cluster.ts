@@ -1,4 +1,5 @@
-// As failover.cluster.ts, with the usual number of shards and a load that takes both cores.
+// Kills every leader in turn, like failover.cluster.ts, but with the default number of shards and a
+// load that saturates two cores.
 // Run: slow, alone
 // Covers: raft/ engine/scheduler/ engine/shard/history/ engine/shard/stats/ engine/cluster/
 

@@ -1,4 +1,5 @@
-// If this breaks: a leader that should give way does not, or gives way to one that is no better.
+// Tests when a leader transfers its leadership. A failure means that an unhealthy leader stays, or
+// hands over to a node that is no healthier.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -20,7 +21,7 @@ interface Fixture {
   readonly replicas: (preferred?: NodeId) => readonly Replica[]
 }
 
-/** Elections come only when they are asked for. */
+/** Starts three nodes whose election timeout is so long that only the test causes elections. */
 async function start(t: TestContext): Promise<Fixture> {
   const trio = new Trio({ seed: 1, electionTicks: 5_000 })
   t.after(() => trio.stop())
@@ -28,7 +29,7 @@ async function start(t: TestContext): Promise<Fixture> {
   const leader = await trio.leading()
   await propose(leader, 'first')
   await until(() => trio.nodes.every(({ machine }) => machine.texts.length === 1))
-  // The leader has heard that they have it.
+  // Wait until the leader knows that both followers have the entry.
   await until(() => leader.handle.status().peers.every(({ match }) => match === 2))
   const others = nodeIds.filter((id) => id !== leader.id)
   const replicas = (preferred?: NodeId): readonly Replica[] => [
@@ -160,13 +161,14 @@ test('a leader whose clock is wrong gives way, and says by how much', limits, as
   trio.check()
 })
 
-// If it broke, a replica whose snapshot takes longer than a leader lasts would never be whole.
+// Sets up a leader that is sending a snapshot. If transfers kept interrupting a slow snapshot, its
+// replica would never catch up.
 async function startSending(t: TestContext) {
   const started = await start(t)
   const { leader, others, replicas } = started
   const clock = new StandingClock()
   const { handle } = leader
-  // What a leader's status says while one of them is sent the state.
+  // Fake the leader's status during a snapshot transfer.
   const status = () => {
     const real = handle.status()
     const peers = real.peers.map((peer) =>

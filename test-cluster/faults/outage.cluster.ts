@@ -1,5 +1,5 @@
-// If this breaks: a cluster in trouble looks well to its log's reader and to a load balancer, or
-// nodes at new addresses never meet again although their data is intact.
+// Checks that an outage shows in the log and to load balancers, and that nodes with intact data
+// find each other at new addresses.
 // Covers: engine/index.ts engine/node/health- engine/node/node-addresses.ts engine/node/admin-
 
 import assert from 'node:assert/strict'
@@ -106,7 +106,7 @@ async function moveAll(t: TestContext, cluster: ProcessCluster): Promise<void> {
     const stored = nodes.map((one) => [one.clientAddress, one.peerAddress, one.adminAddress]).join()
     return stored === cluster.nodes.map((one) => [one.client, one.peer, one.admin]).join() || stored
   })
-  // In order, so that each has stored what it has applied.
+  // Stop gracefully, so that each node stores what it has applied.
   await Promise.all(cluster.processes.map((node) => node.stop()))
   await restartWith('cluster')
   await cluster.ready()
