@@ -1,4 +1,4 @@
-// All that `npm run bench` can run.
+// Lists the scenarios and micro benchmarks that `npm run bench` can run.
 
 import { lifeBench, pendingBench, scatteredBench } from './life.ts'
 import type { MicroBench } from './micro.ts'
@@ -37,7 +37,7 @@ export const scenarios: readonly Scenario[] = [
   queries,
 ]
 
-/** Those that other schedulers can run too. */
+/** The scenarios that can also run on other schedulers, for comparison. */
 export const compared: readonly ComparedScenario[] = [
   ingest,
   single,

@@ -1,6 +1,6 @@
-// Scenarios on schedd and its peers in the same run, in turn and back (A B C C B A): what disturbs
-// the machine disturbs all. Same receiver, same payload, same check of every id.
-// Owns: the order, the table.  Does not: know a peer (peers/), measure (scenarios/).
+// Runs a scenario on schedd and on other schedulers (peers), and prints a comparison table. They
+// run in the order A B C C B A, so that a drift in the machine's speed affects all alike. All use
+// the same webhook receiver, the same payload and the same check that every task arrived.
 
 import { MissingTool } from '../test-cluster/servers/missing-tool.ts'
 import { Barrier } from './barrier.ts'
@@ -13,10 +13,13 @@ import type { ComparedScenario, ScenarioOptions, ScenarioResult } from './scenar
 import type { Subject } from './subject.ts'
 
 export interface Contestant {
-  /** For the command line. */
+  /** The name that selects this scheduler on the command line. */
   readonly id: string
   readonly name: string
-  /** D1: the answer comes before the fsync; D2: after it; D3: after fsyncs of two in three. */
+  /**
+   * When a write is acknowledged: before its fsync (D1), after its fsync (D2), or after an fsync on
+   * two of three replicas (D3).
+   */
   readonly durability: 'D1' | 'D2' | 'D3'
   open(batch: boolean): Promise<Subject>
 }
@@ -28,7 +31,9 @@ export interface ComparedRun {
   readonly faults: readonly string[]
 }
 
-/** Everybody once forth and once back for each two repetitions. */
+/**
+ * Runs the scenario on each contestant `repeat` times, reversing the order in every other round.
+ */
 export async function compare(
   scenario: ComparedScenario,
   contestants: readonly Contestant[],
@@ -59,7 +64,8 @@ async function once(
   options: ScenarioOptions,
 ): Promise<ComparedRun> {
   const subject = await contestant.open(options.batch)
-  // Servers of peers do not notice that nobody is there any more.
+  // Stop the peer's servers if the benchmark is interrupted, because they would not exit by
+  // themselves.
   let leaving: Promise<void> | undefined
   const giveUp = (): void => void (leaving = subject.close().finally(() => process.exit(130)))
   process.once('SIGTERM', giveUp).once('SIGINT', giveUp)
@@ -74,7 +80,7 @@ async function once(
     }
   } catch (error) {
     if (error instanceof MissingTool) throw error
-    // A peer that can not do it is a result, too.
+    // Failing to finish the scenario is a result too, so record it.
     return { contestant, figures: [], faults: [`it did not finish: ${String(error)}`] }
   } finally {
     process.off('SIGTERM', giveUp).off('SIGINT', giveUp)
@@ -116,7 +122,7 @@ export function printComparison(scenario: ComparedScenario, runs: readonly Compa
   }
 }
 
-/** Two lines of headings, then one for each contestant; medians. */
+/** Builds the table: two heading rows, and then one row of medians for each contestant. */
 export function comparisonTable(
   scenario: Pick<ComparedScenario, 'columns' | 'lessIsBetter'>,
   runs: readonly ComparedRun[],

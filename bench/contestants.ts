@@ -1,5 +1,5 @@
-// The schedulers that a comparison runs.
-// Owns: the list; its first one is what the others are compared with.
+// Lists the schedulers in a comparison. The first is the reference with which the others are
+// compared.
 
 import type { Contestant } from './comparison.ts'
 import { Lab } from './lab.ts'

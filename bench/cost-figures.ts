@@ -1,6 +1,5 @@
-// Costs in the units of the report: CPU seconds per million tasks, bytes and syncs per task.
-// Owns: the divisions.  Does not: measure (cost-meter.ts).
-// One second per million is one microsecond per task.
+// Converts the measurements of cost-meter.ts into the report's units: CPU seconds per million tasks
+// (the same as microseconds per task), and bytes and syncs per task.
 
 import type { Costs } from './cost-meter.ts'
 import type { Figure } from './distribution.ts'

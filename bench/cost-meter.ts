@@ -1,5 +1,6 @@
-// What a stretch of a run cost: CPU by process and thread, bytes, syncs; and what else ran then.
-// Owns: the differences between two readings.  Does not: say over how many tasks (report.ts).
+// Measures the resources that a phase of a benchmark uses, as the difference between two readings:
+// CPU by process and thread, disk writes and syncs, and the load from unrelated processes. The
+// generator is the process that creates the load, and the sink is the webhook receiver.
 
 import { loadavg } from 'node:os'
 import { machineTimes, type MachineTimes } from './machine-load.ts'
@@ -15,34 +16,40 @@ import {
 } from './process-usage.ts'
 
 export interface MeteredProcesses {
-  /** Of what is measured, with the processes that they started. */
+  /** The process ids of the system under test. Their child processes are included. */
   readonly nodes: readonly number[]
   readonly generator: number
   readonly sink: number
-  /** Where schedd's nodes tell their metrics; none of a peer. */
+  /** The addresses at which schedd's nodes serve metrics. It is empty for other schedulers. */
   readonly adminAddresses: readonly string[]
 }
 
 export interface Costs {
-  /** On the monotonic clock of the machine, as profiles have it. */
+  /** The start of the phase on the machine's monotonic clock, which CPU profiles also use. */
   readonly fromUs: number
   readonly untilUs: number
   readonly nodes: ProcessUsage
   readonly perNode: readonly ProcessUsage[]
   readonly generatorMs: number
   readonly sinkMs: number
-  /** By everyone: of a single process the kernel knows only which pages it touched. */
+  /**
+   * The bytes that the whole machine wrote. For a single process, the kernel counts only dirtied
+   * pages.
+   */
   readonly diskBytes: number
-  /** Likewise by everyone. */
+  /** The disk flushes of the whole machine. */
   readonly diskFlushes: number
   readonly logWrites: number
   readonly raftRounds: number
   readonly raftFrames: number
   readonly raftMessages: number
   readonly raftBytes: number
-  /** The latest tick of any node, sampled now and then. */
+  /** The longest delay of a Raft tick on any node, among periodic samples. */
   readonly tickDelayMs: number
-  /** Share of all CPU time, 0 to 1: in use; used by what is not ours; taken by the host. */
+  /**
+   * The share of all CPU time, from 0 to 1, that was in use. `foreignShare` was used by unrelated
+   * processes, and `stealShare` was taken by the hypervisor.
+   */
   readonly busyShare: number
   readonly foreignShare: number
   readonly stealShare: number
@@ -58,7 +65,10 @@ interface Reading {
   readonly metrics: readonly NodeMetrics[]
 }
 
-/** About as often as a monitor asks: each time a node counts what is due. */
+/**
+ * Metrics are read about as often as a monitoring system would, because each read makes a node
+ * count its due tasks.
+ */
 const sampleIntervalMs = 10_000
 
 export class CostMeter {
@@ -78,7 +88,7 @@ export class CostMeter {
     return new CostMeter(processes, await read(processes))
   }
 
-  /** The costs so far. It goes on. */
+  /** Returns the costs since the start. The meter keeps running. */
   async lap(): Promise<Costs> {
     const { before } = this
     const now = await read(this.processes)

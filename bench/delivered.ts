@@ -1,5 +1,5 @@
-// What came of the tasks of a run, by the receiver's account.
-// Owns: the verdict on deliveries.  Does not: wait for them (sink.ts).
+// Checks the webhook receiver's records of a benchmark run for lost, early and unexpected
+// deliveries.
 
 import type { ReceiverStats } from '../test-cluster/receiver/receiver.ts'
 import type { Exactness } from './id-bitmap.ts'
@@ -11,14 +11,16 @@ export interface DueIds {
   readonly prefix: string
   readonly count: number
   readonly suffixes?: readonly string[]
-  /** Those that were never confirmed are not lost when they do not come. */
+  /**
+   * The tasks whose creation was not acknowledged. They do not count as lost if they never arrive.
+   */
   readonly refused?: readonly Refusal[]
 }
 
 export interface Delivered {
   readonly stats: ReceiverStats
   readonly exactness: Exactness
-  /** Tasks that were lost, early or nobody's: the run is invalid. */
+  /** Descriptions of lost, early or unexpected deliveries. Any of these makes the run invalid. */
   readonly faults: readonly string[]
 }
 

@@ -1,11 +1,10 @@
-// Figures of a run, and what several runs say together.
-// Owns: percentiles, medians, spreads.  Does not: print (report.ts).
+// The measured values (figures) of a benchmark run, and their percentiles, medians and ranges.
 
 export interface Figure {
   readonly name: string
   readonly value: number
   readonly unit: string
-  /** What this version has to reach: at least or at most. */
+  /** The target that the value should meet. */
   readonly bar?: { readonly atLeast: number } | { readonly atMost: number }
 }
 
@@ -16,7 +15,7 @@ export interface Percentiles {
   readonly max: number
 }
 
-/** By the nearest rank: a value that was measured, never one in between. */
+/** Computes percentiles by the nearest-rank method, so each result is a measured value. */
 export function percentilesOf(values: readonly number[]): Percentiles {
   const sorted = Float64Array.from(values).sort()
   const at = (share: number): number =>

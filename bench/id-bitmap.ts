@@ -1,12 +1,12 @@
-// Which of the numbered ids of a run were seen: one bit each. A run with a missing one is invalid.
-// Owns: the bits and the count of repetitions.  Does not: decide what "seen" means.
+// Tracks which of a benchmark run's numbered task ids have been seen, with one bit for each, in
+// order to count lost and duplicated tasks.
 
 export interface Exactness {
   readonly expected: number
   readonly lost: number
-  /** Ids seen again, each time counted. */
+  /** The number of times that an id was seen after its first time. */
   readonly duplicates: number
-  /** Ids that the run did not make. */
+  /** The number of ids that do not belong to this run. */
   readonly strangers: number
   readonly firstLost: readonly string[]
 }
@@ -21,7 +21,7 @@ export class IdBitmap {
   private duplicates = 0
   private strangers = 0
 
-  /** Ids are `prefix`, a number in [0, count) and one of the suffixes: all of them are expected. */
+  /** Expects every id that consists of `prefix`, a number in [0, count) and one of the suffixes. */
   constructor(prefix: string, count: number, suffixes: readonly string[] = ['']) {
     this.prefix = prefix
     this.count = count
@@ -47,7 +47,7 @@ export class IdBitmap {
     this.distinct += 1
   }
 
-  /** `namedMax` lost ids are named. */
+  /** Returns the counts, and lists up to `namedMax` of the lost ids. */
   exactness(namedMax = 5): Exactness {
     const firstLost: string[] = []
     for (let n = 0; n < this.expected && firstLost.length < namedMax; n += 1) {

@@ -1,5 +1,5 @@
-// schedd as the subject of a scenario: a fresh cluster of real processes, a receiver, a client.
-// Owns: their start and end.  Does not: know the scenarios.
+// A lab is the setup in which a benchmark scenario measures schedd: a new cluster of real
+// processes, a webhook receiver (the sink) and a client. This file starts and stops them.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,26 +21,26 @@ import { dailyAt, type DueTask, type Refusal, type Subject } from './subject.ts'
 
 export interface LabOptions {
   readonly nodes: number
-  /** Data goes into a fresh folder in here. */
+  /** The directory in which a new folder for the cluster's data is created. */
   readonly directory: string
   /** Nodes write CPU profiles into this folder when they end. */
   readonly profileDirectory?: string | undefined
-  /** For the JavaScript engine of the nodes. */
+  /** Extra Node.js command-line arguments for the nodes. */
   readonly nodeArguments?: readonly string[]
-  /** `add` calls that happen together travel together (default: yes). */
+  /** Whether concurrent `add` calls are batched. Defaults to true. */
   readonly batch?: boolean
-  /** The nodes back up continuously to an S3 server of the lab's own. */
+  /** Whether the nodes back up continuously to a local S3 server, which the lab starts. */
   readonly archive?: boolean
-  /** The folder of the schedd that the nodes run (default: this one). */
+  /** The folder of the schedd version that the nodes run. Defaults to this source tree. */
   readonly program?: string
 }
 
-/** Long enough that an overloaded moment is measured and not cut off. */
+/** The deadline is long, so that a slow call under overload is measured instead of failing. */
 const deadlineMs = 60_000
 const attemptTimeoutMs = 30_000
-/** After "ready" leaders still move to where they belong. */
+/** The time to wait after the nodes are ready, because leaders are still being rebalanced. */
 const settleMs = 3_000
-/** Reading the metrics costs the nodes CPU time, which counts as theirs. */
+/** Polling is infrequent, because serving metrics adds to the nodes' measured CPU time. */
 const pollMs = 250
 const startsMax = 3
 
@@ -52,7 +52,7 @@ export class Lab implements Subject {
   startMs = 0
   private isProfiled = false
   private readonly directory: string
-  /** Of tasks that were added one by one, by their names. */
+  /** Maps the scenario's name for each task from `add` to the id that the client generated. */
   private readonly ownIds = new Map<string, string>()
   private readonly clients: SchedulerClient[] = []
   private readonly meters: CostMeter[] = []
@@ -69,7 +69,10 @@ export class Lab implements Subject {
     this.client = this.newClient({ autoBatch })
   }
 
-  /** Ports are looked for and then let go: on a busy machine someone else may take one. */
+  /**
+   * Starts a lab. It retries on EADDRINUSE, because another process may take a port between the
+   * search for free ports and the start of a node.
+   */
   static async open(options: LabOptions): Promise<Lab> {
     for (let left = startsMax - 1; ; left -= 1) {
       try {
@@ -101,7 +104,7 @@ export class Lab implements Subject {
       const beganMs = performance.now()
       await cluster.start()
       lab.startMs = performance.now() - beganMs
-      // The first backup, and the threads that encrypt it, are not to be measured.
+      // Wait for the first backup, so that it and its encryption threads are not measured.
       if (options.archive)
         await Promise.any(cluster.processes.map((one) => one.event('backupCompleted')))
       await pause(settleMs)
@@ -124,7 +127,7 @@ export class Lab implements Subject {
     return `${this.sink.url}hook`
   }
 
-  /** `moreOf` says what a task has beyond the others, by its place among `tasks`. */
+  /** Creates tasks in one batch. `moreOf` returns extra fields for the task at an index. */
   async addMany(
     tasks: readonly DueTask[],
     moreOf?: (place: number) => Partial<TaskInput>,
@@ -158,7 +161,7 @@ export class Lab implements Subject {
     await this.client.call('AddChildren', { taskId, seal: true })
   }
 
-  /** As most applications do: the client makes the id. */
+  /** Creates one task and lets the client generate its id, as most applications do. */
   async add({ taskId, at }: DueTask): Promise<void> {
     const task = await this.client.createTask({ at, payload, webhook: this.hookUrl })
     this.ownIds.set(taskId, task.taskId)
@@ -246,17 +249,17 @@ export class Lab implements Subject {
     return this.pids.map(pssBytes)
   }
 
-  /** Without files that are mapped; of the node that has the most. */
+  /** Returns the highest current memory use among the nodes, excluding memory-mapped files. */
   ownMemoryBytes(): number {
     return Math.max(...this.pids.map(ownBytes))
   }
 
-  /** Of the node that had the most. */
+  /** Returns the highest peak memory use among the nodes. */
   peakMemoryBytes(): number {
     return Math.max(...this.pids.map(peakBytes))
   }
 
-  /** Terms of all shards: each leader has one of its own. */
+  /** Returns the Raft term of each shard. A higher term shows that there was an election. */
   async terms(): Promise<number[]> {
     const { shardMap } = await this.client.call('GetShardMap', {})
     return (shardMap?.routes ?? []).map(({ term }) => Number(term))

@@ -1,11 +1,14 @@
-// What the leaders of a cluster went through during a measurement.
-// Owns: the comparison.  Does not: find the leaders.
+// Counts the leader changes during a measurement, and the attempts that other nodes took over from
+// busy leaders.
 
 import type { Figure } from './distribution.ts'
 import { Lab } from './lab.ts'
 import type { Subject } from './subject.ts'
 
-/** Begins now; the figures are of the time until they are asked for. A peer has none. */
+/**
+ * Starts counting, and returns a function that reports the figures so far. It reports nothing for
+ * schedulers other than schedd.
+ */
 export async function watchLeadership(subject: Subject): Promise<() => Promise<Figure[]>> {
   if (!(subject instanceof Lab)) return async () => []
   const termsBefore = await subject.terms()

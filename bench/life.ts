@@ -1,6 +1,6 @@
-// What one replica pays for the life of tasks that were stored before: their rows are loaded, they
-// fall due, are granted, completed, and written back. Real machine, real codecs, real LevelDB.
-// Owns: one replica that is fed entries as a leader makes them, without Raft or an executor.
+// Micro benchmarks for the CPU time that one replica spends on each step of a task's life: it is
+// created, falls due, is leased, completes and is flushed. They use the real state machine, codecs
+// and LevelDB. Log entries are fed in directly, without Raft, and no task is really executed.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -31,7 +31,7 @@ export const lifeBench: MicroBench = {
   run,
 }
 
-/** How many wait for each task of the cycle. */
+/** The numbers of far-future tasks to test with, as multiples of the number of measured tasks. */
 const pendingFactors = [0, 0.5, 5, 50]
 const cycleAmongPending = 20_000
 const monthMs = 30 * 86_400_000
@@ -40,7 +40,7 @@ export const pendingBench: MicroBench = {
   name: 'pending',
   summary: 'the life of tasks among more and more that wait for another day',
   run: async (parent, count = cycleAmongPending) => {
-    await live(parent, { count, leads: true }) // Compiles.
+    await live(parent, { count, leads: true }) // Warm-up.
     const figures: Figure[] = []
     for (const pending of pendingFactors.map((factor) => Math.round(factor * count))) {
       const steps = await live(parent, { count, leads: true, pending })
@@ -55,12 +55,12 @@ export const scatteredBench: MicroBench = {
   name: 'scattered',
   summary: 'the same life up to the removal of the record, with due times in no order',
   run: async (parent, tasks = tasksDefault) => {
-    await live(parent, { count: 10_000, leads: true, isScattered: true }) // Compiles.
+    await live(parent, { count: 10_000, leads: true, isScattered: true }) // Warm-up.
     return await live(parent, { count: tasks, leads: true, isScattered: true })
   },
 }
 
-/** Scattered due times lie this long before the last at most. */
+/** The length of the period over which scattered due times are spread. */
 const spreadMs = 25_000
 
 class Fed {
@@ -69,7 +69,10 @@ class Fed {
   private index = 0
   private resume: () => void = () => {}
 
-  /** A follower's entries are made elsewhere, and are counted all the same. */
+  /**
+   * Encodes the entries. A follower gets a separate encoder, whose time is still included in the
+   * result.
+   */
   private readonly proposer: EntryCoder
 
   constructor(replica: ShardReplica, leads: boolean) {
@@ -85,7 +88,7 @@ class Fed {
     replica.attach(() => this.resume())
   }
 
-  /** Through the bytes of a log entry, as a replica gets it. */
+  /** Encodes the commands as a log entry, and applies it to the replica. */
   async entry(commands: readonly Command[], atMs: number): Promise<number> {
     this.index += 1
     const index = this.index as LogIndex
@@ -93,7 +96,7 @@ class Fed {
     const results: unknown[] = []
     const entry: Entry = { index, term, kind: 'command', payload }
     while (this.replica.apply([entry], results) === 0) {
-      // It asked for timers that are still on disk.
+      // The replica must load timers from disk before it can apply this entry.
       await new Promise<void>((resolve) => {
         this.resume = resolve
       })
@@ -123,7 +126,7 @@ async function open(store: StateStore, leads: boolean): Promise<Fed> {
 }
 
 async function run(parent: string, tasks = tasksDefault): Promise<Figure[]> {
-  for (const leads of [true, false]) await live(parent, { count: 10_000, leads }) // Compiles.
+  for (const leads of [true, false]) await live(parent, { count: 10_000, leads }) // Warm-up.
   const led = await live(parent, { count: tasks, leads: true })
   return [...led, ...(await live(parent, { count: tasks, leads: false }))]
 }
@@ -131,9 +134,12 @@ async function run(parent: string, tasks = tasksDefault): Promise<Figure[]> {
 interface Cycle {
   readonly count: number
   readonly leads: boolean
-  /** Tasks that wait for another day. */
+  /** The number of additional tasks that are due far in the future. */
   readonly pending?: number
-  /** The worst case for index pages: neighbours are never due, end or go together. */
+  /**
+   * Scatters the due times. This is the worst case for the pages of an index, because neighbouring
+   * tasks never fall due, finish or are deleted together.
+   */
   readonly isScattered?: boolean
 }
 
@@ -219,7 +225,7 @@ async function finish(fed: Fed, { count, leads, dueMs, spent }: Part): Promise<v
   if (machine.leaseCount !== 0) throw new Error('a lease is left')
 }
 
-/** Every record outlives its retention. */
+/** Advances the clock past the retention period, until all tasks have been deleted. */
 async function remove(fed: Fed, dueMs: number, spent: Spent): Promise<void> {
   const laterMs = dueMs + monthMs
   while (fed.replica.machine.taskCount > 0) {
@@ -236,13 +242,16 @@ function advance(clockMs: number): Command {
   return { type: 'AdvanceClock', clockMs, sparesSessions: false }
 }
 
-/** CPU by step, which a busy machine changes less than time. */
+/**
+ * Accumulates CPU time by step. Other load on the machine distorts CPU time less than elapsed time.
+ */
 class Spent {
   private readonly us = new Map<string, number>()
   private othersUs = 0
 
   async on<T>(step: string, work: () => T | Promise<T>): Promise<T> {
-    // In this order: only the account of the process brings that of the thread up to now.
+    // Read the process's usage first, because only that call brings the thread's counter up to
+    // date.
     const wholeBefore = process.cpuUsage()
     const before = process.threadCpuUsage()
     const result = await work()

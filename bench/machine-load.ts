@@ -1,5 +1,5 @@
-// What the machine is, and what it does beside the benchmark: a noisy run has to be recognisable.
-// Owns: the account of all CPUs.  Does not: know which processes are ours (lab.ts).
+// Describes the machine and measures its total load, so that a benchmark run that was disturbed by
+// other activity can be recognized.
 
 import {
   closeSync,
@@ -17,9 +17,12 @@ export interface MachineTimes {
   readonly busyMs: number
   readonly stealMs: number
   readonly allMs: number
-  /** Written to all disks, by everyone. */
+  /** The bytes that all processes have written to all disks. */
   readonly diskBytes: number
-  /** Orders to all disks to make durable what they were given: fsyncs that had something to do. */
+  /**
+   * The number of flush requests to all disks, which is about the number of fsyncs that had data to
+   * write.
+   */
   readonly diskFlushes: number
 }
 
@@ -29,16 +32,16 @@ export interface MachineFacts {
   readonly memoryBytes: number
   readonly kernel: string
   readonly node: string
-  /** Device and mount options under the data. */
+  /** The device, file system and mount options of the data directory. */
   readonly disk: string
-  /** Median of 100 times 16 KiB appended and synced, one after the other. */
+  /** The median time to append and sync 16 KiB, over 100 sequential writes. */
   readonly fsyncMs: number
-  /** A fixed piece of arithmetic: compares days and machines. */
+  /** The duration of a fixed arithmetic loop, for comparing CPU speed between runs and machines. */
   readonly loopMs: number
   readonly load: readonly number[]
 }
 
-/** USER_HZ: the kernel tells these times in hundredths of a second, everywhere. */
+/** /proc/stat counts in units of USER_HZ, which are hundredths of a second. */
 const tickMs = 10
 
 export function machineTimes(): MachineTimes {
@@ -55,7 +58,9 @@ export function machineTimes(): MachineTimes {
   }
 }
 
-/** Sectors of 512 bytes, as everywhere in Linux; of whole disks, not of their partitions. */
+/**
+ * Sums the counters of whole disks, skipping partitions. Linux always counts sectors of 512 bytes.
+ */
 function diskTotals(): Pick<MachineTimes, 'diskBytes' | 'diskFlushes'> {
   let sectors = 0
   let diskFlushes = 0

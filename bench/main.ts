@@ -1,7 +1,6 @@
-// `npm run bench`: runs scenarios against real clusters and micro benchmarks in this process, and
-// prints what they measured. Exit code 1 if a run lost a task (it is INVALID then), 2 for a wrong
-// command line.
-// Owns: the order of things.  Does not: measure.
+// The entry point of `npm run bench`. It runs scenarios against real clusters and micro benchmarks
+// in this process, and prints the results. The exit code is 1 if a run is invalid, for example
+// because it lost a task, and 2 if the command line is wrong.
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -99,7 +98,10 @@ function writeJson(options: BenchArguments, result: object): void {
   writeFileSync(options.json, JSON.stringify({ ...result, options }, null, 2))
 }
 
-/** schedd's own faults make the whole invalid; those of a peer are said in its line. */
+/**
+ * Compares schedd with other schedulers (peers). A fault of schedd makes the whole result invalid,
+ * while a peer's fault is only marked in its row.
+ */
 async function comparePeers(names: readonly string[], options: BenchArguments) {
   const { directory, peers } = options
   const [schedd, ...others] = contestants(directory)
@@ -115,7 +117,10 @@ async function comparePeers(names: readonly string[], options: BenchArguments) {
   return { measured, isInvalid }
 }
 
-/** Pairs swap their order, so that a machine that drifts favours neither. */
+/**
+ * Runs all repetitions. With `--paired`, the order within a pair alternates, so that a drift in the
+ * machine's speed favours neither side.
+ */
 async function repeatAll(scenario: Scenario, options: BenchArguments) {
   const repetitions: Repetition[] = []
   const baselines: Repetition[] = []
@@ -129,7 +134,10 @@ async function repeatAll(scenario: Scenario, options: BenchArguments) {
   return { repetitions, baselines }
 }
 
-/** Of rates and CPU times, pair by pair. */
+/**
+ * Prints the rates and CPU times with continuous backup as percentages of the paired runs without
+ * it.
+ */
 function reportRatios(
   { name }: Scenario,
   repetitions: readonly Repetition[],
@@ -205,7 +213,7 @@ function summarise({ result, pss }: Outcome, profileDirectory: string | undefine
     { name: 'duplicates', value: exactness.duplicates, unit: '' },
   ]
   const { fromUs, untilUs, nodes: used } = costsAtRest
-  // That of webhooks runs JavaScript, too.
+  // Include the webhook thread, because it also runs JavaScript and appears in the profiles.
   const mainMs = used.mainMs + used.otherMs
   const window = { fromUs, untilUs, mainMs, tasks: result.tasks }
   const profile =
@@ -264,7 +272,7 @@ function printDetails(name: string, repetitions: readonly Repetition[]): void {
   }
 }
 
-/** What was measured; `+` if files differ from it. */
+/** Returns the commit that is being measured, with `+` appended if the working tree has changes. */
 function commitOf(): string {
   const options = { cwd: import.meta.dirname, encoding: 'utf8' } as const
   const asked = spawnSync('git', ['describe', '--always', '--dirty=+', '--exclude=*'], options)

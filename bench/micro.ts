@@ -1,10 +1,13 @@
-// A micro benchmark: one part alone, in this process.
+// A micro benchmark measures one component in isolation, inside this process.
 
 import type { Figure } from './distribution.ts'
 
 export interface MicroBench {
   readonly name: string
   readonly summary: string
-  /** `directory` is for files; nothing stays in it. `tasks` replaces the benchmark's own number. */
+  /**
+   * Runs the benchmark. `directory` is for temporary files, and `tasks` overrides the default
+   * number of tasks.
+   */
   run(directory: string, tasks: number | undefined): Promise<Figure[]>
 }

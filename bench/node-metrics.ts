@@ -1,11 +1,11 @@
 // The metrics of a node, read from its admin port.
 
-/** A node that is this slow measures nothing any more. */
+/** If a node takes longer than this to respond, the measurement is useless anyway. */
 const answerMsMax = 60_000
 
 export type NodeMetrics = ReadonlyMap<string, number>
 
-/** Samples by their name and labels, without the prefix `schedd_`. */
+/** Fetches a node's Prometheus samples, keyed by name and labels without the prefix `schedd_`. */
 export async function readMetrics(adminAddress: string): Promise<NodeMetrics> {
   const signal = AbortSignal.timeout(answerMsMax)
   const answer = await fetch(`http://${adminAddress}/metrics`, { signal })
@@ -21,7 +21,10 @@ export function sumOf(nodes: readonly NodeMetrics[], name: string): number {
   return nodes.reduce((sum, metrics) => sum + (metrics.get(name) ?? 0), 0)
 }
 
-/** Whether every replica has `now` applied all that any node knew to be committed `before`. */
+/**
+ * Returns true if, in the reading `now`, every replica has applied all entries that any node
+ * reported as committed in the reading `before`.
+ */
 export function hasAppliedCommits(
   now: readonly NodeMetrics[],
   before: readonly NodeMetrics[],

@@ -1,5 +1,5 @@
-// Registers tasks at a fixed pace, whatever the answers take: what is late stays late.
-// Owns: the pace, the due times.  Does not: look at what arrived.
+// An open-loop load generator. It creates tasks at a fixed rate without waiting for responses, so a
+// slow system does not reduce its own load.
 
 import { createPrng } from '#base/prng'
 import { pause } from './lab.ts'
@@ -13,19 +13,22 @@ export interface OpenLoopOptions {
 
 export interface OpenLoopResult {
   readonly refused: readonly Refusal[]
-  /** Why the first few were. */
+  /** The reasons for the first few refusals. */
   readonly errors: readonly string[]
-  /** From when a batch should have left to its answer. */
+  /** The latency of each batch, measured from the time at which it should have been sent. */
   readonly ackMs: readonly number[]
 }
 
-/** Registered this long ahead, and up to a second more. */
+/** Each task is due this long after its creation, plus a random time of up to a second. */
 export const aheadMs = 2_500
 const aheadSpreadMs = 1_000
 const intervalMs = 20
 const errorsKept = 5
 
-/** Resolves when all are registered; the last of them are due `aheadMs` and a second later. */
+/**
+ * Creates the tasks, and resolves when all calls have returned. The last tasks are not yet due
+ * then.
+ */
 export async function openLoop(
   subject: Subject,
   { prefix, count, perSecond }: OpenLoopOptions,

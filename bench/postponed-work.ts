@@ -1,5 +1,6 @@
-// Keeps calls going after a peak until the nodes have done the work that they postponed.
-// It judges by metrics and CPU time alone, so that the same rule holds for every version.
+// During a peak, nodes postpone background work such as flushing. This file waits until they have
+// caught up, while a probe keeps measuring the latency of calls. It uses only metrics and CPU time,
+// so that the same rule applies to every version of schedd.
 
 import { Lab, pause } from './lab.ts'
 import { hasAppliedCommits, type NodeMetrics, sumOf } from './node-metrics.ts'
@@ -8,13 +9,13 @@ import type { Subject } from './subject.ts'
 
 /** Reading the metrics delays calls a little, so it is done no more often than this. */
 const pollMs = 2_500
-/** The calls themselves keep up to a few hundred records of a node unflushed. */
+/** The probe's own calls keep up to a few hundred records unflushed on each node. */
 const unflushedMax = 500
 const idleCheckMs = 500
 /** The share of a core that an idle node may use. */
 const idleShareMax = 0.12
 
-/** `probe` must be running. It calls for at least five more seconds. */
+/** Waits until the nodes are idle, which takes at least five seconds. `probe` must be running. */
 export async function awaitPostponedWork(
   subject: Subject,
   probe: Probe,

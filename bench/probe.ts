@@ -1,5 +1,5 @@
-// Single calls at a fixed pace beside a load. Waiting is counted from when a call should have been
-// made.
+// A probe makes single API calls at a fixed rate during a benchmark, to measure their latency under
+// load. Latency is counted from the time at which a call should have been sent.
 
 import { randomUUID } from 'node:crypto'
 import { request } from 'undici'
@@ -12,7 +12,7 @@ type Caller = Pick<Subject, 'add' | 'cancel'>
 
 interface Pace {
   readonly perSecond: number
-  /** One task in so many is cancelled at once. */
+  /** Every nth task is cancelled immediately after its creation. */
   readonly cancelEvery: number
 }
 
@@ -100,7 +100,7 @@ export function restCaller(lab: Lab, retryForMs = 0): Caller {
       const answer = await request(url, { method: 'POST', headers, body })
       return { status: answer.statusCode, text: await answer.body.text() }
     } catch (error) {
-      // A load balancer answers so when its connection breaks.
+      // A load balancer would respond with 502 if its connection to the node broke.
       return { status: 502, text: String(error) }
     }
   }

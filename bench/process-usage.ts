@@ -1,17 +1,17 @@
-// What processes have used so far, from /proc: CPU by kind of thread, pages dirtied, memory.
-// Owns: the reading.  Does not: judge. Linux only; a process that is gone counts as zero.
+// Reads the resource usage of processes from Linux's /proc: CPU time by kind of thread, dirtied
+// pages and memory. A process that has exited counts as zero.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
 /** Milliseconds of CPU, user and system. */
 export interface CpuUsage {
-  /** The thread that runs JavaScript. */
+  /** The main JavaScript thread. */
   readonly mainMs: number
-  /** Garbage collection and compilation beside it. */
+  /** V8's background threads for garbage collection and compilation. */
   readonly v8Ms: number
   /** libuv's pool: files, LevelDB, name resolution. */
   readonly poolMs: number
-  /** The thread of webhooks, and what others start by themselves. */
+  /** The thread that sends webhooks, and any threads that libraries start. */
   readonly otherMs: number
 }
 
@@ -23,7 +23,9 @@ export interface ProcessUsage extends CpuUsage {
   readonly bytesDirtied: number
 }
 
-/** USER_HZ: the kernel tells times of ended children in hundredths of a second. */
+/**
+ * The kernel reports the CPU time of exited children in USER_HZ, which is hundredths of a second.
+ */
 const tickMs = 10
 
 export const nothingUsed: ProcessUsage = {
@@ -34,10 +36,10 @@ export const nothingUsed: ProcessUsage = {
   bytesDirtied: 0,
 }
 
-/** With the processes that it started, also those that have ended. */
+/** Returns the usage of a process and all its descendants, including those that have exited. */
 export function usageOfTree(pid: number): ProcessUsage {
   const stat = textOf(`/proc/${pid}/stat`)
-  // The name in parentheses may hold spaces; what follows it is counted from field 3 on.
+  // Skip past the process name, which may contain spaces. `fields[0]` is then field 3 of proc(5).
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const endedMs = (Number(fields[13] ?? 0) + Number(fields[14] ?? 0)) * tickMs
   const own = usageOf(pid)
@@ -56,7 +58,7 @@ export function usageOf(pid: number): ProcessUsage {
   const used = { mainMs: 0, v8Ms: 0, poolMs: 0, otherMs: 0 }
   for (const thread of listOf(`/proc/${pid}/task`)) {
     const base = `/proc/${pid}/task/${thread}`
-    // Nanoseconds on a CPU: the ticks in `stat` are 10 ms each.
+    // `schedstat` has nanoseconds, while `stat` has a resolution of only 10 ms.
     const ms = Number(textOf(`${base}/schedstat`).split(' ')[0] ?? 0) / 1e6
     used[kindOf(thread === String(pid), textOf(`${base}/comm`).trim())] += ms
   }
@@ -99,8 +101,8 @@ export function pssBytes(pid: number): number {
 }
 
 /**
- * What the process holds itself. Tables of the state store are mapped into it besides: pages that
- * the kernel takes back when somebody else needs them.
+ * Returns the process's anonymous memory. That excludes the state store's memory-mapped files,
+ * whose pages the kernel can reclaim at any time.
  */
 export function ownBytes(pid: number): number {
   const own = /^Pss_Anon:\s+(\d+) kB$/m.exec(textOf(`/proc/${pid}/smaps_rollup`))

@@ -1,5 +1,5 @@
-// The steps of a task's life, and which code belongs to each.
-// Owns: the table.  Does not: measure (profile.ts) or estimate (budgets.ts).
+// Assigns source files and functions to the steps of a task's life, so that profile.ts can sum a
+// CPU profile by step.
 
 export const stepNames = [
   'ingress: gRPC',
@@ -33,7 +33,7 @@ interface StepRule {
   readonly functions?: RegExp
 }
 
-/** The first that fits. */
+/** The first matching rule wins. */
 const rules: readonly StepRule[] = [
   { step: 'apply: decode entry', path: /^engine\/shard\/entry-coder/, functions: /^decode/ },
   { step: 'statistics', path: /^engine\/scheduler\/(forecast|history|stats)\// },

@@ -1,8 +1,8 @@
-// Where the time of the nodes' main threads went, from V8's CPU profiles.
-// Owns: reading profiles, cutting them to the measured stretch, adding up by function and by step.
-// Does not: know the steps (profile-steps.ts).
-// A sample is wall time: on a busy machine a thread that waits for its turn is sampled as well. So
-// all times are scaled to what the kernel says the threads had of a CPU.
+// Summarizes the nodes' V8 CPU profiles for the measured period, by function and by the steps that
+// profile-steps.ts defines.
+//
+// Samples measure wall time, so on a busy machine they include time in which a thread waited for a
+// CPU. All times are therefore scaled to the CPU time that the kernel reports for the threads.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ export interface ProfileSummary {
 export interface ProfileWindow {
   readonly fromUs: number
   readonly untilUs: number
-  /** CPU of all main threads in it. */
+  /** The CPU time of all profiled threads during the window. */
   readonly mainMs: number
   readonly tasks: number
 }
@@ -125,7 +125,7 @@ function framesOf(nodes: readonly ProfileNode[]): Map<number, Frame> {
   return frames
 }
 
-/** The innermost frame that belongs to a step names it. */
+/** Attributes a stack to the step of its innermost frame that belongs to one. */
 function stepOfStack(leaf: Frame): string {
   for (let at: Frame | undefined = leaf; at !== undefined; at = at.parent) {
     if (at.step !== undefined) return at.step

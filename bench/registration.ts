@@ -1,10 +1,13 @@
-// Registers numbered tasks in batches, a fixed number of them in flight.
-// Owns: the pace of closed loops.  Does not: choose due times.
+// A closed-loop load generator. It creates (registers) numbered tasks in batches, and keeps a fixed
+// number of batches in flight.
 
 import type { DueTask, Refusal } from './subject.ts'
 
 export interface RegistrationOptions {
-  /** Resolves with those that were refused; `from` is the number of the first. */
+  /**
+   * Sends one batch, and resolves to the tasks that were refused. `from` is the number of its first
+   * task.
+   */
   readonly addMany: (tasks: readonly DueTask[], from: number) => Promise<readonly Refusal[]>
   readonly prefix: string
   readonly count: number
@@ -16,9 +19,9 @@ export interface RegistrationOptions {
 export interface Registration {
   readonly acknowledged: number
   readonly elapsedMs: number
-  /** From call to answer, one per batch. */
+  /** The latency of each batch. */
   readonly ackMs: readonly number[]
-  /** The first few. */
+  /** The reasons for the first few refusals. */
   readonly errors: readonly string[]
 }
 

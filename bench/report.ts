@@ -1,5 +1,4 @@
-// Tables for people.
-// Owns: the layout.  Does not: measure.
+// Prints benchmark results as tables.
 
 import { type Figure, type Spread, spreadOf } from './distribution.ts'
 import type { MachineFacts } from './machine-load.ts'
@@ -9,7 +8,9 @@ export interface FigureRow extends Omit<Figure, 'value'> {
   readonly spread: Spread
 }
 
-/** Figures of repetitions, side by side: all have the same names. */
+/**
+ * Combines repetitions into one row per figure. All must list the same figures in the same order.
+ */
 export function rowsOf(repetitions: readonly (readonly Figure[])[]): FigureRow[] {
   const [first = []] = repetitions
   return first.map(({ name, unit, bar }, i) => ({

@@ -1,4 +1,5 @@
-// Task definitions as the API makes them from the tasks of the scenarios.
+// Sample task definitions for micro benchmarks. They resemble those that the API builds for the
+// tasks of the cluster benchmarks.
 
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { Command, TaskDefinition } from '#machine'

@@ -1,4 +1,4 @@
-// What a scenario is given and what it gives back.
+// The options and results of a scenario, which is a benchmark that runs against real processes.
 
 import type { Barrier } from './barrier.ts'
 import type { CallBucket } from './call-timeline.ts'
@@ -11,11 +11,11 @@ import type { Subject } from './subject.ts'
 export interface ScenarioOptions {
   /** Overrides the scenario's own number of tasks. */
   readonly tasks: number | undefined
-  /** Tasks a second, likewise. */
+  /** Overrides the scenario's rate, in tasks per second. */
   readonly rate: number | undefined
-  /** `createTask` calls that happen together travel together. */
+  /** Whether concurrent `createTask` calls are batched. */
   readonly batch: boolean
-  /** Different in each repetition: part of all ids. */
+  /** A string that differs between repetitions. Scenarios include it in their task ids. */
   readonly run: string
   /** Skips the warm-up after the restart. */
   readonly cold: boolean
@@ -33,35 +33,38 @@ export interface ScenarioOptions {
 export interface ScenarioResult {
   readonly figures: readonly Figure[]
   readonly timeline?: readonly CallBucket[]
-  /** Over what the costs are divided; 0: they are not. */
+  /** The number of tasks by which the costs are divided, or 0 to omit the per-task costs. */
   readonly tasks: number
-  /** Until the last answer or arrival, and until everything was in the state stores as well. */
+  /**
+   * The costs until the last response or delivery. `costsAtRest` also includes flushing all changes
+   * afterwards.
+   */
   readonly costs: Costs
   readonly costsAtRest: Costs
   readonly exactness: Exactness
-  /** Why the run is invalid, one sentence each; none if it counts. */
+  /** The reasons why the run is invalid. It is empty for a valid run. */
   readonly faults: readonly string[]
 }
 
 export interface Scenario {
   readonly name: string
   readonly summary: string
-  /** Runs only when it is named. */
+  /** A long scenario runs only if it is named on the command line. */
   readonly isLong?: boolean
-  /** With `--against` it runs only once, and is given both clusters. */
+  /** If this is set, `--against` runs the scenario only once, and gives it both clusters. */
   readonly drivesBothVersions?: boolean
   run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult>
 }
 
-/** One that peers can do as well. */
+/** A scenario that can also run on other schedulers. */
 export interface ComparedScenario extends Scenario {
-  /** Figures that the table of the comparison shows; the first one is what is compared. */
+  /** The figures to show in the comparison table. The ratio is computed from the first one. */
   readonly columns: readonly string[]
   readonly lessIsBetter?: boolean
   run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult>
 }
 
-/** What everywhere makes a run invalid. */
+/** Describes lost and unexpected tasks, which make a run of any scenario invalid. */
 export function faultsOf(exactness: Exactness): string[] {
   const { lost, firstLost, strangers } = exactness
   return [

@@ -1,9 +1,13 @@
-// The receiver of the benchmarks as a process of its own.
-// Owns: nothing beyond the receiver of test-cluster.  Does not: answer anything but 200.
-// Prints one JSON line when it listens. Control, by requests without a webhook-id: GET /stats,
-// GET /wait?count=1000, POST /clear, GET /latest?from=MS (how late the latest was of those due from
-// then on), GET /exactness?prefix=burst-&count=1000&named=5&suffix=, GET /slow?ms=100 (the URL
-// of a further port; from then on every answer takes that long).
+// The benchmarks' webhook receiver (the sink), which runs as a separate process and responds with
+// 200. It prints its URL as a JSON line when it is listening. Requests without a webhook-id header
+// control it:
+//
+// - /stats returns statistics about the deliveries.
+// - /wait?count=N responds once N deliveries have arrived.
+// - /clear forgets all deliveries.
+// - /latest?from=MS returns the longest delay among the tasks that were due at or after MS.
+// - /exactness?prefix=P&count=N&named=5&suffix=S counts lost and duplicated ids.
+// - /slow?ms=100 opens another port and returns its URL. From then on all responses take that long.
 
 import {
   type Answer,
@@ -58,5 +62,5 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
 const receiver = await startReceiver({ control, respond: () => slowAnswer })
 console.log(JSON.stringify({ url: receiver.url }))
 process.once('SIGTERM', () => void receiver.close())
-// The pipe ends with the benchmark, whatever ended it.
+// Exit when the benchmark does. The pipe closes even if the benchmark was killed.
 process.stdin.on('end', () => process.exit(0)).resume()

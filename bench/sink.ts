@@ -1,5 +1,5 @@
-// Starts the receiver process and asks it what arrived.
-// Owns: the child.  Does not: record (sink-main.ts).
+// Starts the benchmarks' webhook receiver (sink-main.ts) as a child process, and queries it about
+// the deliveries.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -7,7 +7,10 @@ import { createInterface } from 'node:readline'
 import type { ReceiverStats } from '../test-cluster/receiver/receiver.ts'
 import type { Exactness } from './id-bitmap.ts'
 
-/** `fetch` gives up an answer of which nothing has come for five minutes. */
+/**
+ * Long waits are split into several requests, because `fetch` times out after five minutes of
+ * silence.
+ */
 const waitMsMax = 60_000
 
 export class Sink {
@@ -54,7 +57,9 @@ export class Sink {
     return (await this.ask('stats')) as ReceiverStats
   }
 
-  /** How late the latest was, in milliseconds, of the tasks that were due from then on. */
+  /**
+   * Returns the longest delay in milliseconds among the tasks that were due at or after `fromMs`.
+   */
   async latest(fromMs: number): Promise<number> {
     const { dispatchDelayMs } = (await this.ask(`latest?from=${fromMs}`)) as {
       dispatchDelayMs: number
@@ -62,7 +67,10 @@ export class Sink {
     return dispatchDelayMs
   }
 
-  /** Of ids as IdBitmap has them (id-bitmap.ts). */
+  /**
+   * Counts lost and duplicated deliveries. The expected ids consist of `prefix`, a number below
+   * `count`, and a suffix.
+   */
   async exactness(
     prefix: string,
     count: number,
@@ -73,7 +81,9 @@ export class Sink {
     return (await this.ask(`exactness?${ids.toString()}`)) as Exactness
   }
 
-  /** The URLs of `count` hosts. Every answer takes `answerMs` from now on. */
+  /**
+   * Opens `count` more ports and returns their URLs. From now on, every response takes `answerMs`.
+   */
   async slowHosts(count: number, answerMs: number): Promise<string[]> {
     const asked = Array.from({ length: count }, () => this.ask(`slow?ms=${answerMs}`))
     return (await Promise.all(asked)).map((host) => `${(host as { url: string }).url}hook`)

@@ -1,5 +1,4 @@
-// Asks the cluster for everything that a run registered.
-// Owns: the reading through all pages.  Does not: look at the tasks, or at those of other runs.
+// Lists all tasks in the cluster, to check that every task of a benchmark run was stored.
 
 import type { SchedulerClient } from '#sdk'
 import { type Exactness, IdBitmap } from './id-bitmap.ts'
@@ -15,7 +14,7 @@ export async function storedExactness(
   }: {
     readonly prefix: string
     readonly count: number
-    /** Of tasks whose ids the run did not choose. */
+    /** Maps ids that the client generated to the run's numbered names. */
     readonly names: ReadonlyMap<string, string>
   },
 ): Promise<Exactness> {

@@ -1,31 +1,31 @@
-// What a load is put on: schedd (lab.ts) or a peer that does the same work (peers/peer-lab.ts).
-// Owns: what all of them have to offer.  Does not: know how.
+// The interface of the system that a benchmark measures. lab.ts implements it for schedd, and
+// peers/peer-lab.ts for the other schedulers (peers).
 
 import type { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
 import type { Sink } from './sink.ts'
 
-/** A task that calls the receiver when it is due, with the payload that all have. */
+/** A task that calls the webhook receiver when it is due. All tasks have the same payload. */
 export interface DueTask {
   readonly taskId: string
-  /** Milliseconds since 1970. */
+  /** The due time, in milliseconds since 1970. */
   readonly at: number
-  /** Absent: the receiver's first port. */
+  /** The webhook's URL. Defaults to the receiver's first port. */
   readonly url?: string | undefined
 }
 
-/** The cron expression, with seconds and in UTC, of every day at the time of `atMs`. */
+/** Returns a UTC cron expression, with seconds, that fires every day at the time of `atMs`. */
 export function dailyAt(atMs: number): string {
   const at = new Date(atMs)
   return `${at.getUTCSeconds()} ${at.getUTCMinutes()} ${at.getUTCHours()} * * *`
 }
 
-/** A run is called after its schedule and its time: `daily-7@20271224T180000.000Z`. */
+/** Returns the time suffix of a schedule run's task id, as in `daily-7@20271224T180000.000Z`. */
 export function runSuffix(atMs: number): string {
   return `@${new Date(atMs).toISOString().replaceAll(/[-:]/g, '')}`
 }
 
-/** Why a task was not taken, or not confirmed in time. */
+/** A task that was rejected or was not acknowledged in time. */
 export interface Refusal {
   readonly taskId: string
   readonly why: string
@@ -33,9 +33,9 @@ export interface Refusal {
 
 export interface Subject {
   readonly sink: Sink
-  /** In one call. Resolves when they are kept, with those that were refused. */
+  /** Creates the tasks in one call, and resolves to those that were refused. */
   addMany(tasks: readonly DueTask[]): Promise<readonly Refusal[]>
-  /** The parent runs when its children are over. */
+  /** Creates a parent task that runs after its children have finished. */
   addGroup(parent: DueTask, children: readonly DueTask[]): Promise<void>
   add(task: DueTask): Promise<void>
   cancel(taskId: string): Promise<void>
@@ -46,12 +46,12 @@ export interface Subject {
    * many webhooks at a time as a node does, which slow receivers need.
    */
   restart(): Promise<void>
-  /** Which of a run's tasks are stored and wait. */
+  /** Checks which of a run's tasks are stored. */
   storedExactness(prefix: string, count: number): Promise<Exactness>
   /** Waits until nothing runs any more. */
   quiet(timeoutMs?: number): Promise<void>
   startMeter(): Promise<CostMeter>
-  /** Memory of each of its processes. */
+  /** Returns the memory (proportional set size) of each of the system's processes, in bytes. */
   pss(): number[]
   close(): Promise<void>
 }

@@ -1,13 +1,13 @@
-// Load before a measurement, until code is compiled.
-// Owns: how long.  Does not: know the load.
-// V8 compiles what runs often, and the better the longer it runs: with three nodes on two
-// processors a registration in a batch costs a fifth more CPU after a second of load than after
-// fifteen.
-// Subjects that are no JavaScript have the same time.
+// Applies load before a measurement, so that V8 has optimized the code. With three nodes on two
+// cores, creating a task in a batch costs a fifth more CPU after one second of load than after
+// fifteen. Systems that are not written in JavaScript get the same warm-up time.
 
 const warmUpMs = 15_000
 
-/** Rounds of the same load as will be measured, numbered, until there was enough. */
+/**
+ * Repeats `round`, which should apply the load that will be measured, until the warm-up time is
+ * over.
+ */
 export async function warmUp(round: (turn: number) => Promise<void>): Promise<void> {
   const untilMs = performance.now() + warmUpMs
   for (let turn = 0; turn === 0 || performance.now() < untilMs; turn += 1) await round(turn)

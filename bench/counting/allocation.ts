@@ -1,4 +1,4 @@
-// What a piece of code allocates, whatever the collector does meanwhile.
+// Measures how much memory a piece of code allocates, regardless of garbage collections in between.
 
 import { GCProfiler } from 'node:v8'
 
@@ -9,7 +9,10 @@ interface Heap {
 
 const bytesOf = ({ usedHeapSize, externalMemory }: Heap): number => usedHeapSize + externalMemory
 
-/** Bytes on the heap and outside it. What was freed is added again, collection by collection. */
+/**
+ * Returns the bytes that `act` allocates on and off the heap, by adding back what each collection
+ * freed.
+ */
 export function allocatedBytes(act: () => void): number {
   const stop = startCounting()
   act()

@@ -7,21 +7,21 @@ import { Receivers } from '../../test-cluster/sim/receivers.ts'
 import { type Settings, VirtualCluster } from '../../test-cluster/sim/virtual-cluster.ts'
 import type { MachineContext, VirtualMachine } from '../../test-cluster/sim/virtual-machine.ts'
 
-/** Of all nodes together, since they began. */
+/** Totals over all nodes since they started. */
 export interface Counts {
   readonly logSyncs: number
   readonly logBytes: number
   /** Rows of the state stores that were written or removed. */
   readonly rows: number
-  /** Rows of the state stores that were asked for one by one. */
+  /** The point reads from the state stores. */
   readonly reads: number
   readonly messages: number
   readonly rounds: number
 }
 
-/** How large it is. */
+/** The size of the cluster. */
 export interface Shape {
-  /** 3 or more, in three zones. */
+  /** The number of nodes, at least 3. They are spread over three zones. */
   readonly nodes: number
   readonly shards: number
 }
@@ -54,7 +54,7 @@ export class CountedCluster {
     this.queue = this.cluster.queue
   }
 
-  /** Resolves when all shards have leaders that stay. */
+  /** Starts the nodes, and resolves when all shards have stable leaders. */
   async start(): Promise<void> {
     for (const machine of this.cluster.machines) this.queue.after(1, () => machine.start())
     await this.until(() =>
@@ -63,7 +63,10 @@ export class CountedCluster {
     await this.pass(5_000)
   }
 
-  /** Lets virtual time go on until then. Throws if something broke, or after ten minutes. */
+  /**
+   * Advances virtual time until the condition holds. Throws if an invariant is violated, or after
+   * ten virtual minutes.
+   */
   async until(isSo: () => boolean): Promise<void> {
     const givenUpMs = this.queue.nowMs + 600_000
     await this.cluster.runUntil(() => isSo() || this.queue.nowMs > givenUpMs)
@@ -77,7 +80,10 @@ export class CountedCluster {
     await this.until(() => this.queue.nowMs >= untilMs)
   }
 
-  /** Nodes take turns. Time goes on until there is an answer. */
+  /**
+   * Calls an API method on the next node in turn. The caller must advance virtual time for it to
+   * finish.
+   */
   async call(method: string, request: object): Promise<object> {
     const process = this.cluster.machines[this.turn]?.process
     this.turn = (this.turn + 1) % this.cluster.machines.length
@@ -90,7 +96,7 @@ export class CountedCluster {
     })
   }
 
-  /** Everything that changed is in the state stores. */
+  /** Whether all changes have been flushed to the state stores. */
   get isAtRest(): boolean {
     return this.cluster.machines.every(({ process }) =>
       [...(process?.node?.shards.shards.values() ?? [])].every(

@@ -9,7 +9,7 @@ import { wireTaskOf } from '#sdk'
 import { taskOf } from '../../sdk/generated/from-wire.ts'
 import { newRequestId } from '../../sdk/task-id.ts'
 
-/** As many as `bench single` has. */
+/** The same number of callers as in the `single` benchmark. */
 export const callerCount = 64
 
 const payload = Buffer.alloc(100, 'x')

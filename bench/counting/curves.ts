@@ -1,6 +1,6 @@
-// `npm run bench:scale`: what a task costs as the cluster, its shards, tenants and pending tasks
-// grow. Counted, not timed, so that it is the same on every machine.
-// Owns: the steps, the table.  Does not: count (counted-cluster.ts), draw (plot.ts).
+// `npm run bench:scale` shows how the cost of a task changes with the number of nodes, shards,
+// tenants and pending tasks. It counts operations in a simulated cluster instead of timing them, so
+// the results are the same on every machine.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -17,7 +17,10 @@ const nodesOf = (nodes: number): Surroundings => ({
 interface Curve {
   readonly title: string
   readonly steps: readonly number[]
-  /** As many tasks for each node in all of them. */
+  /**
+   * Returns the number of tasks for a step, so that the load per node stays constant. Defaults to
+   * 1,000.
+   */
   readonly tasks?: (step: number) => number
   readonly around: (step: number) => Surroundings
 }

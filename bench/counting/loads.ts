@@ -1,11 +1,12 @@
-// Loads whose cost is counted: the same calls at the same virtual moments in every run.
-// Owns: what is asked of the cluster.  Does not: judge what it cost (costs.test.ts).
+// Deterministic workloads for a simulated cluster. Every run makes the same calls at the same
+// virtual times, and returns the counts of writes, reads and messages. costs.test.ts checks those
+// counts.
 
 import { apiCodec, type MessageName } from '#proto'
 import { duration, timestamp } from '../../test-cluster/sim/workload/wire.ts'
 import { CountedCluster, type Counts, type Shape } from './counted-cluster.ts'
 
-/** Of the whole cluster, for each task, run or second. */
+/** The counts of the whole cluster, divided by the number of tasks, runs or seconds. */
 export type Share = Readonly<Record<keyof Counts, number>>
 
 const payload = Buffer.alloc(100, 'x')
@@ -34,13 +35,16 @@ async function started(shape?: Shape): Promise<CountedCluster> {
   return cluster
 }
 
-/** Sends it as a client does: what it left out has the defaults of the wire. */
+/**
+ * Sends a request through its wire encoding, so that omitted fields get their defaults as with a
+ * real client.
+ */
 async function ask(cluster: CountedCluster, method: string, request: object): Promise<object> {
   const codec = apiCodec(`${method.slice(method.indexOf('/') + 1)}Request` as MessageName)
   return await cluster.call(method, codec.decode(codec.encode(request as never)))
 }
 
-/** All at the same time; virtual time goes on until all are answered. */
+/** Sends all requests at once, and advances virtual time until all have been answered. */
 async function askAll(cluster: CountedCluster, method: string, requests: readonly object[]) {
   let open = requests.length
   const answers = requests.map((request) =>
@@ -56,16 +60,19 @@ async function ended(cluster: CountedCluster, runs: number): Promise<void> {
   if (arrivals.length > runs) throw new Error(`${arrivals.length} deliveries instead of ${runs}`)
 }
 
-/** What is there beside the tasks that are counted. */
+/** The environment in which the counted tasks run. */
 export interface Surroundings {
   readonly shape?: Shape
-  /** Tasks that wait for another day. */
+  /** The number of additional tasks that are not due until the next day. */
   readonly pending?: number
-  /** The tasks are of so many namespaces in turn. */
+  /** The number of namespaces over which the tasks are spread. */
   readonly tenants?: number
 }
 
-/** Created in batches, due at one moment: what a task costs when many share everything. */
+/**
+ * Measures the cost per task when tasks are created in batches and are all due at once, so that
+ * they share writes and messages.
+ */
 export async function burst(count: number, around: Surroundings = {}): Promise<Share> {
   const { shape, pending = 0, tenants = 1 } = around
   const cluster = await started(shape)
@@ -92,7 +99,10 @@ export async function burst(count: number, around: Surroundings = {}): Promise<S
   })
 }
 
-/** One task every few milliseconds: each pays for rounds of its own. */
+/**
+ * Measures the cost per task when tasks are created one at a time, so that each needs its own Raft
+ * rounds.
+ */
 export async function trickle(count: number, everyMs: number): Promise<Share> {
   const cluster = await started()
   return await costOf(cluster, count, async () => {
@@ -106,7 +116,7 @@ export async function trickle(count: number, everyMs: number): Promise<Share> {
   })
 }
 
-/** Schedules that all fire every minute; the cost of a run. */
+/** Measures the cost per run of schedules that all fire every minute. */
 export async function cron(schedules: number, minutes: number): Promise<Share> {
   const cluster = await started()
   const minuteMs = 60_000
@@ -130,9 +140,12 @@ export async function cron(schedules: number, minutes: number): Promise<Share> {
   return await costOf(cluster, schedules * minutes, () => ended(cluster, schedules * minutes))
 }
 
-/** Tasks or schedules that were stored long before their time; the cost of each from then on. */
+/**
+ * Measures the cost of running tasks or schedules that were stored long before they are due. Their
+ * creation is not counted.
+ */
 export async function midnight(count: number, kind: 'tasks' | 'schedules'): Promise<Share> {
-  // One shard, so that it has more of them than it caches or flushes at a time.
+  // Use one shard, so that it has more records than it caches or flushes at a time.
   const cluster = await started({ nodes: 3, shards: 1 })
   const dueMs = (Math.floor(cluster.queue.nowMs / 60_000) + 4) * 60_000
   const due = new Date(dueMs)
@@ -147,12 +160,15 @@ export async function midnight(count: number, kind: 'tasks' | 'schedules'): Prom
   await cluster.pass(dueMs - 1_000 - cluster.queue.nowMs)
   return await costOf(cluster, count, async () => {
     await ended(cluster, count)
-    // The flush that has waited for the peak.
+    // Include the flush that was postponed until after the peak.
     await cluster.pass(5_000)
   })
 }
 
-/** Schedules that arrive in small batches, as concurrent `createSchedule` calls do. */
+/**
+ * Measures the cost of creating schedules in small batches, as concurrent `createSchedule` calls
+ * do.
+ */
 export async function scheduleCreations(batches: number, size: number): Promise<Share> {
   const cluster = await started({ nodes: 3, shards: 1 })
   const definition = { spec: { cron: ['0 0 1 6 *'] }, taskTemplate: { target, payload } }
@@ -166,7 +182,7 @@ export async function scheduleCreations(batches: number, size: number): Promise<
   })
 }
 
-/** The cost of a second in which nothing is asked. */
+/** Measures the cost per second of a cluster without any load. */
 export async function idle(seconds: number, shape?: Shape): Promise<Share> {
   const cluster = await started(shape)
   return await costOf(cluster, seconds, () => cluster.pass(seconds * 1_000))

@@ -1,17 +1,18 @@
-// Curves as a picture: SVG that needs nothing else.
-// Owns: the layout.  Does not: count.
+// Draws the benchmark's cost curves as a self-contained SVG image.
 
 export interface Panel {
   readonly title: string
   readonly steps: readonly number[]
-  /** A value for each step; drawn as a multiple of the first one. */
+  /** Each line has one value per step, which is drawn relative to the line's first value. */
   readonly lines: readonly { readonly name: string; readonly values: readonly number[] }[]
 }
 
 const width = 240
 const height = 190
 const margin = { left: 34, top: 30, right: 12, bottom: 28 }
-/** Times the first value; beyond it a line leaves the picture. */
+/**
+ * The range of the vertical axis, as multiples of the first value. Values outside it are clamped.
+ */
 const most = 4
 const least = 0.5
 const colours = ['#0072b2', '#e69f00', '#009e73', '#d55e00', '#cc79a7', '#56b4e9']
@@ -23,7 +24,7 @@ const wordsOf = (name: string): string =>
 const text = (x: number, y: number, content: string, more = ''): string =>
   `<text x="${x.toFixed(1)}" y="${y.toFixed(1)}" ${more}>${content}</text>`
 
-/** How far a value is between two others, by ratio. */
+/** Returns the position of a value between two others on a logarithmic scale, from 0 to 1. */
 const share = (value: number, from: number, to: number): number =>
   Math.log(value / from) / Math.log(to / from)
 

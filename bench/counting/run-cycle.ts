@@ -1,5 +1,6 @@
-// The runs of stored schedules on one leader: reading and planning them, and their life in the
-// machine. Nothing is read ahead, so all of a run's work is in here.
+// A workload that runs stored schedules on one shard's leader: it reads them, plans their runs, and
+// takes each run through the state machine. Nothing is prefetched, so the whole cost of a run is
+// included.
 
 import { systemClock } from '#base/clock'
 import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
@@ -15,7 +16,9 @@ import { Shard, startMs } from './task-cycle.ts'
 
 const dueMs = startMs + 7_200_000
 
-/** Stores `count` schedules with one expression. The result runs each of them once. */
+/**
+ * Stores `count` schedules with the same cron expression. Returns a function that runs each once.
+ */
 export function storedSchedules(count: number): () => void {
   const rows = new Map<string, Uint8Array>()
   const shard = new Shard((key) => {

@@ -1,5 +1,5 @@
-// The life of tasks in the replicated machine alone, through the bytes of log entries: the work
-// that every replica does, without a disk or a network.
+// A workload that takes tasks from creation to completion in the state machine alone. It covers the
+// work that every replica does, including decoding log entries, but uses no disk or network.
 
 import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
 import {
@@ -27,7 +27,7 @@ export class Shard {
     this.machine.endLoad()
   }
 
-  /** Through the bytes of a log entry, as a replica gets it. */
+  /** Encodes the commands as a log entry, then decodes and applies it as a follower would. */
   entry(commands: readonly Command[]): number {
     const batch = decodeBatch(encodeBatch(startMs, commands.map(commandToFields)))
     this.index += 1

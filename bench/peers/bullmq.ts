@@ -1,5 +1,5 @@
-// BullMQ on one Redis, or on one with two replicas.
-// Owns: its best documented settings for this work.  Does not: measure.
+// The benchmark adapter for BullMQ, on a single Redis server or on one with two replicas. It uses
+// the best documented settings for this workload.
 
 import { startRedis } from '../../test-cluster/servers/redis.ts'
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
@@ -81,7 +81,8 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
   const queue = new Queue(queueName, { connection })
   const flows = new FlowProducer({ connection })
   if (hasReplicas) await connection.wait(2, 0)
-  // WAIT blocks the connection, so the writes that were answered before it returns all precede it.
+  // Concurrent writes can share one WAIT. It blocks the connection, so any write that is
+  // acknowledged before it returns was executed before it.
   let waiting: Promise<unknown> | undefined
   const kept = async (write: Promise<unknown>): Promise<void> => {
     await write
@@ -99,7 +100,8 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
       return task.taskId
     },
     addGroup: (parent, children) => {
-      // A delay counts from the timestamp, and that of a parent from its last child's end.
+      // BullMQ counts a child's delay from its timestamp, and a parent's from the end of its last
+      // child.
       const timestamp = Date.now()
       const nodeOf = (task: DueTask, delay: number): object => {
         const { data, opts } = jobOf(task)
@@ -130,7 +132,10 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
   }
 }
 
-/** A delay is what it takes; finished jobs are removed at once, which is the least work. */
+/**
+ * Converts a task to a job. BullMQ takes a delay instead of a due time. Finished jobs are removed
+ * at once, which is its cheapest setting.
+ */
 function jobOf(task: DueTask): { data: JobData; opts: JobOptions } {
   return {
     data: { ...task, payload: payload.toString() },

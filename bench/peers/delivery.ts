@@ -1,10 +1,10 @@
-// The call that a task is for, as a peer's worker makes it: the cheapest way that undici has.
-// Owns: connections to the receiver.  Does not: retry; the peer does.
+// Sends the webhook for a task from the worker of another scheduler, using undici's cheapest API.
+// Retries are left to that scheduler.
 
 import { Pool } from 'undici'
 import type { Deliver } from './peer.ts'
 
-/** As many as schedd has to one receiver. */
+/** The same number of connections as schedd uses for one receiver. */
 const connections = 64
 
 export function deliverTo(usualUrl: string): Deliver {

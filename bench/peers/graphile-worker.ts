@@ -1,5 +1,5 @@
-// Graphile Worker on one PostgreSQL.
-// Owns: its best documented settings for this work.  Does not: measure.
+// The benchmark adapter for Graphile Worker on one PostgreSQL server. It uses the best documented
+// settings for this workload.
 
 import { Pool } from 'pg'
 import { payload } from '../registration.ts'
@@ -32,10 +32,14 @@ interface GraphileWorker {
 }
 
 const taskName = 'call'
-/** As in the settings that its authors publish their figures with, but for the pause below. */
+/**
+ * These are the settings of the authors' published benchmark, except for the poll interval below.
+ */
 const concurrentJobs = 24
 const localQueueSize = 500
-/** It looks for tasks that have become due this often; its own default is two seconds. */
+/**
+ * How often a worker looks for jobs that have become due. Graphile Worker's default is two seconds.
+ */
 const pollInterval = 100
 
 export const graphileWorker: Peer = {

@@ -1,5 +1,5 @@
-// A peer as the subject of a scenario: its server, worker processes, the same receiver as schedd's.
-// Owns: their start and end.  Does not: know a peer (the files beside it do).
+// The setup in which a benchmark scenario measures another scheduler (a peer). It starts and stops
+// the peer's servers and worker processes, and the same webhook receiver that is used for schedd.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,10 +16,12 @@ import type { DueTask, Refusal, Subject } from '../subject.ts'
 import type { Peer, PeerClient } from './peer.ts'
 
 const pollMs = 50
-/** The connections that a node has to eight hosts. */
+/**
+ * The number of webhooks that a schedd node sends at once to eight hosts, with 64 connections each.
+ */
 const nodeConcurrency = 512
 
-/** The one that clients talk to, and its replicas. */
+/** The primary server, followed by its replicas. */
 type Servers = [ServerProcess, ...ServerProcess[]]
 
 export class PeerLab implements Subject {
@@ -29,7 +31,7 @@ export class PeerLab implements Subject {
   private readonly client: PeerClient
   private readonly workers: ChildProcess[] = []
   private readonly meters: CostMeter[] = []
-  /** What the peer calls single tasks. */
+  /** Maps the scenario's name for each task from `add` to the peer's id for it. */
   private readonly ownIds = new Map<string, string>()
 
   private constructor(peer: Peer, sink: Sink, servers: Servers, client: PeerClient) {

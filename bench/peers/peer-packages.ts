@@ -1,6 +1,6 @@
-// The peers' client libraries: packages of their own, installed here when somebody compares.
-// Owns: installing them as their lock file says, and loading them.  Does not: slow down anybody who
-// installs schedd or runs its tests.
+// Installs and loads the client libraries of the schedulers that schedd is compared with. They have
+// their own lock file and are installed on first use, so that they do not slow down a normal
+// install.
 
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -13,7 +13,9 @@ import { MissingTool } from '../../test-cluster/servers/missing-tool.ts'
 const folder = join(import.meta.dirname, 'packages')
 const stamp = join(folder, 'node_modules', '.package-lock.json')
 
-/** Rejects with {@link MissingTool}. */
+/**
+ * Installs the libraries unless they are present. Rejects with {@link MissingTool} if that fails.
+ */
 export async function installPeerPackages(): Promise<void> {
   if (existsSync(stamp)) return
   console.log('installing the client libraries of the peers (npm ci) ...')
@@ -26,7 +28,10 @@ export async function installPeerPackages(): Promise<void> {
   }
 }
 
-/** Its types are not there either: the caller says what it uses. */
+/**
+ * Imports one of the libraries. Its types are not installed at compile time, so the caller declares
+ * them as T.
+ */
 export async function peerPackage<T>(name: string): Promise<T> {
   const file = createRequire(join(folder, 'package.json')).resolve(name)
   return (await import(pathToFileURL(file).href)) as T

@@ -1,42 +1,51 @@
-// What a peer has to offer to be measured beside schedd.
-// Owns: the contract of bullmq.ts, graphile-worker.ts and pg-boss.ts.  Does not: start processes.
+// The interface of a peer, which is another scheduler that the benchmarks compare with schedd.
+// bullmq.ts, graphile-worker.ts and pg-boss.ts implement it.
 
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import type { DueTask } from '../subject.ts'
 
-/** Makes the call that a task is for; rejects if it was not answered with 200. */
+/** Sends a task's webhook. Rejects unless the response has the status 200. */
 export type Deliver = (task: DueTask, payload: string) => Promise<void>
 
 export interface Peer {
-  /** For the command line. */
+  /** The name that selects this peer on the command line. */
   readonly id: string
   readonly name: string
-  /** What an acknowledgement is worth: D1 precedes the fsync, D2 follows it, D3 a replica's too. */
+  /**
+   * When a write is acknowledged: before its fsync (D1), after its fsync (D2), or after a replica's
+   * fsync as well (D3).
+   */
   readonly durability: 'D1' | 'D2' | 'D3'
-  /** Processes of its workers. */
+  /** The number of worker processes to start. */
   readonly workers: number
   startServer(): Promise<ServerProcess>
-  /** Resolves with a server that follows the one at `port`. It is called twice. */
+  /** Starts a replica of the server at `port`. It is called twice. */
   startReplica?(port: number): Promise<ServerProcess>
   /** Called once, before any worker runs. */
   connect(port: number): Promise<PeerClient>
-  /** In a process of its own: takes due tasks until the process ends. */
+  /**
+   * Starts a worker, which runs due tasks until the process ends. It is called in a separate
+   * process.
+   */
   work(port: number, deliver: Deliver, concurrency?: number): Promise<void>
 }
 
 export interface PeerClient {
   addMany(tasks: readonly DueTask[]): Promise<void>
-  /** Absent: it has no groups here. */
+  /**
+   * Creates a parent that runs after its children. It is absent if the adapter does not support
+   * that.
+   */
   addGroup?(parent: DueTask, children: readonly DueTask[]): Promise<void>
-  /** Resolves with its own id of the task. */
+  /** Creates a task, and resolves to the peer's id for it. */
   add(task: DueTask): Promise<string>
-  /** Absent: it has no schedules to the second. */
+  /** Creates a daily schedule. It is absent if the peer cannot schedule to the second. */
   addDaily?(schedule: DueTask): Promise<void>
-  /** Takes what `add` resolved with. */
+  /** Cancels a task, given the id that `add` returned. */
   cancel(ownId: string): Promise<void>
-  /** Tasks that are due or run. */
+  /** Counts the tasks that are due or running. */
   openCount(): Promise<number>
-  /** Ids of all tasks that wait for their time. */
+  /** Lists the ids of all tasks that are not due yet. */
   waitingIds(): AsyncIterable<string>
   close(): Promise<void>
 }

@@ -1,4 +1,4 @@
-// All peers that deliver tasks.
+// Lists the other schedulers (peers) that the benchmarks can compare with schedd.
 
 import { bullMq, replicatedBullMq } from './bullmq.ts'
 import { graphileWorker } from './graphile-worker.ts'

@@ -1,5 +1,5 @@
-// pg-boss on one PostgreSQL.
-// Owns: its best documented settings for this work.  Does not: measure.
+// The benchmark adapter for pg-boss on one PostgreSQL server. It uses the best documented settings
+// for this workload.
 
 import { Pool } from 'pg'
 import { payload } from '../registration.ts'
@@ -34,7 +34,7 @@ interface PgBossPackage {
 const queueName = 'bench'
 const batchSize = 200
 const localConcurrency = 2
-/** The least that it takes. */
+/** The shortest polling interval that pg-boss accepts. */
 const pollingIntervalSeconds = 0.5
 
 export const pgBoss: Peer = {

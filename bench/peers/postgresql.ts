@@ -1,5 +1,5 @@
-// The database under two of the peers.
-// Owns: its settings: those that guides to busy queues name, and fsync on.
+// Starts the PostgreSQL server for benchmarks of Graphile Worker and pg-boss. It is tuned as guides
+// for busy job queues recommend, and fsync stays on.
 
 import { startPostgres } from '../../test-cluster/servers/postgresql.ts'
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
@@ -7,7 +7,7 @@ import type { ServerProcess } from '../../test-cluster/servers/server-process.ts
 const settings = [
   'shared_buffers=1GB',
   'max_connections=200',
-  // Fewer checkpoints, and no whole pages written after each of them.
+  // Make checkpoints rare, because each one is followed by full-page writes to the WAL.
   'max_wal_size=8GB',
   'checkpoint_timeout=30min',
   'wal_compression=on',

@@ -1,5 +1,6 @@
-// A worker process of a peer: `node worker-main.ts ID PORT URL [CONCURRENCY]`, with the port of its
-// server and the receiver's address. Prints a line when it works; ends with its standard input.
+// The worker process for a scheduler that is compared with schedd. Run it as `node worker-main.ts
+// ID PORT URL [CONCURRENCY]`, with the port of the scheduler's server and the URL of the webhook
+// receiver. It prints a line when it is ready, and exits when its standard input closes.
 
 import { deliverTo } from './delivery.ts'
 import { peers } from './peers.ts'

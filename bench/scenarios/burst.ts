@@ -1,4 +1,5 @@
-// Everything is due at one millisecond, and the cluster has to stay usable while it drains.
+// Measures how fast tasks are delivered when all are due in the same millisecond, and whether API
+// calls stay fast in the meantime.
 
 import { delivered } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
@@ -12,11 +13,13 @@ import { warmUp } from '../warm-up.ts'
 
 const tasksDefault = 100_000
 const warmUpTasks = 10_000
-/** A slow machine, or peer, sends a thousand in a second. */
+/** The timeout allows for a slow machine or scheduler that delivers only 1,000 tasks per second. */
 const drainMsFor = (count: number): number => 180_000 + count
-/** Registration has to be over, and on disk, this long before the tasks are due. */
+/**
+ * The planned gap between the end of the registration and the due time, in which tasks are flushed.
+ */
 const quietBeforeMs = 4_000
-/** What has to be left of that, or the run begins anew. */
+/** If the actual gap is shorter than this, the registration is repeated. */
 const spareMs = 1_500
 const triesMax = 3
 const probePace = { perSecond: 100, cancelEvery: 4 }
@@ -31,7 +34,8 @@ export const burst: ComparedScenario = {
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? tasksDefault
   let perMs = 0
-  // Single calls take other code than batches, in the client too.
+  // Warm up single calls too, because they use different code than batches in both client and
+  // server.
   const warmProbe = new Probe(subject, `warm-probe-${options.run}-`, probePace)
   const warming = warmProbe.run()
   await warmUp(async (turn) => {
@@ -82,7 +86,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   }
 }
 
-/** Returns how many it registered per millisecond. */
+/** Runs a warm-up burst, and returns the number of tasks that it registered per millisecond. */
 async function smallBurst(subject: Subject, prefix: string): Promise<number> {
   await subject.sink.clear()
   const dueMs = Date.now() + 3_000
@@ -97,8 +101,9 @@ async function smallBurst(subject: Subject, prefix: string): Promise<number> {
 }
 
 /**
- * Registers the burst so early that it waits whole when it falls due. A machine that slowed down
- * meanwhile gets another try, with twice the time; the one that came too late is let through first.
+ * Registers all tasks before they fall due. If the machine has slowed down and the registration
+ * ends too late, this waits for those tasks to be delivered, and tries again with twice the lead
+ * time.
  */
 async function registerAhead(
   subject: Subject,

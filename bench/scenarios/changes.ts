@@ -1,5 +1,5 @@
-// Plans change: half of many pending tasks are cancelled, a quarter gets another time, in a random
-// order. What was not touched has to be as it was.
+// Measures changes to pending tasks. Half of them are cancelled and a quarter are rescheduled, in
+// random order. Afterwards every task is checked, including the untouched ones.
 
 import { createPrng, type Prng } from '#base/prng'
 import { latencyFigures } from '../distribution.ts'
@@ -83,7 +83,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   }
 }
 
-/** When a task has to be due in the end, in milliseconds since 1970. */
+/** A task's expected final state: cancelled, or its due time in milliseconds since 1970. */
 type Wanted = number | 'CANCELLED'
 
 async function inspect(lab: Lab, prefix: string, wanted: ReadonlyMap<string, Wanted>) {

@@ -1,4 +1,4 @@
-// Schedules that all fire on the minute, twice.
+// Measures many schedules that all fire at the start of each minute, for two minutes.
 
 import { delivered } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
@@ -7,10 +7,13 @@ import { payload } from '../registration.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 
 const schedulesDefault = 10_000
-/** So many at least tell how long the others take, after as many that warm the nodes up. */
+/**
+ * The minimum size of the sample that predicts how long creating all schedules takes. The warm-up
+ * has the same size.
+ */
 const sampleSchedulesMin = 500
 const samplePart = 0.05
-/** The others may take so much longer than the sample says. */
+/** The safety factor on that prediction. */
 const slack = 1.5
 const callers = 64
 const minuteMs = 60_000
@@ -28,7 +31,7 @@ export const cron: Scenario = {
 async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? schedulesDefault
   const prefix = `cron-${options.run}-`
-  // The sample never fires.
+  // The schedules of the warm-up and the sample never fire.
   const sampleCount = Math.max(sampleSchedulesMin, Math.ceil(count * samplePart))
   await create(lab, { prefix: 'warm-', count: sampleCount, fromMs: 0 })
   await options.barrier.wait()
@@ -73,7 +76,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   }
 }
 
-/** A run is called after its schedule and its time: `cron-0-7@20271224T180000.000Z`. */
+/** Returns the time suffix of a run's task id, as in `cron-0-7@20271224T180000.000Z`. */
 export function runSuffix(atMs: number): string {
   return `@${new Date(atMs).toISOString().replaceAll(/[-:]/g, '')}`
 }
@@ -81,7 +84,7 @@ export function runSuffix(atMs: number): string {
 interface Schedules {
   readonly prefix: string
   readonly count: number
-  /** The minute in which they fire first; 0: never. */
+  /** The time of the first run, or 0 for schedules that must not fire during the benchmark. */
   readonly fromMs: number
 }
 

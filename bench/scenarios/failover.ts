@@ -1,5 +1,5 @@
-// Nodes are killed one after the other under a steady load: how late the tasks are that fell due
-// meanwhile, whether all of them come, and how many come twice.
+// Kills one node after another under a steady load. It measures how late tasks are delivered during
+// each failover, checks that none are lost, and counts the duplicates.
 
 import { delivered } from '../delivered.ts'
 import { type Figure, percentilesOf } from '../distribution.ts'
@@ -9,11 +9,11 @@ import { openLoop } from '../open-loop.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 
 const perSecond = 200
-/** Load of one death, before it and while it lasts. */
+/** The duration of the load in one round. Each round has one kill. */
 const roundMs = 8_000
 const perDeath = (perSecond * roundMs) / 1_000
 const deathsDefault = 6
-/** The first tasks of a round are due by then. */
+/** The kill comes this long into a round, when its first tasks have fallen due. */
 const killAfterMs = 3_500
 const deadMs = 3_000
 const drainTimeoutMs = 60_000
@@ -28,7 +28,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const { cluster, sink } = lab
   if (cluster.nodes.length < 3) throw new Error('failover needs --nodes 3')
   const deaths = Math.max(1, Math.round((options.tasks ?? perDeath * deathsDefault) / perDeath))
-  // Only before the first death: a process that is gone tells nothing.
+  // Measure costs only before the first kill, because a dead process's usage cannot be read.
   const meter = await lab.startMeter()
   await openLoop(lab, { prefix: 'warm-', count: 2_000, perSecond })
   await sink.arrived(2_000, drainTimeoutMs)
@@ -52,9 +52,15 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
 }
 
 interface Round {
-  /** How late the latest was of the tasks that fell due after this death: then firing goes on. */
+  /**
+   * The longest delay among the tasks that fell due after the kill, which is the time until
+   * deliveries resumed.
+   */
   readonly gapMs: number
-  /** The same of all, with those that the node had in hand: they wait until its session is over. */
+  /**
+   * The longest delay among all tasks, including those leased to the dead node, which wait until
+   * its session ends.
+   */
   readonly inHandMs: number
   readonly refused: number
   readonly ackMs: readonly number[]
@@ -101,7 +107,7 @@ async function waitForOpenTasks({ client }: Lab): Promise<void> {
 function figuresOf(rounds: readonly Round[]): Figure[] {
   const gaps = percentilesOf(rounds.map(({ gapMs }) => gapMs))
   const unconfirmed = rounds.reduce((sum, { refused }) => sum + refused, 0)
-  // A round has one kill, so each duplicate in it is another task.
+  // A round has only one kill, so each duplicate in it belongs to a different task.
   const repeats = rounds.map(({ exactness }) => exactness.duplicates)
   return [
     { name: 'nodes killed', value: rounds.length, unit: '' },

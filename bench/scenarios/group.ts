@@ -1,5 +1,6 @@
-// The members of one group beside as many plain tasks, all due at one millisecond. The two take
-// turns on one cluster, in the order plain, group, group, plain, so that drift favours neither.
+// Compares the delivery rate of one parent's children (a group) with that of as many plain tasks,
+// all due in the same millisecond. They run on one cluster in the order plain, group, group, plain,
+// so that a drift in the machine's speed favours neither.
 
 import { pause } from '../lab.ts'
 import { register } from '../registration.ts'
@@ -13,7 +14,7 @@ import type { Subject } from '../subject.ts'
 
 const tasksDefault = 30_000
 const warmUpTasksMax = 10_000
-/** Between the end of the registration, as it is expected, and the due time. */
+/** The margin between the expected end of the registration and the due time. */
 const spareMs = 2_000
 
 export const group: ComparedScenario = {
@@ -89,7 +90,9 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   return { figures, tasks: exactness.expected, costs, costsAtRest: costs, exactness, faults }
 }
 
-/** The parent is one of `count`. */
+/**
+ * Registers the tasks of one turn and waits for their delivery. `count` includes a group's parent.
+ */
 async function drain(subject: Subject, turn: Turn): Promise<Drained> {
   const { prefix, count, leadMs } = turn
   await subject.sink.clear()

@@ -1,4 +1,4 @@
-// Batched registration: what BullMQ's addBulk is measured by.
+// Measures how fast tasks can be created in batches, which corresponds to BullMQ's addBulk.
 
 import { latencyFigures } from '../distribution.ts'
 import { register } from '../registration.ts'

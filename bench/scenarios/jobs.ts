@@ -1,5 +1,6 @@
-// What the job layer costs: the same tasks through a plain worker and as jobs with a zod schema,
-// in turns on one cluster, so that a change in the machine's speed hits both alike.
+// Measures the overhead of the SDK's job layer. The same tasks run through a plain worker and as
+// jobs with a zod schema. The two alternate on one cluster, so that a change in the machine's speed
+// affects both.
 
 import { z } from 'zod'
 import { application, job, Worker } from '#sdk'
@@ -30,7 +31,7 @@ interface Way {
 
 type WayOf = (lab: Lab, handle: (input: Input) => object) => Way
 
-/** Tasks a second. */
+/** The rates of enqueueing and running, in tasks per second. */
 type Rates = Readonly<Record<'enqueue' | 'run', number>>
 
 const plain: WayOf = ({ client }, handle) => ({
@@ -70,7 +71,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const [ofPlain, ofJobs]: [Rates[], Rates[]] = [[], []]
   const meter = await lab.startMeter()
   for (let turn = 0; turn < 2 * pairCount; turn += 1) {
-    // In the order A B B A, so that neither always follows the other.
+    // Use the order A B B A, so that neither variant always runs second.
     const isPlain = turn % 4 === 0 || turn % 4 === 3
     const ids = idsOf(prefix, turn * perTurn, perTurn)
     const rates = await takeTurn(lab, isPlain ? plain : layered, ids, (id) => seen.mark(id))
@@ -98,7 +99,7 @@ function figuresOf(step: keyof Rates, ofPlain: Rates[], ofJobs: Rates[]): Figure
   ]
 }
 
-/** Enqueues all, and then runs them, until the last result is recorded. */
+/** Enqueues all tasks and then runs them, and returns the rate of each phase. */
 async function takeTurn(
   lab: Lab,
   wayOf: WayOf,

@@ -1,5 +1,6 @@
-// Tasks and daily schedules fall due in one second, to slow receivers, while clients keep calling.
-// Real ones were registered hours before. A restart stands in for that time: it empties the caches.
+// Simulates a midnight peak. Tasks and daily schedules (together, a scene) fall due in the same
+// second and go to slow receivers, while clients keep making calls. In production they would have
+// been created hours earlier, so the nodes are restarted first to empty their caches.
 
 import { bucketCalls } from '../call-timeline.ts'
 import type { CostMeter, Costs } from '../cost-meter.ts'
@@ -24,7 +25,9 @@ const scheduleShare = 0.15
 const hostCount = 8
 const answerMs = 100
 const probePace = { perSecond: 25, cancelEvery: 1 }
-/** A scene of this share tells how long the registration takes, and another warms the code up. */
+/**
+ * The relative size of the small scenes that warm up the code and predict the registration time.
+ */
 const sampleShare = 0.05
 /** A smaller sample would time round trips and not the rate, and the run would wait too long. */
 const sampleCountMin = 5_000
@@ -49,7 +52,7 @@ export const midnight: ComparedScenario = {
 
 interface Scene {
   readonly prefix: string
-  /** Tasks and schedules together. */
+  /** The total number of tasks and schedules. */
   readonly count: number
   readonly dueMs: number
   readonly urls: readonly string[]
@@ -189,7 +192,7 @@ function partsOf({ prefix, count }: Scene) {
   }
 }
 
-/** Returns how long it took. */
+/** Creates a scene's schedules and tasks, and returns the elapsed milliseconds. */
 async function registerScene(subject: Subject, scene: Scene): Promise<number> {
   const spread = (tasks: readonly DueTask[], from: number): DueTask[] =>
     tasks.map((task, i) => ({ ...task, url: scene.urls[(from + i) % hostCount] }))
@@ -222,7 +225,8 @@ async function arrivalsOf({ sink }: Subject, scene: Scene) {
     expected: scene.count,
     lost: tasks.lost + runs.lost,
     duplicates: tasks.duplicates + runs.duplicates,
-    // Every arrival is a stranger to one of the two at least.
+    // The check of tasks counts each schedule run as unknown, and vice versa, so subtract one per
+    // arrival.
     strangers: tasks.strangers + runs.strangers - stats.count,
     firstLost: [...tasks.firstLost, ...runs.firstLost],
   }

@@ -1,4 +1,4 @@
-// How late a delivery is when the cluster has time: an open loop at a steady rate.
+// Measures how late deliveries are under a moderate, steady load.
 
 import { delivered } from '../delivered.ts'
 import { percentilesOf } from '../distribution.ts'

@@ -1,5 +1,5 @@
-// Lists and counts over many pending tasks: what a question costs must not depend on how many tasks
-// it is not about. `--tasks 10000000` is the size that the bar names.
+// Measures list and count queries over many pending tasks. A query's cost should not depend on the
+// number of tasks that it does not match. The performance target is stated for `--tasks 10000000`.
 
 import { startReceiver } from '../../test-cluster/receiver/receiver.ts'
 import { type Figure, percentilesOf } from '../distribution.ts'
@@ -9,9 +9,9 @@ import { register } from '../registration.ts'
 import { faultsOf, type Scenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
 
 const tasksDefault = 200_000
-/** Tasks of one customer, one page of them. */
+/** The number of tasks per customer, which fills exactly one page. */
 const perCustomer = 100
-/** One in so many is in the rare queue, and one in so many goes to another host. */
+/** Every nth task is in the queue `rare`, and another nth goes to a second host. */
 const rareEvery = 1_000
 const endedTasks = 2_000
 const asks = 60
@@ -26,11 +26,11 @@ export const queries: Scenario = {
   run,
 }
 
-/** Memory is told for each of so many equal parts of the tasks. */
+/** The filling is divided into this many phases, and memory is reported for each. */
 const parts = 4
 const memoryEveryMs = 500
 
-/** The most that a node held itself in each part of the run. */
+/** Records the highest memory use of any node in each phase of the run. */
 class MemoryWatch {
   private readonly mostBytes = new Map<string, number>()
   private readonly timer: NodeJS.Timeout
@@ -61,7 +61,10 @@ interface Simulation extends Hosts {
 
 interface Question {
   readonly name: string
-  /** How many tasks it brought, and how many there are to bring. */
+  /**
+   * Runs the query, and returns the number of tasks found and the number expected, if that is
+   * known.
+   */
   readonly ask: (
     turn: number,
   ) => Promise<{ readonly found: number; readonly expected: number | undefined }>
@@ -78,9 +81,9 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
 }
 
 interface Hosts {
-  /** Of tasks that are never due here. */
+  /** The second host. Its tasks never fall due during the benchmark. */
   readonly otherUrl: string
-  /** It answers 400, which makes a dead letter at once. */
+  /** A receiver that responds with 400, so that its tasks become dead letters at once. */
   readonly refusingUrl: string
 }
 
@@ -127,7 +130,10 @@ async function fillAndAsk(
   }
 }
 
-/** The two take turns, and turns at going first, so a slow moment of the machine hits both. */
+/**
+ * Times a query, optionally on an earlier version too. The two alternate and swap their order, so
+ * that a slow moment of the machine affects both.
+ */
 async function measure(
   own: Question,
   earlier: Question | undefined,

@@ -1,5 +1,5 @@
-// A daily schedule for each of a million customers: how fast they are created, what they take on
-// disk and in memory, how long a restart lasts with them, and whether others are late for it.
+// Creates a million daily schedules. It measures the creation rate, their disk and memory use, the
+// restart time, and whether they delay the runs of other schedules.
 
 import { statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
@@ -12,7 +12,7 @@ import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import { runSuffix } from './cron.ts'
 
 const schedulesDefault = 1_000_000
-/** They are spread over the minutes of twelve hours, which begin in six. */
+/** The schedules' times are spread over twelve hours, starting six hours from now. */
 const spread = { fromMinutes: 360, minutes: 720 }
 const besideMax = 1_000
 const besideInMs = 10_000
@@ -82,7 +82,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   }
 }
 
-/** Each runs daily, at the second of `dueMs`. */
+/** Creates schedules that each run daily at the time of day that `dueMs` returns. */
 function create(lab: Lab, prefix: string, count: number, dueMs: (position: number) => number) {
   const inputOf = (scheduleId: string, at: Date): ScheduleInput => ({
     scheduleId,

@@ -1,4 +1,5 @@
-// One call per task, many callers: what most applications do.
+// Measures task creation by many concurrent callers with one call per task, as in most
+// applications.
 
 import { latencyFigures } from '../distribution.ts'
 import {

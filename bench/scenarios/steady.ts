@@ -1,5 +1,5 @@
-// How many webhooks a second can go on for ever: an open loop at higher and higher rates, until
-// deliveries come late.
+// Finds the highest sustainable rate of webhooks, by raising the load in steps until deliveries
+// become late.
 
 import { delivered } from '../delivered.ts'
 import type { Figure } from '../distribution.ts'
@@ -8,7 +8,7 @@ import { openLoop } from '../open-loop.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import type { Subject } from '../subject.ts'
 
-/** Tasks a second. */
+/** The rates to try, in tasks per second. */
 const ladder = [500, 1_000, 1_500, 2_000, 3_000, 4_000, 5_000, 6_500, 8_000, 10_000, 12_500, 16_000]
 const stepSeconds = 8
 const warmUpTasks = 5_000
@@ -28,7 +28,7 @@ interface Step {
   readonly result: ScenarioResult
 }
 
-/** `--tasks` is the most that a step has. */
+/** `--tasks` limits the number of tasks in each step. */
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   await openLoop(subject, { prefix: 'warm-', count: warmUpTasks, perSecond: 1_000 })
   await subject.sink.arrived(warmUpTasks, drainTimeoutMs)
@@ -79,12 +79,15 @@ async function climb(
     exactness,
     faults: [...faults, ...errors],
   }
-  // What a step left behind would make the next one late.
+  // Pause, so that leftover work from this step does not delay the next.
   await pause(500)
   return { perSecond, isKept, result }
 }
 
-/** Figures of the last step that was kept, and where it ended. */
+/**
+ * Returns the result of the last step that was on time, with the rate and delay of the final step
+ * added.
+ */
 function withLimit({ result }: Step, last: Step): ScenarioResult {
   const p99 =
     last.result.figures.find(({ name }) => name === 'dispatch delay p99')?.value ?? Number.NaN

@@ -1,4 +1,5 @@
-// The engine without HTTP: everything is due at once, and workers over streams do nothing with it.
+// Measures the engine's throughput without HTTP. All tasks are due at once, and go to gRPC workers
+// whose handlers do nothing.
 
 import { Worker } from '#sdk'
 import { IdBitmap } from '../id-bitmap.ts'
@@ -35,14 +36,17 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   }
 }
 
-/** Registers first: only the running is measured, from the first worker to the last task. */
+/**
+ * Creates the tasks, and then measures the time from starting the workers until the last task has
+ * run.
+ */
 async function drain(lab: Lab, prefix: string, count: number) {
   const dueMs = Date.now()
   const { errors } = await register({
     prefix,
     count,
     dueMs: () => dueMs,
-    // There is no worker yet: they wait.
+    // The tasks wait, because no worker is connected yet.
     addMany: (tasks) => lab.addMany(tasks, () => ({ worker: {} })),
   })
   const seen = new IdBitmap(prefix, count)
