@@ -47,7 +47,7 @@ test('RESOURCE-8: while two revisions run, resources are only added', async (t) 
   const { done, waits, otherWorkers } = await declare('2', ...next)
   assert.deepEqual([done, otherWorkers], [['shop:c CREATE'], ['w-1']])
   assert.deepEqual(waits, ['shop:a UPDATE', 'shop:b DELETE', 'mail DELETE'])
-  // An old instance that starts now takes nothing back.
+  // An old instance that starts now must not revert anything.
   assert.deepEqual((await declare('1', ...old)).done, [])
   await clock.advance('1m')
   await poll('2')

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { child, familyRig, work } from './testing/family-rig.ts'
 
-/** It also limits a page to two tasks. */
+/** This rate also limits each page to two tasks. */
 const options = { maxPerSecond: 2 }
 const chain = [
   child('a'),

@@ -1,5 +1,6 @@
-// If this fails, a job reaches its handler changed, its handle tells something untrue, or the
-// application declares something else than its code. The conformance suite has the common cases.
+// Tests jobs on a test cluster. A failure means that a handler gets altered input, a job's handle
+// reports something untrue, or the declared resources differ from the code. The conformance suite
+// covers the common cases.
 // Run: slow
 // Covers: sdk/jobs/ sdk/worker sdk/task-log.ts testkit/test-cluster.ts
 
@@ -196,7 +197,7 @@ test('with once, an attempt whose outcome was lost is not run again', async (t) 
   await schedd.work(app)
   const handle = await pay.enqueue(undefined, { id: 'pay-1' })
   assert.equal(await handle.result(), 'receipt')
-  // The same id and time of creation: to the store, a repeat.
+  // The new task has the same id and creation time, so the dedupe store treats it as a repeat.
   await client.deleteTask('pay-1')
   await pay.enqueue(undefined, { id: 'pay-1' })
   await clock.advance('1s')

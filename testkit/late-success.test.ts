@@ -1,4 +1,5 @@
-// If this fails, work that is known to have succeeded runs again, or a handler runs beside itself.
+// Tests successes that are reported after their lease has expired. A failure means that successful
+// work runs again, or that two attempts of a task overlap.
 // Run: slow
 // Covers: engine/machine/attempts/late-success.ts sdk/worker-signal.ts
 

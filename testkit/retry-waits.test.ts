@@ -1,4 +1,5 @@
-// If this fails, listed waits are not the ones that pass, or mix with a backoff from elsewhere.
+// Tests retry policies with an explicit list of waits. A failure means that the actual waits differ
+// from the list, or are mixed with an inherited backoff.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// If this breaks: a schedule is treated otherwise in a batch than by a call of its own.
+// Checks that a schedule is treated the same in a batch as in a single call.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this fails, the node waits for a time that it does not announce, so that one long advance
-// jumps over it (TESTKIT-1): each feature must act at the same times however the clock gets there.
+// Checks that each feature acts at the same times whether the test clock advances in one step or in
+// many (TESTKIT-1). A failure means that the node waits for a time without announcing it, so that a
+// long advance skips it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -17,7 +18,7 @@ const answers: Readonly<Record<string, ResponseInit>> = {
 
 interface Scenario {
   readonly start: (client: SchedulerClient) => Promise<unknown>
-  /** Of the webhooks in the first hour. */
+  /** The minutes of the first hour at which webhooks are expected. */
   readonly minutes: readonly number[]
 }
 

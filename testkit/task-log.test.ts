@@ -1,4 +1,5 @@
-// If this fails, what a handler logs is lost, repeated, unbounded, or never reaches a follower.
+// Tests the logs that handlers write. A failure means that lines are lost, repeated or unbounded,
+// or never reach a reader who follows the log.
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
@@ -56,7 +57,7 @@ test('ATTEMPT-3: a reader gets each line once, also across attempts, and then th
   const [, older] = (await client.call('ListAttempts', { taskId: 'a' })).attempts
   assert.deepEqual([older?.progress, older?.done, older?.total], ['nearly', 1, 2])
 
-  // A worker's handler is told of the dead letter, with its payload.
+  // The failure callback reaches a worker, and includes the dead letter's payload.
   const event = JSON.parse(String(Buffer.from((await lease('told')).task?.payload ?? [])))
   assert.deepEqual(
     [event.task.lastError.message, atob(event.task.payload)],

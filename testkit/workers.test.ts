@@ -1,4 +1,5 @@
-// If this fails, the clock of a test cluster runs away from a worker, or waits for one in vain.
+// Tests real workers on a test cluster. A failure means that the test clock advances while a
+// handler is still running, or waits for a worker needlessly.
 // Run: core
 
 import assert from 'node:assert/strict'

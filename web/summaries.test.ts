@@ -1,4 +1,5 @@
-// If this breaks: a line that somebody on call believes says something else than the numbers.
+// Tests the dashboard's one-line summaries. A failure means that a summary contradicts the
+// underlying numbers.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// If this breaks: a time that the user types means another one than the page shows.
+// Checks that a time that the user types is read in the time zone that the page displays.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// The power fails: all nodes die at once, while they register and fire, and while they recover.
+// Simulates power failures by killing all nodes at once, while they create and run tasks and while
+// they recover. No acknowledged task may be lost.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -10,15 +11,16 @@ import { listAll, openTasks, repetitionFaults } from '../checkers/records-check.
 
 const taskCount = 9_000
 const perSecond = 500
-/** Registered first, due after everything: they lie in the stores through all failures. */
+/**
+ * These tasks are created first and are due after the test, so they stay on disk through every
+ * failure.
+ */
 const farCount = 500
 const farMs = 3_600_000
-/** Registered before each failure, due after it. */
+/** These tasks are created before each failure and are due after it. */
 const soonCount = 50
 const soonMs = 4_000
 
-// If it broke, a power failure would lose what was acknowledged: the one promise nobody can mend
-// later.
 test('all nodes die at once, twice, once more in recovery: nothing is missing', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, {
     receiver: { respond: (_, at) => (at % 3 === 0 ? { delayMs: 60 } : undefined) },
@@ -47,7 +49,7 @@ test('all nodes die at once, twice, once more in recovery: nothing is missing', 
   const acknowledged = new Map<string, PlannedTask>()
   for (const round of [1, 2, 3]) {
     await within(40_000, 'registration goes on', load.reached((round * taskCount) / 5))
-    // However fast the others were, something is left to fire.
+    // Make sure that some tasks are still pending at the kill, however fast the others ran.
     const soon = new Load({
       client,
       prefix: `soon-${round}-`,
@@ -92,12 +94,15 @@ interface Setup {
   readonly kills: Kill[]
 }
 
-/** All nodes die, `twice` once more while they recover; all that was acknowledged is there. */
+/**
+ * Kills all nodes, and with `twice` kills them again during recovery. Then checks that all
+ * acknowledged tasks exist.
+ */
 async function failAndRecover(fixture: Setup, twice: boolean): Promise<string> {
   const { cluster, client, receiver, load, far } = fixture
   await killAll(fixture)
   if (twice) {
-    // As soon as the first node has read its log, and before the others are done.
+    // Kill again as soon as the first node has read its log, while the others are still reading.
     for (const process of cluster.processes) process.start()
     const read = cluster.processes.map((process) => process.event('recovered'))
     await within(30_000, 'a node has read its log', Promise.any(read))

@@ -1,4 +1,5 @@
-// Nodes that stand still and go on: nobody told them that the cluster moved on meanwhile.
+// Suspends and resumes node processes. A resumed node must not act on leases, leaderships or task
+// definitions that became outdated in the meantime.
 // Covers: raft/ engine/scheduler/clock- engine/scheduler/executor-
 
 import assert from 'node:assert/strict'
@@ -22,13 +23,16 @@ interface Pause extends Kill {
   readonly untilMs: number
 }
 
-/** What a process was about to write when it was stopped leaves it this soon after it goes on. */
+/**
+ * A request that a process was about to write when it was suspended is sent within this time after
+ * it resumes.
+ */
 const resumeMs = 100
 
 /**
- * Arrivals without those that were on their way out of a node when it was stopped. Between the last
- * look at the lease and the socket a process can stand still for any time; it is for these that
- * receivers are given fencing tokens.
+ * Drops the requests that a node was about to send when it was suspended. A process can stall for
+ * any time between checking its lease and writing to the socket, which is why receivers get fencing
+ * tokens.
  */
 function withoutOvertaken(arrivals: Iterable<Arrival>, pauses: readonly Pause[]): Arrival[] {
   const tokens = new Map<string, number>()
@@ -39,7 +43,7 @@ function withoutOvertaken(arrivals: Iterable<Arrival>, pauses: readonly Pause[])
   })
 }
 
-/** Stops the process, waits for the others' progress, lets it go on. */
+/** Suspends the process, waits until the other nodes have made progress, and resumes it. */
 async function pause(
   { cluster }: Fixture,
   nodeId: number,
@@ -62,7 +66,7 @@ async function startPaused(t: TestContext): Promise<Fixture> {
   })
 }
 
-// If it broke, a leader that was suspended would act on a term that is over: old leases, old times.
+// Otherwise, a suspended leader would act on the leases and times of a term that has ended.
 test('each node stands still for longer than its leases and its leaderships last', async (t) => {
   const fixture = await startPaused(t)
   const { client, receiver } = fixture
@@ -80,7 +84,8 @@ test('each node stands still for longer than its leases and its leaderships last
     await within(40_000, 'progress', load.reached(nodeId * 3_000 - 1_500))
     pauses.push(
       await pause(fixture, nodeId, async () => {
-        // So many are registered in about five seconds: by then its sessions are over.
+        // Creating this many tasks takes about five seconds, by which time the node's sessions have
+        // expired.
         await within(60_000, 'the others go on', load.reached(load.acknowledged.size + 2_000))
       }),
     )
@@ -166,13 +171,14 @@ test('a leader stands still around due times, and tasks are moved meanwhile', as
   assert.ok(moved > named, 'no task was moved before its attempt: this run proved nothing')
 })
 
-// If it broke, a success that nobody waits for any more would end a task whose attempt now fails.
+// Otherwise, a stale success would complete a task whose current attempt fails.
 test('results that come back with a node after its leases are refused', async (t) => {
   const count = 20
   const { client, cluster, receiver } = await startFixture(t, {
     cluster: { shards: 1, timing: { sessionTtlMs } },
     receiver: {
-      // The first answer finds its node asleep; the second is a failure, given after it woke up.
+      // The first answer arrives while the node is suspended. The second is a failure and arrives
+      // after it resumes.
       respond: ({ attempt }) => {
         if (attempt === 1) return { delayMs: 500 }
         return attempt === 2 ? { status: 500, delayMs: 4_000 } : undefined
@@ -183,7 +189,8 @@ test('results that come back with a node after its leases are refused', async (t
   const ids = Array.from({ length: count }, (_, i) => `late-${i}`)
   const retry = { minBackoffMs: 500, maxBackoffMs: 500 }
   await client.batchCreateTasks(ids.map((taskId) => ({ taskId, at, webhook: receiver.url, retry })))
-  // Not the leader that the map names: right after the start leaderships still go home.
+  // Do not rely on the shard map, because right after the start leaders are still moving to their
+  // preferred nodes.
   const executor = await eventually(
     'an attempt is under way',
     async () => (await client.getTask(ids[0] ?? '')).inFlightAttempt ?? 'none is',

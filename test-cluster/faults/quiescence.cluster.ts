@@ -1,4 +1,5 @@
-// A cluster that has nothing to do sleeps; a leader that dies meanwhile is missed all the same.
+// Checks that idle Raft groups stop ticking ("sleep"), and that they still notice their leader's
+// death.
 // Covers: raft/host/ engine/node/wakeup-
 
 import assert from 'node:assert/strict'
@@ -8,7 +9,7 @@ import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 
 const shardCount = 16
-/** Of the shards, and of the directory, on three nodes. */
+/** Each of the three nodes has a replica of every shard and of the metadata group. */
 const replicaCount = 3 * (shardCount + 1)
 
 // If it broke, an idle cluster would cost a core, or a shard would have no leader and nobody would
@@ -37,7 +38,7 @@ test('idle groups sleep; the death of their leader wakes them, and a task is tak
     const left = ids.length - receiver.arrivals.distinctKeys
     return left === 0 ? true : `${left} have not`
   })
-  // With a node that is gone no group sleeps: a leader has to know which nodes are up.
+  // No Raft group sleeps while one of its nodes is down, so restart that node first.
   await within(30_000, 'the node is ready again', cluster.restart(victim))
   await eventually('everything sleeps again', async () => {
     const asleep = await metric(cluster, 'raft_groups_asleep')
@@ -45,7 +46,7 @@ test('idle groups sleep; the death of their leader wakes them, and a task is tak
   })
 })
 
-/** Summed over the nodes. */
+/** Returns the metric's sum over all nodes. */
 async function metric(cluster: ProcessCluster, name: string): Promise<number> {
   const texts = await Promise.all(
     cluster.nodes.map(async ({ admin }) => await (await fetch(`http://${admin}/metrics`)).text()),

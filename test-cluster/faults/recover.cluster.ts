@@ -1,5 +1,5 @@
-// Two of three nodes are lost for good: the third goes on with what it has, and the old majority
-// can not come back.
+// Tests forced recovery after two of three nodes are lost permanently. The third must continue with
+// its data, and the old majority must be unable to return.
 // Covers: engine/cluster/recovery/
 
 import assert from 'node:assert/strict'
@@ -13,7 +13,7 @@ import { untilWhole } from '../checkers/voter-check.ts'
 
 const shards = 3
 const count = 200
-/** What no restart can mend: systemd leaves it alone. */
+/** The exit code for errors that a restart cannot fix. systemd does not restart after it. */
 const unusableExit = 78
 
 // If it broke, the loss of a majority would lose everything, or leave two clusters.
@@ -32,7 +32,7 @@ test('a minority goes on alone, and the old majority is refused', {
       ...more,
     })
   await assert.rejects(recover({ dryRun: true }), /node 1, 2 answers, and is not lost/)
-  // What node 3 has not heard of yet would be lost, rightly.
+  // Entries that have not reached node 3 would legitimately be lost, so wait for them.
   await eventually('node 3 has everything', async () => {
     const { shards: all } = await client.call('ListShards', {})
     const behind = all.flatMap(({ replicas }) =>
@@ -55,7 +55,7 @@ test('a minority goes on alone, and the old majority is refused', {
   await recover({ acceptLoss: true })
   await eventually('it starts again, and leads all', async () => {
     const [ready, listening] = ['ready', 'listening'].map((name) => third.count(name, () => true))
-    // It leads before its port is open: there is nobody whose vote it waits for.
+    // The node needs no other vote, so it can lead before its port is open.
     return (ready === 2 && listening === 2) || 'not yet'
   })
   const alone = clientFor(t, cluster, { endpoints: cluster.endpoints.slice(2) })
@@ -66,7 +66,7 @@ test('a minority goes on alone, and the old majority is refused', {
   assert.ok((arrival?.token ?? 0) > 2 ** 32, 'no token is given twice')
 
   await assertRefusedWhileRunning(cluster.process(1), third)
-  // Both at once: by themselves they would be a majority.
+  // Start both old nodes together, because they would form a majority.
   for (const id of [1, 2]) cluster.process(id).start()
   for (const id of [1, 2]) {
     const old = cluster.process(id)
@@ -85,7 +85,10 @@ test('a minority goes on alone, and the old majority is refused', {
   for (const id of [1, 2]) rmSync(`${dataOf(id)}.old`, { recursive: true })
 })
 
-/** The survivor is silent while the old node starts, so its refusal meets a running node. */
+/**
+ * Keeps the survivor silent while the old node starts, so that the rejection reaches a running
+ * node.
+ */
 async function assertRefusedWhileRunning(old: NodeProcess, survivor: NodeProcess): Promise<void> {
   const data = join(old.directory, 'data')
   cpSync(data, `${data}.copy`, { recursive: true })
@@ -93,7 +96,7 @@ async function assertRefusedWhileRunning(old: NodeProcess, survivor: NodeProcess
   old.start()
   await old.event('recovered').finally(() => survivor.signal('SIGCONT'))
   assert.equal(await within(60_000, 'the running old node ends', old.ended()), unusableExit)
-  // Without the tombstone that it has stored now.
+  // Restore the copy, which lacks the tombstone that the node has just stored.
   rmSync(data, { recursive: true })
   renameSync(`${data}.copy`, data)
 }

@@ -1,4 +1,5 @@
-// What must not start does not start, and says why and what to do; the others go on meanwhile.
+// Checks that a misconfigured or damaged node refuses to start or is rebuilt, and says why and what
+// to do. The other nodes must keep working.
 // Covers: storage/ engine/node/open-node engine/node/start-failure engine/kernel/config
 
 import assert from 'node:assert/strict'
@@ -25,7 +26,7 @@ function changeConfig(process: NodeProcess, change: (config: Config) => void): v
   writeFileSync(process.configPath, JSON.stringify(config))
 }
 
-/** Starts it, and returns how it ended; fails when it does not end. */
+/** Starts the node and returns its exit code and error. Fails if it does not exit. */
 async function refusalOf(process: NodeProcess): Promise<{ code: number | string; error: string }> {
   process.start()
   const line = await within(
@@ -37,7 +38,7 @@ async function refusalOf(process: NodeProcess): Promise<{ code: number | string;
   return { code, error: String(line['error']) }
 }
 
-/** The configuration before is put back afterwards. */
+/** Tries to start with a changed configuration, and then restores the original. */
 async function refusalWith(
   process: NodeProcess,
   change: (config: Config) => void,
@@ -51,7 +52,7 @@ async function refusalWith(
 
 const alone = { nodes: 1, shards: 1 } as const
 
-// If it broke, an operator's slip would run as something that nobody meant.
+// Otherwise, a typo would make the node run with unintended settings.
 test('a wrong configuration: exit code 78, the field, and what to do', async (t) => {
   const cluster = await clusterFor(t, { nodes: 3 })
   const process = cluster.process(1)
@@ -188,7 +189,7 @@ function largest(folder: string, matches: RegExp): string {
   return join(folder, files[0])
 }
 
-/** Where the written part of a file ends: logs grow ahead of what they hold. */
+/** Returns the length of the written part, because log files are preallocated. */
 function writtenBytes(file: string): number {
   const bytes = readFileSync(file)
   let end = bytes.length
@@ -196,7 +197,10 @@ function writtenBytes(file: string): number {
   return end
 }
 
-/** Its replicas were rebuilt under other numbers: the warnings name the groups. */
+/**
+ * Checks that the node's damaged replicas were rebuilt as new members, and that warnings name their
+ * Raft groups.
+ */
 async function isRebuilt(t: TestContext, cluster: ProcessCluster, id: number): Promise<void> {
   const node = cluster.process(id)
   await within(60_000, `node ${node.id} is ready`, node.event('ready'))
@@ -240,7 +244,7 @@ test('damage on disk: what it harms is rebuilt from the others, which go on (NOD
   rmSync(dataOf(cluster, 3, 'wal'), { recursive: true })
   victim.start()
   await isRebuilt(t, cluster, 3)
-  // Everything is on nodes 2 and 3 together: what was rebuilt counts.
+  // Without node 1, a majority depends on the rebuilt replicas.
   await cluster.process(1).kill()
   await serves(t, cluster, { url: receiver.url, prefix: 'after', count: 200 })
 })

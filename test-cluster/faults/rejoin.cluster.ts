@@ -1,4 +1,5 @@
-// Nodes that lost their disk, or a part of it: they come back as other members, which never voted.
+// Checks that a node that has lost all or part of its disk rejoins as a new Raft member, because it
+// has forgotten its votes.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -38,7 +39,7 @@ test('a node with an empty disk does not vote as who it was (NODE-2)', async (t)
   await cluster.process(3).kill()
   wipe(cluster, 3)
 
-  // Node 3 remembers nothing, node 2 knows nothing: together they must not be a majority.
+  // Node 3 has lost its data and node 2 is behind, so together they must not form a majority.
   cluster.process(2).start()
   cluster.process(3).start()
   const refused = cluster
@@ -55,20 +56,20 @@ test('a node with an empty disk does not vote as who it was (NODE-2)', async (t)
   assert.equal(await within(20_000, 'an answer, or none', read), 'no answer')
   assert.ok(cluster.process(3).running)
 
-  // With node 1 back the two that remember are a majority, and take node 3 in.
+  // Once node 1 is back, the two nodes with data form a majority and readmit node 3.
   cluster.process(1).start()
   await within(60_000, 'node 3 is ready', cluster.process(3).event('ready'))
   const found = await reader.listTasks({ pageSize: 1_000 })
   assert.equal(found.tasks.length, 200)
   await untilWhole(t, cluster, 3)
 
-  // What node 3 holds now counts: with node 2 it is a majority.
+  // Without node 1, a majority depends on the rebuilt node 3.
   await cluster.process(1).kill()
   const kept = await clientFor(t, cluster, { deadlineMs: 30_000 }).listTasks({ pageSize: 1_000 })
   assert.equal(kept.tasks.length, 200)
 })
 
-// If it broke, an old disk that is put back would stand beside the one that took its place.
+// Otherwise, an old disk that is put back could take part alongside its replacement.
 test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4)', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   await register(client, { url: receiver.url, prefix: 'kept', count: 20 })
@@ -83,7 +84,7 @@ test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4
   renameSync(data, `${data}.new`)
   renameSync(`${data}.old`, data)
   node.start()
-  // By any node that answers before it starts, or after.
+  // The rejection may arrive during startup or after it.
   const told = Promise.any([node.event('refused'), node.event('fatal')])
   const end = await within(30_000, 'the old disk is told', told)
   assert.match(String(end['error']), /data directory of node 3 has been retired/)

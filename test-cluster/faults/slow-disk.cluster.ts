@@ -1,4 +1,5 @@
-// A disk that becomes slow: nothing fails, nobody is deposed, everybody would wait (PITFALL-26).
+// Checks that a leader with a slow disk hands over its leadership. A slow disk causes neither
+// errors nor elections, so it would otherwise delay everyone (PITFALL-26).
 // Covers: engine/node/disk-health engine/node/leaderships
 
 import assert from 'node:assert/strict'
@@ -55,7 +56,7 @@ test('a leader with a slow disk gives way, and is given nothing until it is well
   await within(60_000, 'the others go on', load.reached(load.acknowledged.size + 300))
   assert.equal(await ledBy(slowNode), 0)
 
-  // A disk that is fast again rests for a while, and its peers know of it.
+  // A disk that has recovered still counts as slow for a while, and the peers know this.
   rmSync(marker)
   const isWell = node.event('warning', ({ isSlow }) => isSlow === false)
   await within(90_000, 'it is well', isWell)

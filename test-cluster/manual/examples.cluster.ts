@@ -12,7 +12,7 @@ import { isGuide, scratch, testPages } from './page-suite.ts'
 import { manualPages } from './page.ts'
 import { runPage } from './run-page.ts'
 
-/** One page, which may be a guide. Its transcript is printed. */
+/** PAGE selects a single page, which may be a guide, and prints its transcript. */
 const chosen = process.env['PAGE']
 const pages = chosen === undefined ? manualPages().filter((page) => !isGuide(page)) : [chosen]
 

@@ -1,4 +1,5 @@
-// If this breaks, an example of the manual can be skipped without anybody having said so.
+// Tests the parser for the manual's code blocks. A failure means that an example can be skipped
+// without an explicit marker.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

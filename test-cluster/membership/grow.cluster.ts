@@ -1,4 +1,4 @@
-// A running cluster gets another node, spreads over it, and lets an old one go.
+// Adds a node to a running cluster, rebalances replicas onto it, and removes an old node.
 // Covers: engine/cluster/membership/ engine/cluster/metadata/
 
 import assert from 'node:assert/strict'
@@ -11,7 +11,7 @@ import { replicasOf, succeeded } from '../checkers/placement-check.ts'
 import { openTasks } from '../checkers/records-check.ts'
 
 const shards = 6
-/** Of a node that was removed from its cluster. */
+/** The exit code of a node that was removed from its cluster. */
 const removedExit = 77
 
 // If it broke, a cluster could never be given more machines, or would lose tasks when it gets them.
@@ -43,7 +43,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
   fourth.start()
   await within(60_000, 'the new node is ready', fourth.event('ready'))
 
-  // As soon as the node that is asked has heard of it.
+  // Retry until the node that answers knows about the new node.
   await eventually('something is to move', async () => {
     const { moves } = await client.call('RebalanceCluster', { dryRun: true })
     return moves.length >= shards / 2 || `${moves.length} moves`
@@ -54,7 +54,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
   const held = [1, 2, 3, 4].map((id) => spread.filter((nodes) => nodes.includes(`${id}`)).length)
   assert.ok(Math.max(...held) - Math.min(...held) <= 1, `replicas per node: ${held.join(' ')}`)
 
-  // The one that leaves may lead the directory, and the operation that takes it out.
+  // The leaving node may lead the metadata group, and so run the operation that removes it.
   const leaving = await client.call('RemoveNode', { nodeId: 1 })
   await succeeded(client, leaving.operation?.operationId)
   assert.deepEqual(await replicasOf(client), Array(shards + 1).fill('2 3 4'))
@@ -65,7 +65,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
   const others = clientFor(t, cluster, { endpoints: cluster.endpoints.slice(1) })
   await assert.rejects(others.call('GetNode', { nodeId: 1 }), /there is no node 1/)
 
-  // What the new node holds counts: with one of the others it is a majority.
+  // Without node 2, a majority depends on the new node.
   const before = load.acknowledged.size
   await cluster.process(2).kill()
   await within(60_000, 'the load goes on', load.reached(before + 300))

@@ -1,5 +1,5 @@
-// If this broke: one command a machine would not give a safe cluster, a token would let in a
-// wrong machine, or running a command again would destroy keys.
+// Tests setting up a cluster with one command per machine. A failure means that the cluster is
+// insecure, a join token admits the wrong machine, or repeating a command destroys keys.
 // Covers: cli/setup/ cli/commands/setup.ts engine/cluster/tls/ engine/api/cluster/join-
 // Covers: engine/api/cluster/auto-rebalance.ts engine/cluster/membership/unlisted-peers.ts
 
@@ -76,7 +76,7 @@ async function untilPlaced(machine: Machine, replicaCounts: RegExp): Promise<voi
 }
 
 async function founds(a: Machine): Promise<string[]> {
-  // As on a disk of its own.
+  // A dedicated disk has a lost+found folder.
   fs.mkdirSync(join(a.data, 'lost+found'), { recursive: true })
   const printed = await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
   for (const file of [...keyFiles, 'schedd.yaml'].filter((name) => name !== 'authority.pem')) {
@@ -84,7 +84,7 @@ async function founds(a: Machine): Promise<string[]> {
   }
   assert.equal(fs.statSync(a.data).mode & 0o777, 0o700)
   const keys = a.files()
-  // As after an interruption before the last step.
+  // Simulate an interruption before the last step.
   fs.rmSync(join(a.etc, 'schedd.yaml'))
   await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
   await a.start().event('ready')
@@ -180,7 +180,7 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
     await Promise.all([d.start().event('ready'), d.start('schedd-2.yaml').event('ready')])
     await b.run('node remove 1 --force --wait')
     await b.run('cluster rebalance --wait')
-    // Its file lists only the node that is gone.
+    // This node's configuration lists only the node that is gone.
     await b.processes[0]?.kill()
     await b.start().event('ready')
     await untilPlaced(d, /^4,4,2,2$/)

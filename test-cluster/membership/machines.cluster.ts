@@ -1,5 +1,5 @@
-// If this broke: an operator could put two replicas of a shard on one machine, would not hear of
-// those that are there, or could not take a machine down as a whole.
+// Tests several nodes on one machine. A failure means that two replicas of a shard can be placed on
+// one machine, that existing cases go unreported, or that a whole machine cannot be drained.
 // Covers: engine/api/cluster/ cli/commands/node.ts
 
 import assert from 'node:assert/strict'

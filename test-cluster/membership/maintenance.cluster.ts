@@ -1,5 +1,4 @@
-// What operators do with the files of a shard while it is in use: its log is cut short, and
-// all of them are read.
+// Tests two maintenance operations on a running shard: compacting its log and scrubbing its files.
 // Covers: storage/ engine/node/scrub
 
 import assert from 'node:assert/strict'
@@ -35,7 +34,7 @@ async function logOf(process: NodeProcess): Promise<{ start: number; end: number
   }
 }
 
-// If it broke, logs would grow, or a replica would forget what it let go of.
+// Otherwise, logs would keep growing, or a replica would lose the entries that it compacted.
 test('a shard whose log was let go of goes on, over a crash too', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { nodes: 3, shards: 1 } })
   await createTasks(client, 'before', 100)
@@ -62,7 +61,7 @@ test('a shard whose log was let go of goes on, over a crash too', async (t) => {
   })
 })
 
-// If it broke, rot would wait until the other replicas are gone.
+// Otherwise, corruption could go unnoticed until the other replicas are gone.
 test('a flipped bit on the disk of a follower is found by a scrub, by node and file', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { nodes: 3, shards: 1 } })
   await createTasks(client, 'some', 200)
@@ -74,7 +73,7 @@ test('a flipped bit on the disk of a follower is found by a scrub, by node and f
       return now?.state === 'OPERATION_STATE_SUCCEEDED' ? now : String(now?.state)
     })
   }
-  // A crash leaves a torn end, and that is none.
+  // The torn tail that a crash leaves must not count as damage.
   await cluster.process(3).kill()
   await cluster.restart(3)
   const sound = await scrub()
@@ -84,7 +83,7 @@ test('a flipped bit on the disk of a follower is found by a scrub, by node and f
   const folder = join(cluster.process(follower).directory, 'data', 'wal')
   const segment = readdirSync(folder).find((name) => name.startsWith('wal-')) as string
   const bytes = readFileSync(join(folder, segment))
-  // Amid the frames: the zeros after them are no data, and the next write replaces them.
+  // Flip a bit inside the frames. The zeros after them are preallocated space, not data.
   const offset = Math.floor(bytes.findLastIndex((byte) => byte !== 0) / 2)
   const file = openSync(join(folder, segment), 'r+')
   writeSync(file, Buffer.from([bytes.readUInt8(offset) ^ 4]), 0, 1, offset)

@@ -1,5 +1,5 @@
-// What an operator does to a running cluster: looks at it, moves leaderships, drains a node, and
-// finds out when something is wrong.
+// Tests an operator's calls on a running cluster: reading its status, moving leaders, draining a
+// node, and diagnosing problems.
 // Covers: engine/api/cluster/
 
 import assert from 'node:assert/strict'
@@ -48,7 +48,7 @@ test('leaderships go where operators want them, and stay', { timeout: 170_000 },
   const before = load.acknowledged.size
   // Leaderships are balanced every two seconds.
   await within(60_000, 'the load goes on', load.reached(before + 500))
-  // An election may take it away; it is handed back.
+  // An election may move the leadership away, but it must be handed back.
   await eventually('it stays there', async () => {
     const leader = (await leadersOf(client))[1]
     return leader === target || `node ${leader}`
@@ -68,7 +68,7 @@ test('leaderships go where operators want them, and stay', { timeout: 170_000 },
     client.call('TransferLeader', { shardId: 2, targetNodeId: 1 }),
     /node 1 can not lead shard 2: it is drained/,
   )
-  // Restarted while it is drained, it is given nothing either.
+  // A drained node must not become a leader after a restart either.
   await within(30_000, 'it stops', cluster.process(1).stop())
   await eventually('its absence is seen', async () => {
     const health = await healthOf(client)
@@ -100,7 +100,7 @@ async function areEqual(client: SchedulerClient): Promise<void> {
   }
 }
 
-/** What nodes measure is told of every one of them, by whichever is asked. */
+/** Checks that one node reports the measurements of all nodes. */
 async function areMeasured(client: SchedulerClient): Promise<void> {
   const { nodes } = await client.call('ListNodes', {})
   assert.ok(nodes.every(({ fsyncP99 }) => fsyncP99 !== null))

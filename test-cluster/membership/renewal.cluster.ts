@@ -1,5 +1,5 @@
-// If this broke: running nodes would go on showing a certificate that they have replaced, and stop
-// hearing each other when it ends or its CA is gone (TLS-3).
+// Checks that running nodes use their renewed certificates. Otherwise they would lose contact when
+// the old certificate expires or its CA is removed (TLS-3).
 // Covers: engine/cluster/tls/ engine/node/port-security.ts
 
 import assert from 'node:assert/strict'
@@ -75,7 +75,8 @@ test('running nodes renew their certificates', { timeout: 400_000 }, async (t) =
     await allShow('the new CA', (shown) => shown.verify(next.publicKey))
   })
 
-  // It trusts only the new CA, so the running node must use its newest certificate both ways.
+  // The returning node trusts only the new CA, so the running node must use its new certificate as
+  // both client and server.
   await t.test('a node that was down past its end comes back', async () => {
     writeFileSync(authorityFile, next.pem)
     await cluster.process(2).kill()

@@ -1,5 +1,5 @@
-// A cluster that began with one replica of each shard gets three, and lives through what it could
-// not before.
+// Raises a cluster from one replica per shard to three, and checks that it then survives the loss
+// of a node.
 // Covers: engine/cluster/membership/ engine/cluster/metadata/
 
 import assert from 'node:assert/strict'
@@ -38,7 +38,7 @@ test('one replica of each shard becomes three, and one again', { timeout: 170_00
   await succeeded(client, (await change(3)).operation?.operationId)
   assert.deepEqual(await replicasOf(client), Array(shards + 1).fill('1 2 3'))
 
-  // Each shard has lost the node that it began on, or one that came to it.
+  // Killing node 2 costs each shard either its original replica or an added one.
   const before = load.acknowledged.size
   await cluster.process(2).kill()
   await within(60_000, 'the load goes on', load.reached(before + 200))

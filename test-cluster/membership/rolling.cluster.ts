@@ -21,7 +21,8 @@ test('a rolling restart: nothing lost, nothing repeated, nothing tried in vain',
     prefix: 'r',
     count: taskCount,
     perSecond,
-    // One try each: what a stopping node does not send must not count as tried.
+    // Allow only one attempt, to check that an attempt that a stopping node never sent is not
+    // counted.
     task: (taskId, position) => ({
       webhook: receiver.url,
       payload: taskId,

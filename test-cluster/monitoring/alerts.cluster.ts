@@ -77,7 +77,7 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
     assert.ok(events.some(({ queueId }) => queueId === 'overbooked'))
   })
   await t.test('a cluster that limps', () => alertsOfCluster(monitor, fixture))
-  // It takes a minute without the location.
+  // This alert needs the backup location to be missing for a minute.
   await t.test('an archive that stalls', async () => {
     await monitor.fires('ScheddArchiveBehind', { job: neglectedJob })
   })
@@ -91,11 +91,14 @@ interface NeglectedNode {
   readonly cluster: ProcessCluster
   readonly authorityFile: string
   readonly hasSmallDisk: boolean
-  /** The reader of its log goes away. */
+  /** Closes the reader of the node's log. */
   readonly closeLog: () => void
 }
 
-/** Its certificate ends tomorrow, its disk has 200 MiB, and it is backed up every second. */
+/**
+ * Starts a node whose certificate expires tomorrow, whose disk has 200 MiB, and which is backed up
+ * every second.
+ */
 async function neglectedNode(t: TestContext): Promise<NeglectedNode> {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-neglected-'))
   const data = join(directory, 'node-1', 'data')
@@ -140,7 +143,7 @@ async function alertsOfNeglect(
   await monitor.sees(`schedd_ready{job="${neglectedJob}"} == 1`)
   await monitor.isQuiet({ alertname: 'ScheddLogLinesDropped' })
   node.closeLog()
-  // A client without a key. Its refusal is also the line that the log cannot write.
+  // This client has no key. Its rejection also produces the log line that cannot be written.
   const tls = { authority: readFileSync(node.authorityFile, 'utf8') }
   const stranger = clientFor(t, node.cluster, { tls })
   const refused = (): Promise<void> =>
@@ -166,13 +169,13 @@ async function alertsOfNeglect(
 async function alertsOfBackups(monitor: Monitor, { cluster }: NeglectedNode): Promise<void> {
   await monitor.sees('schedd_backup_last_success_timestamp_seconds > 0')
   await monitor.isQuiet({ alertname: 'ScheddBackupFailing' })
-  // As when a mount is lost.
+  // Simulate a lost mount.
   renameSync(join(cluster.directory, 'backups'), join(cluster.directory, 'gone'))
   await monitor.fires('ScheddBackupFailing', { job: neglectedJob })
   await monitor.fires('ScheddBackupOverdue', { job: neglectedJob })
 }
 
-/** Long before its alert is expected, because the forecast is made only twice a minute. */
+/** Overloads a queue. Call this early, because the forecast is computed only twice a minute. */
 async function overbook({ client }: Fixture): Promise<void> {
   const queue = { queueId: 'overbooked', rateLimit: { maxDispatchesPerSecond: 0.01 } }
   await client.call('CreateQueue', { queue })
@@ -215,12 +218,15 @@ async function alertsOfQueues(monitor: Monitor, { client, receiver }: Fixture): 
   await monitor.isQuiet({ job, queue: 'default' })
 }
 
-/** Certificates and backups are those of the neglected node. */
+/**
+ * Checks that every dashboard query returns data. Those about certificates and backups use the
+ * neglected node.
+ */
 async function assertDashboards(monitor: Monitor): Promise<void> {
   const others = dashboardQueries(neglectedJob)
   for (const [at, { title, expr, labels }] of dashboardQueries(job).entries()) {
     const isOfNeglected = /schedd_(certificate|backup)_/.test(expr)
-    // Without its fallback, which would hide a misspelt name.
+    // Remove the query's fallback, which would hide a misspelt metric name.
     const query = (isOfNeglected ? (others[at]?.expr ?? '') : expr).replace(' or vector(0)', '')
     const { metric } = await eventually(title, async () => {
       const found = await monitor.query(query)

@@ -1,5 +1,6 @@
-// If this breaks: the counters tell another story than the tasks, a failover or a restart looks
-// like a burst of work, or increase() misses the first dead letter of a queue.
+// Tests the task counters on real nodes. A failure means that they disagree with the tasks, a
+// failover or restart looks like a burst of work, or Prometheus's increase() misses a queue's first
+// dead letter.
 // Covers: engine/node/metrics engine/machine/effects/measurements.ts
 
 import assert from 'node:assert/strict'
@@ -165,13 +166,13 @@ async function countsSkips({ cluster, client, receiver }: Fixture): Promise<void
   })
 }
 
-/** Tasks for another day: each is one event, whatever happens to the nodes. */
+/** Creates tasks that do not run during the test, so that each causes exactly one event. */
 async function create(client: SchedulerClient, count: number): Promise<void> {
   const inputs = Array.from({ length: count }, () => ({ worker: {}, delayMs: hourMs }))
   for (const { error } of await client.batchCreateTasks(inputs)) assert.equal(error, undefined)
 }
 
-/** The cluster's count of created tasks, once every replica has applied that of `stored` tasks. */
+/** Returns the cluster's count of created tasks, once `stored` tasks have been applied. */
 async function countedAt(cluster: ProcessCluster, stored: number): Promise<number | undefined> {
   const labels = 'namespace="default",queue="default"'
   await eventually(`the leaders hold ${stored} tasks`, async () => {

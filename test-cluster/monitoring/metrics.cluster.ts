@@ -32,7 +32,7 @@ const successorOf = ({ help }: Family): string | undefined =>
 test("a real node's metrics", async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { nodes: 2, shards: 2 } })
   const admin = cluster.nodes[0]?.admin ?? ''
-  // Enough that the shard of node 1 has some. Generated ids would all be on one shard.
+  // Create enough tasks that node 1's shard gets some. Generated ids would all be on one shard.
   const tasks = Array.from({ length: 40 }, (_, i) => ({ taskId: `t${i}`, worker: {} }))
   await client.batchCreateTasks(tasks)
   const page = await eventually('due tasks and a clock offset', async () => {

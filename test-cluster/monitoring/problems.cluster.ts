@@ -62,7 +62,7 @@ test('problems follow the roles, and acknowledgements the death of a node', asyn
   await problemsAre(client, /^default\S+ open,\/nodes-down open,shop\S+ key\/\w+$/)
   await problemsAre(viewer, /^shop\/no-worker\/default key\/\w+$/)
 
-  // Each try ends the episode again, until a round of the new leader has seen it ended.
+  // Resolve the problem again on each try, until the new leader has seen it resolved.
   let tries = 0
   await eventually(
     'the next episode is not acknowledged',

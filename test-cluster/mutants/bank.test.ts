@@ -1,4 +1,5 @@
-// If this breaks, a mutant no longer fits the code, and so tests nothing.
+// Checks that each mutant, a deliberate bug that is planted by replacing source text, still matches
+// the code. A mutant that does not match tests nothing.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -9,8 +10,8 @@ import { detectorsFor, isKnown, root } from './detectors.ts'
 import { plant } from './plant.ts'
 import { readRecord } from './record.ts'
 
-// If this breaks, a mutant does not fit the code any more, and nobody would notice that
-// nothing looks for it. Find its place anew: the rule that it breaks is still there.
+// If this fails after a refactoring, update the mutant to match the new code. The rule that it
+// breaks still needs a test.
 
 for (const mutant of mutants) {
   test(`mutant ${mutant.id} fits its place`, () => {

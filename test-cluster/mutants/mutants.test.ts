@@ -1,5 +1,6 @@
-// If this breaks, a rule can be broken and no test notices: the tests have a hole there, or the one
-// that noticed it has moved. `PART=3/16` tries the third part of the bank.
+// Plants each mutant, a deliberate bug, and checks that some test fails. A failure means that the
+// tests have a gap, or that the test that caught the bug has moved. `PART=3/16` runs the third of
+// 16 parts.
 // Run: slow, 16 parts
 
 import assert from 'node:assert/strict'

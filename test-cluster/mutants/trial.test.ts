@@ -1,5 +1,5 @@
-// If this breaks, a mutant counts as noticed though no check failed, or the other way round, and
-// the mutation tests say nothing about the tests.
+// Tests how a run with a planted bug (a mutant) is judged. A failure means that the mutant counts
+// as caught although no assertion failed, or the reverse.
 // Run: core
 
 import assert from 'node:assert/strict'

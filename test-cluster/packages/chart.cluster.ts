@@ -127,7 +127,7 @@ test('a new release restores a backup, once, and starts paused', async (t) => {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
   const old = await startFixture(t, { cluster: { nodes: 1 } })
-  // Not below /tmp, which a pod has its own of.
+  // Avoid /tmp, because each pod has its own.
   const location = mkdtempSync('/var/tmp/schedd-backups-')
   t.after(() => rmSync(location, { recursive: true }))
   await old.client.createTask({ taskId: 'kept', worker: {} })

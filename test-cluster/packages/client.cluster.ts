@@ -19,7 +19,7 @@ import { orSkip } from '../servers/missing-tool.ts'
 import { Application, canInstall } from './application.ts'
 import { root, tarball, withBuild } from './built.ts'
 
-/** A third of what 0.5.0 took. */
+/** This is a third of the installed size of 0.5.0. */
 const bytesMax = 10_000_000
 const filesMax = 847
 const blockBytes = 4_096

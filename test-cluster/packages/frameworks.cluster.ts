@@ -30,7 +30,7 @@ function changed(name: string, from: string, to: string): string {
   return guideFile(name).replace(from, to)
 }
 
-/** What the guide says in words. */
+/** The variants that the guide describes only in prose. */
 const variants = {
   'hono-middleware.ts': changed(
     'hono.ts',

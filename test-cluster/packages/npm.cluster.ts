@@ -12,7 +12,7 @@ const name = '@schedd/client'
 
 test('an application installs the tarballs', withBuild, async (t) => {
   if (!(await canInstall(t))) return
-  // Apart, so that the client cannot lean on the server's dependencies.
+  // Install them separately, so that the client cannot use the server's dependencies.
   const [server, application] = [new Application(t), new Application(t)]
   // An application's own version of a broker driver must not conflict with ours.
   await server.install(await tarball('schedd'), 'ioredis@5.8.2')

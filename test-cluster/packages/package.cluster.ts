@@ -37,13 +37,13 @@ const isRoot = process.getuid?.() === 0
 interface Machine {
   /** The folder with all packages. */
   readonly packages: string
-  /** What the Debian package puts into `/`. */
+  /** The folder into which the Debian package is unpacked, in place of `/`. */
   readonly root: string
-  /** What the tarball holds. */
+  /** The folder with the unpacked tarball. */
   readonly tarball: string
   /** The image, unpacked for a container runtime. */
   readonly bundle: string
-  /** All variables that there are: a path in which there is neither Node nor npm. */
+  /** The complete environment. Its PATH has neither Node nor npm. */
   readonly env: { readonly PATH: string }
 }
 
@@ -75,7 +75,7 @@ async function install(t: TestContext): Promise<Machine> {
   return { packages, root: machine, tarball, bundle, env: { PATH: tools } }
 }
 
-/** Runs the node of the package; resolves when it is ready, with what stops it. */
+/** Starts the packaged node. Once it is ready, resolves with a function that stops it. */
 async function startNode(
   t: TestContext,
   [program = '', ...args]: readonly string[],
@@ -101,7 +101,7 @@ async function startNode(
   }
 }
 
-/** What a system knows a program by, what brokers need, and nothing that only tests use. */
+/** Checks that the package has its manuals, system files and broker drivers, and no test code. */
 async function holdsAll(machine: Machine): Promise<void> {
   const home = join(machine.root, 'usr/lib/schedd')
   const share = ['man/man1/schedctl.1.gz', 'man/man8/schedd.8.gz', 'doc/schedd/copyright']
@@ -112,7 +112,8 @@ async function holdsAll(machine: Machine): Promise<void> {
   }
   const drivers = ['ioredis', 'rabbitmq-client', '@platformatic/kafka', '@nats-io/jetstream']
   drivers.push('@nats-io/transport-node', '@aws-sdk/client-sqs')
-  // Many are loaded only when a feature is used, so a node that starts proves nothing about them.
+  // Many dependencies are loaded on demand, so starting a node does not prove that they are
+  // present.
   const loaded = dependenciesOf(home).filter((name) => name !== 'uplot')
   // The X.509 library needs this polyfill before it.
   const names = ['reflect-metadata', ...drivers, ...loaded]
@@ -128,7 +129,7 @@ function dependenciesOf(folder: string): string[] {
   return Object.keys((JSON.parse(manifest) as { readonly dependencies: object }).dependencies)
 }
 
-/** With the image's user, command and variables, and no files but its own. */
+/** Runs the container image in a chroot, with its own user, command and environment. */
 async function imageRuns(t: TestContext, { bundle }: Machine): Promise<void> {
   if (!isRoot) return t.skip('only root can change the root directory')
   const { process: container } = JSON.parse(readFileSync(join(bundle, 'config.json'), 'utf8')) as {
@@ -143,13 +144,14 @@ async function imageRuns(t: TestContext, { bundle }: Machine): Promise<void> {
     node: { id: 1, dataDirectory: '/var/lib/schedd' },
     cluster: { name: 'image', shards: 1, nodes: [{ id: 1, client, peer, admin }] },
   }
-  // What a container runtime would mount.
+  // Create the files that a container runtime would mount.
   const mounts = { 'etc/schedd/schedd.yaml': JSON.stringify(config), 'dev/null': '' }
   for (const [file, content] of Object.entries(mounts)) {
     writeFileSync(join(rootfs, file), content)
     chmodSync(join(rootfs, file), 0o666)
   }
-  // As the user schedd runs it on a machine before a restore, which needs an empty data directory.
+  // Running schedctl as the service user must leave the data directory empty, because a restore
+  // requires that.
   const asUser = ['env', '-u', 'NODE_DISABLE_COMPILE_CACHE', 'schedctl', '--version']
   await run('env', [...inside, rootfs, ...asUser])
   assert.deepEqual(readdirSync(join(rootfs, 'var/lib/schedd')), [])

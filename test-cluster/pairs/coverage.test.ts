@@ -1,5 +1,6 @@
-// If this breaks: an option has been added that the pairs neither try nor excuse, two values never
-// meet, or the manual no longer says what a checker holds it to.
+// Checks the coverage of the tests that combine options in pairs. A failure means that a new option
+// is neither tested nor exempted, two values are never combined, or the manual no longer has a
+// statement that a checker quotes.
 // Run: slow
 // Covers: proto/sched/v1/ docs/guides/ docs/concepts.md docs/reference/
 

@@ -1,4 +1,5 @@
-// If this breaks: a promise of the manual is broken in a plain case, or its checker sees nothing.
+// Runs a simple example for each promise of the manual. A failure means that the promise is broken,
+// or that its checker observes nothing.
 // Run: slow
 // Covers: engine/machine/ engine/scheduler/ engine/shard/history/ engine/shard/stats/
 // Covers: engine/api/tasks/ engine/api/schedules/

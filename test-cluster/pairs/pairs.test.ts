@@ -1,5 +1,5 @@
-// If this breaks: two options that are right alone, or an option and an event, break a promise of
-// the manual. Every seed covers all pairs, in other company.
+// Checks that no pair of options, or of an option and an event, breaks a promise of the manual.
+// Every seed covers all pairs, but combines them into different cases.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
-// A paused cluster on real processes: under load, over the death of a leader, nothing starts until
-// it is resumed; then everything that was taken in comes, once and not early.
+// Pauses a real cluster under load and kills a leader. Nothing may start until the resume, and then
+// every accepted task must arrive once and not early.
 // Covers: engine/node/pause-barrier engine/api/cluster/
 
 import assert from 'node:assert/strict'
@@ -11,7 +11,7 @@ import { Load } from '../rig/load.ts'
 import { openTasks, repetitionFaults } from '../checkers/records-check.ts'
 
 const perSecond = 300
-/** What had begun when the answer came may be read by the receiver so much later. */
+/** An attempt that was in flight when the pause was confirmed may arrive this much later. */
 const underWayMs = 1_000
 
 async function countOf(client: SchedulerClient, states: readonly string[]): Promise<number> {
@@ -25,7 +25,7 @@ async function busiestLeader(client: SchedulerClient): Promise<number> {
   return [1, 2, 3].reduce((most, nodeId) => (led(nodeId) > led(most) ? nodeId : most))
 }
 
-// If it broke, an operator who stops everything to save what depends on it would watch it go on.
+// Otherwise, an emergency pause would not protect the systems that receive the tasks.
 test('a paused cluster starts nothing, over the death of a leader; nothing is lost', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 4 } })
   const load = new Load({
@@ -117,7 +117,7 @@ test('a node that was away when the cluster was paused obeys it from its start',
   })
 })
 
-// If it broke, a pause for a while would be one until somebody remembers it.
+// Otherwise, a timed pause would last until someone resumes the cluster by hand.
 test('a pause of the cluster ends by itself, and not before', async (t) => {
   const { client, receiver } = await startFixture(t, { cluster: { shards: 2 } })
   const untilMs = Date.now() + 2_000

@@ -1,4 +1,5 @@
-// Whose turn it is, as a receiver sees it: tenants that share a queue, tasks that are in order.
+// Tests fairness keys and ordering keys on a real cluster, by the order in which tasks reach the
+// receiver.
 // Covers: engine/machine/dispatch/fair-queue.ts engine/machine/dispatch/ordering-waits.ts
 // Covers: engine/machine/dispatch/ordering-keys.ts
 
@@ -28,7 +29,7 @@ test('ten tasks of one tenant do not wait for the thousands of another', async (
   await client.call('ResumeQueue', { queueId: 'shared' })
   const all = counts.many + counts.few
   await within(120_000, 'all came', receiver.waitForCount(all))
-  // Nodes hear of the end of the pause at different moments: each shard has an order of its own.
+  // Nodes learn of the resume at different times, so compare positions within each shard.
   const cameBefore = new Map<number, number>()
   const places: number[] = []
   for (const { taskId } of receiver.arrivals) {
@@ -38,7 +39,7 @@ test('ten tasks of one tenant do not wait for the thousands of another', async (
     if (taskId.startsWith('few-')) places.push(place)
   }
   assert.equal(places.length, counts.few)
-  // First in, first out they would be the last ones.
+  // In FIFO order, the small tenant's tasks would come last.
   const half = all / shards / 2
   assert.ok(
     places.every((place) => place < half),

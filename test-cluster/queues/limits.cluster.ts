@@ -1,5 +1,5 @@
-// Limits of queues on real processes: one queue's tasks are on all shards, whose leaders are on all
-// nodes, and a node dies in between.
+// Tests the limits of queues and hosts on real processes. The tasks are spread over all shards and
+// nodes, and one node dies during the test.
 // Covers: engine/scheduler/limits/
 
 import assert from 'node:assert/strict'
@@ -63,7 +63,7 @@ test('rate: starts keep to the queue within five percent, whoever leads', async 
   for (const spanMs of [1_000, 3_000]) {
     const most = mostAtOnce(cameMs, spanMs)
     const allowed = ((ratePerSecond * spanMs) / 1_000) * 1.05 + burst
-    // What was started is on its way for a moment: a span at the receiver may hold a little more.
+    // Delivery times vary, so a window at the receiver may contain slightly more than the limit.
     assert.ok(most <= allowed + ratePerSecond * 0.25, `${most} within ${spanMs} ms`)
   }
   assert.equal(cameMs.length, count)
@@ -114,7 +114,7 @@ test('a host: its limit holds over queues, nodes and leaders', async (t) => {
   assert.ok(most <= allowed, `${most} at once, ${repeated} repeated`)
 })
 
-/** The most that fall into one span. */
+/** Returns the largest number of times within any window of `spanMs`. */
 function mostAtOnce(timesMs: readonly number[], spanMs: number): number {
   const sorted = [...timesMs].sort((a, b) => a - b)
   let most = 0

@@ -1,4 +1,5 @@
-// A queue that is deleted by force on real processes: its end survives the death of every node.
+// Checks, on real processes, that the forced deletion of a queue completes although every node is
+// killed along the way.
 // Covers: engine/api/queues/ engine/node/pause-barrier
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
-// A paused queue on real processes: it takes tasks in and starts none, through any leader, until it
-// is resumed or the pause ends; other queues go on.
+// Tests pausing a queue on real processes. It must accept tasks and start none, under any leader,
+// until the pause ends. Other queues must keep running.
 // Covers: engine/api/queues/ engine/node/pause-barrier
 
 import assert from 'node:assert/strict'
@@ -9,7 +9,9 @@ import type { Receiver } from '../receiver/receiver.ts'
 
 const count = 40
 
-/** Tasks, not arrivals: what was under way when a node was killed may come twice. */
+/**
+ * Waits for this many distinct tasks. A task that was in flight when a node died may arrive twice.
+ */
 async function cameFrom(receiver: Receiver, tasks: number, what: string): Promise<void> {
   await eventually(what, async () => {
     const came = new Set([...receiver.arrivals].map(({ taskId }) => taskId)).size
@@ -17,7 +19,7 @@ async function cameFrom(receiver: Receiver, tasks: number, what: string): Promis
   })
 }
 
-// If it broke, an operator who pauses a queue to save a receiver would watch it being called on.
+// Otherwise, pausing a queue would not protect its receiver.
 test('a paused queue starts nothing, over the death of every leader; others go on', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 3 } })
   for (const queueId of ['held', 'free']) await client.call('CreateQueue', { queue: { queueId } })

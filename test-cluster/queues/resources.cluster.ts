@@ -1,5 +1,5 @@
-// Queues, calendars and namespaces on real processes: made through any node, there after each
-// leader's death and after the loss of all processes at once.
+// Checks, on real processes, that queues, calendars and namespaces can be created through any node,
+// and survive the death of each leader and of all nodes at once.
 // Covers: engine/catalog/ engine/api/calendars/ engine/api/namespaces/
 
 import assert from 'node:assert/strict'

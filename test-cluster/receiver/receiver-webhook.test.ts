@@ -1,5 +1,5 @@
-// The executor of webhooks against a receiver that misbehaves at random: what is reported must be
-// what happened.
+// Runs the webhook executor against a receiver that misbehaves at random, and checks that each
+// report matches what happened.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

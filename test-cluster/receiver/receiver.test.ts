@@ -1,4 +1,5 @@
-// If this breaks, tests misjudge which webhooks arrived.
+// Tests the webhook receiver that other tests and benchmarks use. A failure means that they
+// misjudge which webhooks arrived.
 
 import assert from 'node:assert/strict'
 import { Agent, request } from 'node:http'
@@ -58,7 +59,7 @@ function post(
 
 const answerCount = (text: string): number => text.split('HTTP/1.1 ').length - 1
 
-// If it broke, every number about delivery would be measured with a bent ruler.
+// Every measurement of delivery depends on this parser.
 test('requests are taken apart whatever way their bytes are cut', async (t) => {
   const texts = [
     post('a', { body: 'first' }),
@@ -133,7 +134,7 @@ test('answers keep the order of their requests, late ones too', async (t) => {
   )
 })
 
-// If it broke, tests of failures would test something else.
+// The tests of failures rely on the receiver misbehaving exactly as requested.
 test('misbehaviour as told', async (t) => {
   const receiver = await receiverFor(t, {
     respond: ({ taskId }) =>

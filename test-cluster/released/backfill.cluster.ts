@@ -12,7 +12,7 @@ import { browserFor, open } from '../dashboard/tab.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { lastWithoutCreationIndex, unpackReleased } from './released-program.ts'
 
-/** More than are sorted without an index. */
+/** This is more tasks than a shard sorts without an index. */
 const thousands = 22
 const deadlineMs = 120_000
 const refusal = /has no index yet .* "schedctl cluster finalize"/

@@ -1,6 +1,6 @@
-// If this breaks, an upgrade loses, forgets or misreads something that a release stored.
-// A copy of the data of a node that was killed then is opened by this version, which has to say of
-// everything what was said then; a day later it has to do what was to be done.
+// Opens a copy of the data that a killed node of each release left behind. This version must give
+// the answers that the release gave, and a day later it must run the pending work. A failure means
+// that an upgrade loses or misreads stored data.
 // Run: core
 
 import assert from 'node:assert/strict'
@@ -47,7 +47,7 @@ async function open(t: TestContext, release: Release): Promise<void> {
   await t.test('lets in who had a key', () => useKey(now, recording))
   await t.test('takes the reports of work that was under way', () => report(now, recording))
   assert.equal(requests.length, 0, `sent again: ${some(requests.map(({ taskId }) => taskId))}`)
-  // From here on, what is written in today's format lies among the release's rows.
+  // After finalizing, rows in the current format are mixed with the release's rows.
   await ask(now.address, 'POST /v1/cluster:finalizeUpgrade', {})
   if (hasLevel10(release)) await extendDigest(now.address)
   await now.cluster.killAll()
@@ -99,7 +99,10 @@ async function repeatRequests({ address }: NodeAt): Promise<void> {
   assert.equal(await statusOf(ask(address, `POST ${home}/tasks`, { task: deduped })), 409)
 }
 
-/** Such texts lie in repositories, and are applied by each deployment. */
+/**
+ * Applies the release's export, because users keep such files in repositories and apply them at
+ * each deployment.
+ */
 async function applyExport({ address }: NodeAt, { answers }: Recording): Promise<void> {
   const { resources = [] } = answers['namespaces/default/resources'] ?? {}
   const asked = { resources, dryRun: true }

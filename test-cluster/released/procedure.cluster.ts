@@ -68,7 +68,7 @@ async function followThePage(t: TestContext, release: Release): Promise<void> {
   await assertFinalizeIsRefusedWhileMixed(mixed)
   await follow(mixed, 2, commandsOf('Upgrade'))
   assert.match(await follow(mixed, 3, commandsOf('Upgrade')), /finalize" ends the upgrade/)
-  // What the release had stays usable, and what it lacked waits.
+  // The release's features stay usable, and newer ones wait for the finalization.
   for (const answer of await useFeatures(mixed, 'early', other.url)) {
     assert.match(answer, release === firstRelease ? /UPGRADE_NOT_FINALIZED/ : /^accepted$/)
   }
@@ -157,7 +157,10 @@ function schedctl(mixed: MixedCluster, id: number, line: string, at = id) {
   })
 }
 
-/** Only node 1 is new. It is refused by either version, with or without `--to`. */
+/**
+ * Checks that both versions refuse to finalize, with or without `--to`, while only node 1 is
+ * upgraded.
+ */
 async function assertFinalizeIsRefusedWhileMixed(mixed: MixedCluster): Promise<void> {
   const [line = ''] = commandsOf('Finalize')
   const tries = [schedctl(mixed, 1, line), schedctl(mixed, 1, 'schedctl cluster finalize', 2)]
@@ -180,7 +183,10 @@ async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<vo
   await follow(mixed, 1, commandsOf('Roll back', 1))
 }
 
-/** The others refuse the node, so it gets no entry that it would apply otherwise. */
+/**
+ * Rolls a node back after finalization. The others must reject it, because it would apply their
+ * entries differently.
+ */
 async function assertLateRollbackIsReported(mixed: MixedCluster): Promise<void> {
   await mixed.install(3, 'released')
   const problem = `runs ${lastRelease.version}, but the cluster uses ${version}`

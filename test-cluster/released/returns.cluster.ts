@@ -26,7 +26,7 @@ async function goBackAndForth(t: TestContext, release: Release): Promise<void> {
   const { atMs, answers } = readRecording(release)
   const directory = await unpackData(t, release)
   const isNewField = fieldsNewSince(release)
-  // What this test asks for is on record there.
+  // Skip the audit log, because this test's own calls are added to it.
   const questions = Object.keys(answers).filter((question) => question !== 'auditEvents')
   for (const [turn, program] of [folder, undefined, folder, undefined].entries()) {
     const { cluster, address } = await startNodeAt({

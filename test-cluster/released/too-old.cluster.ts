@@ -1,5 +1,5 @@
-// If this breaks: a node that is older than the cluster's version gets entries that it stops at or
-// applies otherwise, and nothing tells the operator why it is down.
+// Checks that a node older than the cluster's finalized version is rejected with an explanation.
+// Otherwise it would crash on newer entries, or apply them differently.
 // Covers: engine/cluster/transport/peer-transport.ts engine/cluster/metadata/version-in-force.ts
 
 import assert from 'node:assert/strict'

@@ -1,6 +1,5 @@
-// If this breaks, an upgrade under load harms a cluster: replicas of the released version and of
-// this one make something else of the same log, or a task is lost, repeated or refused on the way
-// there or back.
+// Upgrades a cluster under load and rolls it back. A failure means that the two versions apply the
+// same log differently, or that a task is lost, repeated or rejected.
 // Covers: engine/shard/ engine/machine/ engine/cluster/transport/ proto/
 
 import assert from 'node:assert/strict'
@@ -27,7 +26,7 @@ import { work } from './work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
 
-/** Which node becomes what, one after the other: a majority of them, and back. */
+/** The version changes in order: a majority of nodes is upgraded and then rolled back. */
 const turns: readonly (readonly [id: number, version: Version])[] = [
   [1, 'new'],
   [2, 'new'],
@@ -84,7 +83,7 @@ async function goThereAndBack(t: TestContext, release: Release): Promise<void> {
   assert.deepEqual([...report.missing, ...report.faults, ...report.repeated.keys()], [])
 }
 
-/** One of everything, each asked of another node. */
+/** Creates one resource of each kind, rotating through the nodes. */
 async function fill(cluster: ProcessCluster, ending: string, port: number): Promise<void> {
   const addresses = cluster.nodes.map(({ admin }) => admin)
   const laterMs = Date.now() - fridayMs
@@ -102,8 +101,8 @@ async function fill(cluster: ProcessCluster, ending: string, port: number): Prom
 }
 
 /**
- * A client without an SDK retries while leaders change, when it was maybe done before; and a
- * task has to be a dead letter before it is redriven.
+ * Retries a call as a client without an SDK must. Leaders may be changing, an earlier try may have
+ * succeeded, and a task can be redriven only once it has failed.
  */
 async function untilAnswered(call: () => Promise<unknown>): Promise<void> {
   let tries = 0
@@ -119,7 +118,7 @@ async function untilAnswered(call: () => Promise<unknown>): Promise<void> {
   })
 }
 
-/** To another node than before; one whose disk is slow takes none. */
+/** Moves each shard's leadership to another node. A node with a slow disk may refuse it. */
 async function passLeadersOn(client: SchedulerClient): Promise<void> {
   const { shards } = await client.call('ListShards', {})
   const passed = shards

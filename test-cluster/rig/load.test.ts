@@ -1,4 +1,4 @@
-// If this breaks, the load of cluster tests loses count of its tasks.
+// Tests the load generator of the cluster tests. A failure means that it loses track of its tasks.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,4 +1,4 @@
-// If this breaks, the forecast promises other delays than a real cluster has.
+// Compares the forecast's delays with those that a real cluster has.
 // Covers: engine/api/forecast/ engine/scheduler/forecast/
 
 import assert from 'node:assert/strict'
@@ -39,7 +39,7 @@ test('queues are about as late as forecast, and measurements outlive a node', {
     await client.call('CreateQueue', { queue: { queueId, rateLimit } })
   }
 
-  // The same burst tonight, where it is forecast, and now, where it is watched.
+  // Create the same burst twice: in the future to forecast it, and now to measure it.
   const tonightMs = Math.ceil(Date.now() / slotMs) * slotMs + 3_600_000
   await Promise.all([fill('rated', tonightMs), fill('narrow', tonightMs)])
   const before = await forecast({})
@@ -55,7 +55,7 @@ test('queues are about as late as forecast, and measurements outlive a node', {
     const starts = Array.from({ length: taskCount }, (_, n) => {
       return receiver.of(`${queue}-${dueMs}-${n}`)[0]?.wallMs ?? Number.NaN
     })
-    // From the first start on: a busy machine may be slow to create the tasks.
+    // Measure from the first start, because a busy machine may be slow to create the tasks.
     const realMs = Math.max(...starts) - Math.min(...starts)
     const forecastMs = latePeriods.find((period) => period.queue === queue)?.maxDelayMs ?? 0
     t.diagnostic(`${queue}: forecast ${forecastMs} ms, real ${realMs} ms`)

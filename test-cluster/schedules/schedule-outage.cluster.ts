@@ -1,5 +1,5 @@
-// Schedules over a long outage, a leader's death and changes while they fire, on real processes:
-// every second of each has exactly one record, whatever its policy makes of it.
+// Tests schedules that fire every second, on real processes, through an outage, a leader's death
+// and concurrent updates. Every occurrence must have exactly one record, under any policy.
 // Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/records/
 // Covers: engine/machine/schedules/
 
@@ -11,7 +11,7 @@ import { clientFor, eventually, startFixture, within } from '../rig/cluster-fixt
 const secondMs = 1_000
 const every = [{ everyMs: secondMs }] as const
 
-/** All of them, the oldest first; fails if one is there twice. */
+/** Returns all occurrences, oldest first. Fails on a duplicate. */
 async function occurrencesOf(client: SchedulerClient, scheduleId: string): Promise<Occurrence[]> {
   const found: Occurrence[] = []
   const options = { pageSize: 1_000, deadlineMs: 30_000 }
@@ -60,7 +60,7 @@ test('an outage of all nodes: each policy does what it says, all is on record', 
   )
   await cluster.killAll()
   const goneMs = Date.now()
-  // An outage is time that passes without anybody; nothing else is waited for here.
+  // This sleep is the outage itself, and is not used for synchronisation.
   await new Promise((resolve) => setTimeout(resolve, 10 * secondMs))
   const backMs = Date.now()
   await within(60_000, 'all nodes are ready again', cluster.start())
@@ -131,7 +131,7 @@ test('changes while it fires, and a dead leader: none missed, none doubled', asy
   let isOver = false
   const changeOnce = async (): Promise<void> => {
     const scheduleId = ids[changes % ids.length] as string
-    // The description, the template, or the times themselves: to the same seconds.
+    // Change the description, the template or the spec. Each variant yields the same times.
     const change = [
       { description: `change ${changes}` },
       { task: { webhook: receiver.url, payload: `change ${changes}` } },
@@ -143,7 +143,7 @@ test('changes while it fires, and a dead leader: none missed, none doubled', asy
   const changing = (async () => {
     while (!isOver && Date.now() < endTime - secondMs) await changeOnce()
   })().catch((error: unknown) => {
-    // The last one may come when nothing is left to run.
+    // The last update may arrive after the schedule has ended.
     assert.match(String(error), /no time in the future/)
   })
   await within(
@@ -177,7 +177,10 @@ async function leadersOf(client: SchedulerClient): Promise<{ leaders: Map<number
   return { leaders: new Map(shards.map((one) => [one.shardId, one.leaderNodeId ?? 0])) }
 }
 
-/** Crowds of rules, and exclusions of nearly all of their times. */
+/**
+ * Adds a schedule that is expensive to evaluate: it has many rules, and excludes nearly all of
+ * their times.
+ */
 async function addHostile(client: SchedulerClient, webhook: string): Promise<void> {
   const crowd = Array.from({ length: 16 }, (_, i) => `${i} */7 1-28 * *`)
   await client
@@ -189,7 +192,7 @@ async function addHostile(client: SchedulerClient, webhook: string): Promise<voi
       task: { webhook: webhook, payload: 'never' },
     })
     .catch((error: unknown) => {
-      // It is refused by name where its times can not be found, which is as good.
+      // It is equally acceptable for the server to reject this schedule.
       assert.match(String(error), /bounded search|no time in the future/)
     })
 }

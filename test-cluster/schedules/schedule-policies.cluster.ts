@@ -1,5 +1,5 @@
-// What an operator does with many schedules, and what policies make of runs that take long or fail,
-// through the SDK, on real processes.
+// Tests bulk operations on schedules, and the policies for slow and failing runs, through the SDK
+// on real processes.
 // Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/records/
 // Covers: engine/machine/schedules/
 
@@ -35,7 +35,7 @@ test('a bulk pause, resumption and deletion are exact, over failovers', async (t
   const dry = await client.schedules.pauseAll(filter, { dryRun: true })
   assert.equal(dry.succeededCount, meant.length)
   const begun = await client.schedules.pauseAll(filter, { perSecond: 20, reason: 'moving' })
-  // The metadata group's leader runs it: each node in turn is killed while it does.
+  // The metadata leader runs the operation, so kill each node in turn while it is running.
   for (const nodeId of [1, 2, 3]) {
     await cluster.process(nodeId).kill()
     await within(30_000, `node ${nodeId} is ready again`, cluster.restart(nodeId))

@@ -1,5 +1,5 @@
-// If this breaks: a cluster with access control lets strangers in, or keeps out valid callers; or
-// a key that was revoked goes on at some node.
+// Tests access control on a real cluster. A failure means that it admits strangers, rejects valid
+// callers, or still accepts a revoked key on some node.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
-// Webhooks that are signed, while their secret is rotated and nodes die: a receiver that keeps to
-// the specification takes every one of them.
+// Checks that a receiver that follows Standard Webhooks can verify every webhook while the secret
+// is rotated and nodes die.
 // Covers: engine/api/secrets/ engine/delivery/webhook/
 
 import assert from 'node:assert/strict'
@@ -22,8 +22,8 @@ interface Received {
 const toleranceMs = 5 * 60_000
 
 /**
- * Whether one of the signatures is by this secret. Written after the text of Standard Webhooks
- * 1.0.0, and after nothing that signs.
+ * Returns whether one of the signatures was made with this secret. It follows the text of Standard
+ * Webhooks 1.0.0, independently of our signing code.
  */
 function verifies(secret: string, { headers, body }: Received): boolean {
   const id = String(headers['webhook-id'])
@@ -80,7 +80,8 @@ function filesBelow(directory: string): string[] {
     .map((entry) => join(entry.parentPath, entry.name))
 }
 
-// If it broke, a rotation would have receivers refuse what is ours, or a secret would lie about.
+// Otherwise, a rotation would make receivers reject genuine webhooks, or a secret would be stored
+// in plaintext.
 test('every webhook verifies, whatever happens to the secret and to nodes', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 4 } })
   const { url, received } = await receiverOf(t)

@@ -1,5 +1,5 @@
-// If this breaks: a cluster whose ports have TLS can not be used, or can be without it; or a node
-// whose certificate ends has to be restarted.
+// Tests a cluster with TLS on all ports. A failure means that it is unusable, accepts plaintext
+// connections, or needs a restart to replace a certificate.
 // Run: core
 
 import assert from 'node:assert/strict'

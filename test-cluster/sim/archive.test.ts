@@ -1,5 +1,6 @@
-// The archive under the faults of the simulation, and those of its location. If this breaks: a
-// restore lacks entries that the cluster took for archived, or an ended chain is not begun anew.
+// Tests the log archive under simulated faults of the cluster and the backup location. A failure
+// means that a restore lacks entries that were reported as archived, or that archiving does not
+// restart after a gap.
 // Run: slow
 // Covers: engine/cluster/backup/ engine/api/backup/ engine/node/restore raft/host/handle.ts
 
@@ -39,7 +40,8 @@ for (const seed of seeds) {
       if (line.includes('too far behind')) seen.boundsReached += 1
       if (line.includes('a new one begins')) seen.newChains += 1
     }
-    // With a short log, entries that are given up are gone at the next flush.
+    // Retain little log, so that the entries that the archiver abandons are deleted at the next
+    // flush.
     const plan = hasBound ? { retainedBytes: 1_024, safetyMs: 45_000 } : {}
     await runSeed(seed, { location, plan, onBegin, onLine })
     const { sim, checker } = defined(begun, 'the simulation began')
@@ -82,7 +84,7 @@ function watch(sim: Simulation, location: VirtualLocation, hasBound: boolean): A
   return checker
 }
 
-/** As the metric of the node that knows least shows it. */
+/** Returns the archive's age as the least informed node reports it. */
 function ageMs({ machines }: Simulation): number {
   const ages = machines.map(({ process }) => {
     const node = process?.node

@@ -1,5 +1,6 @@
-// If this breaks, a node's parts are right alone but not wired for a burst: a scrub starts in it,
-// the wrong calls pace it, or a host's limit of connections does not reach its attempts.
+// Checks that a node's components are wired together correctly for a burst. A failure means that a
+// scrub starts during it, the wrong calls slow it down, or a host's connection limit is not
+// applied.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

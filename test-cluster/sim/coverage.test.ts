@@ -45,7 +45,7 @@ test('every fault struck and every call was answered', () => {
   ]
   const rare = names.filter((name) => (sums.get(name) ?? 0) < 3)
   assert.deepEqual(rare, [])
-  // Which of them strikes is drawn when a disk lies, which few simulations have.
+  // Few simulations have silent disk faults, and their kind is random, so count all kinds together.
   const lied = lies.reduce((sum, lie) => sum + (sums.get(`fault ${lie}`) ?? 0), 0)
   assert.ok(lied >= 3, `disks lied ${lied} times`)
 })

@@ -10,7 +10,7 @@ import { runLanes } from './lanes.ts'
 import { runSeed } from './run.ts'
 
 test('a seed is one simulation: the same trace, twice', async () => {
-  // Without this a seed would be no bug report.
+  // A failure can be reproduced from its seed only if this holds.
   for (const seed of [2, 3, 5, 8, 13, 21, 34]) {
     const first = await runSeed(seed)
     const second = await runSeed(seed)
@@ -34,7 +34,8 @@ test('a swarm on two cores runs each seed once, as one core would', async () => 
 })
 
 test('a seed is one simulation in another process, too', async () => {
-  // What differs between processes (addresses, hash seeds, the order of loading) is no part of it.
+  // The trace must not depend on what varies between processes: addresses, hash seeds and the order
+  // of loading.
   const main = join(import.meta.dirname, 'main.ts')
   for (const seed of [3, 8, 34]) {
     const { stdout } = await promisify(execFile)(process.execPath, [main, String(seed)])

@@ -1,5 +1,5 @@
-// If this breaks, a node whose disk was found damaged stays, answers everything with errors, and
-// the others believe that it is well.
+// Checks that a node exits when its state store has failed. Otherwise it would answer every call
+// with an error while its peers consider it healthy.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -13,7 +13,7 @@ test('a node whose state has failed ends, though nobody asks it for anything (ST
   const { machines, queue } = sim
   for (const machine of machines) queue.after(0, () => machine.start())
   const isReady = (): boolean => machines.every(({ process }) => process?.node?.isReady === true)
-  // Until everything is written, and all sleep: nothing else would find out.
+  // Wait until everything is flushed and idle, so that no other activity discovers the failure.
   await live(sim, () => isReady() && queue.nowMs > 20_000)
   const [machine] = machines
   assert.ok(machine?.process)

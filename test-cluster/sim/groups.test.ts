@@ -1,5 +1,5 @@
-// If this breaks: under faults, a member of a group runs early, below a cancel or never, or an
-// event misses its digest.
+// Tests task groups and digests in the simulation. A failure means that a member runs early, never
+// or under a cancelled ancestor, or that an event is missing from its digest.
 // Run: slow
 // Covers: engine/machine/ engine/api/tasks/group-
 
@@ -29,7 +29,7 @@ async function simulate(seed: number, options: RunOptions, ...looks: string[]): 
   for (const look of looks) assert.ok(counts[`saw ${look}`], look)
 }
 
-/** Its network is calm too. */
+/** A seed that also has no network faults. */
 const calmSeed = 2
 
 test('groups without faults', async () => {

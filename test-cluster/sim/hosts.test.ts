@@ -29,7 +29,7 @@ function watchVotes(sim: Simulation): void {
 }
 
 for (const seed of [1, 5, 6, 8]) {
-  // Of three machines none is spare, so replacement has to wait; of four, one is.
+  // With three machines none is spare, so replacement has to wait. With four, one is spare.
   const machines = 3 + (seed % 2)
   const title = `${machines} machines of two nodes, seed ${seed}`
   test(`whole machines fail, and none ever has two votes in a group: ${title}`, async () => {

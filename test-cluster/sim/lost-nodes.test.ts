@@ -1,5 +1,6 @@
-// If this broke: nobody would take the place of a node that is lost, or a cluster that has lost its
-// majority would lose everything, and have a second one beside it when the lost ones come back.
+// Simulates the permanent loss of nodes. A failure means that a lost node is never replaced, a
+// cluster cannot recover from losing its majority, or the lost nodes form a second cluster when
+// they return.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -34,7 +35,7 @@ async function until(sim: Simulation, what: string, isSo: () => boolean): Promis
   assert.ok(isSo(), `${what} within ${waitMsMax} ms`)
 }
 
-/** Rejects with what the node refuses it with. */
+/** Calls a node, and rejects with the node's error if the call fails. */
 async function ask(
   sim: Simulation,
   machine: VirtualMachine | undefined,
@@ -79,7 +80,7 @@ test('a node that stays away is replaced, and begins anew when it comes back', a
   })
 })
 
-/** The node is started with what it has, and says why it can not go on. */
+/** Starts a node with its old data, and returns the reason for which it is rejected. */
 async function refusalOf(sim: Simulation, machine: VirtualMachine): Promise<string> {
   const refused = sim.violations.length
   machine.start()

@@ -1,5 +1,5 @@
-// If this breaks, a simulated node lives on rows that LevelDB would not have given it, and what the
-// simulation proves is not true of the real store.
+// Compares the simulation's in-memory store with LevelDB. If they differ, the simulation's results
+// do not hold for the real store.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

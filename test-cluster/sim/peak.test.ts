@@ -1,4 +1,4 @@
-// If this breaks: housekeeping takes the time that late tasks need, or is never caught up.
+// Checks that background work waits during a peak of late tasks, and catches up afterwards.
 // Run: slow
 // Covers: engine/kernel/background/ engine/shard/flush- engine/node/replica-jobs raft/host/
 

@@ -1,5 +1,5 @@
-// If this breaks, some order of events, faults and calls makes the cluster lose a task, fire one
-// early, or record what is not so. The seed is the bug report: `npm run sim -- SEED` replays it.
+// Simulates whole clusters under random calls and faults. A failure means that a task is lost,
+// fires early, or has a wrong record. `npm run sim -- SEED` replays the failing seed.
 // Run: own process
 
 import { testSeeds } from './seed-tests.ts'

@@ -1,5 +1,5 @@
-// If this broke: on machines that have too much to do, the shards of a node that died would have no
-// leader for as long as it takes to count many ticks that all come late.
+// Tests failover on overloaded machines, where every tick is late. A failure means that a dead
+// node's shards stay leaderless for a whole election timeout of such ticks.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,7 +9,7 @@ import { Simulation } from './simulation.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 
 const everyMs = 500
-/** Election timers, 12 to 24 ticks that come this late, would take longer. */
+/** An election timeout of 12 to 24 late ticks would take longer than this. */
 const turnsMax = 12
 const shards = [1, 2, 3]
 

@@ -1,4 +1,4 @@
-// As simulation.test.ts, with further seeds, which are new for each commit.
+// Runs the same simulations as simulation.test.ts, with further seeds that change with each commit.
 // Run: slow, 6 parts
 // Covers: raft/ storage/ engine/
 

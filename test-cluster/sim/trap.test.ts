@@ -1,4 +1,5 @@
-// If this breaks, a simulated node may read real time or real chance, and its seed proves nothing.
+// Tests the trap that detects real clocks, timers and randomness in a simulation. Any of them would
+// make a seed irreproducible.
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'

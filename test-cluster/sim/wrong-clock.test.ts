@@ -1,5 +1,6 @@
-// If this breaks, a node whose clock is wrong dates its attempts by it, and receivers refuse what
-// it has signed (CLOCK-3). Drawn plans seldom show that: most other faults excuse a wrong time.
+// Checks that a node with a wrong clock timestamps its attempts by the majority's time, so that
+// receivers accept its signatures (CLOCK-3). Random simulations rarely cover this, because most
+// other faults excuse a wrong time.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// Whatever holds a due task back is told: of the task, of its queue, and in numbers.
+// Checks that each reason for holding back a due task is reported on the task, on its queue, and in
+// the counts.
 // Covers: engine/scheduler/backlog/ engine/shard/stats/
 
 import assert from 'node:assert/strict'
@@ -8,20 +9,20 @@ import { clientFor, eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { headerOf } from '../receiver/receiver.ts'
 
 interface Way {
-  /** Without its prefix; the queue has the same name. */
+  /** The block reason without its prefix. It is also used as the queue's name. */
   readonly reason: string
   readonly queue?: object
   readonly prepare?: (client: SchedulerClient, queueId: string) => Promise<unknown>
   readonly count?: number
-  /** Of all tasks. */
+  /** The fields that all tasks of this case share. */
   readonly task?: Partial<TaskInput>
-  /** The first ones start, and are never answered. */
+  /** If set, the first tasks start and never get an answer. */
   readonly startsSome?: boolean
   readonly says: RegExp
 }
 
 const one = { maxConcurrentDispatches: 1 }
-/** One start, and the next one much later. */
+/** A rate limit that allows one start, and the next one only much later. */
 const rare = { maxDispatchesPerSecond: 0.001, maxBurstSize: 1 }
 
 const ways: readonly Way[] = [
@@ -65,7 +66,7 @@ const ways: readonly Way[] = [
   },
   {
     reason: 'CIRCUIT_OPEN',
-    // Nothing listens there; each node gives it up after some failures.
+    // Nothing listens at this address, so each node's circuit breaker opens after a few failures.
     count: 300,
     task: { webhook: 'http://127.0.3.99:9/', retry: { minBackoffMs: 600_000 } },
     says: /^it waits for http:\/\/127.0.3.99:9, which does not answer since 2.*circuit is open/,
@@ -73,7 +74,8 @@ const ways: readonly Way[] = [
   {
     reason: 'HOST_BUSY',
     startsSome: true,
-    // Each node begins with four of them: with few in each shard the last one may be among these.
+    // Each node starts four tasks. With too few tasks per shard, the last task could be one of
+    // them.
     count: 300,
     says: /^it waits for a connection to http.*its node allows 4; .*connectionsPerOrigin/,
   },
@@ -93,12 +95,12 @@ test('what tasks wait for is told in every way that there is', async (t) => {
         headerOf(head, 'host')?.startsWith('127.0.3.') === true ? { hang: 'all' } : undefined,
     },
   })
-  /** Of each way the last task: of those that start it is none. */
+  /** The last task of each case, which is never among those that start. */
   const lastOf = new Map<string, string>()
   for (const [i, { reason, queue, prepare, task, count = eachCount }] of ways.entries()) {
     await client.call('CreateQueue', { queue: { queueId: reason, ...queue } })
     await prepare?.(client, reason)
-    // A host for each: they are not to wait for each other.
+    // Each case has its own host, so that the cases do not block each other.
     const webhook = `http://127.0.3.${i + 1}:${receiver.port}/`
     const to = task?.worker === undefined ? { webhook } : {}
     const input: TaskInput = { queue: reason, attemptTimeoutMs: 120_000, ...to, ...task }

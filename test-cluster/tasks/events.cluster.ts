@@ -1,4 +1,5 @@
-// Events on real processes: all of them, in order within a task, over the death of every node.
+// Checks, on real processes, that an event stream is complete and ordered within each task,
+// whichever node dies.
 // Covers: engine/api/events/ engine/machine/effects/events.ts
 
 import assert from 'node:assert/strict'
@@ -46,7 +47,7 @@ test('a stream goes on behind its token, whichever node dies', async (t) => {
     await within(30_000, `node ${nodeId} is ready again`, cluster.restart(nodeId))
     all.push(...names)
   }
-  // At least once: one that comes twice has the same id.
+  // Delivery is at least once, and a repeated event has the same id.
   const byId = new Map(taken.map((event) => [event.eventId, event]))
   const typesOf = new Map<string, string[]>()
   for (const { taskId, type } of byId.values()) {

@@ -1,4 +1,5 @@
-// Bulk operations on real processes: begun on one node, carried on by the next leader, exact.
+// Tests bulk operations on real processes. A new leader must continue an operation, and exactly the
+// matching tasks must change.
 // Covers: engine/api/operations/
 
 import assert from 'node:assert/strict'
@@ -52,7 +53,7 @@ test('a bulk cancel ends what its filter means and nothing else, over a failover
     const { operation } = await client.call('GetOperation', { operationId })
     return Number(operation?.succeededCount) > 0 ? true : 'none is'
   })
-  // The metadata group's leader runs it: each node in turn is killed while it does.
+  // The metadata leader runs the operation, so kill each node in turn while it is running.
   const status = await client.clusterStatus()
   assert.equal(status.nodes.length, 3)
   for (const nodeId of [1, 2, 3]) {
@@ -72,7 +73,7 @@ test('a bulk cancel ends what its filter means and nothing else, over a failover
   assert.equal(purged.succeededCount, String(inOld - meant.length))
 })
 
-// If it broke, what failed could not be brought back, or would be brought back other than it was.
+// Otherwise, dead letters could not be redriven, or would be altered unintentionally.
 test('dead letters are redriven with what was mended; labels, run and delete do', async (t) => {
   const { client, receiver } = await startFixture(t, { cluster: { shards: 2 } })
   const nobody = 'http://127.0.0.1:1/'

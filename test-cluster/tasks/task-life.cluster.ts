@@ -1,12 +1,12 @@
-// What a client may do with a task's life, against three nodes and a receiver: callbacks, a cancel
-// that cuts the connection, a redrive, dedupe keys, waiting, counting.
+// Tests a task's life cycle with three real nodes and a receiver: callbacks, cancelling a request
+// in flight, redrives, dedupe keys, waiting and counting.
 // Covers: engine/api/tasks/ engine/machine/tasks/task-commands.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
-// If it broke, a user who waits for word of a task would wait for ever, or be told something else.
+// Otherwise, a task's callback would never arrive, or would report the wrong outcome.
 test('callbacks arrive once, a redrive with another payload succeeds, counts fit', async (t) => {
   const { client, receiver } = await startFixture(t, {
     cluster: { shards: 2 },

@@ -1,4 +1,5 @@
-// Changes that race with the clock: what a client was told must be what the receiver saw.
+// Tests updates and cancels that race with a task's due time. The answer to the client must match
+// what the receiver saw.
 // Covers: engine/api/tasks/ engine/machine/tasks/task-commands.ts
 
 import assert from 'node:assert/strict'
@@ -11,16 +12,17 @@ import type { Arrival } from '../receiver/receiver.ts'
 import { listAll } from '../checkers/records-check.ts'
 
 const raceCount = 800
-/**
- * So many tasks are due at the same time, and the next ones so much later: bunches share entries.
- */
+/** Tasks fall due in bunches of this size, `bunchGapMs` apart, so that they share log entries. */
 const bunchCount = 40
 const bunchGapMs = 250
 /** A change reaches the cluster at most this much before or after its task is due. */
 const aroundMs = Number(process.env['AROUND'] ?? 50)
 /** An update moves its task this far. */
 const movedMs = 1_000
-/** However late a busy machine dispatches, one change waits for the end, one for the arrival. */
+/**
+ * One change waits for its task's end and one for its arrival, so that both cases occur even on a
+ * slow machine.
+ */
 const afterEnd = /-1$/
 const afterArrival = /-2$/
 
@@ -29,7 +31,7 @@ interface Seen extends Arrival {
   readonly body: string
 }
 
-/** What one racing change was answered. */
+/** The answer to one racing change. */
 interface Race {
   readonly taskId: string
   readonly dueMs: number
@@ -65,7 +67,7 @@ async function startRace(
   return { ...fixture, seen }
 }
 
-/** Registers the tasks and makes one change of each around its due time; all answers are in. */
+/** Creates the tasks, changes each around its due time, and waits for all answers. */
 async function race(
   { client, receiver, seen }: RaceFixture,
   options: {
@@ -109,7 +111,7 @@ async function race(
   return races
 }
 
-/** All has arrived that ever will: no task is open any more. */
+/** Waits until every task has ended, so that no more requests can arrive. */
 async function settle(client: SchedulerClient): Promise<void> {
   await eventually('no task is open', async () => {
     const open = [...(await listAll(client)).values()].filter((task) => task.endTime === undefined)
@@ -128,7 +130,7 @@ function assertOnlyEnded(races: readonly Race[]): void {
   assert.equal(other.length, 0, some(other.map(({ refusal }) => String(refusal))))
 }
 
-// If it broke, a cancelled task would run: the order is cancelled, and shipped.
+// Otherwise, a task could run after its cancellation was confirmed.
 test('cancelled around its time: what the answer said is what arrived', async (t) => {
   const seed = Number(process.env['SEED'] ?? 11)
   t.diagnostic(`seed ${seed}`)
@@ -143,7 +145,7 @@ test('cancelled around its time: what the answer said is what arrived', async (t
     races.filter(({ refusal }) => refusal !== undefined),
     [],
   )
-  // A task that had ended is the answer as it is.
+  // Cancelling a completed task returns it unchanged, so treat that as no cancellation.
   for (const one of races) if (one.answer?.task.state === 'COMPLETED') delete one.answer
   await settle(client)
   const faults: string[] = []
@@ -172,7 +174,7 @@ test('cancelled around its time: what the answer said is what arrived', async (t
   t.diagnostic(JSON.stringify(counts))
   assert.ok(counts.clean > 0 && counts.ended > 0 && counts.inFlight > 0, 'the race was no race')
 
-  // Repeated under its request id, a cancel gets the answer that it got.
+  // A cancel that is retried with its request id gets the original answer.
   const repeated: string[] = []
   for (const { taskId, requestId, answer } of races.slice(0, 300)) {
     if (answer === undefined) continue
@@ -224,7 +226,7 @@ function updateFaults(one: Race, arrivals: readonly Seen[]): string[] {
   const named = answer?.inFlightAttempt
   if (arrivals.length === 0) faults.push(`${taskId} never came`)
   for (const { attempt, token, body, path, scheduledMs, wallMs } of arrivals) {
-    // By its token: an attempt that was never sent gives its number to the next.
+    // Identify the attempt by its token, because an unsent attempt's number is reused.
     const isOld = answer === undefined || token === Number(named?.leaseToken ?? Number.NaN)
     const word = isOld ? 'old' : 'new'
     const due = isOld ? dueMs : newDueMs

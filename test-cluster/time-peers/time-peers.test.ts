@@ -1,5 +1,6 @@
-// If this breaks: a schedule that was moved here from another program runs at other times than
-// there. A share of what `npm run fuzz:times` compares.
+// Compares schedule times with independent libraries. A failure means that a schedule that was
+// migrated from another program runs at different times. This is a small part of `npm run
+// fuzz:times`.
 // Run: core
 
 import assert from 'node:assert/strict'

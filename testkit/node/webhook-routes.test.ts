@@ -7,7 +7,7 @@ import { WebhookRoutes } from './webhook-routes.ts'
 
 it('connects directly only to this machine and to allowed hosts', () => {
   const [connected, refused]: [string[], string[]] = [[], []]
-  // It opens no socket, so that not even a broken guard reaches anybody.
+  // This connector opens no socket, so even a broken guard cannot reach a real host.
   const connect: Connector['connect'] = ({ hostname }) => void connected.push(hostname)
   const routed = new WebhookRoutes(['App']).route({ connect, connectAs: () => connect, stop() {} })
   const allowed = ['127.0.0.1', '127.8.8.8', 'localhost', '::1', 'app']

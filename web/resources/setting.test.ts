@@ -1,4 +1,5 @@
-// If this breaks: a form sends something else than was typed, or its command does less than it.
+// Tests the forms for resources. A failure means that a form sends different values than were
+// typed, or that the schedctl command that it shows does less than the form.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
-// If this breaks, the simulation passes because nobody looks. Each history here is bad in one
-// way, made by hand; the checker that owns the rule has to say so, and has to be silent on the
-// good one.
+// Checks that the simulation's checkers can fail. Each hand-made history breaks one rule. The
+// rule's checker must report it, and must accept the valid history.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

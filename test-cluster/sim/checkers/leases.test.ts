@@ -1,4 +1,5 @@
-// If this breaks, workers of a simulation may do what they like, and the simulation passes.
+// Tests the checker of workers' leases. A failure means that the simulation would miss violations,
+// such as two workers running one task at once.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

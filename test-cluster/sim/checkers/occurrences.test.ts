@@ -1,5 +1,5 @@
-// If this breaks, a schedule may miss a time, double one or invent one, and nobody says so.
-// A schedule of every second, from 1000 on, and what became of each of its times, made by hand.
+// Checks that the simulation notices a missing, duplicated or invented occurrence. The tests use
+// hand-made outcomes of a schedule that fires every second from time 1000 on.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -51,7 +51,7 @@ const skipped = (skipReason: string): Fate =>
     origin: { run: { source: 'SCHEDULE', skipReason } },
   }) as unknown as Fate
 
-/** Times 1000 to 4000; what is not said ran. */
+/** Builds the record of an occurrence up to time 4000. Unless `fates` says otherwise, it ran. */
 function fateOf(fates: Readonly<Record<number, Fate>>, name: string): TaskRecord | undefined {
   for (let ms = 0; ms <= 4_000; ms += 500) {
     if (name !== nameOfRun('default/s', ms)) continue

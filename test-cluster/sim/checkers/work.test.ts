@@ -1,5 +1,5 @@
-// If this breaks, the simulation passes though clients see what must not be: each history here is
-// bad in one way, made by hand, and the checker that owns the rule has to say so.
+// Tests the simulation's checkers of what clients observe. Each hand-made history breaks one rule,
+// and the rule's checker must report it.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -94,7 +94,8 @@ describe('deliveries', () => {
       judge([{}], {}, (history) => history[kind].set(name, { name, spans: [{ fromMs, untilMs }] }))
     assert.match(pausedAt('queues', 'q1', 500, 2_000), /queue q1 had been paused/)
     assert.match(pausedAt('keys', 'q1/k1', 500, 2_000), /key q1\/k1 had been paused/)
-    // Granted before, or after it was resumed, or before every node could know.
+    // A grant is allowed before the pause, after the resume, and before every node can know of the
+    // pause.
     assert.equal(pausedAt('queues', 'q1', 996, 2_000), '')
     assert.equal(pausedAt('queues', 'q1', 500, 900), '')
     assert.equal(pausedAt('queues', 'q1', 950, 2_000), '')
@@ -365,7 +366,7 @@ describe('endings', () => {
     assert.equal(end({}, { writes, readings: [read('t#0', 400), read('t#1', 600)] }), '')
     assert.match(end({}, { writes, readings: [read('t#0', 600)] }), /no order fits/)
     assert.match(end({}, { writes, readings: [read('t#1', 400)] }), /no order fits/)
-    // Unknown: it may come true, and then it stays.
+    // An update with an unknown outcome may take effect, but must not revert afterwards.
     const maybe = [created, { ...updated, outcome: 'unknown' as const }]
     assert.equal(end({}, { writes: maybe, readings: [read('t#0', 900), read('t#1', 950)] }), '')
     const back = { writes: maybe, readings: [read('t#1', 900), read('t#0', 950)] }
