@@ -220,7 +220,7 @@ function lateError(entry: Waiting): SchedulerError {
 
 function overloaded(max: number): SchedulerError {
   const message =
-    `${max} tasks wait for their answer already (batch.queuedTasksMax); ` +
+    `${max} tasks are already waiting for a response (batch.queuedTasksMax); ` +
     'wait for some of them before creating more'
   return new SchedulerError('OVERLOADED', message, { tryAgain: 'yes' })
 }

@@ -174,7 +174,11 @@ export class GroupClient {
     children: AnyIterable<ChildInput>,
     options: NamespaceOptions & { readonly policy?: GroupPolicy } = {},
   ): Promise<void> {
-    if (!(fencingToken > 0)) throw invalidArgument('fencingToken', "is required: the attempt's")
+    if (!(fencingToken > 0))
+      throw invalidArgument(
+        'fencingToken',
+        'is required: pass the fencing token of the running attempt',
+      )
     const policy = options.policy ? policyToWire(options.policy) : null
     await this.extend({ taskId, leaseToken: String(fencingToken), policy }, children, options)
   }

@@ -175,7 +175,11 @@ function notMade(
   { message }: SchedulerError,
   sent: readonly number[],
 ): Change['error'] {
-  return { code: 10, message: `its part failed: ${inAll(all, message, sent)}`, details: [] }
+  return {
+    code: 10,
+    message: `a batch of the apply failed: ${inAll(all, message, sent)}`,
+    details: [],
+  }
 }
 
 const resourcesAt = ({ resources }: ApplyRequest, at: readonly number[]): Resource[] =>
@@ -248,7 +252,11 @@ async function findPrunable(call: Call, all: ApplyRequest): Promise<Prunable[]> 
   throw new SchedulerError('RESOURCE_BUSY', message, { tryAgain: 'no' })
 }
 
-const notPruned = { code: 9, message: 'it stays, since not everything was made', details: [] }
+const notPruned = {
+  code: 9,
+  message: 'it was not deleted, because other changes failed',
+  details: [],
+}
 
 async function prune(call: Call, all: ApplyRequest, one: Prunable): Promise<Change['error']> {
   const { kind, resourceId } = one.change

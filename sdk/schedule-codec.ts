@@ -53,11 +53,11 @@ const warn = createWarningEmitter()
 
 function checkTemplate(template: TaskTemplate | undefined): void {
   if (template === undefined) {
-    throw invalidArgument('task', 'is required: what the occurrences are like')
+    throw invalidArgument('task', 'is required: describe the task that each run creates')
   }
   for (const name in template) {
     if (name in taskTemplatePaths) continue
-    const why = 'is of a single task; occurrences take it from the schedule'
+    const why = 'applies only to a single task; runs take it from the schedule'
     if (!ignoredInTemplates.includes(name)) throw invalidArgument(`task.${name}`, why)
     if (template[name as keyof TaskTemplate] === undefined) continue
     warn({ code: 'OPTION_UNUSED', field: `task.${name}`, message: 'has no effect in a schedule' })

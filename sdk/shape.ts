@@ -39,7 +39,7 @@ export const elsewhere: Check = () => {}
 
 export const texts: Check = (value, field) => {
   if (!isPlain(value))
-    throw invalidArgument(field, `${shown(value)} is no object of names and texts`)
+    throw invalidArgument(field, `${shown(value)} is not an object with string values`)
   for (const key in value) {
     if (typeof value[key] !== 'string') {
       const what = `${shown(value[key])} is not a text: write ${shown(String(value[key]))}`
@@ -74,7 +74,7 @@ export function shape<T extends object>(fields: Fields<T>): Check {
   return (value, field) => {
     const names = (): string => [...checks.keys()].join(', ')
     if (!isPlain(value)) {
-      throw invalidArgument(field, `${shown(value)} is no object; its fields are: ${names()}`)
+      throw invalidArgument(field, `${shown(value)} is not an object; its fields are: ${names()}`)
     }
     for (const name in value) {
       const path = field === '' ? name : `${field}.${name}`

@@ -113,7 +113,7 @@ test('the parts of a duration have one sign', () => {
 test('what is no time is refused, not sent as 1970', () => {
   // new Date('tomorrow') is an instance of Date, but not a valid time.
   const wrong = [new Date('tomorrow'), Number.NaN, Number.POSITIVE_INFINITY, 1e300]
-  for (const at of wrong) refuses(() => wireTaskOf({ webhook, at }), /^at: is no time/)
+  for (const at of wrong) refuses(() => wireTaskOf({ webhook, at }), /^at: is not a time/)
   refuses(() => wireTaskOf({ webhook, delayMs: Number.NaN }), /^delayMs: /)
 })
 
@@ -287,11 +287,11 @@ test('what is misspelt or of another kind is refused by its path', () => {
     [{ webhook: { url: webhook, header: {} } }, /^webhook\.header: is not a field.*headers/],
     [{ webhook: { url: webhook, method: 'put' } }, /^webhook\.method: "put".*write PUT/],
     [{ dedupe: { key: 'k', window: 5 } }, /^dedupe\.window: is not a field.*windowMs/],
-    [{ dedupe: 'k' }, /^dedupe: "k" is no object; its fields are: key/],
-    [{ jitter: 5_000 }, /^jitter: 5000 is no object; its fields are: maxMs/],
+    [{ dedupe: 'k' }, /^dedupe: "k" is not an object; its fields are: key/],
+    [{ jitter: 5_000 }, /^jitter: 5000 is not an object; its fields are: maxMs/],
     [{ priority: 3.7 }, /^priority: 3\.7 is not a whole number/],
     [{ labels: { version: 1 } }, /^labels\.version: 1 is not a text: write "1"/],
-    [{ labels: 'a=b' }, /^labels: "a=b" is no object/],
+    [{ labels: 'a=b' }, /^labels: "a=b" is not an object/],
     [{ deliveryGuarantee: 'once' }, /^deliveryGuarantee: "once" is not known: use/],
     [{ retry: { rules: [{ action: 'RETRY', status: 5 }] } }, /^retry\.rules\[0\]\.status: /],
     [{ callbacks: [{ events: ['DONE'], webhook }] }, /^callbacks\[0\]\.events\[0\]: "DONE"/],
@@ -303,7 +303,7 @@ test('seconds are no milliseconds, and a text is a time', () => {
   const inAWeek = Math.floor(Date.UTC(2027, 0, 1) / 1_000)
   assert.match(refusalOf({ at: inAWeek }), /^at: 1798761600 is 1970-.*for 2027-01-01.* \* 1000/)
   assert.match(refusalOf({ at: '2027-02-30T00:00:00Z' }), /^at: .*does not exist/)
-  assert.match(refusalOf({ at: null }), /^at: is no time/)
+  assert.match(refusalOf({ at: null }), /^at: is not a time/)
   assert.deepEqual(wireTime('2027-01-01T00:00:00Z', 'at'), { seconds: inAWeek, nanos: 0 })
   assert.deepEqual(wireTime(0, 'at'), { seconds: 0, nanos: 0 })
 })

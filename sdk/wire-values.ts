@@ -25,7 +25,7 @@ export function wireTime(value: TimeInput | undefined, field: string): Span | nu
   if (value === undefined) return null
   const ms = Math.ceil(typeof value === 'string' ? msIn(value, field) : Number(value))
   if (!(Math.abs(ms) <= msMax) || value === null || typeof value === 'boolean') {
-    throw invalidArgument(field, 'is no time: give a Date, or milliseconds since 1970')
+    throw invalidArgument(field, 'is not a time: give a Date, or milliseconds since 1970')
   }
   if (typeof value === 'number' && ms >= secondsMin && ms < secondsMax) {
     const meant = new Date(value * 1_000).toISOString()

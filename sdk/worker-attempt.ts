@@ -225,5 +225,5 @@ function handlerOf(handlers: Handlers, name: string): Handlers[string] {
   // A task without a handler name goes to the worker's only handler.
   if (name === '' && only !== undefined && others.length === 0) return handlerOf(handlers, only)
   const named = name === '' ? 'a task that names no handler' : `tasks of the handler "${name}"`
-  throw new Error(`this worker has nothing for ${named}: add it, or "*" for all others`)
+  throw new Error(`this worker has no handler for ${named}: add it, or "*" for all others`)
 }

@@ -73,7 +73,7 @@ test('handlers are attached by name, and one that is missing ends the start', as
   for (const [wrong, message] of [
     [{ train: undefined }, /handlers\.train: has no run/],
     [{ resize: { run } }, /handlers\.resize: has no onFailure/],
-    [{ resise: { run } }, /is no job of media; these are: resize, train/],
+    [{ resise: { run } }, /is not a job of media; these are: resize, train/],
   ] as const) {
     await assert.rejects(
       schedd.work(app, { handlers: { ...handlers, ...wrong } as never }),

@@ -101,7 +101,7 @@ function withRawBody(request: ParsedRequest): IncomingMessage {
   if (isRaw) return Object.assign(incoming, { rawBody })
   if (!incoming.readableEnded) return incoming
   throw new TypeError(
-    'NestJS has parsed the body, and its signature is of the raw bytes: ' +
+    'NestJS has parsed the body, but the signature covers the raw bytes: ' +
       'create the application with NestFactory.create(AppModule, { rawBody: true })',
   )
 }

@@ -223,7 +223,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     for (const name of Object.keys(attached)) {
       if (Object.hasOwn(this.jobs, name)) continue
       const names = Object.keys(this.jobs).join(', ')
-      throw invalidArgument(`handlers.${name}`, `is no job of ${this.name}; these are: ${names}`)
+      throw invalidArgument(`handlers.${name}`, `is not a job of ${this.name}; these are: ${names}`)
     }
     const batchWaitMsMax = optionalMs(options.batchWaitMax, 'batchWaitMax') ?? Infinity
     const warn = (message: string): void => log('WARNING', message)
@@ -247,7 +247,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     if (queues.size > 0) for (const queue of listed) queues.add(queue)
     const idle = chosen?.find((queue) => !queues.has(queue))
     if (idle !== undefined) throw invalidArgument('queues', `no job that runs here is in ${idle}`)
-    if (queues.size === 0) throw invalidArgument('jobs', 'none of them runs here: give handlers')
+    if (queues.size === 0)
+      throw invalidArgument('jobs', 'none of them runs in this worker: give at least one handler')
     return { handlers, queues: [...queues] }
   }
 
@@ -303,7 +304,7 @@ const checkNames = shape<ApplicationOptions<Job[]>>({
   name: text,
   jobs: listOf((job, field) => {
     if (typeof (job as Job | undefined)?.enqueue === 'function') return
-    throw invalidArgument(field, 'is no job: make it with job(name, options)')
+    throw invalidArgument(field, 'is not a job: create it with job(name, options)')
   }),
   queues: elsewhere,
   client: elsewhere,

@@ -117,7 +117,8 @@ export class Group<Result = unknown> {
     checkEnqueue(options, '')
     const { place, client, handle } = this.planned
     const [stray] = Object.entries(place).find(([, value]) => value !== undefined) ?? []
-    if (stray) throw invalidArgument(stray, 'is for a member of a group; this one takes an id')
+    if (stray)
+      throw invalidArgument(stray, 'applies only to members; a top-level group takes an id instead')
     const named = { ...(await this.planned.task), taskId: options.id ?? '' }
     const task: TaskInput = options.ifExists ? { ...named, ifExists: 'KEEP' } : named
     const { taskId } = await client().groups.create({ task, ...contentOf(this.before) })
@@ -152,7 +153,7 @@ async function childOf(member: GroupMember, position: string): Promise<ChildInpu
   }
   if (member?.task !== undefined) return member
   const advice = 'give job.with(input), all(…).next(job.with(input)) or { name, task }'
-  throw invalidArgument(`members[${position}]`, `is no member: ${advice}`)
+  throw invalidArgument(`members[${position}]`, `is not a group member: ${advice}`)
 }
 
 const checkAll = shape<AllOptions>({ tolerate: elsewhere, timeout: elsewhere })

@@ -29,12 +29,12 @@ export const callable: Check = (value, field) => {
 
 const schema: Check = (value, field) => {
   if (typeof (value as Partial<StandardSchema>)?.['~standard']?.validate === 'function') return
-  throw invalidArgument(field, 'is no Standard Schema: give one, such as z.object({ … }) of zod')
+  throw invalidArgument(field, 'is not a Standard Schema: use one such as z.object({ … }) from zod')
 }
 
 const store: Check = (value, field) => {
   if (typeof (value as Declaration['once'])?.once === 'function') return
-  throw invalidArgument(field, 'is no store: give postgresStore({ connect })')
+  throw invalidArgument(field, 'is not a dedupe store: give postgresStore({ connect })')
 }
 
 const whenFields = {
@@ -113,7 +113,7 @@ function cronOf({ day, at = '00:00', shortMonths }: Monthly): string {
   }
   const [, hour, minute] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(at) ?? []
   if (hour === undefined) {
-    throw invalidArgument('monthly.at', `${shown(at)} is no time of day: write it as '09:00'`)
+    throw invalidArgument('monthly.at', `${shown(at)} is not a time of day: write it as '09:00'`)
   }
   return `${Number(minute)} ${Number(hour)} ${day} * *`
 }

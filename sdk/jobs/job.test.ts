@@ -127,7 +127,7 @@ test('a mistake in a declaration is refused at once, by its field', () => {
     [{ retries: 3 }, /a\.retries: is not a field/],
     [{ timeout: 'soon' }, /a\.timeout: /],
     [{ retry: { after: ['1d', '3 fortnights'] } }, /a\.retry\.after\[1\]: /],
-    [{ input: { to: 'string' } }, /a\.input: is no Standard Schema/],
+    [{ input: { to: 'string' } }, /a\.input: is not a Standard Schema/],
     [{ monthly: { day: 31 } }, /monthly\.shortMonths: is required/],
     [{ monthly: { day: 1, at: '25:00' } }, /monthly\.at: /],
     [{ cron: '@daily', every: '1h' }, /exactly one/],
@@ -183,5 +183,5 @@ test('what a group or a digest cannot do is refused before anything is sent', as
   )
   assert.throws(() => digest.with(), /cannot be in a group/)
   await assert.rejects(digest.toTask(undefined, { in: '1h' }), /cannot take the option in/)
-  assert.throws(() => job('both', { digest: { wait: '1m' }, every: '1h' }), /nor a schedule/)
+  assert.throws(() => job('both', { digest: { wait: '1m' }, every: '1h' }), /or a schedule/)
 })

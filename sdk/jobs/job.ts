@@ -110,9 +110,16 @@ export class Job<
   with(input: Given, options: MemberOptions = {}): Member<Result> {
     this.refuseDigest('be in a group')
     const { name, after, runIfFailed, ...own } = options
-    if ('id' in own) throw invalidArgument('id', "is for the group's enqueue: give a name")
+    if ('id' in own)
+      throw invalidArgument(
+        'id',
+        "cannot be set on a member: give a name, or pass the id to the group's enqueue",
+      )
     if (own.ifExists && name === undefined) {
-      throw invalidArgument('ifExists', 'needs a name: a position may have been that of another')
+      throw invalidArgument(
+        'ifExists',
+        'needs a name: on a retry, the same position may hold a different member',
+      )
     }
     return new Member({
       task: this.taskOf(input, own, 'input'),
@@ -225,17 +232,24 @@ function checkJob(name: string, declaration: Declaration): void {
     throw invalidArgument('name', `${shown(name)} must be 1 to 120 of [A-Za-z0-9_.:~-]`)
   }
   if (name.endsWith(failureHandlerOf(''))) {
-    throw invalidArgument('name', `${shown(name)} is that of a failure handler: choose another`)
+    throw invalidArgument(
+      'name',
+      `${shown(name)} ends in ":failure", which is reserved for failure handlers`,
+    )
   }
   checkDeclaration(declaration, name)
   if (hasSchedule(declaration)) scheduleSettingsOf(declaration)
   const { batch, digest, once, timeout } = declaration
   if (digest !== undefined) checkDigest(`${name}.digest`, digest)
   if (digest && (batch || hasSchedule(declaration))) {
-    throw invalidArgument(`${name}.digest`, 'goes with neither a batch nor a schedule')
+    throw invalidArgument(`${name}.digest`, 'cannot be combined with a batch or a schedule')
   }
   if (batch === undefined) return
-  if (once) throw invalidArgument(`${name}.once`, 'is a transaction for one job: not with batch')
+  if (once)
+    throw invalidArgument(
+      `${name}.once`,
+      'cannot be combined with batch, because its transaction covers one job',
+    )
   const waitMs = msIn(batch.wait, `${name}.batch.wait`)
   if (timeout !== undefined && waitMs >= msIn(timeout, 'timeout')) {
     const why = 'counts towards the timeout, and leaves no time to run: give a longer timeout'

@@ -48,7 +48,8 @@ async function readWithDates(
   const meant = await schema['~standard'].validate(given)
   const path = meant.issues ? undefined : changedDate([meant.value, arrives.value], times, 0)
   if (path === undefined) return arrives
-  const why = 'would change on its way, since a Date travels as text: let its schema take only one'
+  const why =
+    'would change in transit, since a Date is sent as text: make its schema accept only a Date'
   return refused(fieldOf(path), why)
 }
 

@@ -79,7 +79,7 @@ function bufferedBody(request: IncomingMessage): Uint8Array | undefined {
   }
   if (!request.readableEnded) return undefined
   throw new TypeError(
-    'the body was parsed before the receiver saw it: its signature is of the raw bytes. ' +
+    'the body was parsed before the receiver saw it: the signature covers the raw bytes. ' +
       'Put the receiver before express.json(), or use express.raw({ type: () => true })',
   )
 }

@@ -91,7 +91,7 @@ async function finish(table: ClaimTable, held: Holder, done: Done): Promise<Resu
     // If the release fails, the lease expires.
     await table.release(held).catch(() => {})
   } else if (!(await remembered(table, held, answer))) {
-    throw new Error('the lease ended before the work did: another attempt has followed')
+    throw new Error('the lease ended before the work did: another attempt has taken over')
   }
   return { type: 'WORKED', answer }
 }

@@ -165,7 +165,7 @@ test('what is not signed right reaches no handler', async (t) => {
   const receiver = receiverOf({ handle: () => assert.fail('it was handled') })
   for (const [name, send] of Object.entries(await adapters(t, receiver))) {
     const forged = await send({ headers: { 'webhook-id': 'task-2' } })
-    assert.deepEqual(forged, { status: 401, text: 'no signature is of one of the secrets' }, name)
+    assert.deepEqual(forged, { status: 401, text: 'no signature matches any of the secrets' }, name)
   }
 })
 

@@ -76,7 +76,7 @@ export function createVerifier(options: VerifierOptions): Verify {
     }
     const signed = Buffer.concat([Buffer.from(`${id}.${timestamp}.`), bytesOf(body)])
     if (!signatures.some((signature) => keys.some((matches) => matches(signed, signature)))) {
-      throw new SignatureError('NO_MATCH', 'no signature is of one of the secrets')
+      throw new SignatureError('NO_MATCH', 'no signature matches any of the secrets')
     }
     return { id, sentAt }
   }
@@ -103,7 +103,7 @@ function timeOf(seconds: string, nowMs: number, toleranceMs: number): Date {
     throw new SignatureError('TOO_OLD', 'webhook-timestamp is too long ago, or a clock is wrong')
   }
   if (sentMs > nowMs + toleranceMs) {
-    throw new SignatureError('TOO_NEW', 'webhook-timestamp lies ahead: a clock is wrong')
+    throw new SignatureError('TOO_NEW', 'webhook-timestamp is in the future: a clock is wrong')
   }
   return new Date(sentMs)
 }

@@ -126,7 +126,7 @@ function reasonsOf({ group, down }: CardProps): ComponentChildren {
   return [
     group.expiredCount && line('Never ran: the start deadline passed first.'),
     group.kind === 'FAILURE_KIND_DEPENDENCY' &&
-      line('Their own target is not at fault. Retry what they waited for, and they go on.'),
+      line('Their own target is not at fault. Retry the tasks they waited for to resume them.'),
     group.otherCauses && line('Their paths or messages differ. The last one:'),
     !isStatus && group.lastError && line(longText(sentence(group.lastError))),
     response && codeBlock(response, 'Last response'),

@@ -94,7 +94,7 @@ async function untilNewest({ namespace }: Route, filter: Filter): Promise<Filter
 const rateField: Field = { name: 'rate', label: 'Per second', api: 'maxPerSecond', isHalf: true }
 const maxField: Field = {
   name: 'max',
-  label: 'Do nothing if more match than',
+  label: 'Do nothing if matches exceed',
   hint: 'no bound',
   api: 'maxAffected',
   isHalf: true,

@@ -58,7 +58,7 @@ export function stopButton(
     const at = path`/v1/operations/${operationId}:cancel`
     const answer = await post<'CancelOperationResponse'>(at, { requestId: newRequestId() })
     const { operation: now = {} } = answer
-    if (isActive(now)) return 'Stopping after the page under way. What was done stays done.'
+    if (isActive(now)) return 'Stopping after the current batch. What was done stays done.'
     const isStopped = now.state === 'OPERATION_STATE_CANCELLED'
     return `${isStopped ? 'Stopped' : 'It had ended already'}: ${progressText(now)}`
   }

@@ -43,7 +43,7 @@ export function FirstSteps({ route, session }: PageProps): ComponentChildren {
     ),
     session.mayCall('NotificationService/CreateNotificationRule', namespace) &&
       step(
-        'Hear when it fails',
+        'Get alerts when it fails',
         'A rule sends alerts to Slack, PagerDuty, mail or a webhook.',
         h('a', { class: 'button', href: alerts }, 'Set up alerts'),
       ),

@@ -74,7 +74,7 @@ export function Rules(props: PageProps): ComponentChildren {
     columns: [
       { title: 'State', isLong: true, cell: stateOf },
       { title: 'Watches', isLong: true, cell: watchedBy },
-      { title: 'Tells', isLong: true, cell: (rule) => rule.channels?.join(', ') },
+      { title: 'Notifies', isLong: true, cell: (rule) => rule.channels?.join(', ') },
     ],
     consequence: ({ ruleId }) =>
       `${ruleId} stops watching. Its open alerts end with a last message.`,
