@@ -17,7 +17,7 @@ const pages = files.filter(({ path }) => path.endsWith('.md'))
 
 const withoutBlocks = (text: string): string => text.replaceAll(/^ *```[^]*?^ *```$/gm, '')
 
-/** As GitHub derives it from a heading. */
+/** Derives a heading's anchor in the same way as GitHub. */
 const anchorOf = (heading: string): string =>
   heading
     .toLowerCase()

@@ -1,4 +1,5 @@
-// If this breaks: the page says that something is tested which is not, or a scenario has no place.
+// If this breaks, the page that maps etcd/raft's tests to ours cites a test that does not exist, or
+// omits one of our Raft scenarios.
 
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -46,7 +47,10 @@ const named = `PreVoteWithCheckQuorum PreVoteWithSplitVote FreeStuckCandidateWit
   LeaderTransferSecondTransferToSameNode RawNodeJointAutoLeave RawNodeBoundedLogGrowthWithPartition
   RawNodeCommitPaginationAfterRestart RawNodeRestartFromSnapshot`
 const classes = Array.from({ length: 34 }, (_, i) => `PITFALL-${i + 1}`)
-/** Whoever adds the test takes the number out here and the words out of the page. */
+/**
+ * The rows that have no test yet. When you add a test, remove its row's name here and "not yet"
+ * from the page.
+ */
 const notYet: readonly string[] = []
 
 interface Row {
@@ -57,7 +61,7 @@ interface Row {
 const rows: readonly Row[] = [...page.matchAll(/^\| `([^`/]+)` \| [^|]+ \| (.+) \|$/gm)].map(
   ([, name = '', here = '']) => ({ name, here }),
 )
-/** A file, and what to look for in it. */
+/** The test files that the page cites, each optionally with a quotation that it must contain. */
 const proofs = [...page.matchAll(/`([^`]+\/[^`]+\.(?:txt|ts))`(?: “([^”]+)”)?/g)].map(
   ([, path = '', words]) => ({ path, words }),
 )
@@ -87,7 +91,7 @@ test('every file that is named exists, and has the words that are looked for', (
   }
 })
 
-/** Comments of scenarios are wrapped anywhere. */
+/** Joins the comment lines of a scenario file, because a quotation may span a line break. */
 function unwrapped(text: string): string {
   return text.replaceAll('\n# ', ' ')
 }
