@@ -304,7 +304,7 @@ test('a namespace goes only when it is empty, and default never', async () => {
   assert.equal(await remove('default'), 'INVALID_ARGUMENT')
   assert.equal(await remove('test'), 'RESOURCE_BUSY')
   held.set('test', 0)
-  // A queue of the namespace test-1 must not count as a queue of the namespace test.
+  // A queue of the namespace test-1 must not count as a queue of the namespace test (S-13).
   assert.equal(await remove('test'), 'ok')
   assert.equal(await remove('test-1'), 'RESOURCE_BUSY')
 })

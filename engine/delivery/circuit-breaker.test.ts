@@ -106,7 +106,7 @@ test('three attempts that hung open the breaker, and a probe costs at most half 
   for (const pass of hung) all.leave(pass, 'SILENT', 30_000)
   const { untilMs } = defined(all.waitAt('h', 30_000))
   assert.equal(untilMs, 60_100, 'as long as the last one took, and the pause')
-  // An attempt that was in flight when the breaker opened does not count as a new failure.
+  // The pause doubles only once: attempts in flight when the breaker opened do not lengthen it.
   all.leave(defined(all.enter('h', untilMs)), 'SILENT', untilMs + 10_000)
   assert.equal(defined(all.waitAt('h', untilMs + 10_000)).untilMs, untilMs + 20_200)
 })

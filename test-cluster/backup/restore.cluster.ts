@@ -122,7 +122,7 @@ test('nodes that hold different points do not form a cluster', { timeout: 300_00
   await restored.start()
 })
 
-// Otherwise, a mistake on one node would force restoring all nodes again, or a value of "no" would
+// Otherwise, a mistake on one node would force restoring all nodes again, or answering "no" would
 // trigger a restore.
 test('a node that started unrestored is restored alone', { timeout: 300_000 }, async (t) => {
   const location = temporaryDirectory(t)

@@ -62,7 +62,7 @@ const expectations: Readonly<Record<string, Expectation>> = {
   onceHanging: failed('OUTCOME_UNKNOWN', 'TIMED_OUT'),
 }
 
-/** The cases whose end reason is checked separately below. */
+/** The cases without an entry in `expectations`, which are checked separately below. */
 const unnamed: Readonly<Record<string, true>> = { parked: true, onceReset: true }
 
 const eachCount = 5

@@ -1,5 +1,6 @@
-// schedctl: each field goes in by the option that proto/fields.ts names for it, and comes back as
-// JSON. Only an option with a syntax of its own is spelled out here.
+// Sends the every-field test's samples through schedctl, and reads the results as JSON. Each field
+// is passed with the option that proto/fields.ts names for it. Only options with a special syntax
+// are spelled out here.
 
 import assert from 'node:assert/strict'
 import { fromJson, snakeCase, toJson } from '#proto'
@@ -7,7 +8,7 @@ import { type ListedField, listFields } from '#proto/fields'
 import { idNames, type Kind, type Route, type Step, stepByStep } from './route.ts'
 import type { Json, JsonObject } from './samples.ts'
 
-/** Runs a command, and gives its output. */
+/** Runs a schedctl command and returns its output. */
 export type RunSchedctl = (args: readonly string[]) => Promise<string>
 
 export function cliRoute(schedctl: RunSchedctl, url: string): Route {
@@ -23,7 +24,10 @@ export function cliRoute(schedctl: RunSchedctl, url: string): Route {
   return { run: stepByStep(take), offered: (kind, sample) => offered(kind, sample, url) }
 }
 
-/** A callback by option is a plain webhook, here to `url`. */
+/**
+ * Reduces a sample to the fields that schedctl has options for. Options can express only plain
+ * webhook callbacks, so callbacks are replaced by one to `url`.
+ */
 function offered(kind: Kind, sample: JsonObject, url: string): JsonObject {
   const fields = listFields(kind)
   const callback = {
@@ -83,9 +87,9 @@ interface Rule {
   readonly backoff: string
 }
 
-/** By the type or the name of the field. */
+/** Builds the arguments of options with a special syntax, keyed by the field's type or name. */
 const ownSyntax: Readonly<Record<string, (value: never) => string[]>> = {
-  // Every command has it already.
+  // The test already passes the namespace to every command.
   namespace: () => [],
   queueId: (id: string) => [id],
   WorkerTarget: ({ handler }: Texts) => ['--worker', `${handler}`],

@@ -1,4 +1,5 @@
-// The routes through the Python and Go clients. Each step becomes a command for their drivers.
+// Sends the every-field test's samples through the Python and Go clients. Each step becomes a
+// command for a driver program, which calls the client in its language.
 
 import type { TestContext } from 'node:test'
 import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'

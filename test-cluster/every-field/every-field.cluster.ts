@@ -1,6 +1,7 @@
-// If this breaks, a field of a task, a schedule or a queue is lost or changed on its way: in a
-// client, a job, an option of schedctl, an update, a resource file, the log or a shard's files.
-// It finds the fields in the schema; samples.ts says what to do if a new one is refused.
+// Checks that every field of a task, schedule or queue survives each path through the system: the
+// clients, jobs, schedctl's options, updates, resource files, the Raft log and a shard's files. A
+// "route" is one way to call the server. The fields are read from the schema; if the server rejects
+// a new one, see samples.ts.
 // Covers: proto/ sdk/ clients/ test-cluster/conformance/ cli/ engine/shard/codec/
 // Covers: engine/api/tasks/ engine/api/schedules/ engine/api/queues/
 
@@ -32,7 +33,7 @@ interface Stored extends Sample {
 }
 
 test('every field arrives, stays and comes back', async (t) => {
-  // Some settings are pointless beside others, and the server says so.
+  // Ignore the server's warnings about settings that have no effect in combination.
   const onWarning = (): void => {}
   const options = { cluster: { nodes: 1, shards: 1 }, client: { namespace, onWarning } }
   const { cluster, client, receiver } = await startFixture(t, options)
@@ -43,7 +44,7 @@ test('every field arrives, stays and comes back', async (t) => {
   const schedctl = await schedctlFor(t, cluster.endpoints.join())
   await createNamespace(ask, { namespace, host })
 
-  /** Sends all samples by the route, and reads them by REST. */
+  /** Sends all samples through the route, and verifies them through REST. */
   const send = async (route: Route, how: typeof created, prefix: string): Promise<Stored[]> => {
     const samples = kinds.flatMap((kind) =>
       samplesOf(kind, 'request').map((sample, at) => {
@@ -134,7 +135,10 @@ async function schedctlFor(t: TestContext, endpoint: string): Promise<RunSchedct
   }
 }
 
-/** `if_exists` is not stored, so it only shows if the sample has to replace an existing task. */
+/**
+ * Creates tasks under the samples' ids. `if_exists` is not stored, so it can be observed only by
+ * replacing an existing task.
+ */
 async function occupyIds(samples: readonly Sample[], rest: Route): Promise<void> {
   const taken = samples.flatMap(({ kind, value: { taskId, ifExists } }) =>
     taskId && ifExists ? [{ op: 'create', kind, value: { ...bare[kind], taskId } } as const] : [],
@@ -148,7 +152,7 @@ async function created(route: Route, samples: Sample[], rest: Route): Promise<St
   return samples.map((sample, at) => ({ ...sample, id: String(ids[at]) }))
 }
 
-/** The least that a resource needs, with none of the samples' values. */
+/** The minimal resources, which share no value with the samples. */
 const before = { target: { worker: { handler: 'before' } } }
 const bare: Readonly<Record<Kind, JsonObject>> = {
   Task: { ...before, delay: '86400s' },
@@ -156,7 +160,10 @@ const bare: Readonly<Record<Kind, JsonObject>> = {
   Queue: {},
 }
 
-/** Creates each with what cannot change, and has the route set all else. */
+/**
+ * Creates each resource with its immutable fields, and sets all others by an update through the
+ * route.
+ */
 async function updated(route: Route, samples: Sample[], rest: Route): Promise<Stored[]> {
   const part = ({ kind, value }: Sample, wantsFixed: boolean): JsonObject => {
     const immutable = typeOf(kind).fieldsArray.filter((one) => behaviorOf(one) === 'IMMUTABLE')
@@ -187,14 +194,20 @@ async function assertStored(route: Route, resources: readonly Stored[]): Promise
   assertNone(faults)
 }
 
-/** To ten minutes: it counts from a moment shortly before the change is committed. */
+/**
+ * Returns the task's delay rounded to ten minutes, because it counts from shortly before the
+ * commit.
+ */
 function delayOf(task: unknown): string {
   const { scheduleTime, updateTime } = task as { scheduleTime: string; updateTime: string }
   const delayMs = new Date(scheduleTime).getTime() - new Date(updateTime).getTime()
   return `${Math.round(delayMs / 600_000) * 600}s`
 }
 
-/** No node would set all fields of an answer at once, so these answers are samples too. */
+/**
+ * Checks that the route decodes every field of a response. The responses are generated, because a
+ * real one never has all fields set.
+ */
 async function assertDecodes(route: Route, host: string): Promise<void> {
   const steps = ([...kinds, 'Attempt', 'DeadLetter'] as const).flatMap((kind) =>
     samplesOf(kind, 'response').map(
@@ -208,13 +221,16 @@ async function assertDecodes(route: Route, host: string): Promise<void> {
   assertNone(faults)
 }
 
-/** Tells of each field once, however many samples have it. */
+/** Fails if there are faults, and reports each field only once. */
 function assertNone(faults: readonly string[]): void {
   const byField = new Map(faults.map((fault) => [fault.split(' ')[0], fault]))
   assert.ok(faults.length === 0, [...byField.values()].join('\n'))
 }
 
-/** An object may have more members than were sent: the server's own, and defaults. */
+/**
+ * Lists the differences. `actual` may have extra members, such as defaults and server-assigned
+ * fields.
+ */
 function differences(expected: unknown, actual: unknown, path: string): string[] {
   const isList = Array.isArray(expected) && Array.isArray(actual)
   const isObject = expected?.constructor === Object && actual?.constructor === Object

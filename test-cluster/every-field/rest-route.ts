@@ -1,10 +1,11 @@
-// REST, whose JSON is the measure for the other routes, and the resources that samples refer to.
+// Sends the every-field test's samples through REST, whose JSON is the reference for the clients
+// and schedctl. This file also creates the resources that the samples refer to.
 
 import assert from 'node:assert/strict'
 import { idNames, type Route, type Step, stepByStep } from './route.ts'
 import { type JsonObject, queueId } from './samples.ts'
 
-/** `path` follows `/v1/`. Any refusal fails the test. */
+/** Makes a REST call to `/v1/` plus `path`. An error response fails the test. */
 export type Ask = (verb: string, path: string, body?: object) => Promise<JsonObject>
 
 export function askerOf(admin: string): Ask {
@@ -34,7 +35,10 @@ export function restRoute(ask: Ask, namespace: string): Route {
   return { run: stepByStep(take) }
 }
 
-/** Nothing connects to `host`, since the only queue with due tasks is paused. */
+/**
+ * Creates a namespace with the resources that the samples refer to. Nothing connects to `host`,
+ * because the only queue with due tasks is paused.
+ */
 export async function createNamespace(
   ask: Ask,
   { namespace, host }: { readonly namespace: string; readonly host: string },

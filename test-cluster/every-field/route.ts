@@ -1,18 +1,22 @@
-// A way into the server and out of it: a client, schedctl or REST.
+// Defines a route of the every-field test: one way to write and read resources, such as a client
+// library, schedctl or REST.
 
 import type { JsonObject } from './samples.ts'
 
 export type Kind = 'Task' | 'Schedule' | 'Queue'
 export type Answer = Kind | 'Attempt' | 'DeadLetter'
 
-/** Each `value` is JSON of the API, which the route turns into its own typed arguments. */
+/**
+ * One operation on a route. Each `value` is in the API's JSON form, which the route converts to its
+ * own arguments.
+ */
 export type Step =
-  /** Gives the id. */
+  /** Creates a resource and returns its id. */
   | { readonly op: 'create'; readonly kind: Kind; readonly value: JsonObject }
-  /** Names each field of the value. */
+  /** Updates every field that is present in `value`. */
   | { readonly op: 'update'; readonly kind: Kind; readonly id: string; readonly value: JsonObject }
   | { readonly op: 'get'; readonly kind: Kind; readonly id: string }
-  /** Gives what a caller would get of this answer. */
+  /** Decodes `value` as a response, and returns what a caller would receive. */
   | { readonly op: 'decode'; readonly kind: Answer; readonly value: JsonObject }
 
 /** A task or a schedule to create through a job named `sample`. Both parts are JSON of the API. */
@@ -27,11 +31,14 @@ export interface JobSample {
 export interface Route {
   /** Returns the id of the new task or schedule. Only client libraries have jobs. */
   createByJob?(sample: JobSample): Promise<unknown>
-  /** One result for each step. */
+  /** Runs the steps and returns one result for each. */
   run(steps: readonly Step[]): Promise<unknown[]>
-  /** The part of a sample that it is meant to be able to send. Default: all. */
+  /** Reduces a sample to the fields that this route supports. By default it supports all. */
   offered?(kind: Kind, sample: JsonObject): JsonObject
-  /** What its result should hold for this answer. Default: the same JSON. */
+  /**
+   * Converts a response to the form that this route should return. By default that is the same
+   * JSON.
+   */
   shown?(kind: Answer, answer: JsonObject): object
 }
 

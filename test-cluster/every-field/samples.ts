@@ -1,5 +1,6 @@
-// Tasks, schedules and queues with every field set, as JSON of the API, made from the schema.
-// A field gets a value by its type; only one that the server would refuse needs a line in `valid`.
+// Generates sample tasks, schedules and queues from the schema, in the API's JSON form, so that
+// every field is set in some sample. A field's value is derived from its type. If the server
+// rejects that value, add a line to `valid`.
 
 import protobuf from 'protobufjs'
 import { behaviorOf, internalRoot, type MessageName } from '#proto'
@@ -10,15 +11,16 @@ export interface JsonObject {
 }
 
 export const namespace = 'every-field'
-/** It is paused, so that nothing is delivered. */
+/** The queue of all sample tasks. It is paused, so that nothing is delivered. */
 export const queueId = 'paused'
 
 const inMonths = (count: number): string =>
   new Date(Date.UTC(new Date().getUTCFullYear() + 1, count)).toISOString().replace('.000', '')
 
 /**
- * By the path from the resource on, or else by message and field; null leaves the field out. A list
- * has one item. `{tag}` is unique to each resource, and `{host}` is a server of the test.
+ * Values that replace the generated ones. A key is either a path from the resource, or a message
+ * and field. Null omits the field, and a repeated field gets the value as its only item. `{tag}`
+ * becomes a text that is unique to the resource, and `{host}` the address of the test's server.
  */
 const valid: Readonly<Record<string, Json | null>> = {
   'Task.namespace': namespace,
@@ -57,7 +59,10 @@ const valid: Readonly<Record<string, Json | null>> = {
   'CalendarUse.calendarId': 'holidays',
 }
 
-/** Fields that exclude each other, beyond the schema's oneofs: each side gets its own samples. */
+/**
+ * Mutually exclusive fields that the schema does not declare as a oneof. Each alternative gets its
+ * own samples.
+ */
 const exclusive: Readonly<Record<string, readonly (readonly string[])[][]>> = {
   Task: [
     [['scheduleTime'], ['delay']],
@@ -73,10 +78,10 @@ const exclusive: Readonly<Record<string, readonly (readonly string[])[][]>> = {
 export const typeOf = (name: MessageName): protobuf.Type =>
   internalRoot().lookupType(`sched.v1.${name}`)
 
-/** What a caller sends, or what a server may answer. */
+/** Whether a sample has the fields that a caller can send, or those that a server can return. */
 type Side = 'request' | 'response'
 
-/** As few as it takes to set each field in one of them. */
+/** Builds as few samples as are needed to set each field at least once. */
 export function samplesOf(name: MessageName, side: Side): JsonObject[] {
   return messages(typeOf(name), name, side)
 }
@@ -101,13 +106,18 @@ function messages(type: protobuf.Type, path: string, side: Side): JsonObject[] {
   return type.name === 'QueueTarget' ? samples.map(withConnection) : samples
 }
 
-/** The test has a connection of each kind, named as its destination is. */
+/**
+ * Sets the connection that fits the target's destination. The test names each connection after its
+ * kind.
+ */
 function withConnection(target: JsonObject): JsonObject {
   const kinds = typeOf('QueueTarget').oneofsArray.flatMap(({ oneof }) => oneof)
   return { ...target, connection: kinds.find((kind) => kind in target) ?? '' }
 }
 
-/** Merges the first of each list, then the second, and so on. A short list starts over. */
+/**
+ * Merges the first items of all lists, then the second items, and so on. Shorter lists wrap around.
+ */
 function sideBySide(lists: readonly JsonObject[][]): JsonObject[] {
   const length = Math.max(1, ...lists.map((list) => list.length))
   return Array.from({ length }, (_, at) =>
@@ -125,11 +135,12 @@ function members(field: protobuf.Field, parentPath: string, side: Side): JsonObj
   return values.map((value) => ({ [name]: field.repeated ? [value] : value }))
 }
 
-/** By the field's number, so that two fields that change places are noticed. */
+/** Derives a value from the field's name or number, so that two swapped fields are noticed. */
 function valueOf({ id, name, map, parent, type, resolvedType }: protobuf.Field): Json {
   const text = `${name}-{tag}`
   if (map) return { [`x-${parent?.name.toLowerCase()}-${name}`]: text }
-  // The first value of an enum is its zero, and the second usually its default.
+  // Use an enum's last value, because the first means "unspecified" and the second is usually the
+  // default.
   if (resolvedType instanceof protobuf.Enum) return Object.keys(resolvedType.values).at(-1) ?? ''
   const count = 2 + (id % 7)
   const values: Readonly<Record<string, Json>> = {

@@ -1,5 +1,6 @@
-// The Node SDK. Its names are stated here once more, not taken from its generator, so that a
-// mistake there is noticed. A field without an entry keeps its name, with `Ms` if it is a duration.
+// Sends the every-field test's samples through the Node SDK. The SDK's field names are repeated
+// here instead of being taken from its generator, so that the test notices a mistake there. A field
+// without an entry keeps its API name, with the suffix `Ms` if it is a duration.
 
 import protobuf from 'protobufjs'
 import { fromJson, snakeCase } from '#proto'
@@ -45,7 +46,7 @@ const names: Readonly<Record<string, string>> = {
   'QueueStats.latencyP99': 'latencyMsP99',
 }
 
-/** The fields of these messages lie among those of their parent. */
+/** The messages whose fields the SDK flattens into their parent. */
 const flat = /\.target$|^Schedule\.(spec|jitter|pausePolicy|completion|retention)$/
 
 export function sdkRoute(client: SchedulerClient): Route {
@@ -84,12 +85,15 @@ const decoders: Readonly<Record<Answer, (json: JsonObject) => unknown>> = {
   Schedule: (json) => scheduleOf(fromJson('Schedule', json)),
   Queue(json) {
     const queue = fromJson('Queue', json)
-    // They are the result of `queues.stats`.
+    // The SDK returns the statistics separately, from `queues.stats`.
     return { ...queueOf(queue), stats: queue.stats && queueStatsOf(queue.stats) }
   },
 }
 
-/** The SDK checks the names and types of its inputs at run time too. */
+/**
+ * Converts a sample to an SDK input. The cast is safe because the SDK validates its inputs at run
+ * time.
+ */
 function inputOf(kind: Kind, json: JsonObject): never {
   const { scheduleTime: at, ...others } = shown(kind, json)
   return (at === undefined ? others : { ...others, at }) as never

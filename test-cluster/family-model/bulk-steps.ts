@@ -1,5 +1,6 @@
-// Bulk operations on a random selection of tasks. They use the server's own order and commands, in
-// pages of a few tasks, so that a small family spans as many pages as a large one in a cluster.
+// The steps of the model comparison that run bulk operations on a random selection of tasks. They
+// use the server's own ordering and commands. Pages hold only a few tasks, so that a small family
+// (a task with its descendants) spans as many pages as a large one does in a real cluster.
 
 import assert from 'node:assert/strict'
 import { defined } from '#base/assert'
@@ -57,7 +58,10 @@ async function* operate(
   assert.equal(count, selected.length, 'OPERATION-4: each selected task is counted once')
 }
 
-/** In the model all are cancelled at one moment, so none starts or fails because of another. */
+/**
+ * The model cancels all selected tasks at once, so none may start or fail because another was
+ * cancelled first.
+ */
 const bulkCancel: Step = async (run) => {
   const selected = select(run)
   const waiters = selected.filter((task) => task.waitsSinceMs !== undefined)
@@ -70,7 +74,10 @@ const bulkCancel: Step = async (run) => {
   }
 }
 
-/** Any order will do in which a task comes after those that it waits for. */
+/**
+ * The server may redrive in any order, as long as each task comes after the tasks that it waits
+ * for.
+ */
 const bulkRedrive: Step = async (run) => {
   const selected = select(run)
   const left = new Set(selected.filter(({ failure }) => failure && failure !== 'DEPENDENCY_FAILED'))

@@ -1,5 +1,6 @@
-// Holds the model and a real state machine side by side, and compares what a client can see.
-// The machine is flushed and restarted at random, and one entry may sweep as little as one child.
+// Runs the naive model of task families and digests alongside a real state machine, and compares
+// what a client can see. The machine is flushed and restarted at random. In some runs it handles
+// only one expiry per log entry, so that cancelling a task's descendants takes many entries.
 
 import assert from 'node:assert/strict'
 import { createPrng, type Prng } from '#base/prng'
@@ -18,17 +19,17 @@ import {
 import { Model, type Task, type Wait } from './model.ts'
 
 export const sessionId = 1
-/** No lease, session or request id runs out within a run. */
+/** A duration so long that no lease, session or request id expires during a run. */
 export const foreverMs: number = 2 ** 42
 
 export class Comparison {
   readonly prng: Prng
   readonly model: Model = new Model()
-  /** The commands of the steps so far, for the report of a difference. */
+  /** The commands applied so far, which are printed if the two sides differ. */
   readonly commands: Command[] = []
-  /** The delays that this run gives to tasks. In some runs many wait long for their time. */
+  /** The delays from which this run draws. In some runs, many tasks are due far in the future. */
   readonly delaysMs: readonly number[]
-  /** One in so many children is a group. */
+  /** About one in this many children is itself a group. */
   readonly groupOdds: number
   private readonly shell: ModelShell
 
@@ -64,7 +65,7 @@ export class Comparison {
     return outcome.ok && outcome.granted?.length === 1
   }
 
-  /** Lets both sides finish what is due. */
+  /** Lets both sides process everything that is due, and occasionally restarts the machine. */
   settle(): void {
     const { model, shell } = this
     model.settle()
@@ -87,7 +88,10 @@ export class Comparison {
     assert.equal(this.shell.machine.taskCount, tasks.length, 'the machine has more tasks')
   }
 
-  /** A client sees a gap only after a redrive and a cancel, which few runs would come to. */
+  /**
+   * Asserts that the child is in its parent's linked list. This is checked directly, because a
+   * client would notice a broken link only after a redrive and a cancel, which few runs reach.
+   */
   private assertLinked(parentKey: string, childKey: string): void {
     let key = this.read(parentKey)?.extra?.family?.lastChild
     while (key && key !== childKey) key = this.read(key)?.extra?.family?.link?.previous

@@ -1,6 +1,9 @@
-// A naive model of families and digests, written from docs/reference/groups.md. It shares no code
-// with the state machine, and has no counters, timers or sweeps: after each step, `settle` looks at
-// every task again. A method that returns a boolean says whether the call is accepted.
+// A naive model of families and digests, written from docs/reference/groups.md. A family is a task
+// with all its descendants, and a digest is a task that collects many events.
+//
+// The model shares no code with the state machine, and has no counters or timers. Instead, `settle`
+// re-examines every task after each step. Methods that model an API call return whether the call is
+// accepted.
 
 const dayMs = 86_400_000
 const digestBytesMax = 256 * 1024
@@ -16,7 +19,7 @@ export interface Wait {
   readonly tasks: Task[]
 }
 
-/** What a client says about a task. Every task has three attempts, a second apart. */
+/** The settings that a client gives a task. Every task has three attempts, one second apart. */
 export interface Options {
   readonly key: string
   readonly timeMs: number
@@ -50,22 +53,27 @@ export class Task {
   jitterMs: number
   retryAtMs = 0
   removeAtMs = 0
-  /** All attempts, and the failed ones since the last redrive. */
+  /**
+   * The total number of attempts. `failures` counts those that timed out since the last redrive.
+   */
   attempts = 0
   failures = 0
-  /** A handler is at work, even if the task has been cancelled. */
+  /** Whether a handler is running. This stays true after a cancel until the handler reports. */
   isHeld = false
   hasSucceeded = false
-  /** The outcome of its last attempt is unknown. */
+  /** Whether the last attempt timed out, so that a late success can still arrive. */
   hasTimedOut = false
+  /** Whether "run now" has overridden the task's wait. */
   isForced = false
-  /** Set while it waits for other tasks. */
+  /** When the task began to wait for other tasks, or undefined if it is not waiting. */
   waitsSinceMs: number | undefined
   parent: Task | undefined
   isGroup = false
+  /** The children or siblings that must end before this task runs. */
   awaited: Wait | undefined
+  /** The children that this task's handler started, which must end before the task completes. */
   started: Wait | undefined
-  /** The last attempt that wrote to this group. */
+  /** The last attempt that created this group or added to it. */
   writer: { readonly task: Task; readonly attempt: number } | undefined
   readonly events: DigestEvent[] = []
 
@@ -89,19 +97,21 @@ export class Task {
     return this.state === 'FAILED' && this.failure !== 'ATTEMPT'
   }
 
-  /** The wait that stands before its next attempt, or before its end. */
+  /**
+   * The wait that blocks the task's next attempt or, once an attempt has succeeded, its completion.
+   */
   get wait(): Wait | undefined {
     if (this.hasSucceeded) return this.started
     return this.isForced ? undefined : this.awaited
   }
 
-  /** When its next attempt may begin; Infinity if none is in sight. */
+  /** When the next attempt may begin, or Infinity if the task is running, waiting or finished. */
   get dueMs(): number {
     if (!this.isIdle || this.waitsSinceMs !== undefined) return Infinity
     return Math.max(this.timeMs + this.jitterMs, this.retryAtMs)
   }
 
-  /** When it times out, or its retention ends. */
+  /** When the task's wait times out or, if the task has finished, when its retention ends. */
   get deadlineMs(): number {
     if (!this.isUnfinished) return this.isHeld ? Infinity : this.removeAtMs
     const fromMs = Math.max(this.waitsSinceMs ?? Infinity, this.timeMs + this.jitterMs)
@@ -115,7 +125,7 @@ export class Task {
 
 export class Model {
   nowMs = 1_000_000
-  /** In order of creation. */
+  /** All tasks, in order of creation. */
   tasks: Task[] = []
   private readonly newestDigests = new Map<string, Task>()
   private readonly digestsByEvent = new Map<string, string>()
@@ -164,7 +174,7 @@ export class Model {
     return true
   }
 
-  /** Returns the key of the digest that has the event. */
+  /** Adds the event to an open or new digest, and returns that digest's key. */
   collect(event: DigestEvent): string {
     const known = this.digestsByEvent.get(event.key)
     if (known !== undefined) return known
@@ -208,7 +218,7 @@ export class Model {
     }
   }
 
-  /** The attempt that timed out has succeeded after all. */
+  /** Reports that the attempt that timed out has succeeded after all. */
   reportLate(task: Task): void {
     task.hasTimedOut = false
     if (task.isIdle) this.succeed(task)
@@ -261,7 +271,7 @@ export class Model {
     return true
   }
 
-  /** Ends the waits that are over, and then lets the deadlines that have passed act, in order. */
+  /** Ends the waits that are over, and then processes the expired deadlines in order. */
   settle(): void {
     for (;;) {
       this.reviveDependents()
@@ -374,6 +384,7 @@ export class Model {
     return first !== task || all.some((one) => one.isHeld)
   }
 
+  /** Returns whether the task must be kept because a relative may still run. */
   private isNeeded(task: Task): boolean {
     const mayRun = (one: Task): boolean => one.isUnfinished || one.state === 'FAILED'
     const line = [task, ...task.ancestors]

@@ -1,4 +1,5 @@
-// One run of the comparison: a seed chooses the steps, and both sides are compared after each.
+// Runs one comparison of the state machine with the model of task families and digests. A seed
+// chooses the steps, and both sides are compared after each step.
 
 import { bulkSteps } from './bulk-steps.ts'
 import { Comparison } from './comparison.ts'
@@ -6,12 +7,15 @@ import { basicSteps, otherSteps } from './steps.ts'
 
 export const stepsPerRun = 200
 
-/** The fields of commands that a report shows. */
+/** The fields of commands that a failure report includes. */
 const shown = `type key keys clockMs fireAtMs definition retentionMs startDeadlineMs children after
   runsIfFailed group policy toleratedFailures timeoutMs seals token results task outcome force
   countMax isTimeChosen`.split(/\s+/)
 
-/** Rejects at the first difference, with the commands that led to it. */
+/**
+ * Runs the comparison for one seed. Rejects at the first difference, with the commands that led to
+ * it.
+ */
 export async function play(seed: number): Promise<void> {
   const run = new Comparison(seed)
   // Each run leaves out some kinds of step, and favours others. In an even mix, cancels would end

@@ -1,5 +1,6 @@
-// What clients, workers and time do to single tasks. Each step acts on the model and the machine.
-// A pause needs no step: to the machine it is a time in which nobody asks for a lease.
+// The random steps of the model comparison: calls by clients and workers on single tasks, and the
+// passing of time. Each step acts on both the model and the real state machine. Pauses need no
+// step, because to the machine a pause is only a period in which nobody requests a lease.
 
 import assert from 'node:assert/strict'
 import { defined } from '#base/assert'
@@ -19,12 +20,12 @@ import {
 export type Step = (run: Comparison) => void | Promise<void>
 
 const hourMs = 3_600_000
-/** There are few ids and names, so that they are used again. */
+/** There are only a few ids and names, so that they are often reused. */
 const rootKeys = ['n/p', 'n/q']
 const names = ['a', 'b', 'c', 'd']
 const eventBytes = new Uint8Array(200_000)
 
-/** Makes a step that aims mostly at a task that suits it, and sometimes at any other. */
+/** Creates a step that usually picks a task that satisfies `suits`, and sometimes any task. */
 function aim(
   suits: (task: Task, nowMs: number) => boolean,
   act: (run: Comparison, task: Task) => void,
@@ -71,7 +72,10 @@ const start = aim(
   },
 )
 
-/** An event is known by its size, and one whose number comes again is a repeated request. */
+/**
+ * Adds an event to a digest. An event's size identifies it, and a repeated number acts as a retried
+ * request.
+ */
 const collect: Step = (run) => {
   const number = run.prng.range(1, 40)
   const kind = number % 2 === 0 ? { orderingKey: 'o' } : { jitterMs: 5_000 }
@@ -128,7 +132,7 @@ const cancel = aim(
   (run, task) => {
     run.model.cancel(task)
     run.apply({ type: 'CancelTask', key: task.key, ...unconditional })
-    // Workers ask before the sweep has arrived.
+    // Request leases before the cancellation has reached the descendants. None may be granted.
     for (const { key, ancestors } of run.model.tasks) {
       if (!ancestors.includes(task) || run.prng.range(0, 2) === 0) continue
       assert.ok(!run.grant(key), `GROUP-3: ${key} began after the cancel`)
@@ -199,7 +203,7 @@ const passTime: Step = (run) => {
   run.apply({ type: 'AdvanceClock', clockMs: model.nowMs, sparesSessions: false })
 }
 
-/** Without these, few families would get far. */
+/** The steps that every run includes, because families make little progress without them. */
 export const basicSteps: readonly Step[] = [
   create,
   add,

@@ -233,7 +233,7 @@ test('a step that could not be written is planned again', async (t) => {
   fixture.shard.clock.pass(calendarChangeLimits.againMs)
   await leader.round()
   await fixture.schedules('ResumeSchedule', { scheduleId: 's' })
-  // Both checks have finished, so the shard is only known to be waiting.
+  // Both passes are over, so only the record that the schedule is waiting can trigger a replan.
   hasLeader = false
   await leader.round()
   assert.equal(fixture.warnings.length, 1)
