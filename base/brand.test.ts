@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { memberId, memberNumberMax, type NodeId, nodeOf, numberOf } from './brand.ts'
+import { memberId, memberNumberMax, type NodeId, nodeOf, memberNumberOf } from './brand.ts'
 
 const nodes = fc.integer({ min: 1, max: 8_191 }).map((id) => id as NodeId)
 const numbers = fc.nat(memberNumberMax)
@@ -14,7 +14,7 @@ test('a member names its node and its number, and no two members are one', () =>
     fc.property(nodes, numbers, nodes, numbers, (node, number, otherNode, otherNumber) => {
       const member = memberId(node, number)
       assert.equal(nodeOf(member), node)
-      assert.equal(numberOf(member), number)
+      assert.equal(memberNumberOf(member), number)
       assert.ok(member <= 0xffff_ffff, 'it fits where the log keeps votes')
       const other = memberId(otherNode, otherNumber)
       assert.equal(other === member, otherNode === node && otherNumber === number)

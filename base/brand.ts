@@ -61,6 +61,6 @@ export function nodeOf<T extends NodeId | 0>(member: T): T {
 }
 
 /** Returns the member's number: how often its node had been replaced in this Raft group. */
-export function numberOf(member: NodeId | 0): number {
+export function memberNumberOf(member: NodeId | 0): number {
   return Math.floor(member / membersPerNumber)
 }

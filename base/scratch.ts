@@ -11,7 +11,7 @@ const loopCharsMax = 96
 
 export class Scratch {
   bytes: Buffer = Buffer.alloc(bytesAtStart)
-  #views: (Buffer | undefined)[] = noViews()
+  #views: (Buffer | undefined)[] = createViewCache()
 
   /** Grows `bytes` to at least `length`, and preserves its contents. */
   reserve(length: number): void {
@@ -19,7 +19,7 @@ export class Scratch {
     const larger = Buffer.alloc(2 ** Math.ceil(Math.log2(length)))
     larger.set(this.bytes)
     this.bytes = larger
-    this.#views = noViews()
+    this.#views = createViewCache()
   }
 
   /** Returns a view of the first `length` bytes. The next use of this object overwrites them. */
@@ -30,7 +30,7 @@ export class Scratch {
   }
 }
 
-function noViews(): undefined[] {
+function createViewCache(): undefined[] {
   return Array.from({ length: keptViewBytesMax + 1 }, () => undefined)
 }
 

@@ -13,18 +13,18 @@ export class Slab {
   /** Returns a copy of `bytes`. If `bytes` is a Buffer, so is the copy. */
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes
-    if (length > pieceBytesMax) return viewLike(bytes, new ArrayBuffer(length), 0)
+    if (length > pieceBytesMax) return copyInto(bytes, new ArrayBuffer(length), 0)
     if (this.#used + length > this.#block.byteLength) {
       this.#block = new ArrayBuffer(blockBytes)
       this.#used = 0
     }
-    const copy = viewLike(bytes, this.#block, this.#used)
+    const copy = copyInto(bytes, this.#block, this.#used)
     this.#used += length
     return copy
   }
 }
 
-function viewLike(bytes: Uint8Array, buffer: ArrayBuffer, from: number): Uint8Array {
+function copyInto(bytes: Uint8Array, buffer: ArrayBuffer, from: number): Uint8Array {
   const { length } = bytes
   const copy = Buffer.isBuffer(bytes)
     ? Buffer.from(buffer, from, length)

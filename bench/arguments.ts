@@ -69,8 +69,8 @@ export class UsageError extends Error {}
 
 /** Parses the command line, and throws a {@link UsageError} if it is invalid. */
 export function parseArguments(args: readonly string[]): BenchArguments {
-  const { values, positionals } = parsed(args)
-  const nodes = positive('--nodes', values.nodes)
+  const { values, positionals } = parseOptions(args)
+  const nodes = parsePositiveInteger('--nodes', values.nodes)
   if (nodes !== 1 && nodes < 3) throw new UsageError('--nodes: must be 1, or 3 and more')
   const unknown = values.peer.filter((id) => !peerIds.some((known) => known === id))
   if (unknown.length > 0) {
@@ -96,12 +96,12 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     peers,
     cold: values.cold,
     kill: values.kill,
-    against: values.against === undefined ? undefined : releaseOf(values.against, names),
+    against: values.against === undefined ? undefined : findRelease(values.against, names),
     names,
     nodes,
-    tasks: values.tasks === undefined ? undefined : positive('--tasks', values.tasks),
-    rate: values.rate === undefined ? undefined : positive('--rate', values.rate),
-    repeat: positive('--repeat', values.repeat ?? (peers.length > 0 ? '2' : '1')),
+    tasks: values.tasks === undefined ? undefined : parsePositiveInteger('--tasks', values.tasks),
+    rate: values.rate === undefined ? undefined : parsePositiveInteger('--rate', values.rate),
+    repeat: parsePositiveInteger('--repeat', values.repeat ?? (peers.length > 0 ? '2' : '1')),
     batch: values.batch,
     archive: values.archive,
     paired: values.paired,
@@ -112,7 +112,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   }
 }
 
-function parsed(args: readonly string[]) {
+function parseOptions(args: readonly string[]) {
   try {
     return parseArgs({
       args: [...args],
@@ -142,7 +142,7 @@ function parsed(args: readonly string[]) {
   }
 }
 
-function releaseOf(version: string, names: readonly string[]): Release {
+function findRelease(version: string, names: readonly string[]): Release {
   if (names.length === 0 || names.some((name) => !comparableWithVersions.includes(name))) {
     throw new UsageError(`--against: name one or more of ${comparableWithVersions.join(', ')}`)
   }
@@ -152,7 +152,7 @@ function releaseOf(version: string, names: readonly string[]): Release {
   throw new UsageError(`--against: there is no recorded version ${version}; there are ${known}`)
 }
 
-function positive(name: string, text: string): number {
+function parsePositiveInteger(name: string, text: string): number {
   const number = Number(text)
   if (!Number.isInteger(number) || number < 1) {
     throw new UsageError(`${name}: must be a whole number of at least 1, not "${text}"`)

@@ -1,8 +1,8 @@
 // The latency of calls over time. A single p99 hides whether the slow calls came at the start of a
 // peak, all through it, or after it.
 
-import { type Percentiles, percentilesOf } from './distribution.ts'
-import { printColumns, shown } from './report.ts'
+import { type Percentiles, computePercentiles } from './distribution.ts'
+import { printColumns, formatNumber } from './report.ts'
 
 export interface TimedCall {
   /** When the call was due to be sent, in milliseconds since 1970. */
@@ -35,7 +35,7 @@ export function bucketCalls(
       count: inBucket.length,
       slowCount: inBucket.filter(({ latencyMs }) => latencyMs >= slowMs).length,
       hasLastDelivery: fromMs === roundDown(peak.untilMs),
-      ...percentilesOf(inBucket.map(({ latencyMs }) => latencyMs)),
+      ...computePercentiles(inBucket.map(({ latencyMs }) => latencyMs)),
     }))
 }
 
@@ -45,7 +45,7 @@ export function printTimeline(title: string, buckets: readonly CallBucket[]): vo
     ['seconds', 'calls', `≥ ${slowMs} ms`, 'p50 ms', 'p99 ms', 'max ms', ''],
     ...buckets.map(({ fromMs, count, slowCount, p50, p99, max, hasLastDelivery }) => [
       `${fromMs / 1_000}–${(fromMs + bucketMs) / 1_000}`,
-      ...[count, slowCount, p50, p99, max].map(shown),
+      ...[count, slowCount, p50, p99, max].map(formatNumber),
       hasLastDelivery ? 'last delivery' : '',
     ]),
   ])

@@ -6,9 +6,9 @@ import { MissingTool } from '../test-cluster/servers/missing-tool.ts'
 import { Barrier } from './barrier.ts'
 import { type CallBucket, printTimeline } from './call-timeline.ts'
 import { costFigures } from './cost-figures.ts'
-import { type Figure, type Spread, spreadOf } from './distribution.ts'
+import { type Figure, type Spread, computeSpread } from './distribution.ts'
 import { totalMs } from './process-usage.ts'
-import { printColumns, shown } from './report.ts'
+import { printColumns, formatNumber } from './report.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from './scenario.ts'
 import type { Subject } from './subject.ts'
 
@@ -44,7 +44,7 @@ export async function compare(
   for (let turn = 0; turn < options.repeat; turn += 1) {
     for (const contestant of turn % 2 === 0 ? [...able] : [...able].toReversed()) {
       const barrier = new Barrier(1)
-      const ran = once(scenario, contestant, { ...options, barrier, run: String(turn) })
+      const ran = runContestant(scenario, contestant, { ...options, barrier, run: String(turn) })
       const run = await ran.catch((error: unknown) => {
         if (!(error instanceof MissingTool)) throw error
         console.log(`  ${contestant.name} is left out: ${error.message}`)
@@ -58,7 +58,7 @@ export async function compare(
   return runs
 }
 
-async function once(
+async function runContestant(
   scenario: ComparedScenario,
   contestant: Contestant,
   options: ScenarioOptions,
@@ -74,7 +74,11 @@ async function once(
     const memory = subject.pss().reduce((sum, bytes) => sum + bytes, 0)
     return {
       contestant,
-      figures: [...result.figures, ...figuresOf(result), figure('memory', memory / 2 ** 20, 'MiB')],
+      figures: [
+        ...result.figures,
+        ...buildCostColumns(result),
+        figure('memory', memory / 2 ** 20, 'MiB'),
+      ],
       timeline: result.timeline,
       faults: result.faults,
     }
@@ -88,7 +92,7 @@ async function once(
   }
 }
 
-function figuresOf({ costs, costsAtRest, tasks, exactness }: ScenarioResult): Figure[] {
+function buildCostColumns({ costs, costsAtRest, tasks, exactness }: ScenarioResult): Figure[] {
   return [
     figure('CPU', (totalMs(costsAtRest.nodes) * 1_000) / tasks, 'µs/task'),
     figure('client', (costs.generatorMs * 1_000) / tasks, 'µs/task'),
@@ -110,7 +114,7 @@ const alwaysShown = ['CPU', 'client', 'memory', 'disk', 'flushes', 'lost', 'doub
 function printProgress(scenario: ComparedScenario, { contestant, figures, faults }: ComparedRun) {
   const [first = ''] = scenario.columns
   const found = figures.find(({ name }) => name === first)
-  const said = found === undefined ? '' : `${first} ${shown(found.value)} ${found.unit}`
+  const said = found === undefined ? '' : `${first} ${formatNumber(found.value)} ${found.unit}`
   console.log(`  ${scenario.name}, ${contestant.name}: ${[said, ...faults].join('; ')}`)
 }
 
@@ -133,7 +137,7 @@ export function comparisonTable(
   const units = new Map(runs.flatMap(({ figures }) => figures.map((f) => [f.name, f.unit])))
   const names = [headline, ...others, ...alwaysShown]
   const spread = (contestant: Contestant, name: string): Spread =>
-    spreadOf(
+    computeSpread(
       runs
         .filter((run) => run.contestant === contestant)
         .flatMap(({ figures }) => figures.filter((f) => f.name === name).map((f) => f.value)),
@@ -146,8 +150,8 @@ export function comparisonTable(
     return [
       `${contestant.name}${isInvalid ? ' (INVALID)' : ''}`,
       contestant.durability,
-      contestant === reference ? '' : `${shown(ratio)} ×`,
-      ...names.map((name) => shown(spread(contestant, name).median)),
+      contestant === reference ? '' : `${formatNumber(ratio)} ×`,
+      ...names.map((name) => formatNumber(spread(contestant, name).median)),
     ]
   })
   const heads = ['', '', `${reference.name.split(',')[0]} is`, ...names]

@@ -6,7 +6,10 @@ import type { Figure } from './distribution.ts'
 import { totalMs } from './process-usage.ts'
 
 export function costFigures(costs: Costs, atRest: Costs, tasks: number): Figure[] {
-  return [...(tasks === 0 ? [] : perTask(costs, atRest, tasks)), ...surroundings(costs)]
+  return [
+    ...(tasks === 0 ? [] : buildPerTaskFigures(costs, atRest, tasks)),
+    ...buildMachineFigures(costs),
+  ]
 }
 
 const sharedFigures = new Set([
@@ -21,7 +24,7 @@ export function isPerCluster({ name }: Figure): boolean {
   return !sharedFigures.has(name)
 }
 
-function perTask(costs: Costs, atRest: Costs, tasks: number): Figure[] {
+function buildPerTaskFigures(costs: Costs, atRest: Costs, tasks: number): Figure[] {
   const cpu = (name: string, ms: number): Figure => ({
     name: `CPU ${name}`,
     value: (ms * 1_000) / tasks,
@@ -49,7 +52,7 @@ function perTask(costs: Costs, atRest: Costs, tasks: number): Figure[] {
   ]
 }
 
-function surroundings(costs: Costs): Figure[] {
+function buildMachineFigures(costs: Costs): Figure[] {
   return [
     { name: 'tick delay of a node, sampled', value: costs.tickDelayMs, unit: 'ms' },
     { name: 'CPU in use', value: costs.busyShare * 100, unit: '%' },

@@ -4,15 +4,15 @@
 
 import { loadavg } from 'node:os'
 import { machineTimes, type MachineTimes } from './machine-load.ts'
-import { type NodeMetrics, readMetrics, sumOf } from './node-metrics.ts'
+import { type NodeMetrics, readMetrics, sumMetric } from './node-metrics.ts'
 import {
-  added,
+  addUsage,
   nothingUsed,
   type ProcessUsage,
-  since,
+  usageSince,
   totalMs,
-  usageOf,
-  usageOfTree,
+  readUsage,
+  readTreeUsage,
 } from './process-usage.ts'
 
 export interface MeteredProcesses {
@@ -85,21 +85,22 @@ export class CostMeter {
   }
 
   static async start(processes: MeteredProcesses): Promise<CostMeter> {
-    return new CostMeter(processes, await read(processes))
+    return new CostMeter(processes, await takeReading(processes))
   }
 
   /** Returns the costs since the start. The meter keeps running. */
   async lap(): Promise<Costs> {
     const { before } = this
-    const now = await read(this.processes)
-    const perNode = now.nodes.map((usage, i) => since(before.nodes[i] ?? nothingUsed, usage))
-    const nodes = perNode.reduce(added, nothingUsed)
-    const generatorMs = totalMs(since(before.generator, now.generator))
-    const sinkMs = totalMs(since(before.sink, now.sink))
+    const now = await takeReading(this.processes)
+    const perNode = now.nodes.map((usage, i) => usageSince(before.nodes[i] ?? nothingUsed, usage))
+    const nodes = perNode.reduce(addUsage, nothingUsed)
+    const generatorMs = totalMs(usageSince(before.generator, now.generator))
+    const sinkMs = totalMs(usageSince(before.sink, now.sink))
     const allMs = Math.max(1, now.machine.allMs - before.machine.allMs)
     const busyMs = now.machine.busyMs - before.machine.busyMs
     const ownMs = totalMs(nodes) + generatorMs + sinkMs
-    const grown = (name: string): number => sumOf(now.metrics, name) - sumOf(before.metrics, name)
+    const grown = (name: string): number =>
+      sumMetric(now.metrics, name) - sumMetric(before.metrics, name)
     return {
       fromUs: before.atUs,
       untilUs: now.atUs,
@@ -114,7 +115,7 @@ export class CostMeter {
       raftFrames: grown('raft_frames_sent'),
       raftMessages: grown('raft_messages_sent'),
       raftBytes: grown('raft_bytes_sent'),
-      tickDelayMs: Math.max(this.tickDelayMs, latestTick(now.metrics)),
+      tickDelayMs: Math.max(this.tickDelayMs, findMaxTickDelay(now.metrics)),
       busyShare: busyMs / allMs,
       foreignShare: Math.max(0, busyMs - ownMs) / allMs,
       stealShare: (now.machine.stealMs - before.machine.stealMs) / allMs,
@@ -128,22 +129,22 @@ export class CostMeter {
 
   private async sample(): Promise<void> {
     const metrics = await Promise.all(this.processes.adminAddresses.map(readMetrics))
-    this.tickDelayMs = Math.max(this.tickDelayMs, latestTick(metrics))
+    this.tickDelayMs = Math.max(this.tickDelayMs, findMaxTickDelay(metrics))
   }
 }
 
-function latestTick(metrics: readonly NodeMetrics[]): number {
+function findMaxTickDelay(metrics: readonly NodeMetrics[]): number {
   return Math.max(0, ...metrics.map((m) => m.get('tick_delay_ms') ?? 0))
 }
 
-async function read(processes: MeteredProcesses): Promise<Reading> {
+async function takeReading(processes: MeteredProcesses): Promise<Reading> {
   const metrics = await Promise.all(processes.adminAddresses.map(readMetrics))
   return {
     metrics,
     atUs: Number(process.hrtime.bigint() / 1_000n),
-    nodes: processes.nodes.map(usageOfTree),
-    generator: usageOf(processes.generator),
-    sink: usageOf(processes.sink),
+    nodes: processes.nodes.map(readTreeUsage),
+    generator: readUsage(processes.generator),
+    sink: readUsage(processes.sink),
     machine: machineTimes(),
   }
 }

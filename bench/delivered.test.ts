@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { delivered } from './delivered.ts'
+import { checkDeliveries } from './delivered.ts'
 import { Sink } from './sink.ts'
 
 test('a task that came is there, one that was never confirmed may be missing', async (t) => {
@@ -16,12 +16,12 @@ test('a task that came is there, one that was never confirmed may be missing', a
   }
   for (const number of [0, 1, 4]) await send(`t-${number}`, dueMs)
   const refused = [{ taskId: 't-2', why: 'no answer' }]
-  const some = await delivered(sink, { prefix: 't-', count: 5, refused })
+  const some = await checkDeliveries(sink, { prefix: 't-', count: 5, refused })
   assert.equal(some.stats.count, 3)
   assert.deepEqual(some.exactness.firstLost, ['t-3'])
   assert.deepEqual(some.faults, ['1 tasks were lost: t-3'])
 
   await send('t-3', dueMs + 60_000)
-  const all = await delivered(sink, { prefix: 't-', count: 5, refused })
+  const all = await checkDeliveries(sink, { prefix: 't-', count: 5, refused })
   assert.deepEqual(all.faults, ['1 deliveries were early'])
 })

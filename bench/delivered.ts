@@ -3,7 +3,7 @@
 
 import type { ReceiverStats } from '../test-cluster/receiver/receiver.ts'
 import type { Exactness } from './id-bitmap.ts'
-import { faultsOf } from './scenario.ts'
+import { describeFaults } from './scenario.ts'
 import type { Sink } from './sink.ts'
 import type { Refusal } from './subject.ts'
 
@@ -26,7 +26,7 @@ export interface Delivered {
 
 const namedMax = 5
 
-export async function delivered(sink: Sink, ids: DueIds): Promise<Delivered> {
+export async function checkDeliveries(sink: Sink, ids: DueIds): Promise<Delivered> {
   const { prefix, count, suffixes = [''], refused = [] } = ids
   const stats = await sink.stats()
   const options = { suffixes, namedMax: refused.length + namedMax }
@@ -36,5 +36,5 @@ export async function delivered(sink: Sink, ids: DueIds): Promise<Delivered> {
   const missing = found.firstLost.length - named.length
   const exactness = { ...found, lost: found.lost - missing, firstLost: named.slice(0, namedMax) }
   const early = stats.early > 0 ? [`${stats.early} deliveries were early`] : []
-  return { stats, exactness, faults: [...faultsOf(exactness), ...early] }
+  return { stats, exactness, faults: [...describeFaults(exactness), ...early] }
 }

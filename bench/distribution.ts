@@ -16,7 +16,7 @@ export interface Percentiles {
 }
 
 /** Computes percentiles by the nearest-rank method, so each result is a measured value. */
-export function percentilesOf(values: readonly number[]): Percentiles {
+export function computePercentiles(values: readonly number[]): Percentiles {
   const sorted = Float64Array.from(values).sort()
   const at = (share: number): number =>
     sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN
@@ -29,7 +29,7 @@ export interface Spread {
   readonly max: number
 }
 
-export function spreadOf(values: readonly number[]): Spread {
+export function computeSpread(values: readonly number[]): Spread {
   const sorted = [...values].sort((a, b) => a - b)
   const middle = sorted.length >> 1
   const upper = sorted[middle] ?? Number.NaN
@@ -42,7 +42,7 @@ export function spreadOf(values: readonly number[]): Spread {
 }
 
 export function latencyFigures(what: string, values: readonly number[]): Figure[] {
-  const { p50, p99, max } = percentilesOf(values)
+  const { p50, p99, max } = computePercentiles(values)
   return [
     { name: `${what} p50`, value: p50, unit: 'ms' },
     { name: `${what} p99`, value: p99, unit: 'ms' },

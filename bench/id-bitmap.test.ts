@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { percentilesOf, spreadOf } from './distribution.ts'
+import { computePercentiles, computeSpread } from './distribution.ts'
 import { IdBitmap } from './id-bitmap.ts'
 
 // If it broke, a lost task could hide behind one that came twice or that nobody registered.
@@ -42,8 +42,8 @@ test('each of a few hundred ids is lost alone', () => {
 // If it broke, every published percentile would be wrong.
 test('percentiles are of the nearest rank', () => {
   const values = Array.from({ length: 1_000 }, (_, i) => 1_000 - i)
-  assert.deepEqual(percentilesOf(values), { p50: 500, p99: 990, p999: 999, max: 1_000 })
-  assert.deepEqual(percentilesOf([7]), { p50: 7, p99: 7, p999: 7, max: 7 })
-  assert.deepEqual(spreadOf([3, 1, 2]), { median: 2, min: 1, max: 3 })
-  assert.deepEqual(spreadOf([4, 1]), { median: 2.5, min: 1, max: 4 })
+  assert.deepEqual(computePercentiles(values), { p50: 500, p99: 990, p999: 999, max: 1_000 })
+  assert.deepEqual(computePercentiles([7]), { p50: 7, p99: 7, p999: 7, max: 7 })
+  assert.deepEqual(computeSpread([3, 1, 2]), { median: 2, min: 1, max: 3 })
+  assert.deepEqual(computeSpread([4, 1]), { median: 2.5, min: 1, max: 4 })
 })

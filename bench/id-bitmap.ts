@@ -31,7 +31,7 @@ export class IdBitmap {
   }
 
   mark(id: string): void {
-    const number = this.placeOf(id)
+    const number = this.findBitIndex(id)
     if (number === undefined) {
       this.strangers += 1
       return
@@ -64,7 +64,7 @@ export class IdBitmap {
     }
   }
 
-  private placeOf(id: string): number | undefined {
+  private findBitIndex(id: string): number | undefined {
     const { prefix, count, suffixes } = this
     const turn = suffixes.findIndex((suffix) => id.endsWith(suffix))
     if (turn < 0 || !id.startsWith(prefix)) return undefined

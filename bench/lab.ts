@@ -8,12 +8,12 @@ import { SchedulerClient, type SchedulerClientOptions, type TaskInput } from '#s
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { type ClusterNode, ProcessCluster } from '#cli/local-cluster'
 import { configure } from '../test-cluster/backup/operator.ts'
-import { minioBucket, s3ConfigOf, startMinio } from '../test-cluster/servers/minio.ts'
+import { minioBucket, buildS3Config, startMinio } from '../test-cluster/servers/minio.ts'
 import type { ServerProcess } from '../test-cluster/servers/server-process.ts'
 import { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
-import { hasAppliedCommits, type NodeMetrics, readMetrics, sumOf } from './node-metrics.ts'
-import { ownBytes, peakBytes, pssBytes, totalMs, usageOf } from './process-usage.ts'
+import { hasAppliedCommits, type NodeMetrics, readMetrics, sumMetric } from './node-metrics.ts'
+import { ownBytes, peakBytes, pssBytes, totalMs, readUsage } from './process-usage.ts'
 import { payload, register } from './registration.ts'
 import { Sink } from './sink.ts'
 import { storedExactness } from './stored-tasks.ts'
@@ -132,7 +132,7 @@ export class Lab implements Subject {
     tasks: readonly DueTask[],
     moreOf?: (place: number) => Partial<TaskInput>,
   ): Promise<readonly Refusal[]> {
-    const inputs = tasks.map((task, i) => this.inputOf(task, moreOf?.(i)))
+    const inputs = tasks.map((task, i) => this.buildTaskInput(task, moreOf?.(i)))
     const results = await this.client.batchCreateTasks(inputs)
     return results.flatMap(({ error }, i) =>
       error === undefined ? [] : [{ taskId: tasks[i]?.taskId ?? '', why: error.message }],
@@ -193,7 +193,7 @@ export class Lab implements Subject {
     return await storedExactness(this.client, { prefix, count, names })
   }
 
-  private inputOf(
+  private buildTaskInput(
     { taskId, at, url = this.hookUrl }: DueTask,
     more: Partial<TaskInput> = {},
   ): TaskInput {
@@ -222,7 +222,7 @@ export class Lab implements Subject {
 
   /** A metric, summed over the nodes. */
   async metric(name: string): Promise<number> {
-    return sumOf(await this.metrics(), name)
+    return sumMetric(await this.metrics(), name)
   }
 
   /** Waits until nothing runs, and every replica has applied and flushed all changes. */
@@ -232,7 +232,7 @@ export class Lab implements Subject {
     while (performance.now() < untilMs) {
       const now = await this.metrics()
       const names = ['leases', 'tasks_ready', 'records_unflushed']
-      const hasWork = names.some((name) => sumOf(now, name) > 0)
+      const hasWork = names.some((name) => sumMetric(now, name) > 0)
       if (!hasWork && hasAppliedCommits(now, before ?? now)) return
       before = now
       await pause(pollMs)
@@ -242,7 +242,7 @@ export class Lab implements Subject {
 
   /** The CPU time that each node has used so far, in all its threads. */
   cpuMs(): number[] {
-    return this.pids.map((pid) => totalMs(usageOf(pid)))
+    return this.pids.map((pid) => totalMs(readUsage(pid)))
   }
 
   pss(): number[] {
@@ -284,7 +284,7 @@ export class Lab implements Subject {
 async function archiveToS3(cluster: ProcessCluster): Promise<ServerProcess> {
   const server = await startMinio()
   const encryptTo = [await identityToRecipient(await generateX25519Identity())]
-  const store = { location: `s3://${minioBucket}`, s3: s3ConfigOf(server) }
+  const store = { location: `s3://${minioBucket}`, s3: buildS3Config(server) }
   configure(cluster, { ...store, every: '360d', continuous: true, encryptTo })
   return server
 }

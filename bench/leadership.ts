@@ -18,7 +18,7 @@ export async function watchLeadership(subject: Subject): Promise<() => Promise<F
     return [
       {
         name: 'shards with a new leader',
-        value: grown(termsBefore, await subject.terms()),
+        value: countNewTerms(termsBefore, await subject.terms()),
         unit: '',
       },
       { name: 'taken from busy leaders', value: taken, unit: '' },
@@ -26,6 +26,6 @@ export async function watchLeadership(subject: Subject): Promise<() => Promise<F
   }
 }
 
-function grown(before: readonly number[], now: readonly number[]): number {
+function countNewTerms(before: readonly number[], now: readonly number[]): number {
   return now.filter((term, at) => term > (before[at] ?? 0)).length
 }

@@ -17,7 +17,7 @@ import type { RaftGroupHandle } from '#raft/host'
 import { openStateStore, type StateStore } from '#storage'
 import type { Figure } from './distribution.ts'
 import type { MicroBench } from './micro.ts'
-import { definitionDue, keyOf } from './sample-tasks.ts'
+import { definitionDue, buildTaskKey } from './sample-tasks.ts'
 
 const tasksDefault = 60_000
 const perEntry = 250
@@ -40,10 +40,10 @@ export const pendingBench: MicroBench = {
   name: 'pending',
   summary: 'the life of tasks among more and more that wait for another day',
   run: async (parent, count = cycleAmongPending) => {
-    await live(parent, { count, leads: true }) // Warm-up.
+    await measureLifecycle(parent, { count, leads: true }) // Warm-up.
     const figures: Figure[] = []
     for (const pending of pendingFactors.map((factor) => Math.round(factor * count))) {
-      const steps = await live(parent, { count, leads: true, pending })
+      const steps = await measureLifecycle(parent, { count, leads: true, pending })
       const { value = Number.NaN } = steps.find(({ name }) => name === 'leader: all steps') ?? {}
       figures.push({ name: `among ${pending}`, value, unit: 'µs/task' })
     }
@@ -55,15 +55,15 @@ export const scatteredBench: MicroBench = {
   name: 'scattered',
   summary: 'the same life up to the removal of the record, with due times in no order',
   run: async (parent, tasks = tasksDefault) => {
-    await live(parent, { count: 10_000, leads: true, isScattered: true }) // Warm-up.
-    return await live(parent, { count: tasks, leads: true, isScattered: true })
+    await measureLifecycle(parent, { count: 10_000, leads: true, isScattered: true }) // Warm-up.
+    return await measureLifecycle(parent, { count: tasks, leads: true, isScattered: true })
   },
 }
 
 /** The length of the period over which scattered due times are spread. */
 const spreadMs = 25_000
 
-class Fed {
+class DrivenReplica {
   readonly replica: ShardReplica
   private applied: SnapshotMeta
   private index = 0
@@ -78,7 +78,7 @@ class Fed {
   constructor(replica: ShardReplica, leads: boolean) {
     this.replica = replica
     this.proposer = leads ? replica.entries : new EntryCoder(() => true)
-    this.applied = { index: 0 as LogIndex, term, membership: alone }
+    this.applied = { index: 0 as LogIndex, term, membership: singleVoter }
     const handle = {
       appliedMeta: () => this.applied,
       flushed: () => {},
@@ -106,7 +106,7 @@ class Fed {
   }
 }
 
-const alone: Membership = {
+const singleVoter: Membership = {
   voters: [1],
   votersOutgoing: [],
   learners: [],
@@ -114,21 +114,21 @@ const alone: Membership = {
   autoLeave: false,
 } as unknown as Membership
 
-async function open(store: StateStore, leads: boolean): Promise<Fed> {
+async function open(store: StateStore, leads: boolean): Promise<DrivenReplica> {
   const onFatal = (error: unknown): never => {
     throw error
   }
-  const options = { group, store, clock: systemClock, bootstrap: alone, onFatal }
-  return new Fed(
+  const options = { group, store, clock: systemClock, bootstrap: singleVoter, onFatal }
+  return new DrivenReplica(
     await ShardReplica.open({ ...options, stateFormat: () => latestStateFormat }),
     leads,
   )
 }
 
 async function run(parent: string, tasks = tasksDefault): Promise<Figure[]> {
-  for (const leads of [true, false]) await live(parent, { count: 10_000, leads }) // Warm-up.
-  const led = await live(parent, { count: tasks, leads: true })
-  return [...led, ...(await live(parent, { count: tasks, leads: false }))]
+  for (const leads of [true, false]) await measureLifecycle(parent, { count: 10_000, leads }) // Warm-up.
+  const led = await measureLifecycle(parent, { count: tasks, leads: true })
+  return [...led, ...(await measureLifecycle(parent, { count: tasks, leads: false }))]
 }
 
 interface Cycle {
@@ -143,10 +143,10 @@ interface Cycle {
   readonly isScattered?: boolean
 }
 
-async function live(parent: string, cycle: Cycle): Promise<Figure[]> {
+async function measureLifecycle(parent: string, cycle: Cycle): Promise<Figure[]> {
   const directory = mkdtempSync(join(parent, 'schedd-life-'))
   const store = await openStateStore(directory)
-  const spent = new Spent()
+  const spent = new CpuAccount()
   const dueMs = Date.now() + 30_000
   try {
     const fed = await open(store, cycle.leads)
@@ -155,7 +155,7 @@ async function live(parent: string, cycle: Cycle): Promise<Figure[]> {
     await fed.entry([{ type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 600_000 }], nowMs)
     const { count, pending = 0 } = cycle
     const others = { firstNumber: count, count: pending, dueMs: dueMs + monthMs }
-    await create(fed, { ...others, spent: new Spent() })
+    await create(fed, { ...others, spent: new CpuAccount() })
     await create(fed, { ...cycle, firstNumber: 0, dueMs, spent })
     await spent.on('fall due', async () => {
       await fed.entry([advance(dueMs)], dueMs)
@@ -171,13 +171,13 @@ async function live(parent: string, cycle: Cycle): Promise<Figure[]> {
   }
 }
 
-type Part = Cycle & { readonly dueMs: number; readonly spent: Spent }
+type Part = Cycle & { readonly dueMs: number; readonly spent: CpuAccount }
 
 interface Created extends Omit<Part, 'leads'> {
   readonly firstNumber: number
 }
 
-async function create(fed: Fed, created: Created): Promise<void> {
+async function create(fed: DrivenReplica, created: Created): Promise<void> {
   const { firstNumber, count, dueMs, spent, isScattered = false } = created
   const nowMs = Date.now()
   const spec = encodeSpec({
@@ -191,18 +191,23 @@ async function create(fed: Fed, created: Created): Promise<void> {
     const commands = Array.from({ length: perEntry }, (_, i): Command => {
       const earlierMs = isScattered ? ((from + i) * 7_919) % spreadMs : 0
       const definition = { ...definitionDue(dueMs - earlierMs), spec }
-      return { type: 'CreateTask', key: keyOf(from + i), definition, requestHash: from + i + 1 }
+      return {
+        type: 'CreateTask',
+        key: buildTaskKey(from + i),
+        definition,
+        requestHash: from + i + 1,
+      }
     })
     await spent.on('create', () => fed.entry(commands, nowMs))
     await flushSome(fed, 'create: flush', spent)
   }
-  await fed.replica.written()
+  await fed.replica.waitUntilFlushed()
 }
 
-async function finish(fed: Fed, { count, leads, dueMs, spent }: Part): Promise<void> {
+async function finish(fed: DrivenReplica, { count, leads, dueMs, spent }: Part): Promise<void> {
   const { machine } = fed.replica
   for (let from = 0; from < count; from += perEntry) {
-    let keys = Array.from({ length: perEntry }, (_, i) => keyOf(from + i))
+    let keys = Array.from({ length: perEntry }, (_, i) => buildTaskKey(from + i))
     if (leads) {
       const taken = await spent.on('take', () => machine.takeReady(perEntry))
       keys = taken.map(({ key }) => key)
@@ -221,20 +226,24 @@ async function finish(fed: Fed, { count, leads, dueMs, spent }: Part): Promise<v
     await spent.on('complete', () => fed.entry([done], dueMs + 3 + from / perEntry))
     await flushSome(fed, 'flush', spent)
   }
-  await spent.on('flush', () => fed.replica.written())
+  await spent.on('flush', () => fed.replica.waitUntilFlushed())
   if (machine.leaseCount !== 0) throw new Error('a lease is left')
 }
 
 /** Advances the clock past the retention period, until all tasks have been deleted. */
-async function remove(fed: Fed, dueMs: number, spent: Spent): Promise<void> {
+async function remove(fed: DrivenReplica, dueMs: number, spent: CpuAccount): Promise<void> {
   const laterMs = dueMs + monthMs
   while (fed.replica.machine.taskCount > 0) {
     await spent.on('remove', () => fed.entry([advance(laterMs)], laterMs))
-    await spent.on('remove: flush', () => fed.replica.written())
+    await spent.on('remove: flush', () => fed.replica.waitUntilFlushed())
   }
 }
 
-async function flushSome({ replica }: Fed, step: string, spent: Spent): Promise<void> {
+async function flushSome(
+  { replica }: DrivenReplica,
+  step: string,
+  spent: CpuAccount,
+): Promise<void> {
   if (replica.machine.dirtyCount >= 1_000) await spent.on(step, () => replica.flush())
 }
 
@@ -245,7 +254,7 @@ function advance(clockMs: number): Command {
 /**
  * Accumulates CPU time by step. Other load on the machine distorts CPU time less than elapsed time.
  */
-class Spent {
+class CpuAccount {
   private readonly us = new Map<string, number>()
   private othersUs = 0
 

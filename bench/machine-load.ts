@@ -80,14 +80,14 @@ export function machineFacts(directory: string): MachineFacts {
     memoryBytes: totalmem(),
     kernel: release(),
     node: process.version,
-    disk: mountOf(directory),
+    disk: describeMount(directory),
     fsyncMs: fsyncMedianMs(directory),
     loopMs: loopMs(),
     load: loadavg(),
   }
 }
 
-function mountOf(directory: string): string {
+function describeMount(directory: string): string {
   const mounts = readFileSync('/proc/mounts', 'utf8')
     .split('\n')
     .map((line) => line.split(' '))

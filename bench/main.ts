@@ -19,7 +19,7 @@ import type { Figure } from './distribution.ts'
 import { Lab, type LabOptions } from './lab.ts'
 import { machineFacts } from './machine-load.ts'
 import { type ProfileSummary, summariseProfiles } from './profile.ts'
-import { type FigureRow, printMachine, printProfile, printRows, rowsOf } from './report.ts'
+import { type FigureRow, printMachine, printProfile, printRows, buildRows } from './report.ts'
 import type { Scenario, ScenarioResult } from './scenario.ts'
 import { dividePairs, printPairs } from './side-by-side.ts'
 
@@ -50,7 +50,7 @@ async function main(): Promise<number> {
   const wanted = options.names.length > 0 ? options.names : usual.map(({ name }) => name)
   const machine = machineFacts(options.directory)
   const startedAt = new Date().toISOString()
-  const commit = commitOf()
+  const commit = describeCommit()
   console.log(`${startedAt}, commit ${commit}`)
   printMachine(machine)
   if (isComparison) {
@@ -66,7 +66,7 @@ async function main(): Promise<number> {
     for (let i = 0; i < options.repeat; i += 1) {
       repetitions.push(await micro.run(options.directory, options.tasks))
     }
-    const rows = rowsOf(repetitions)
+    const rows = buildRows(repetitions)
     printRows(`${micro.name}: ${micro.summary}`, rows, options.repeat)
     measured.push({ name: micro.name, rows, repetitions })
   }
@@ -126,9 +126,10 @@ async function repeatAll(scenario: Scenario, options: BenchArguments) {
   const baselines: Repetition[] = []
   const plain = { ...options, archive: false }
   for (let i = 0; i < options.repeat; i += 1) {
-    const baseline = async () => baselines.push(await repeat(scenario, plain, options.repeat + i))
+    const baseline = async () =>
+      baselines.push(await runRepetition(scenario, plain, options.repeat + i))
     if (options.paired && i % 2 === 0) await baseline()
-    repetitions.push(await repeat(scenario, options, i))
+    repetitions.push(await runRepetition(scenario, options, i))
     if (options.paired && i % 2 === 1) await baseline()
   }
   return { repetitions, baselines }
@@ -151,12 +152,12 @@ function reportRatios(
     }),
   )
   const title = `${name}: with the archive, of the same without`
-  const rows = rowsOf(ratios)
+  const rows = buildRows(ratios)
   printRows(title, rows, ratios.length)
   return { name: title, rows, repetitions: ratios }
 }
 
-async function repeat(
+async function runRepetition(
   scenario: Scenario,
   options: BenchArguments,
   position: number,
@@ -226,8 +227,8 @@ function reportScenario(
   repetitions: readonly Repetition[],
   options: BenchArguments,
 ): Measured {
-  const durability = durabilityOf(options.nodes)
-  const rows = rowsOf(repetitions.map(({ figures }) => figures))
+  const durability = describeDurability(options.nodes)
+  const rows = buildRows(repetitions.map(({ figures }) => figures))
   printRows(formatTitle(scenario, options), rows, repetitions.length)
   printDetails(scenario.name, repetitions)
   return { name: scenario.name, durability, rows, repetitions }
@@ -249,9 +250,9 @@ function reportPairs(
   printDetails(`${name} of ${version}`, earlier)
   const ratios = dividePairs(ours, theirs)
   return [
-    { name, rows: rowsOf(ours), repetitions: current },
-    { name: `${name} of ${version}`, rows: rowsOf(theirs), repetitions: earlier },
-    { name: `${name} ÷ ${version}`, rows: rowsOf(ratios), repetitions: ratios },
+    { name, rows: buildRows(ours), repetitions: current },
+    { name: `${name} of ${version}`, rows: buildRows(theirs), repetitions: earlier },
+    { name: `${name} ÷ ${version}`, rows: buildRows(ratios), repetitions: ratios },
   ]
 }
 
@@ -260,7 +261,7 @@ function formatTitle({ name, summary }: Scenario, options: BenchArguments): stri
   if (name === 'single' && !options.batch) parts.push('without batching')
   if (options.cold) parts.push('on cold nodes')
   if (options.kill) parts.push('one node killed')
-  return `${name}: ${parts.join(', ')} [${options.nodes} nodes, ${durabilityOf(options.nodes)}]`
+  return `${name}: ${parts.join(', ')} [${options.nodes} nodes, ${describeDurability(options.nodes)}]`
 }
 
 function printDetails(name: string, repetitions: readonly Repetition[]): void {
@@ -273,13 +274,13 @@ function printDetails(name: string, repetitions: readonly Repetition[]): void {
 }
 
 /** Returns the commit that is being measured, with `+` appended if the working tree has changes. */
-function commitOf(): string {
+function describeCommit(): string {
   const options = { cwd: import.meta.dirname, encoding: 'utf8' } as const
   const asked = spawnSync('git', ['describe', '--always', '--dirty=+', '--exclude=*'], options)
   return asked.status === 0 ? asked.stdout.trim() : 'unknown'
 }
 
-function durabilityOf(nodes: number): string {
+function describeDurability(nodes: number): string {
   return nodes === 1 ? 'D2: fsync of one copy before the ack' : `D3: fsync on a majority of 3`
 }
 

@@ -17,7 +17,7 @@ export async function readMetrics(adminAddress: string): Promise<NodeMetrics> {
   return metrics
 }
 
-export function sumOf(nodes: readonly NodeMetrics[], name: string): number {
+export function sumMetric(nodes: readonly NodeMetrics[], name: string): number {
   return nodes.reduce((sum, metrics) => sum + (metrics.get(name) ?? 0), 0)
 }
 

@@ -3,7 +3,7 @@
 // so that the same rule applies to every version of schedd.
 
 import { Lab, pause } from './lab.ts'
-import { hasAppliedCommits, type NodeMetrics, sumOf } from './node-metrics.ts'
+import { hasAppliedCommits, type NodeMetrics, sumMetric } from './node-metrics.ts'
 import type { Probe } from './probe.ts'
 import type { Subject } from './subject.ts'
 
@@ -40,7 +40,7 @@ export async function awaitPostponedWork(
 
 function hasCaughtUp(now: readonly NodeMetrics[], before: readonly NodeMetrics[]): boolean {
   return (
-    sumOf(now, 'leases') + sumOf(now, 'tasks_ready') === 0 &&
+    sumMetric(now, 'leases') + sumMetric(now, 'tasks_ready') === 0 &&
     now.every((node) => (node.get('records_unflushed') ?? 0) <= unflushedMax) &&
     hasAppliedCommits(now, before)
   )

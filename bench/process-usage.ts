@@ -37,50 +37,50 @@ export const nothingUsed: ProcessUsage = {
 }
 
 /** Returns the usage of a process and all its descendants, including those that have exited. */
-export function usageOfTree(pid: number): ProcessUsage {
-  const stat = textOf(`/proc/${pid}/stat`)
+export function readTreeUsage(pid: number): ProcessUsage {
+  const stat = readTextOrEmpty(`/proc/${pid}/stat`)
   // Skip past the process name, which may contain spaces. `fields[0]` is then field 3 of proc(5).
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const endedMs = (Number(fields[13] ?? 0) + Number(fields[14] ?? 0)) * tickMs
-  const own = usageOf(pid)
-  return childrenOf(pid)
-    .map(usageOfTree)
-    .reduce(added, { ...own, otherMs: own.otherMs + endedMs })
+  const own = readUsage(pid)
+  return listChildProcesses(pid)
+    .map(readTreeUsage)
+    .reduce(addUsage, { ...own, otherMs: own.otherMs + endedMs })
 }
 
-export function childrenOf(pid: number): number[] {
-  return listOf(`/proc/${pid}/task`).flatMap((thread) =>
-    textOf(`/proc/${pid}/task/${thread}/children`).split(' ').filter(Boolean).map(Number),
+export function listChildProcesses(pid: number): number[] {
+  return listDirectoryOrEmpty(`/proc/${pid}/task`).flatMap((thread) =>
+    readTextOrEmpty(`/proc/${pid}/task/${thread}/children`).split(' ').filter(Boolean).map(Number),
   )
 }
 
-export function usageOf(pid: number): ProcessUsage {
+export function readUsage(pid: number): ProcessUsage {
   const used = { mainMs: 0, v8Ms: 0, poolMs: 0, otherMs: 0 }
-  for (const thread of listOf(`/proc/${pid}/task`)) {
+  for (const thread of listDirectoryOrEmpty(`/proc/${pid}/task`)) {
     const base = `/proc/${pid}/task/${thread}`
     // `schedstat` has nanoseconds, while `stat` has a resolution of only 10 ms.
-    const ms = Number(textOf(`${base}/schedstat`).split(' ')[0] ?? 0) / 1e6
-    used[kindOf(thread === String(pid), textOf(`${base}/comm`).trim())] += ms
+    const ms = Number(readTextOrEmpty(`${base}/schedstat`).split(' ')[0] ?? 0) / 1e6
+    used[classifyThread(thread === String(pid), readTextOrEmpty(`${base}/comm`).trim())] += ms
   }
-  const written = /^write_bytes: (\d+)$/m.exec(textOf(`/proc/${pid}/io`))
+  const written = /^write_bytes: (\d+)$/m.exec(readTextOrEmpty(`/proc/${pid}/io`))
   return { ...used, bytesDirtied: Number(written?.[1] ?? 0) }
 }
 
-function kindOf(isMain: boolean, name: string): keyof CpuUsage {
+function classifyThread(isMain: boolean, name: string): keyof CpuUsage {
   if (isMain) return 'mainMs'
   if (name === 'V8Worker' || name.startsWith('DelayedTask')) return 'v8Ms'
   return name === 'libuv-worker' ? 'poolMs' : 'otherMs'
 }
 
-export function added(a: ProcessUsage, b: ProcessUsage): ProcessUsage {
-  return combined(a, b, 1)
+export function addUsage(a: ProcessUsage, b: ProcessUsage): ProcessUsage {
+  return combineUsage(a, b, 1)
 }
 
-export function since(before: ProcessUsage, now: ProcessUsage): ProcessUsage {
-  return combined(now, before, -1)
+export function usageSince(before: ProcessUsage, now: ProcessUsage): ProcessUsage {
+  return combineUsage(now, before, -1)
 }
 
-function combined(a: ProcessUsage, b: ProcessUsage, sign: 1 | -1): ProcessUsage {
+function combineUsage(a: ProcessUsage, b: ProcessUsage, sign: 1 | -1): ProcessUsage {
   return {
     mainMs: a.mainMs + sign * b.mainMs,
     v8Ms: a.v8Ms + sign * b.v8Ms,
@@ -96,7 +96,7 @@ export function totalMs(usage: CpuUsage): number {
 
 /** Proportional set size: shared pages count once over all processes. */
 export function pssBytes(pid: number): number {
-  const pss = /^Pss:\s+(\d+) kB$/m.exec(textOf(`/proc/${pid}/smaps_rollup`))
+  const pss = /^Pss:\s+(\d+) kB$/m.exec(readTextOrEmpty(`/proc/${pid}/smaps_rollup`))
   return Number(pss?.[1] ?? 0) * 1024
 }
 
@@ -105,16 +105,18 @@ export function pssBytes(pid: number): number {
  * whose pages the kernel can reclaim at any time.
  */
 export function ownBytes(pid: number): number {
-  const own = /^Pss_Anon:\s+(\d+) kB$/m.exec(textOf(`/proc/${pid}/smaps_rollup`))
+  const own = /^Pss_Anon:\s+(\d+) kB$/m.exec(readTextOrEmpty(`/proc/${pid}/smaps_rollup`))
   return Number(own?.[1] ?? 0) * 1024
 }
 
 /** The most memory that the process ever had in use. */
 export function peakBytes(pid: number): number {
-  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(textOf(`/proc/${pid}/status`))?.[1] ?? 0) * 1024
+  return (
+    Number(/^VmHWM:\s+(\d+) kB$/m.exec(readTextOrEmpty(`/proc/${pid}/status`))?.[1] ?? 0) * 1024
+  )
 }
 
-function textOf(path: string): string {
+function readTextOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {
@@ -122,7 +124,7 @@ function textOf(path: string): string {
   }
 }
 
-function listOf(path: string): string[] {
+function listDirectoryOrEmpty(path: string): string[] {
   try {
     return readdirSync(path)
   } catch {

@@ -36,7 +36,7 @@ interface StepRule {
 /** The first matching rule wins. */
 const rules: readonly StepRule[] = [
   { step: 'apply: decode entry', path: /^engine\/shard\/entry-coder/, functions: /^decode/ },
-  { step: 'statistics', path: /^engine\/scheduler\/(forecast|history|stats)\// },
+  { step: 'statistics', path: /^engine\/\w+\/(forecast|backlog|history|stats)\// },
   { step: 'statistics', path: /^engine\/(node\/metrics|shard\/(queue-rates|ended-runs))/ },
   { step: 'apply: machine', path: /^engine\/shard\/replica/, functions: /^apply/ },
   {
@@ -65,7 +65,7 @@ const rules: readonly StepRule[] = [
   {
     step: 'apply: read facts',
     path: /^storage\/state-(batch|store)/,
-    functions: /^(get|openValue)/,
+    functions: /^(get|decodeStoredValue)/,
   },
   { step: 'due window: load', path: /^(engine\/shard\/due-index-loader|storage\/state-)/ },
   { step: 'write-behind: collect and sort', path: /^engine\/machine\/store\/write-behind/ },
@@ -108,7 +108,7 @@ const rules: readonly StepRule[] = [
   { step: 'reads', path: /^engine\/scheduler\/local-shard/, functions: /^(read|list)/ },
 ]
 
-export function stepOf(path: string, functionName: string): StepName | undefined {
+export function classifyFrame(path: string, functionName: string): StepName | undefined {
   if (functionName === '(garbage collector)') return 'garbage collection'
   if (functionName === '(program)') return 'native (program)'
   const rule = rules.find(

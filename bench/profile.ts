@@ -6,7 +6,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { stepOf } from './profile-steps.ts'
+import { classifyFrame } from './profile-steps.ts'
 
 export interface FunctionTime {
   /** `folder/file.ts:line function`, or a name in parentheses for what is not JavaScript. */
@@ -63,7 +63,7 @@ export function summariseProfiles(directory: string, window: ProfileWindow): Pro
   let sampledUs = 0
   for (const file of readdirSync(directory).filter((name) => name.endsWith('.cpuprofile'))) {
     const profile = JSON.parse(readFileSync(join(directory, file), 'utf8')) as ProfileFile
-    for (const [frame, us] of framesIn(profile, window)) {
+    for (const [frame, us] of sumTimeByFrame(profile, window)) {
       if (notWork.has(frame.name)) continue
       sampledUs += us
       add(self, frame.name, us)
@@ -76,14 +76,14 @@ export function summariseProfiles(directory: string, window: ProfileWindow): Pro
   const scale = (window.mainMs * 1_000) / Math.max(1, sampledUs) / Math.max(1, window.tasks)
   return {
     totalUs: (window.mainMs * 1_000) / Math.max(1, window.tasks),
-    steps: ranked(steps, scale),
-    self: ranked(self, scale),
-    inclusive: ranked(inclusive, scale),
+    steps: rankByTime(steps, scale),
+    self: rankByTime(self, scale),
+    inclusive: rankByTime(inclusive, scale),
   }
 }
 
-function framesIn(profile: ProfileFile, window: ProfileWindow): Map<Frame, number> {
-  const frames = framesOf(profile.nodes)
+function sumTimeByFrame(profile: ProfileFile, window: ProfileWindow): Map<Frame, number> {
+  const frames = buildFrames(profile.nodes)
   const times = new Map<Frame, number>()
   let atUs = profile.startTime
   for (const [i, id] of profile.samples.entries()) {
@@ -96,7 +96,7 @@ function framesIn(profile: ProfileFile, window: ProfileWindow): Map<Frame, numbe
   return times
 }
 
-function framesOf(nodes: readonly ProfileNode[]): Map<number, Frame> {
+function buildFrames(nodes: readonly ProfileNode[]): Map<number, Frame> {
   const parents = new Map<number, number>()
   for (const node of nodes) for (const child of node.children ?? []) parents.set(child, node.id)
   const byId = new Map(nodes.map((node) => [node.id, node]))
@@ -115,7 +115,7 @@ function framesOf(nodes: readonly ProfileNode[]): Map<number, Frame> {
       path === '' ? functionName || '(anonymous)' : `${path}:${lineNumber + 1} ${functionName}`
     const frame: Frame = {
       name,
-      step: stepOf(path, functionName),
+      step: classifyFrame(path, functionName),
       parent: parent === undefined ? undefined : frameOf(parent),
     }
     frames.set(id, frame)
@@ -137,6 +137,6 @@ function add(map: Map<string, number>, name: string, us: number): void {
   map.set(name, (map.get(name) ?? 0) + us)
 }
 
-function ranked(map: ReadonlyMap<string, number>, scale: number): FunctionTime[] {
+function rankByTime(map: ReadonlyMap<string, number>, scale: number): FunctionTime[] {
   return [...map].map(([name, us]) => ({ name, us: us * scale })).sort((a, b) => b.us - a.us)
 }

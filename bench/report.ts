@@ -1,6 +1,6 @@
 // Prints benchmark results as tables.
 
-import { type Figure, type Spread, spreadOf } from './distribution.ts'
+import { type Figure, type Spread, computeSpread } from './distribution.ts'
 import type { MachineFacts } from './machine-load.ts'
 import type { ProfileSummary } from './profile.ts'
 
@@ -11,13 +11,13 @@ export interface FigureRow extends Omit<Figure, 'value'> {
 /**
  * Combines repetitions into one row per figure. All must list the same figures in the same order.
  */
-export function rowsOf(repetitions: readonly (readonly Figure[])[]): FigureRow[] {
+export function buildRows(repetitions: readonly (readonly Figure[])[]): FigureRow[] {
   const [first = []] = repetitions
   return first.map(({ name, unit, bar }, i) => ({
     name,
     unit,
     ...(bar === undefined ? {} : { bar }),
-    spread: spreadOf(repetitions.map((figures) => figures[i]?.value ?? Number.NaN)),
+    spread: computeSpread(repetitions.map((figures) => figures[i]?.value ?? Number.NaN)),
   }))
 }
 
@@ -25,21 +25,25 @@ export function printRows(title: string, rows: readonly FigureRow[], repetitions
   console.log(`\n${title}`)
   const widest = Math.max(...rows.map((row) => row.name.length))
   for (const { name, unit, spread, bar } of rows) {
-    const range = repetitions > 1 ? `   ${shown(spread.min)} … ${shown(spread.max)}`.padEnd(26) : ''
-    const value = `${shown(spread.median).padStart(10)} ${unit.padEnd(12)}`
-    const line = `${name.padEnd(widest)} ${value}${range}${judged(spread.median, bar)}`
+    const range =
+      repetitions > 1
+        ? `   ${formatNumber(spread.min)} … ${formatNumber(spread.max)}`.padEnd(26)
+        : ''
+    const value = `${formatNumber(spread.median).padStart(10)} ${unit.padEnd(12)}`
+    const line = `${name.padEnd(widest)} ${value}${range}${describeTarget(spread.median, bar)}`
     console.log(`  ${line}`.trimEnd())
   }
 }
 
-function judged(value: number, bar: Figure['bar']): string {
+function describeTarget(value: number, bar: Figure['bar']): string {
   if (bar === undefined) return ''
   const isMet = 'atLeast' in bar ? value >= bar.atLeast : value <= bar.atMost
-  const wanted = 'atLeast' in bar ? `≥ ${shown(bar.atLeast)}` : `≤ ${shown(bar.atMost)}`
+  const wanted =
+    'atLeast' in bar ? `≥ ${formatNumber(bar.atLeast)}` : `≤ ${formatNumber(bar.atMost)}`
   return `  bar ${wanted}: ${isMet ? 'met' : 'MISSED'}`
 }
 
-export function shown(value: number): string {
+export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '-'
   const size = Math.abs(value)
   const digits = size >= 100 || Number.isInteger(value) ? 0 : size >= 10 ? 1 : 2

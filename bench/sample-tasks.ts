@@ -21,15 +21,15 @@ export function definitionDue(fireAtMs: number): TaskDefinition {
   }
 }
 
-export function creation(position: number, fireAtMs: number): Command {
+export function buildCreateTask(position: number, fireAtMs: number): Command {
   return {
     type: 'CreateTask',
-    key: keyOf(position),
+    key: buildTaskKey(position),
     definition: definitionDue(fireAtMs),
     requestHash: position + 1,
   }
 }
 
-export function keyOf(position: number): string {
+export function buildTaskKey(position: number): string {
   return `default/ingest-0-${position}`
 }

@@ -65,7 +65,7 @@ export interface ComparedScenario extends Scenario {
 }
 
 /** Describes lost and unexpected tasks, which make a run of any scenario invalid. */
-export function faultsOf(exactness: Exactness): string[] {
+export function describeFaults(exactness: Exactness): string[] {
   const { lost, firstLost, strangers } = exactness
   return [
     ...(lost > 0 ? [`${lost} tasks were lost: ${firstLost.join(', ')}`] : []),

@@ -3,7 +3,7 @@
 // suffer the same drift, so each ratio is taken within its pair, and only then is the median taken.
 
 import type { Figure } from './distribution.ts'
-import { type FigureRow, printColumns, rowsOf, shown } from './report.ts'
+import { type FigureRow, printColumns, buildRows, formatNumber } from './report.ts'
 
 type Runs = readonly (readonly Figure[])[]
 
@@ -19,15 +19,15 @@ export function dividePairs(current: Runs, earlier: Runs): Figure[][] {
 }
 
 export function printPairs(current: Runs, earlier: Runs, version: string): void {
-  const columns = [current, earlier, dividePairs(current, earlier)].map(rowsOf)
+  const columns = [current, earlier, dividePairs(current, earlier)].map(buildRows)
   const formatCells = (row: FigureRow | undefined): string[] => {
     if (row === undefined) return ['', '']
     const { median, min, max } = row.spread
-    return [shown(median), min < max ? `(${shown(min)} … ${shown(max)})` : '']
+    return [formatNumber(median), min < max ? `(${formatNumber(min)} … ${formatNumber(max)})` : '']
   }
   printColumns([
     ['', '', 'this', '', version, '', `this ÷ ${version}`, ''],
-    ...rowsOf(current).map(({ name, unit }, at) => [
+    ...buildRows(current).map(({ name, unit }, at) => [
       name,
       unit,
       ...columns.flatMap((rows) => formatCells(rows[at])),

@@ -36,7 +36,7 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
       return true
     case '/slow':
       slowAnswer = { delayMs: Number(parameters.get('ms')) }
-      void receiver.listenFurther().then((url) => json({ url }))
+      void receiver.listenOnExtraPort().then((url) => json({ url }))
       return true
     case '/latest': {
       const fromMs = Number(parameters.get('from'))

@@ -38,7 +38,7 @@ export class Sink {
   }
 
   /** Resolves with the number of arrivals when there are `count`, or after `timeoutMs`. */
-  async arrived(count: number, timeoutMs: number): Promise<number> {
+  async waitForArrivals(count: number, timeoutMs: number): Promise<number> {
     const endMs = performance.now() + timeoutMs
     for (;;) {
       const leftMs = endMs - performance.now()
@@ -60,7 +60,7 @@ export class Sink {
   /**
    * Returns the longest delay in milliseconds among the tasks that were due at or after `fromMs`.
    */
-  async latest(fromMs: number): Promise<number> {
+  async fetchMaxDelay(fromMs: number): Promise<number> {
     const { dispatchDelayMs } = (await this.ask(`latest?from=${fromMs}`)) as {
       dispatchDelayMs: number
     }

@@ -5,10 +5,10 @@ import { Command, CommanderError } from 'commander'
 import { guardArguments } from './input/argument-guards.ts'
 import { group, type Registration } from './session/command.ts'
 import { exitCodes } from './process/exit-codes.ts'
-import { failureOf } from './process/failure.ts'
+import { explainFailure } from './process/failure.ts'
 import { reportFailure } from './session/session.ts'
 import { outputFormats } from './settings/settings.ts'
-import { readTimesIn, timeFormats } from './input/times.ts'
+import { setCommandTimeZone, timeFormats } from './input/times.ts'
 import { backupCommands } from './commands/backup.ts'
 import { benchCommand } from './commands/bench.ts'
 import { calendarCommands } from './commands/calendar.ts'
@@ -117,7 +117,7 @@ const commands: readonly Registration[] = [
   registerDev,
 ]
 
-const ofEveryCommand = `
+const globalOptionsHelp = `
 Global options:
   -e, --endpoint <host:port,…>  nodes to connect to
   -n, --namespace <name>        namespace
@@ -143,10 +143,10 @@ export function createProgram(): Command {
     .option('-v, --verbose', 'log each call and its duration to stderr')
     .helpCommand('help [command]', 'show help for a command')
     .showHelpAfterError('(add --help for usage)')
-    .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : ofEveryCommand))
+    .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : globalOptionsHelp))
     .exitOverride()
     .configureOutput({
-      outputError: (text, write) => write(`${text}${elsewhere(program, text)}`),
+      outputError: (text, write) => write(`${text}${suggestSubcommands(program, text)}`),
     })
   for (const register of commands) register(program)
   addTimeZones(program)
@@ -157,7 +157,7 @@ export function createProgram(): Command {
 /** Adds --time-zone to every command that takes a time and does not have it yet. */
 function addTimeZones(program: Command): void {
   program.hook('preAction', (_, command) => {
-    readTimesIn(command.opts<{ timeZone?: string }>().timeZone)
+    setCommandTimeZone(command.opts<{ timeZone?: string }>().timeZone)
   })
   const visit = (command: Command): void => {
     const takesTimes = command.options.some(({ flags }) => flags.endsWith(' <time>'))
@@ -171,7 +171,7 @@ function addTimeZones(program: Command): void {
 }
 
 /** Suggests `task explain` for the unknown command `explain`. */
-function elsewhere(program: Command, error: string): string {
+function suggestSubcommands(program: Command, error: string): string {
   const name = /^error: unknown command '(.+)'/.exec(error)?.[1]
   const found = program.commands.flatMap((group) =>
     group.commands
@@ -191,6 +191,6 @@ export async function runProgram(): Promise<void> {
       process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
       return
     }
-    reportFailure(failureOf(error, []))
+    reportFailure(explainFailure(error, []))
   }
 }

@@ -11,12 +11,12 @@ import { manualPages, root } from '../test-cluster/manual/page.ts'
 
 const program = createProgram()
 
-function commandLinesIn(page: string): string[] {
+function findCommandLines(page: string): string[] {
   const joined = page.replaceAll('\\\n', ' ').replaceAll(/"[^"\n]*"|'[^'\n]*'/g, 'TEXT')
   return joined.match(/(?<=^ *|`|\$\()schedctl [^`|#;&>)\n]+(?=[`|#;&>)]|$)/gm) ?? []
 }
 
-function problemOf(line: string): string | undefined {
+function checkCommandLine(line: string): string | undefined {
   const words = line.trim().split(/\s+/).slice(1)
   let command: Command = program
   for (const word of words) {
@@ -31,9 +31,9 @@ function problemOf(line: string): string | undefined {
   return unknown === undefined ? undefined : `no option ${unknown}`
 }
 
-const problemsIn = (page: string): string[] =>
-  commandLinesIn(page).flatMap((line) => {
-    const problem = problemOf(line)
+const checkPage = (page: string): string[] =>
+  findCommandLines(page).flatMap((line) => {
+    const problem = checkCommandLine(line)
     return problem === undefined ? [] : [`${line}: ${problem}`]
   })
 
@@ -41,7 +41,7 @@ test('every command and option that the manual names exists', () => {
   // The reference of schedctl is generated from the program, and list-commands.test.ts checks it.
   const pages = manualPages().filter((page) => page !== 'docs/reference/schedctl.md')
   const problems = pages.flatMap((page) =>
-    problemsIn(readFileSync(join(root, page), 'utf8')).map((problem) => `${page}: ${problem}`),
+    checkPage(readFileSync(join(root, page), 'utf8')).map((problem) => `${page}: ${problem}`),
   )
   assert.deepEqual(problems, [])
 })
@@ -49,7 +49,7 @@ test('every command and option that the manual names exists', () => {
 test('wrong commands and options are noticed', () => {
   const page =
     'Run `schedctl inspect` or `schedctl task get a -o json`.\nschedctl task list \\\n --late'
-  assert.deepEqual(problemsIn(page), [
+  assert.deepEqual(checkPage(page), [
     'schedctl inspect: no command "inspect"',
     'schedctl task list   --late: no option --late',
   ])

@@ -18,7 +18,7 @@ const pages = files.filter(({ path }) => path.endsWith('.md'))
 const withoutBlocks = (text: string): string => text.replaceAll(/^ *```[^]*?^ *```$/gm, '')
 
 /** Derives a heading's anchor in the same way as GitHub. */
-const anchorOf = (heading: string): string =>
+const toAnchor = (heading: string): string =>
   heading
     .toLowerCase()
     .replaceAll(/[^\p{L}\d _-]/gu, '')
@@ -27,10 +27,10 @@ const anchorOf = (heading: string): string =>
 function exists(path: string, anchor: string | undefined): boolean {
   if (anchor === undefined) return existsSync(join(root, path))
   const text = withoutBlocks(pages.find((page) => page.path === path)?.text ?? '')
-  return [...text.matchAll(/^#+ (.+)$/gm)].some(([, heading = '']) => anchorOf(heading) === anchor)
+  return [...text.matchAll(/^#+ (.+)$/gm)].some(([, heading = '']) => toAnchor(heading) === anchor)
 }
 
-function linksOf({ path, text }: TextFile): { target: string; anchor: string | undefined }[] {
+function findLinks({ path, text }: TextFile): { target: string; anchor: string | undefined }[] {
   const prose = withoutBlocks(text).replaceAll(/`[^`\n]*`/g, '')
   return [...prose.matchAll(/\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(
     ([, to, anchor]) => ({
@@ -41,7 +41,7 @@ function linksOf({ path, text }: TextFile): { target: string; anchor: string | u
 }
 
 const brokenLinks = (page: TextFile): string[] =>
-  linksOf(page)
+  findLinks(page)
     .filter(({ target, anchor }) => !exists(target, anchor))
     .map(({ target, anchor }) => `${page.path}: ${target}${anchor ? `#${anchor}` : ''}`)
 
@@ -51,7 +51,7 @@ const mention = /\b(docs\/[\w/.-]+\.md)(?:#([\w-]+)|, \\?"([^"\\\n]+)\\?")?/g
 const brokenMentions = ({ path, text }: TextFile): string[] =>
   [...text.matchAll(mention)]
     .filter(
-      ([, page = '', anchor, heading]) => !exists(page, anchor ?? (heading && anchorOf(heading))),
+      ([, page = '', anchor, heading]) => !exists(page, anchor ?? (heading && toAnchor(heading))),
     )
     .map(([found]) => `${path}: ${found}`)
 
@@ -73,7 +73,7 @@ test('every source file that the manual names exists', () => {
 
 test('the index links to every page, and the README to the index', () => {
   const unlinked = (from: string, wanted: RegExp): string[] => {
-    const linked = pages.filter(({ path }) => path === from).flatMap(linksOf)
+    const linked = pages.filter(({ path }) => path === from).flatMap(findLinks)
     return pages
       .map(({ path }) => path)
       .filter((path) => wanted.test(path) && path !== from)

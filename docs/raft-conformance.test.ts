@@ -87,12 +87,12 @@ test('every file that is named exists, and has the words that are looked for', (
     assert.ok(existsSync(join(root, path)), `${path} exists`)
     if (words === undefined) continue
     const text = readFileSync(join(root, path), 'utf8')
-    assert.ok(unwrapped(text).includes(words), `${path} has “${words}”`)
+    assert.ok(joinCommentLines(text).includes(words), `${path} has “${words}”`)
   }
 })
 
 /** Joins the comment lines of a scenario file, because a quotation may span a line break. */
-function unwrapped(text: string): string {
+function joinCommentLines(text: string): string {
   return text.replaceAll('\n# ', ' ')
 }
 

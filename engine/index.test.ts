@@ -14,7 +14,7 @@ import { installed, orSkip } from '#test-tools'
 import { makeCa, makeNodeCertificate, type NodeConfig, parseConfig, startNode } from './index.ts'
 
 /** Creates the configuration of a single-node cluster with TLS. */
-async function configIn(t: TestContext): Promise<NodeConfig> {
+async function createConfig(t: TestContext): Promise<NodeConfig> {
   const directory = temporaryDirectory(t)
   const owner = { cluster: 'tests', days: 30 }
   makeCa(directory, owner)
@@ -32,22 +32,22 @@ async function configIn(t: TestContext): Promise<NodeConfig> {
 }
 
 /** Lists the timers that keep the process alive, and the number of listeners on stdout. */
-function open(): readonly string[] {
+function listOpenResources(): readonly string[] {
   const kinds = process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout')
   return [...kinds, `${process.stdout.listenerCount('error')} listeners`].sort()
 }
 
 test('a start that is refused closes all that it opened', async (t) => {
   if ((await orSkip(t, installed('openssl'))) === undefined) return
-  const config = await configIn(t)
+  const config = await createConfig(t)
   const { dataDirectory } = config.node
   writeFileSync(dataDirectory, '')
   await assert.rejects(startNode(config), /node\.dataDirectory/)
-  const before = open()
+  const before = listOpenResources()
   for (let tries = 0; tries < 3; tries += 1) {
     await assert.rejects(startNode(config), /node\.dataDirectory/)
   }
-  assert.deepEqual(open(), before)
+  assert.deepEqual(listOpenResources(), before)
   assert.ok(!before.includes('Timeout'), 'nor did the first leave a timer')
   rmSync(dataDirectory)
 
@@ -57,6 +57,6 @@ test('a start that is refused closes all that it opened', async (t) => {
   await assert.rejects(startNode(config), /EADDRINUSE|in use/)
   await once(taken.close(), 'close')
   // The webhook thread reports its stop just before it exits; until then it pipes to stdout.
-  await until(() => open().at(0) === before.at(0))
-  assert.deepEqual(open(), before)
+  await until(() => listOpenResources().at(0) === before.at(0))
+  assert.deepEqual(listOpenResources(), before)
 })

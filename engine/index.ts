@@ -3,7 +3,7 @@
 
 import { getHeapStatistics } from 'node:v8'
 import { pause, systemClock } from '#base/clock'
-import { startWarnings } from '#engine/api/access/start-warnings'
+import { listStartupWarnings } from '#engine/api/access/start-warnings'
 import { type GatewayOptions, RestGateway } from '#engine/api/rest/gateway'
 import { Routes } from '#engine/api/rest/routes'
 import { type PublicServer, serviceNames, startPublicServer } from '#engine/api/server'
@@ -12,7 +12,7 @@ import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
 import { version } from '#engine/kernel/version'
 import { AdminPort } from '#engine/node/admin-port'
-import { adminRoutes } from '#engine/node/admin-server'
+import { createAdminRoutes } from '#engine/node/admin-server'
 import { realEnvironment } from '#engine/node/environment'
 import { HealthMonitor } from '#engine/node/health-monitor'
 import { tuneHeap } from '#engine/node/heap'
@@ -73,7 +73,7 @@ async function serve(
   { clients, admin: security }: NodeSecurity,
   adminPort: AdminPort,
 ): Promise<Served> {
-  for (const { message, ...fields } of startWarnings(node.config)) {
+  for (const { message, ...fields } of listStartupWarnings(node.config)) {
     log.logger.warn({ event: 'warning', ...fields }, message)
   }
   const onError = (path: string, error: unknown): void => {
@@ -88,7 +88,7 @@ async function serve(
     const gateway = { routes: new Routes(serviceNames), answer, onError }
     const [api, signIn] = [new RestGateway(gateway), new SignInRoutes(node, gateway)]
     const options = { log, health, api, signIn, security, refusals: calls.refusals }
-    await adminPort.serve(adminRoutes(node, options))
+    await adminPort.serve(createAdminRoutes(node, options))
   } catch (error) {
     await calls.close()
     throw error
@@ -105,7 +105,7 @@ function logStart({ cluster }: NodeConfig, { logger }: NodeLog): void {
   logger.info(fields, `schedd ${version} starts as a node of ${cluster.name}`)
 }
 
-async function loggedSecurity(config: NodeConfig, { logger }: NodeLog): Promise<NodeSecurity> {
+async function openLoggedSecurity(config: NodeConfig, { logger }: NodeLog): Promise<NodeSecurity> {
   const security = await openSecurity(config, {
     clock: systemClock,
     warn: (message, fields) => logger.warn({ event: 'warning', ...fields }, message),
@@ -118,7 +118,7 @@ async function loggedSecurity(config: NodeConfig, { logger }: NodeLog): Promise<
 }
 
 /** Opens the node, and retries while the disk is full, so that it starts once space is freed. */
-async function openWithRoom(
+async function openWhenDiskHasRoom(
   options: NodeOptions,
   { logger }: NodeLog,
   { onFullDisk }: StartOptions,
@@ -150,7 +150,7 @@ export async function startNode(
   // The first stop request sets the exit code. It may come while the ports are still being opened.
   const { promise: stopRequested, resolve: end } = Promise.withResolvers<number>()
   const tracer = await openTracer(config, log)
-  const security = await loggedSecurity(config, log)
+  const security = await openLoggedSecurity(config, log)
   const adminPort = new AdminPort(config, security.admin)
   let node: SchedNode | undefined
   let served: Served | undefined
@@ -172,7 +172,7 @@ export async function startNode(
   }
   try {
     await adminPort.openEarly()
-    node = await openWithRoom(options, log, start)
+    node = await openWhenDiskHasRoom(options, log, start)
     served = await serve(node, log, security, adminPort)
   } catch (error) {
     // Close this first, so that it is closed even if the node fails to stop.

@@ -95,9 +95,9 @@ function decodeCases(field: protobuf.Field, context: Context): string {
   const value = readValue(field, context)
   const target = `m.${field.name}`
   if (!field.repeated) {
-    return `case ${tagOf(field)}: ${oneofLine(field)}${target} = ${value}; break`
+    return `case ${computeTag(field)}: ${oneofLine(field)}${target} = ${value}; break`
   }
-  const single = `case ${tagOf(field)}: ${target}.push(${value}); break`
+  const single = `case ${computeTag(field)}: ${target}.push(${value}); break`
   if (!isPackable(field)) return single
   const packed = (field.id << 3) | 2
   return `${single}
@@ -170,12 +170,12 @@ w.uint32(18).string(String(v[k])); w.ldelim()
   if (field.repeated) return `if (${present} && v.length > 0) { ${encodeRepeated(field, context)} }`
   const skipZero = field.partOf === null ? zeroTest(field) : ''
   const write = writeValue(field, 'v', context)
-  return `if (${present}${skipZero}) { w.uint32(${tagOf(field)}); ${write} }`
+  return `if (${present}${skipZero}) { w.uint32(${computeTag(field)}); ${write} }`
 }
 
 function encodeRepeated(field: protobuf.Field, context: Context): string {
   const each = writeValue(field, 'x', context)
-  if (!isPackable(field)) return `for (const x of v) { w.uint32(${tagOf(field)}); ${each} }`
+  if (!isPackable(field)) return `for (const x of v) { w.uint32(${computeTag(field)}); ${each} }`
   return `w.uint32(${(field.id << 3) | 2}).fork(); for (const x of v) { ${each} } w.ldelim()`
 }
 
@@ -208,7 +208,7 @@ function writeValue(field: protobuf.Field, name: string, { types, enums }: Conte
 /** Everything can be packed that is not length-delimited. */
 const isPackable = (field: protobuf.Field): boolean => wireType(field) !== 2
 
-function tagOf(field: protobuf.Field): number {
+function computeTag(field: protobuf.Field): number {
   return (field.id << 3) | wireType(field)
 }
 

@@ -35,7 +35,7 @@ export function describeSources(
   const descriptor = protobuf.Root.fromJSON(
     require('protobufjs/google/protobuf/descriptor.json') as protobuf.INamespace,
   ).lookupType('google.protobuf.FileDescriptorProto')
-  const files = [...Map.groupBy(definitions, fileOf)].map(([name, own]) => {
+  const files = [...Map.groupBy(definitions, findSourceFile)].map(([name, own]) => {
     const file = fileDescriptor(name, own)
     const bytes = descriptor.encode(descriptor.fromObject(file)).finish()
     const symbols = own.flatMap(withMembers).map(nameOf)
@@ -46,13 +46,13 @@ export function describeSources(
       base64: Buffer.from(bytes).toString('base64'),
     }
   })
-  return { comments: commentsOf(definitions.flatMap(withMembers)), files }
+  return { comments: collectComments(definitions.flatMap(withMembers)), files }
 }
 
 const nameOf = ({ fullName }: protobuf.ReflectionObject): string => fullName.slice(1)
 
 /** Maps full names to comments. Field names are in lowerCamelCase, as in the run-time schema. */
-function commentsOf(objects: readonly protobuf.ReflectionObject[]): Record<string, string> {
+function collectComments(objects: readonly protobuf.ReflectionObject[]): Record<string, string> {
   const entries = objects.flatMap((object) => {
     const isField = object instanceof protobuf.Field
     const name = isField ? protobuf.util.camelCase(nameOf(object)) : nameOf(object)
@@ -68,7 +68,7 @@ function withMembers(object: protobuf.ReflectionObject): protobuf.ReflectionObje
   return [object, ...object.fieldsArray, ...object.nestedArray.flatMap(withMembers)]
 }
 
-function fileOf({ filename, fullName, name }: protobuf.ReflectionObject): string {
+function findSourceFile({ filename, fullName, name }: protobuf.ReflectionObject): string {
   // protobufjs has the well-known types built in, without files.
   if (fullName.startsWith('.google.protobuf.')) {
     return `google/protobuf/${name.replace(/\B[A-Z]/g, '_$&').toLowerCase()}.proto`
@@ -88,11 +88,11 @@ function fileDescriptor(name: string, own: readonly Definition[]) {
     if (!(member instanceof protobuf.Method)) return []
     return [member.resolvedRequestType, member.resolvedResponseType]
   })
-  const imports = new Set(used.filter((type) => type !== null).map(fileOf))
+  const imports = new Set(used.filter((type) => type !== null).map(findSourceFile))
   const location = [
-    ...messagesIn(own).flatMap((one, index) => locations(one, [at.message, index])),
-    ...enumsIn(own).flatMap((one, index) => locations(one, [at.enum, index])),
-    ...services.flatMap((one, index) => locations(one, [at.service, index])),
+    ...messagesIn(own).flatMap((one, index) => buildLocations(one, [at.message, index])),
+    ...enumsIn(own).flatMap((one, index) => buildLocations(one, [at.enum, index])),
+    ...services.flatMap((one, index) => buildLocations(one, [at.service, index])),
   ]
   return {
     name,
@@ -107,8 +107,8 @@ function fileDescriptor(name: string, own: readonly Definition[]) {
   }
 }
 
-function locations(definition: Definition, path: readonly number[]): Plain[] {
-  const located = (where: readonly number[], comment: string | null | undefined): Plain => ({
+function buildLocations(definition: Definition, path: readonly number[]): Plain[] {
+  const buildLocation = (where: readonly number[], comment: string | null | undefined): Plain => ({
     path: where,
     leadingComments: comment ? `${comment.replace(/^(?=.)/gm, ' ')}\n` : undefined,
   })
@@ -121,10 +121,10 @@ function locations(definition: Definition, path: readonly number[]): Plain[] {
           .map(({ comment }) => comment)
   const nested = definition instanceof protobuf.Type ? definition.nestedArray : []
   return [
-    located(path, definition.comment),
-    ...members.map((comment, index) => located([...path, at.member, index], comment)),
-    ...messagesIn(nested).flatMap((one, i) => locations(one, [...path, at.nestedMessage, i])),
-    ...enumsIn(nested).flatMap((one, i) => locations(one, [...path, at.nestedEnum, i])),
+    buildLocation(path, definition.comment),
+    ...members.map((comment, index) => buildLocation([...path, at.member, index], comment)),
+    ...messagesIn(nested).flatMap((one, i) => buildLocations(one, [...path, at.nestedMessage, i])),
+    ...enumsIn(nested).flatMap((one, i) => buildLocations(one, [...path, at.nestedEnum, i])),
   ]
 }
 
@@ -156,12 +156,12 @@ function fieldDescriptor(field: protobuf.Field): Plain {
     name,
     number: id,
     label: repeated || map ? 'LABEL_REPEATED' : 'LABEL_OPTIONAL',
-    ...(map ? entry : typeOf(field)),
+    ...(map ? entry : describeFieldType(field)),
     jsonName: protobuf.util.camelCase(name),
   }
 }
 
-function typeOf({ type, resolvedType }: protobuf.Field): Plain {
+function describeFieldType({ type, resolvedType }: protobuf.Field): Plain {
   if (resolvedType === null) return { type: `TYPE_${type.toUpperCase()}` }
   const kind = resolvedType instanceof protobuf.Enum ? 'TYPE_ENUM' : 'TYPE_MESSAGE'
   return { type: kind, typeName: resolvedType.fullName }
@@ -177,7 +177,7 @@ function mapEntry(field: protobuf.Field): Plain {
     name: entryName(field),
     field: [
       { name: 'key', jsonName: 'key', number: 1, label, type: 'TYPE_STRING' },
-      { name: 'value', jsonName: 'value', number: 2, label, ...typeOf(field) },
+      { name: 'value', jsonName: 'value', number: 2, label, ...describeFieldType(field) },
     ],
     options: { mapEntry: true },
   }

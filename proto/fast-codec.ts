@@ -81,7 +81,7 @@ export const codecRuntime = {
 
   longString(reader: protobuf.Reader, signed: boolean): string {
     const value = readLong(reader, signed)
-    return typeof value === 'number' ? numberText(value) : value.toString()
+    return typeof value === 'number' ? formatNumber(value) : value.toString()
   },
 
   longNumber(reader: protobuf.Reader, signed: boolean): number {
@@ -120,7 +120,7 @@ export const codecRuntime = {
   },
 
   writeLong(writer: protobuf.Writer, signed: boolean, value: unknown): void {
-    const long = longBits(value)
+    const long = toWritableLong(value)
     // Seconds and counts fit in 32 bits, where the varint is the same and needs no object.
     if (typeof long === 'number' && long >>> 0 === long) writer.uint32(long)
     else if (signed) writer.int64(long)
@@ -144,7 +144,7 @@ export const codecRuntime = {
 }
 
 /** Formats a number, with a shortcut for zero, which is the most common value. */
-function numberText(value: number): string {
+function formatNumber(value: number): string {
   return value === 0 ? '0' : `${value}`
 }
 
@@ -178,10 +178,10 @@ function joinLong(low: number, high: number, signed: boolean): number | bigint {
 }
 
 /** Safe integers stay numbers, which is the writer's fast path; others go through bigint. */
-function longBits(value: unknown): number | protobuf.Long {
+function toWritableLong(value: unknown): number | protobuf.Long {
   if (typeof value === 'number') return checkedNumber(value)
   if (typeof value === 'string' && value.length <= 15) return checkedNumber(Number(value))
-  if (typeof value === 'bigint' || typeof value === 'string') return bigBits(BigInt(value))
+  if (typeof value === 'bigint' || typeof value === 'string') return splitBigInt(BigInt(value))
   const { low, high } = value as { low?: unknown; high?: unknown }
   if (typeof low !== 'number' || typeof high !== 'number') throw new TypeError('not an integer')
   return { low, high, unsigned: true }
@@ -192,7 +192,7 @@ function checkedNumber(value: number): number {
   return value
 }
 
-function bigBits(value: bigint): protobuf.Long {
+function splitBigInt(value: bigint): protobuf.Long {
   const bits = BigInt.asUintN(64, value)
   const low = Number(bits & 0xffffffffn) | 0
   return { low, high: Number(bits >> 32n) | 0, unsigned: true }

@@ -51,10 +51,10 @@ const rows: ByMessage<FieldRow> = { ...fieldRows, TaskTemplate: fieldRows.Task }
 
 /** Lists every field that a caller can set, in table order. A message precedes its own fields. */
 export function listFields(message: DefinedMessage): ListedField[] {
-  return fieldsIn(message, undefined)
+  return listNestedFields(message, undefined)
 }
 
-function fieldsIn(message: string, parent: ListedField | undefined): ListedField[] {
+function listNestedFields(message: string, parent: ListedField | undefined): ListedField[] {
   const { hint, section, isImmutable } = parent ?? {}
   const handedDown = Object.entries({ hint, section, isImmutable }).filter(([, is]) => is)
   return Object.entries(rows[message] ?? {}).flatMap(([name, row]) => {
@@ -70,7 +70,7 @@ function fieldsIn(message: string, parent: ListedField | undefined): ListedField
       ...(parent && { parent }),
       path: parent === undefined ? name : `${parent.path}.${name}`,
     }
-    return [field, ...fieldsIn(type.type, field)]
+    return [field, ...listNestedFields(type.type, field)]
   })
 }
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { meantAt, withField } from './field-path.ts'
+import { findValueKind, withField } from './field-path.ts'
 import { apiCodec } from './schema.ts'
 
 const task = {
@@ -95,7 +95,7 @@ test('a field below a message that was not there comes with the rest of that mes
 })
 
 test('a name says whether a text, JSON or another value is meant there', () => {
-  const at = (path: string): string => meantAt('Schedule', path.split('.'))
+  const at = (path: string): string => findValueKind('Schedule', path.split('.'))
   for (const path of ['scheduleId', 'labels.a', 'spec.cron', 'task_template.payload_text']) {
     assert.equal(at(path), 'text', path)
   }

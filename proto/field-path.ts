@@ -14,7 +14,7 @@ export function withField(
   path: string,
   messages: { readonly into: Message; readonly from: Message },
 ): Message | undefined {
-  return changed(messageType(name), path.split('.'), messages.into, messages.from)
+  return copyFieldAt(messageType(name), path.split('.'), messages.into, messages.from)
 }
 
 /**
@@ -22,7 +22,10 @@ export function withField(
  * or any other value. For text, a YAML reader keeps a number as it was typed. List elements have
  * their list's kind.
  */
-export function meantAt(name: MessageName, names: readonly string[]): 'text' | 'json' | 'value' {
+export function findValueKind(
+  name: MessageName,
+  names: readonly string[],
+): 'text' | 'json' | 'value' {
   let type: protobuf.Type | undefined = messageType(name)
   let field: protobuf.Field | undefined
   for (const step of names) {
@@ -41,15 +44,15 @@ export function meantAt(name: MessageName, names: readonly string[]): 'text' | '
  * Returns the expected kinds of all paths as a table, for a reader that has no schema. Paths are in
  * camel case, `*` matches any key of a map, and a path that is not listed is a `value`.
  */
-export function meantByPath(name: MessageName): Record<string, 'text' | 'json'> {
-  return Object.fromEntries(meaningsIn(messageType(name), ''))
+export function listValueKinds(name: MessageName): Record<string, 'text' | 'json'> {
+  return Object.fromEntries(collectValueKinds(messageType(name), ''))
 }
 
-function meaningsIn(type: protobuf.Type, prefix: string): [string, 'text' | 'json'][] {
+function collectValueKinds(type: protobuf.Type, prefix: string): [string, 'text' | 'json'][] {
   return type.fieldsArray.flatMap((field): [string, 'text' | 'json'][] => {
     const path = prefix + field.name + (field.map ? '.*' : '')
     if (field.resolvedType instanceof protobuf.Type)
-      return meaningsIn(field.resolvedType, `${path}.`)
+      return collectValueKinds(field.resolvedType, `${path}.`)
     if (field.type === 'string') return [[path, 'text']]
     if (field.type !== 'bytes') return []
     return [
@@ -59,7 +62,7 @@ function meaningsIn(type: protobuf.Type, prefix: string): [string, 'text' | 'jso
   })
 }
 
-function changed(
+function copyFieldAt(
   type: protobuf.Type,
   steps: readonly string[],
   into: Message,
@@ -83,8 +86,8 @@ function changed(
   }
   const inner = field.repeated ? null : field.resolvedType
   if (!(inner instanceof protobuf.Type)) return undefined
-  const above = (into[key] ?? unsetMessage(inner)) as Message
-  const part = changed(inner, rest, above, below)
+  const above = (into[key] ?? createDefaultMessage(inner)) as Message
+  const part = copyFieldAt(inner, rest, above, below)
   return part && withMember(field, into, part)
 }
 
@@ -93,7 +96,7 @@ function withMember(field: protobuf.Field, into: Message, value: unknown): Messa
   // A oneof of one member is how protobuf writes `optional`.
   if (partOf === null || partOf.oneof.length === 1) {
     if (value !== undefined) return withValue(into, name, value)
-    return withValue(into, name, unsetMessage(field.parent as protobuf.Type)[name])
+    return withValue(into, name, createDefaultMessage(field.parent as protobuf.Type)[name])
   }
   const others = partOf.oneof.reduce((left, member) => withValue(left, member, undefined), into)
   const isSet = value !== undefined && value !== null
@@ -101,7 +104,7 @@ function withMember(field: protobuf.Field, into: Message, value: unknown): Messa
 }
 
 /** A message with the default values that readers of decoded messages rely on. */
-function unsetMessage({ fullName }: protobuf.Type): Message {
+function createDefaultMessage({ fullName }: protobuf.Type): Message {
   return apiCodecByFullName(fullName.slice(1)).decode(new Uint8Array(0)) as Message
 }
 

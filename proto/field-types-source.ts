@@ -10,27 +10,27 @@ export function fieldTypesSource(root: protobuf.Root): string {
   // The loop also visits the messages that it adds.
   for (const message of messages) {
     lines.push(`  ${message.name}: {`)
-    for (const field of message.fieldsArray.filter((one) => !has(one, 'OUTPUT_ONLY'))) {
+    for (const field of message.fieldsArray.filter((one) => !hasBehavior(one, 'OUTPUT_ONLY'))) {
       const type = field.resolvedType
       if (type instanceof protobuf.Type && type.parent === message.parent) messages.add(type)
-      lines.push(`    ${field.name}: ${JSON.stringify(typeOf(field))},`)
+      lines.push(`    ${field.name}: ${JSON.stringify(describeFieldType(field))},`)
     }
     lines.push('  },')
   }
   return ['export const fieldTypes = {', ...lines, '} as const', ''].join('\n')
 }
 
-const has = (field: protobuf.Field, behavior: string): boolean =>
+const hasBehavior = (field: protobuf.Field, behavior: string): boolean =>
   field.options?.['(google.api.field_behavior)'] === behavior
 
 /** Describes a field in the form of `FieldType` in field-list.ts. */
-function typeOf(field: protobuf.Field): object {
+function describeFieldType(field: protobuf.Field): object {
   const { resolvedType } = field
   const type = {
     type: field.map ? 'map' : (resolvedType?.name ?? field.type),
     isList: field.repeated || undefined,
     isInOneof: (field.partOf?.oneof.length ?? 0) > 1 || undefined,
-    isImmutable: has(field, 'IMMUTABLE') || has(field, 'INPUT_ONLY') || undefined,
+    isImmutable: hasBehavior(field, 'IMMUTABLE') || hasBehavior(field, 'INPUT_ONLY') || undefined,
   }
   if (!(resolvedType instanceof protobuf.Enum)) return type
   const [unspecified = '', ...names] = Object.keys(resolvedType.values)

@@ -2,11 +2,11 @@
 
 export { type ApiFiles, readApiComments, readApiFiles } from './descriptions.ts'
 export type { Codec } from './fast-codec.ts'
-export { camelCase, meantAt, meantByPath, snakeCase, withField } from './field-path.ts'
+export { camelCase, findValueKind, listValueKinds, snakeCase, withField } from './field-path.ts'
 export { behaviorOf, fieldsExcept, isFieldSet, listSetFields, mutableFields } from './field-set.ts'
 export type * from './gen/types.ts'
 export { type JobOption, listJobOptions } from './job-options.ts'
-export { type JsonProblem, JsonProblems, type JsonValue, problemText } from './json-input.ts'
+export { type JsonProblem, JsonProblems, type JsonValue, formatJsonProblem } from './json-input.ts'
 export { fromJson, toJson } from './json.ts'
 export { apiLimits, namePatterns } from './limits.ts'
 export { fromQuery, putAt, valueAt } from './query-json.ts'

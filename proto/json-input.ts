@@ -7,9 +7,9 @@
 import protobuf from 'protobufjs'
 import protojson from 'protobufjs/ext/protojson.js'
 import { camelCase, maskPath } from './field-path.ts'
-import { durationIn, timestampIn } from './json-span.ts'
+import { parseDuration, parseTimestamp } from './json-span.ts'
 import { readBytes } from './read/bytes.ts'
-import { readChoice, type Reading, shown } from './read/index.ts'
+import { readChoice, type Reading, quoteInput } from './read/index.ts'
 import { schemaRoot } from './schema.ts'
 
 export type JsonValue =
@@ -33,12 +33,12 @@ export class JsonProblems extends Error {
   constructor(problems: readonly JsonProblem[]) {
     const [first] = problems
     const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''
-    super(first === undefined ? 'invalid' : `${problemText(first)}${more}`)
+    super(first === undefined ? 'invalid' : `${formatJsonProblem(first)}${more}`)
     this.problems = problems
   }
 }
 
-export function problemText({ field, description }: JsonProblem): string {
+export function formatJsonProblem({ field, description }: JsonProblem): string {
   return field === '' ? description : `${field}: ${description}`
 }
 
@@ -59,31 +59,34 @@ interface Position {
 type Plain = unknown
 
 /** Returns the message's fields. The result is unusable if any problem was added. */
-export function messageIn(type: protobuf.Type, json: JsonValue, position: Position): Plain {
+export function parseMessage(type: protobuf.Type, json: JsonValue, position: Position): Plain {
   const scalar = wellKnown[type.fullName]
   if (scalar !== undefined) return scalar(json, position)
-  if (!isObject(json)) return wrong(position, `${shown(json)} is not an object with fields`, '{…}')
+  if (!isObject(json))
+    return addProblem(position, `${quoteInput(json)} is not an object with fields`, '{…}')
   if (position.problems.length >= problemsMax) return null
-  if (position.depth > depthMax) return wrong(position, 'is nested too deeply')
+  if (position.depth > depthMax) return addProblem(position, 'is nested too deeply')
   const members: Record<string, Plain> = {}
   const named = new Map<string, string>()
-  for (const [key, value] of Object.entries(withReadableBytes(type, json, position))) {
+  for (const [key, value] of Object.entries(expandShorthands(type, json, position))) {
     if (position.problems.length >= problemsMax) break
-    const field = fieldOf(type, key)
-    const at = { ...position, path: joined(position.path, key), depth: position.depth + 1 }
+    const field = findField(type, key)
+    const at = { ...position, path: joinPath(position.path, key), depth: position.depth + 1 }
     if (field === undefined) {
-      wrong(at, ...unknownField(type, key))
+      addProblem(at, ...describeUnknownField(type, key))
       continue
     }
     const other = named.get(field.name)
-    if (other !== undefined) wrong(at, `is given twice, as ${other} and as ${key}`, 'leave one out')
+    if (other !== undefined)
+      addProblem(at, `is given twice, as ${other} and as ${key}`, 'leave one out')
     named.set(field.name, key)
     if (value === null) continue
     const rival = field.partOf?.oneof.find(
       (one) => one !== field.name && members[one] !== undefined,
     )
-    if (rival !== undefined) wrong(at, `is given beside ${rival}`, 'only one can be: leave one out')
-    members[field.name] = isMask(field) ? maskIn(value, type, at) : fieldValue(field, value, at)
+    if (rival !== undefined)
+      addProblem(at, `is given beside ${rival}`, 'only one can be: leave one out')
+    members[field.name] = isMask(field) ? parseMask(value, type, at) : parseField(field, value, at)
   }
   return members
 }
@@ -91,73 +94,81 @@ export function messageIn(type: protobuf.Type, json: JsonValue, position: Positi
 export const isObject = (json: JsonValue | undefined): json is Members =>
   typeof json === 'object' && json !== null && !Array.isArray(json)
 
-const joined = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`)
+const joinPath = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`)
 
 /** Records a problem and returns a placeholder for the value. */
-function wrong({ path, problems }: Position, what: string, advice?: string): null {
+function addProblem({ path, problems }: Position, what: string, advice?: string): null {
   if (problems.length < problemsMax) {
     problems.push({ field: path, description: advice === undefined ? what : `${what}: ${advice}` })
   }
   return null
 }
 
-function settled<T>(position: Position, reading: Reading<T>): T | null {
-  return reading.ok ? reading.value : wrong(position, reading.wrong, reading.mend)
+function unwrapReading<T>(position: Position, reading: Reading<T>): T | null {
+  return reading.ok ? reading.value : addProblem(position, reading.wrong, reading.howToFix)
 }
 
 /** Finds a field by its name in JSON or in the .proto file. */
-function fieldOf(type: protobuf.Type, key: string): protobuf.Field | undefined {
+function findField(type: protobuf.Type, key: string): protobuf.Field | undefined {
   const name = [camelCase(key), key].find((one) => Object.hasOwn(type.fields, one))
   return name === undefined ? undefined : type.fields[name]
 }
 
-function unknownField(type: protobuf.Type, key: string): [string, string] {
+function describeUnknownField(type: protobuf.Type, key: string): [string, string] {
   const names = type.fieldsArray.map(({ name }) => name)
   const guess = readChoice(key, names)
   // A name that differs only in case is still refused: maps and masks would not match it.
-  const near = guess.ok ? guess.value : /did you mean (\w+)/.exec(guess.mend)?.[1]
+  const near = guess.ok ? guess.value : /did you mean (\w+)/.exec(guess.howToFix)?.[1]
   const hint = near === undefined ? '' : `did you mean ${near}? `
   return [`${type.name} has no such field`, `${hint}it has ${names.join(', ')}`]
 }
 
-function fieldValue(field: protobuf.Field, value: JsonValue, position: Position): Plain {
+function parseField(field: protobuf.Field, value: JsonValue, position: Position): Plain {
   if (field.map) {
-    if (!isObject(value)) return wrong(position, `${shown(value)} is not a map`, 'write {"key": …}')
+    if (!isObject(value))
+      return addProblem(position, `${quoteInput(value)} is not a map`, 'write {"key": …}')
     const entries = Object.entries(value).map(([key, one]) => {
-      return [key, single(field, one, { ...position, path: `${position.path}.${key}` })] as const
+      return [
+        key,
+        parseSingleValue(field, one, { ...position, path: `${position.path}.${key}` }),
+      ] as const
     })
     return Object.fromEntries(entries)
   }
-  if (!field.repeated) return single(field, value, position)
+  if (!field.repeated) return parseSingleValue(field, value, position)
   // A single scalar is accepted as a list of one, as in `cron: "0 3 * * *"`.
   if (!Array.isArray(value)) {
     if (field.resolvedType instanceof protobuf.Type) {
-      return wrong(position, `${shown(value)} is not a list`, 'write [ … ]')
+      return addProblem(position, `${quoteInput(value)} is not a list`, 'write [ … ]')
     }
-    return [single(field, value, position)]
+    return [parseSingleValue(field, value, position)]
   }
   return (value as readonly JsonValue[]).map((one, at) =>
-    single(field, one, { ...position, path: `${position.path}[${at}]` }),
+    parseSingleValue(field, one, { ...position, path: `${position.path}[${at}]` }),
   )
 }
 
-function single(field: protobuf.Field, value: JsonValue, position: Position): Plain {
+function parseSingleValue(field: protobuf.Field, value: JsonValue, position: Position): Plain {
   const { resolvedType, type } = field
   if (position.problems.length >= problemsMax) return null
-  if (value === null) return wrong(position, 'is null', 'leave it out')
-  if (resolvedType instanceof protobuf.Type) return messageIn(resolvedType, value, position)
-  if (resolvedType instanceof protobuf.Enum) return enumValue(resolvedType, value, position)
-  return (scalars[type] ?? numberIn)(value, position, type)
+  if (value === null) return addProblem(position, 'is null', 'leave it out')
+  if (resolvedType instanceof protobuf.Type) return parseMessage(resolvedType, value, position)
+  if (resolvedType instanceof protobuf.Enum) return parseEnum(resolvedType, value, position)
+  return (scalars[type] ?? parseNumber)(value, position, type)
 }
 
-function enumValue(type: protobuf.Enum, value: JsonValue, position: Position): Plain {
+function parseEnum(type: protobuf.Enum, value: JsonValue, position: Position): Plain {
   if (typeof value === 'number') return value
   const names = Object.keys(type.values)
   if (typeof value !== 'string') {
     const reading = readChoice('', names)
-    return wrong(position, `${shown(value)} is not a name`, reading.ok ? undefined : reading.mend)
+    return addProblem(
+      position,
+      `${quoteInput(value)} is not a name`,
+      reading.ok ? undefined : reading.howToFix,
+    )
   }
-  return names.includes(value) ? value : settled(position, readChoice(value, names))
+  return names.includes(value) ? value : unwrapReading(position, readChoice(value, names))
 }
 
 type ReadScalar = (value: JsonValue, position: Position, type: string) => Plain
@@ -167,43 +178,49 @@ const scalars: Readonly<Record<string, ReadScalar>> = {
     if (typeof value === 'string') {
       return value.isWellFormed()
         ? value
-        : wrong(position, 'has half a character (a lone surrogate)')
+        : addProblem(position, 'has half a character (a lone surrogate)')
     }
-    if (typeof value === 'object') return wrong(position, `${shown(value)} is not a text`)
+    if (typeof value === 'object') return addProblem(position, `${quoteInput(value)} is not a text`)
     // YAML reads 1.10 as 1.1 and 0123 as 123, so the intended text cannot be recovered.
     const kind = typeof value === 'number' ? 'a number' : 'a truth value'
-    return wrong(position, `${shown(value)} is ${kind}, not a text`, `write it in quotes`)
+    return addProblem(position, `${quoteInput(value)} is ${kind}, not a text`, `write it in quotes`)
   },
   bool: (value, position) => {
     if (typeof value === 'boolean') return value
     if (value === 'true' || value === 'false') return value === 'true'
-    return wrong(position, `${shown(value)} is neither true nor false`)
+    return addProblem(position, `${quoteInput(value)} is neither true nor false`)
   },
   bytes: (value, position) =>
     typeof value === 'string'
-      ? settled(position, readBytes(value))
-      : wrong(position, `${shown(value)} is not base64`, textForms(position.path)),
+      ? unwrapReading(position, readBytes(value))
+      : addProblem(
+          position,
+          `${quoteInput(value)} is not base64`,
+          suggestShorthands(position.path),
+        ),
 }
 
 /** As in ProtoJSON, a number may also be written as a string. */
-function numberIn(value: JsonValue, position: Position, type: string): Plain {
+function parseNumber(value: JsonValue, position: Position, type: string): Plain {
   const isFloat = type === 'double' || type === 'float'
   if (isFloat && typeof value === 'string' && /^(?:NaN|-?Infinity)$/.test(value))
     return Number(value)
   const isText =
     typeof value === 'string' && /^\s*[+-]?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\s*$/.test(value)
   const what = isFloat ? 'a number' : 'a whole number'
-  if (typeof value !== 'number' && !isText) return wrong(position, `${shown(value)} is not ${what}`)
+  if (typeof value !== 'number' && !isText)
+    return addProblem(position, `${quoteInput(value)} is not ${what}`)
   const number = Number(value)
-  const [min, max] = rangeOf(type)
+  const [min, max] = getNumericRange(type)
   if (!isFloat && !Number.isInteger(number))
-    return wrong(position, `${shown(value)} is not ${what}`)
-  if (!(number >= min && number <= max)) return wrong(position, `${shown(value)} is out of range`)
+    return addProblem(position, `${quoteInput(value)} is not ${what}`)
+  if (!(number >= min && number <= max))
+    return addProblem(position, `${quoteInput(value)} is out of range`)
   // Keep a string as it is, so that a 64-bit number loses no digits.
   return typeof value === 'string' ? value.trim() : value
 }
 
-function rangeOf(type: string): readonly [number, number] {
+function getNumericRange(type: string): readonly [number, number] {
   if (type === 'double' || type === 'float') return [-Infinity, Infinity]
   const bits = type.endsWith('64') ? 64 : 32
   if (/^(?:uint|fixed)/.test(type)) return [0, 2 ** bits - 1]
@@ -216,19 +233,23 @@ const wellKnown: Readonly<Record<string, (value: JsonValue, position: Position) 
     try {
       return protojson.fromJson(schemaRoot().lookupType('google.protobuf.Any'), value)
     } catch (error) {
-      return wrong(position, (error as Error).message)
+      return addProblem(position, (error as Error).message)
     }
   },
   '.google.protobuf.Timestamp': (value, position) => {
-    if (typeof value === 'string') return settled(position, timestampIn(value))
+    if (typeof value === 'string') return unwrapReading(position, parseTimestamp(value))
     const example = 'write for example "2027-01-31T09:00:00Z"'
-    return wrong(position, `${shown(value)} is not a time`, example)
+    return addProblem(position, `${quoteInput(value)} is not a time`, example)
   },
   '.google.protobuf.Duration': (value, position) => {
     if (typeof value === 'string' || typeof value === 'number') {
-      return settled(position, durationIn(String(value)))
+      return unwrapReading(position, parseDuration(String(value)))
     }
-    return wrong(position, `${shown(value)} is not a duration`, 'write for example "90s" or "7d"')
+    return addProblem(
+      position,
+      `${quoteInput(value)} is not a duration`,
+      'write for example "90s" or "7d"',
+    )
   },
 }
 
@@ -241,11 +262,15 @@ const isMask = ({ resolvedType }: protobuf.Field): boolean =>
  * Parses an update mask. Its paths refer to the request's resource, whose type shows which steps
  * are map keys and so must not be renamed (PROTO-8).
  */
-function maskIn(value: JsonValue, request: protobuf.Type, position: Position): Plain {
+function parseMask(value: JsonValue, request: protobuf.Type, position: Position): Plain {
   const list = isObject(value) ? value['paths'] : value
   const paths = typeof list === 'string' ? list.split(',') : list
   if (!Array.isArray(paths) || !paths.every((path) => typeof path === 'string')) {
-    return wrong(position, `${shown(value)} names no fields`, 'write "priority,labels.team"')
+    return addProblem(
+      position,
+      `${quoteInput(value)} names no fields`,
+      'write "priority,labels.team"',
+    )
   }
   const resource = request.fieldsArray.find(
     (field) => field.resolvedType instanceof protobuf.Type && !isMask(field),
@@ -257,30 +282,31 @@ function maskIn(value: JsonValue, request: protobuf.Type, position: Position): P
 
 // --------------------------------------------------------------------------------- readable bytes
 
-const textForms = (path: string): string => {
+const suggestShorthands = (path: string): string => {
   const name = path.split('.').at(-1) ?? path
   return `write ${name}Text: "…" for text or ${name}Json: {…} for JSON`
 }
 
 /** Expands shorthands such as `payloadText` and `payloadJson` to `payload` and a content type. */
-function withReadableBytes(type: protobuf.Type, given: Members, position: Position): Members {
+function expandShorthands(type: protobuf.Type, given: Members, position: Position): Members {
   const bytes = type.fieldsArray.filter((field) => field.type === 'bytes' && !field.repeated)
-  const json = bytes.reduce(inCamelCase, given)
+  const json = bytes.reduce(camelCaseShorthands, given)
   let members = json
   for (const { name } of bytes) {
     const [text, value] = [json[`${name}Text`], json[`${name}Json`]]
     if (text === undefined && value === undefined) {
-      checkWord(json, name, position)
+      refusePlainWord(json, name, position)
       continue
     }
     const forms = [name, `${name}Text`, `${name}Json`].filter((key) => json[key] !== undefined)
-    const at = { ...position, path: joined(position.path, forms[1] ?? forms[0] ?? name) }
-    if (forms.length > 1) wrong(at, `is given beside ${forms[0]}`, 'leave one out')
-    if (text !== undefined && typeof text !== 'string') wrong(at, `${shown(text)} is not a text`)
+    const at = { ...position, path: joinPath(position.path, forms[1] ?? forms[0] ?? name) }
+    if (forms.length > 1) addProblem(at, `is given beside ${forms[0]}`, 'leave one out')
+    if (text !== undefined && typeof text !== 'string')
+      addProblem(at, `${quoteInput(text)} is not a text`)
     const { [`${name}Text`]: _, [`${name}Json`]: __, ...others } = members
     const content = typeof text === 'string' ? text : JSON.stringify(value ?? null)
     const contentType = value === undefined ? 'text/plain; charset=utf-8' : 'application/json'
-    const isTyped = fieldOf(type, 'contentType') === undefined || hasType(json)
+    const isTyped = findField(type, 'contentType') === undefined || hasType(json)
     const typed = isTyped ? {} : { contentType }
     members = { ...others, ...typed, [name]: Buffer.from(content).toString('base64') }
   }
@@ -288,7 +314,7 @@ function withReadableBytes(type: protobuf.Type, given: Members, position: Positi
 }
 
 /** Renames `payload_text` and `payload_json` to camel case, since fields allow both spellings. */
-function inCamelCase(json: Members, { name }: protobuf.Field): Members {
+function camelCaseShorthands(json: Members, { name }: protobuf.Field): Members {
   const { [`${name}_text`]: text, [`${name}_json`]: value, ...others } = json
   if (text === undefined && value === undefined) return json
   const named = text === undefined ? {} : { [`${name}Text`]: text }
@@ -302,11 +328,15 @@ const hasType = (json: Members): boolean =>
  * `payload: "test"` is valid base64 but decodes to garbage. A lower-case word without a content
  * type that does not decode to UTF-8 was meant literally, and is refused.
  */
-function checkWord(json: Members, name: string, position: Position): void {
+function refusePlainWord(json: Members, name: string, position: Position): void {
   const value = position.refuseWords ? json[name] : undefined
   if (typeof value !== 'string' || !/^[A-Za-z]?[a-z]{3,}$/.test(value) || hasType(json)) return
   if (Buffer.from(value, 'base64').toString().includes('\uFFFD')) {
-    const at = { ...position, path: joined(position.path, name) }
-    wrong(at, `${shown(value)} reads as a word`, `${textForms(name)}; base64 needs a contentType`)
+    const at = { ...position, path: joinPath(position.path, name) }
+    addProblem(
+      at,
+      `${quoteInput(value)} reads as a word`,
+      `${suggestShorthands(name)}; base64 needs a contentType`,
+    )
   }
 }

@@ -8,21 +8,21 @@ export interface Span {
 }
 
 /** Parses a time. `readTime` rounds to milliseconds, so the fraction is parsed separately. */
-export function timestampIn(text: string): Reading<Span> {
+export function parseTimestamp(text: string): Reading<Span> {
   const reading = readTime(text)
   if (!reading.ok) return reading
   const fraction = /:\d\d\.(\d{1,9})/.exec(text)?.[1]
-  if (fraction === undefined) return { ok: true, value: spanOf(reading.value) }
+  if (fraction === undefined) return { ok: true, value: msToSpan(reading.value) }
   const whole = readTime(text.replace(`.${fraction}`, ''))
   const nanos = Number(fraction.padEnd(9, '0'))
-  return whole.ok ? { ok: true, value: { ...spanOf(whole.value), nanos } } : whole
+  return whole.ok ? { ok: true, value: { ...msToSpan(whole.value), nanos } } : whole
 }
 
-export function durationIn(text: string): Reading<Span> {
+export function parseDuration(text: string): Reading<Span> {
   const [, sign, seconds, fraction = ''] = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/.exec(text) ?? []
   if (seconds === undefined) {
     const reading = readDuration(text)
-    return reading.ok ? { ok: true, value: spanOf(reading.value) } : reading
+    return reading.ok ? { ok: true, value: msToSpan(reading.value) } : reading
   }
   const factor = sign === '-' ? -1 : 1
   const nanos = Number(fraction.padEnd(9, '0'))
@@ -31,7 +31,7 @@ export function durationIn(text: string): Reading<Span> {
   return { ok: true, value }
 }
 
-function spanOf(ms: number): Span {
+function msToSpan(ms: number): Span {
   const seconds = Math.floor(ms / 1_000)
   return { seconds, nanos: Math.round(ms - seconds * 1_000) * 1_000_000 }
 }

@@ -3,7 +3,7 @@
 // strings, base64 bytes, and no unset fields. Input is parsed more leniently (json-input.ts).
 
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
-import { type JsonProblem, JsonProblems, type JsonValue, messageIn } from './json-input.ts'
+import { type JsonProblem, JsonProblems, type JsonValue, parseMessage } from './json-input.ts'
 import { decodeToJson } from './json-output.ts'
 import { apiCodec, type MessageName, messageType } from './schema.ts'
 
@@ -33,7 +33,7 @@ export function fromJson<Name extends MessageName>(
 ): MessageOutputs[Name] {
   const type = messageType(name)
   const problems: JsonProblem[] = []
-  const plain = messageIn(type, json, { path: '', depth: 0, problems, refuseWords })
+  const plain = parseMessage(type, json, { path: '', depth: 0, problems, refuseWords })
   if (problems.length > 0) throw new JsonProblems(problems)
   const message = type.fromObject(plain as Record<string, unknown>)
   return apiCodec(name).decode(type.encode(message).finish())

@@ -11,7 +11,8 @@ type Target = Record<string, JsonValue>
 export function fromQuery(name: MessageName, query: URLSearchParams): Target {
   const type = messageType(name)
   const json: Target = {}
-  for (const key of new Set(query.keys())) putAt(json, key, parameter(type, key, query.getAll(key)))
+  for (const key of new Set(query.keys()))
+    putAt(json, key, parseParameter(type, key, query.getAll(key)))
   return withLists(type, json)
 }
 
@@ -49,7 +50,7 @@ export function putAt(json: Target, path: string, value: JsonValue): void {
   within[parts.at(-1) as string] = value
 }
 
-function parameter(type: protobuf.Type, key: string, values: readonly string[]): JsonValue {
+function parseParameter(type: protobuf.Type, key: string, values: readonly string[]): JsonValue {
   const field = fieldAt(type, key)
   if (field === undefined) throw new Error(`there is no parameter "${key}"`)
   const isMessage = field.resolvedType !== null && 'fields' in field.resolvedType

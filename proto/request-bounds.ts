@@ -54,7 +54,11 @@ export function checkWireBounds(name: MessageName, bytes: Uint8Array): void {
   if (bytes.length <= toleratedCount) return
   const reader = protobuf.Reader.create(bytes)
   try {
-    scan(wireFieldsOf(messageType(name)), reader.len, { reader, path: [], left: requestEntriesMax })
+    scanMessage(wireFieldsOf(messageType(name)), reader.len, {
+      reader,
+      path: [],
+      left: requestEntriesMax,
+    })
   } catch (error) {
     if (error instanceof JsonProblems) throw error
     // Refuse malformed bytes here. The decoder would first build every entry before the defect.
@@ -67,7 +71,7 @@ export function checkWireBounds(name: MessageName, bytes: Uint8Array): void {
  * fit the schema passes, and is refused by `fromJson`.
  */
 export function checkJsonBounds(name: MessageName, json: JsonValue): void {
-  walk(messageType(name), json, { path: [], left: requestEntriesMax })
+  walkJson(messageType(name), json, { path: [], left: requestEntriesMax })
 }
 
 interface Scan extends Budget {
@@ -75,7 +79,7 @@ interface Scan extends Budget {
   readonly path: Path
 }
 
-function scan(fields: WireFields, end: number, state: Scan): void {
+function scanMessage(fields: WireFields, end: number, state: Scan): void {
   const { reader, path } = state
   let counts: Map<WireField, number> | undefined
   while (reader.pos < end) {
@@ -109,7 +113,7 @@ function scan(fields: WireFields, end: number, state: Scan): void {
 /** Scans a nested message. `position` is its index if it is in a list. */
 function scanElement(fields: WireFields, end: number, state: Scan, position?: number): void {
   if (position !== undefined) state.path.push(position)
-  scan(fields, end, state)
+  scanMessage(fields, end, state)
   if (position !== undefined) state.path.pop()
 }
 
@@ -128,7 +132,11 @@ function varintCount({ buf, pos }: protobuf.Reader, until: number): number {
   return count
 }
 
-function walk(type: protobuf.Type, json: JsonValue, state: Budget & { readonly path: Path }): void {
+function walkJson(
+  type: protobuf.Type,
+  json: JsonValue,
+  state: Budget & { readonly path: Path },
+): void {
   const { path } = state
   if (!isObject(json)) return checkDepth(json, path)
   const keys = Object.keys(json)
@@ -154,10 +162,10 @@ function walk(type: protobuf.Type, json: JsonValue, state: Budget & { readonly p
 
 function walkValue(type: unknown, value: JsonValue, state: Budget & { readonly path: Path }): void {
   if (!(type instanceof protobuf.Type)) return checkDepth(value, state.path)
-  if (!Array.isArray(value)) return walk(type, value, state)
+  if (!Array.isArray(value)) return walkJson(type, value, state)
   for (const [at, one] of (value as readonly JsonValue[]).entries()) {
     state.path.push(at)
-    walk(type, one, state)
+    walkJson(type, one, state)
     state.path.pop()
   }
 }
@@ -167,7 +175,10 @@ function checkDepth(json: JsonValue, path: Path, depth = 1): void {
   if (typeof json !== 'object' || json === null) return
   if (depth > jsonDepthMax) {
     const remedy = 'flatten it, or send it as text'
-    throw problem(pathText(path), `is nested more than ${jsonDepthMax} levels deep: ${remedy}`)
+    throw createProblem(
+      formatPath(path),
+      `is nested more than ${jsonDepthMax} levels deep: ${remedy}`,
+    )
   }
   const values = Array.isArray(json) ? (json as readonly JsonValue[]) : Object.values(json)
   for (const one of values) checkDepth(one, path, depth + 1)
@@ -188,14 +199,14 @@ function checkBudget({ left }: Budget): void {
 /** Throws a problem whose path is in snake case, like the errors of the services. */
 function refuse(path: Path, description: string): never {
   const steps = path.map((step) => (typeof step === 'string' ? snakeCase(step) : step))
-  throw problem(pathText(steps) || 'request', description)
+  throw createProblem(formatPath(steps) || 'request', description)
 }
 
-function pathText(path: Path): string {
+function formatPath(path: Path): string {
   const steps = path.map((step) => (typeof step === 'string' ? `.${step}` : `[${step}]`))
   return steps.join('').slice(1)
 }
 
-function problem(field: JsonProblem['field'], description: string): JsonProblems {
+function createProblem(field: JsonProblem['field'], description: string): JsonProblems {
   return new JsonProblems([{ field, description }])
 }

@@ -38,7 +38,7 @@ export function messageType(name: MessageName): protobuf.Type {
  * Creates a cache of codecs, each compiled on first use. It is keyed by the name without `prefix`,
  * so that a lookup concatenates no strings.
  */
-function codecsIn(prefix: string, mode: CodecMode): (name: string) => Codec {
+function createCodecCache(prefix: string, mode: CodecMode): (name: string) => Codec {
   const codecs = new Map<string, Codec>()
   return (name) => {
     const known = codecs.get(name)
@@ -49,9 +49,9 @@ function codecsIn(prefix: string, mode: CodecMode): (name: string) => Codec {
   }
 }
 
-const codecByFullName = codecsIn('', 'string')
-const publicCodecOf = codecsIn(`${publicPackage}.`, 'string')
-const internalCodecOf = codecsIn(`${internalPackage}.`, 'number')
+const codecByFullName = createCodecCache('', 'string')
+const getPublicCodec = createCodecCache(`${publicPackage}.`, 'string')
+const getInternalCodec = createCodecCache(`${internalPackage}.`, 'number')
 
 /** A fast codec for any message by its full name: objects as proto-loader gives them (PROTO-2). */
 export function apiCodecByFullName(fullName: string): Codec {
@@ -64,7 +64,7 @@ export type MessageName = keyof MessageInputs
 export function apiCodec<Name extends MessageName>(
   name: Name,
 ): Codec<MessageInputs[Name], MessageOutputs[Name]> {
-  const codec: unknown = publicCodecOf(name)
+  const codec: unknown = getPublicCodec(name)
   return codec as Codec<MessageInputs[Name], MessageOutputs[Name]>
 }
 
@@ -82,6 +82,6 @@ export function wholeMessage<Name extends MessageName>(
 export function internalCodec<T extends object = Record<string, unknown>>(
   name: string,
 ): Codec<T, T> {
-  const codec: unknown = internalCodecOf(name)
+  const codec: unknown = getInternalCodec(name)
   return codec as Codec<T, T>
 }

@@ -85,13 +85,13 @@ function detailMessage(detail: StatusDetail): object {
     case 'BadRequest':
       return { fieldViolations: detail.fieldViolations.slice(0, violationCountMax) }
     case 'RetryInfo':
-      return { retryDelay: durationOf(detail.retryDelayMs) }
+      return { retryDelay: toDuration(detail.retryDelayMs) }
     default:
       return detail
   }
 }
 
-function durationOf(ms: number): { seconds: number; nanos: number } {
+function toDuration(ms: number): { seconds: number; nanos: number } {
   const whole = Math.max(0, Math.ceil(ms))
   return { seconds: Math.floor(whole / 1_000), nanos: (whole % 1_000) * 1_000_000 }
 }

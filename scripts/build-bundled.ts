@@ -5,9 +5,14 @@
 import { globSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { build } from 'esbuild'
-import { exportsOf, type Library, manifestOf, writeJson } from './build-libraries.ts'
+import {
+  listLibraryExports,
+  type Library,
+  readLibraryManifest,
+  writeJson,
+} from './build-libraries.ts'
 import { commonJsFolder } from './npm-exports.ts'
-import { nameOf } from './package-dependencies.ts'
+import { parsePackageName } from './package-dependencies.ts'
 import { copy, dist, filesIn, readJson, runTool } from './package-files.ts'
 import { root } from './steps.ts'
 
@@ -23,11 +28,14 @@ const notImported = ['{LICENSE,NOTICE}*', '*/package.json', 'proto/**/{*.proto,L
  */
 export async function bundleDependencies(library: Library): Promise<string> {
   const home = join(dist, library.folder)
-  const entries = exportsOf(library).flatMap((file) =>
+  const entries = listLibraryExports(library).flatMap((file) =>
     ['', commonJsFolder].map((form) => join(home, 'dist', form, file)),
   )
-  const code = await loadedCode(entries, Object.keys(manifestOf(library).peerDependencies ?? {}))
-  const loaded = [...code, ...(await loadedDeclarations(entries))]
+  const code = await findLoadedCode(
+    entries,
+    Object.keys(readLibraryManifest(library).peerDependencies ?? {}),
+  )
+  const loaded = [...code, ...(await findLoadedDeclarations(entries))]
   for (const file of globSync('dist/**/*.{js,d.ts}', { cwd: home })) {
     if (!loaded.includes(join(home, file))) rmSync(join(home, file))
   }
@@ -39,7 +47,7 @@ export async function bundleDependencies(library: Library): Promise<string> {
   for (const file of ofOthers(loaded)) {
     if (folders.has(packageFolder(file))) copy(join(root, file), join(home, file))
   }
-  const names = [...folders].map(nameOf)
+  const names = [...folders].map(parsePackageName)
   for (const folder of folders) completePackage(join(root, folder), join(home, folder), names)
   return `${folders.size} packages, ${filesIn(join(home, 'node_modules')).length} files`
 }
@@ -48,7 +56,7 @@ function packageFolder(file: string): string {
   return /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? file
 }
 
-async function loadedCode(entryPoints: string[], external: string[]): Promise<string[]> {
+async function findLoadedCode(entryPoints: string[], external: string[]): Promise<string[]> {
   const { metafile } = await build({
     absWorkingDir: root,
     entryPoints,
@@ -66,7 +74,7 @@ async function loadedCode(entryPoints: string[], external: string[]): Promise<st
   return Object.keys(metafile.inputs).map((file) => resolve(root, file))
 }
 
-async function loadedDeclarations(entries: readonly string[]): Promise<string[]> {
+async function findLoadedDeclarations(entries: readonly string[]): Promise<string[]> {
   const files = entries.map((file) => file.replace(/\.js$/, '.d.ts'))
   const tsc = join(root, 'node_modules/.bin/tsc')
   // Some packages have different declarations for Node.js projects and for bundlers, so list both.

@@ -53,26 +53,26 @@ interface Manifest {
   readonly peerDependencies?: object
 }
 
-export const manifestOf = (library: Library): Manifest =>
+export const readLibraryManifest = (library: Library): Manifest =>
   readJson(join(root, library.manifest)) as Manifest
 
 const fromDist = (file: string): string => file.replace(/^(\.\/)?dist\//, '')
 
 /** Lists the modules that a library exports, as paths in dist/. */
-export const exportsOf = (library: Library): string[] =>
-  Object.values(manifestOf(library).exports).map(fromDist)
+export const listLibraryExports = (library: Library): string[] =>
+  Object.values(readLibraryManifest(library).exports).map(fromDist)
 
 /** Lists a library's exported modules and its executables, as paths in dist/. */
-export const entriesOf = (library: Library): string[] => [
-  ...exportsOf(library),
-  ...Object.values(manifestOf(library).bin ?? {}).map(fromDist),
+export const listEntryPoints = (library: Library): string[] => [
+  ...listLibraryExports(library),
+  ...Object.values(readLibraryManifest(library).bin ?? {}).map(fromDist),
 ]
 
 /**
  * Writes CommonJS versions of the libraries' modules to dist/cjs/, with their types and data files.
  */
 export function writeCommonJs(imports: Imports): string {
-  const modules = reachedModules(dist, libraries.flatMap(exportsOf), imports)
+  const modules = reachedModules(dist, libraries.flatMap(listLibraryExports), imports)
   const to = join(dist, commonJsFolder)
   copyModules(modules, { from: dist, to, data: protoFiles })
   for (const module of modules) {
@@ -103,14 +103,14 @@ function asCommonJs(source: string, sourcefile: string): string {
 export function writeLibrary(library: Library, ownImports: Imports): string {
   const home = join(dist, library.folder)
   const imports = { ...ownImports, ...library.from }
-  const modules = reachedModules(dist, entriesOf(library), imports)
+  const modules = reachedModules(dist, listEntryPoints(library), imports)
   const forms = { module: '', commonjs: commonJsFolder }
   for (const [type, folder] of Object.entries(forms)) {
     const to = join(home, 'dist', folder)
     copyModules(modules, { from: join(dist, folder), to, data: library.data })
     writeJson(join(to, 'package.json'), { type, version, imports })
   }
-  const manifest = manifestOf(library)
+  const manifest = readLibraryManifest(library)
   writeJson(join(home, 'package.json'), { ...manifest, ...entryFields(manifest.exports) })
   copy(join(root, library.readme), join(home, 'README.md'))
   copy(join(root, 'LICENSE'), join(home, 'LICENSE'))

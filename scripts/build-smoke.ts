@@ -3,7 +3,7 @@
 
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { exportsOf, libraries, manifestOf } from './build-libraries.ts'
+import { listLibraryExports, libraries, readLibraryManifest } from './build-libraries.ts'
 import { commonJsFolder } from './npm-exports.ts'
 import { runCommand, type Step, type StepResult } from './steps.ts'
 import { parseImports } from './tidy/imports.ts'
@@ -12,9 +12,13 @@ import { tokenize } from './tidy/tokens.ts'
 export function smokeSteps(dist: string): Step[] {
   const again = 'npm run build'
   return [
-    { name: 'no sources named', again, run: async () => noSourcesNamed(dist) },
+    { name: 'no sources named', again, run: async () => checkNoSourcePaths(dist) },
     { name: 'modules load', again, run: () => modulesLoad(dist) },
-    { name: 'libraries need only what they declare', again, run: async () => areWhole(dist) },
+    {
+      name: 'libraries need only what they declare',
+      again,
+      run: async () => checkDeclaredDependencies(dist),
+    },
     { name: 'libraries load as CommonJS', again, run: () => commonJsLoads(dist) },
     { name: 'the dashboard loads', again, run: () => dashboardLoads(dist) },
     { name: 'the API describes itself', again, run: () => apiIsDescribed(dist) },
@@ -28,8 +32,8 @@ export function smokeSteps(dist: string): Step[] {
  * Checks that no string in dist/ names a .ts file. The compiler rewrites imports but not other
  * strings, so `new URL('./worker.ts', …)` would point to a missing file.
  */
-function noSourcesNamed(dist: string): StepResult {
-  const findings = javascript(dist).flatMap((path) =>
+function checkNoSourcePaths(dist: string): StepResult {
+  const findings = listJavaScriptFiles(dist).flatMap((path) =>
     tokenize(readFileSync(join(dist, path), 'utf8'))
       .filter((token) => token.kind === 'string' && /^[\w#.@/-]+\.ts$/.test(token.text))
       .map((token) => `dist/${path}:${token.line}: names '${token.text}', which is not in dist/`),
@@ -39,7 +43,7 @@ function noSourcesNamed(dist: string): StepResult {
 
 // Loading the index modules of these folders loads all other modules, and exercises the subpath
 // imports of dist/package.json.
-const faces = [
+const entryFolders = [
   'raft/core',
   'raft/host',
   'storage',
@@ -51,19 +55,21 @@ const faces = [
 ]
 
 async function modulesLoad(dist: string): Promise<StepResult> {
-  const present = faces.map((face) => `${face}/index.js`).filter((f) => existsSync(join(dist, f)))
+  const present = entryFolders
+    .map((face) => `${face}/index.js`)
+    .filter((f) => existsSync(join(dist, f)))
   const script = present.map((face) => `await import(${JSON.stringify(join(dist, face))})`)
   const ran = await runCommand(process.execPath, ['--input-type=module', '-e', script.join('\n')])
   if (ran.code !== 0) return { ok: false, output: ran.output }
-  return { ok: true, note: `${present.length} of ${faces.length} folders` }
+  return { ok: true, note: `${present.length} of ${entryFolders.length} folders` }
 }
 
-function areWhole(dist: string): StepResult {
+function checkDeclaredDependencies(dist: string): StepResult {
   const findings = libraries.flatMap((library) => {
     const home = join(dist, library.folder)
-    const { dependencies, peerDependencies } = manifestOf(library)
+    const { dependencies, peerDependencies } = readLibraryManifest(library)
     const declared = new Set(Object.keys({ ...dependencies, ...peerDependencies }))
-    return javascript(join(home, 'dist')).flatMap((path) =>
+    return listJavaScriptFiles(join(home, 'dist')).flatMap((path) =>
       parseImports(tokenize(readFileSync(join(home, 'dist', path), 'utf8')))
         .map((statement) => statement.specifier)
         .filter((specifier) => !/^(\.|#|node:)/.test(specifier))
@@ -75,7 +81,9 @@ function areWhole(dist: string): StepResult {
 }
 
 async function commonJsLoads(dist: string): Promise<StepResult> {
-  const files = libraries.flatMap(exportsOf).map((file) => join(dist, commonJsFolder, file))
+  const files = libraries
+    .flatMap(listLibraryExports)
+    .map((file) => join(dist, commonJsFolder, file))
   const script = files.map((file) => `require(${JSON.stringify(file)})`).join('\n')
   const ran = await runCommand(process.execPath, ['--no-experimental-require-module', '-e', script])
   return ran.code === 0 ? { ok: true } : { ok: false, output: ran.output }
@@ -141,7 +149,7 @@ async function completionWorks(dist: string): Promise<StepResult> {
   return { ok: true }
 }
 
-function javascript(folder: string): string[] {
+function listJavaScriptFiles(folder: string): string[] {
   const copies = ['node_modules', commonJsFolder, ...libraries.map((library) => library.folder)]
   const exclude = (path: string): boolean => copies.includes(path)
   return globSync('**/*.js', { cwd: folder, exclude }).sort()

@@ -36,7 +36,7 @@ export async function writeTestNode(): Promise<string> {
     plugins: [withoutUnused, withOwnPaths],
   })
   const code = outputFiles[0]?.text ?? ''
-  const notices = noticesOf(metafile)
+  const notices = collectNotices(metafile)
   for (const home of [dist, join(dist, testingLibrary.folder, 'dist')]) {
     write(join(home, folder, bundle), code)
     copy(join(root, 'node_modules/grpc-health-check/proto/health'), join(home, folder, 'health'))
@@ -78,18 +78,18 @@ const withOwnPaths: Plugin = {
 }
 
 /** Collects the licences of the bundled packages, which must be distributed with their code. */
-function noticesOf({ inputs }: Metafile): string {
+function collectNotices({ inputs }: Metafile): string {
   const homes = Object.keys(inputs).map(
     (file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0],
   )
   const notices = [...new Set(homes)]
     .filter((home) => home !== undefined)
     .sort()
-    .map(noticeOf)
+    .map(readNotice)
   return `${bundle} contains these packages.\n\n${notices.join('\n\n')}\n`
 }
 
-function noticeOf(home: string): string {
+function readNotice(home: string): string {
   const manifest = join(root, home, 'package.json')
   const { name, version, license } = JSON.parse(readFileSync(manifest, 'utf8')) as Record<
     string,

@@ -15,9 +15,9 @@ import { join } from 'node:path'
 import { bundleDependencies } from './build-bundled.ts'
 import {
   clientLibrary,
-  entriesOf,
+  listEntryPoints,
   libraries,
-  manifestOf,
+  readLibraryManifest,
   writeCommonJs,
   writeLibrary,
 } from './build-libraries.ts'
@@ -26,7 +26,7 @@ import { writeTestNode } from './build-test-node.ts'
 import { dist, write } from './package-files.ts'
 import { unreachedModules } from './reachable.ts'
 import { commands, startFile } from './start-file.ts'
-import { commandStep, root, runSteps, seconds, type Step } from './steps.ts'
+import { commandStep, root, runSteps, formatSeconds, type Step } from './steps.ts'
 import { isTestSupport } from './tidy/tree.ts'
 
 interface PackageJson {
@@ -46,7 +46,7 @@ export function buildSteps(): Step[] {
     step('package.json and start files', writePackage),
     step('the libraries as CommonJS', () => writeCommonJs(compiledImports())),
     ...libraries.map((library) =>
-      step(manifestOf(library).name, () => writeLibrary(library, compiledImports())),
+      step(readLibraryManifest(library).name, () => writeLibrary(library, compiledImports())),
     ),
     step('the dependencies of the client', () => bundleDependencies(clientLibrary)),
     step('bundle the node of test clusters', writeTestNode),
@@ -72,7 +72,7 @@ const entries = [
   'cli/main.js',
   'engine/cluster/backup/age-thread-main.js',
   'engine/delivery/webhook/webhook-thread-main.js',
-  ...libraries.flatMap(entriesOf),
+  ...libraries.flatMap(listEntryPoints),
 ]
 
 function shippedImports(): Readonly<Record<string, string>> {
@@ -155,7 +155,7 @@ if (import.meta.main) {
   const startedAt = performance.now()
   const passed = await runSteps(buildSteps())
   console.log(
-    `\n${passed ? 'built dist/' : 'FAILED'} after ${seconds(performance.now() - startedAt)}`,
+    `\n${passed ? 'built dist/' : 'FAILED'} after ${formatSeconds(performance.now() - startedAt)}`,
   )
   process.exitCode = passed ? 0 : 1
 }

@@ -14,7 +14,7 @@ const patterns = [
 /** list-invariants.ts only prints its list and writes no file. */
 const exclude = ['**/*.test.ts', '**/list-invariants.ts']
 
-async function stepOf(path: string): Promise<Step[]> {
+async function buildGeneratorStep(path: string): Promise<Step[]> {
   const [name, program] = path.endsWith('.py') ? ['python3', 'python3'] : ['node', process.execPath]
   if (name !== 'node' && (await runCommand(program, ['--version'])).code !== 0) {
     console.log(`skip ${path}: ${name} is not on PATH, so its output may be out of date`)
@@ -28,5 +28,5 @@ async function stepOf(path: string): Promise<Step[]> {
 }
 
 const paths = patterns.flatMap((pattern) => globSync(pattern, { cwd: root, exclude }).sort())
-const steps = await Promise.all(paths.map(stepOf))
+const steps = await Promise.all(paths.map(buildGeneratorStep))
 process.exitCode = (await runSteps(steps.flat())) ? 0 : 1

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type LockEntry, missingEntries } from './lock-file.ts'
+import { type LockEntry, findMissingEntries } from './lock-file.ts'
 
 const parent = (names: readonly string[], dev: boolean): LockEntry => ({
   version: '1.0.0',
@@ -20,7 +20,7 @@ test('each platform package that is missing gets its platform', () => {
     },
   }
   const common = { version: '1.0.0', dev: true, optional: true }
-  assert.deepEqual(missingEntries(lock), {
+  assert.deepEqual(findMissingEntries(lock), {
     'node_modules/@a/cli-linux-x64-musl': {
       ...common,
       os: ['linux'],
@@ -34,5 +34,5 @@ test('each platform package that is missing gets its platform', () => {
 
 test('a package without a platform in its name is not guessed', () => {
   const lock = { packages: { 'node_modules/a': parent(['fsevents'], false) } }
-  assert.throws(() => missingEntries(lock), /fsevents names no platform/)
+  assert.throws(() => findMissingEntries(lock), /fsevents names no platform/)
 })

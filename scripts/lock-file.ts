@@ -24,7 +24,7 @@ interface LockFile {
 }
 
 /** Returns entries for the optional dependencies that the lock file lacks, keyed by their path. */
-export function missingEntries(lock: LockFile): Record<string, LockEntry> {
+export function findMissingEntries(lock: LockFile): Record<string, LockEntry> {
   const missing: Record<string, LockEntry> = {}
   for (const [path, entry] of Object.entries(lock.packages)) {
     for (const [name, version] of Object.entries(entry.optionalDependencies ?? {})) {
@@ -32,7 +32,7 @@ export function missingEntries(lock: LockFile): Record<string, LockEntry> {
       const hoisted = `node_modules/${name}`
       if (lock.packages[own] !== undefined || lock.packages[hoisted] !== undefined) continue
       const dev = entry.dev === true ? { dev: true } : {}
-      missing[hoisted] = { version, ...platformOf(name), ...dev, optional: true }
+      missing[hoisted] = { version, ...parsePlatform(name), ...dev, optional: true }
     }
   }
   return missing
@@ -44,7 +44,7 @@ export function missingEntries(lock: LockFile): Record<string, LockEntry> {
  */
 export function checkLockFile(): StepResult {
   const lock = readLock()
-  const missing = Object.keys(missingEntries(lock)).map((path) => `${path} is missing`)
+  const missing = Object.keys(findMissingEntries(lock)).map((path) => `${path} is missing`)
   const unproven = Object.entries(lock.packages)
     .filter(([path, entry]) => path !== '' && entry.integrity === undefined && isForUs(entry))
     .map(([path]) => `${path} has no integrity`)
@@ -71,7 +71,7 @@ const processors = ['arm64', 'arm', 'ia32', 'ppc64', 'riscv64', 's390x', 'x64', 
 /**
  * Derives a package's platform from its name. Without one, npm would try to install it everywhere.
  */
-function platformOf(name: string): Pick<LockEntry, 'os' | 'cpu' | 'libc'> {
+function parsePlatform(name: string): Pick<LockEntry, 'os' | 'cpu' | 'libc'> {
   const words = name.split(/[-/]/).map((word) => (word.startsWith('armv') ? 'arm' : word))
   const os = words.filter((word) => systems.includes(word))
   const cpu = words.filter((word) => processors.includes(word))
@@ -86,7 +86,7 @@ function readLock(): LockFile {
 
 function completeLockFile(): void {
   const lock = readLock()
-  const missing = missingEntries(lock)
+  const missing = findMissingEntries(lock)
   const packages = Object.entries({ ...lock.packages, ...missing }).sort(([a], [b]) =>
     a < b ? -1 : 1,
   )

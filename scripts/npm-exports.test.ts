@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { libraries, manifestOf } from './build-libraries.ts'
+import { libraries, readLibraryManifest } from './build-libraries.ts'
 import { entryFields } from './npm-exports.ts'
 import { readJson, version } from './package-files.ts'
 import { root } from './steps.ts'
@@ -12,7 +12,7 @@ import { root } from './steps.ts'
 const server = readJson(join(root, 'package.json')) as Readonly<Record<string, unknown>>
 
 test("the repository's package.json exports the client, and each other library by its name", () => {
-  const entries = libraries.map(manifestOf).flatMap(({ name, exports }) => {
+  const entries = libraries.map(readLibraryManifest).flatMap(({ name, exports }) => {
     const prefix = name === '@schedd/client' ? '.' : name.replace('@schedd', '.')
     return Object.entries(exports).map(([subpath, file]) => [prefix + subpath.slice(1), file])
   })
@@ -22,7 +22,7 @@ test("the repository's package.json exports the client, and each other library b
 
 test('the libraries have the version and the dependencies of the server', () => {
   for (const library of libraries) {
-    const manifest = manifestOf(library)
+    const manifest = readLibraryManifest(library)
     assert.partialDeepStrictEqual(manifest, { version })
     const { '@schedd/client': _, ...others } = { '@schedd/client': '', ...manifest.dependencies }
     assert.partialDeepStrictEqual(server['dependencies'], others)

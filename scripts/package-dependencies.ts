@@ -52,7 +52,7 @@ export async function gatherNode(target: Target): Promise<string> {
   const { architecture, home } = target
   const path = nodePath(architecture)
   const locked = readLock()[path] ?? arm64Node
-  const from = await installedOrFetched(path, locked, target)
+  const from = await findOrFetchPackage(path, locked, target)
   for (const file of ['bin/node', 'LICENSE', 'package.json']) {
     copy(join(from, file), join(home, path, file))
   }
@@ -71,11 +71,11 @@ async function strip(files: readonly string[], architecture: Architecture): Prom
 }
 
 export async function gatherDependencies(target: Target): Promise<string> {
-  const wanted = Object.entries(shipped(readLock(), target.architecture))
+  const wanted = Object.entries(selectShippedPackages(readLock(), target.architecture))
   for (const [path, locked] of wanted) {
-    const from = await installedOrFetched(path, locked, target)
+    const from = await findOrFetchPackage(path, locked, target)
     copy(from, join(target.home, path), (file) =>
-      isLoaded(nameOf(path), relative(from, file), target.architecture),
+      isLoaded(parsePackageName(path), relative(from, file), target.architecture),
     )
   }
   const modules = join(target.home, 'node_modules')
@@ -86,7 +86,7 @@ export async function gatherDependencies(target: Target): Promise<string> {
 }
 
 /** Selects the production dependencies for Linux with glibc, except types, Node.js and esbuild. */
-export function shipped(lock: Lock, architecture: Architecture): Lock {
+export function selectShippedPackages(lock: Lock, architecture: Architecture): Lock {
   const allows = (list: Locked['os'], value: string): boolean =>
     [list ?? value].flat().includes(value)
   return Object.fromEntries(
@@ -102,7 +102,7 @@ export function shipped(lock: Lock, architecture: Architecture): Lock {
   )
 }
 
-export const nameOf = (path: string): string => path.replace(/^.*node_modules\//, '')
+export const parsePackageName = (path: string): string => path.replace(/^.*node_modules\//, '')
 
 const notices = /(^|\/)(licen[cs]e|notice|copying)[^/]*$/i
 const notLoaded = [
@@ -139,10 +139,10 @@ function isLoaded(name: string, file: string, architecture: Architecture): boole
  * Returns a package's folder, after downloading and verifying the package if it is not installed.
  * npm installs only the binaries for this machine's architecture.
  */
-async function installedOrFetched(path: string, locked: Locked, target: Target): Promise<string> {
+async function findOrFetchPackage(path: string, locked: Locked, target: Target): Promise<string> {
   if (existsSync(join(root, path))) return join(root, path)
   const folder = mkdtempSync(join(target.scratch, 'npm-'))
-  const release = `${nameOf(path)}@${locked.version}`
+  const release = `${parsePackageName(path)}@${locked.version}`
   await runTool('npm', ['pack', release, '--prefer-offline', '--pack-destination', folder])
   const archive = join(folder, readdirSync(folder)[0] ?? '')
   const integrity = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`

@@ -5,7 +5,12 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { Command, Option } from 'commander'
-import { nameOf, nodePath, readLock, shipped } from './package-dependencies.ts'
+import {
+  parsePackageName,
+  nodePath,
+  readLock,
+  selectShippedPackages,
+} from './package-dependencies.ts'
 import { type Architecture, copy, dist, runTool, type Target, write } from './package-files.ts'
 import { root } from './steps.ts'
 
@@ -42,9 +47,9 @@ export async function writeManuals({ home, architecture }: Target): Promise<stri
 }
 
 function copyright(architecture: Architecture): string {
-  const bundled = Object.entries(shipped(readLock(), architecture)).map(
+  const bundled = Object.entries(selectShippedPackages(readLock(), architecture)).map(
     ([path, { version, license }]) =>
-      `  ${nameOf(path)} ${version}: ${license ?? 'see its folder'}`,
+      `  ${parsePackageName(path)} ${version}: ${license ?? 'see its folder'}`,
   )
   return [
     readFileSync(join(root, 'LICENSE'), 'utf8'),
@@ -64,9 +69,9 @@ export function manualPage(
   return [
     `.TH ${name.toUpperCase()} ${section} "" schedd`,
     '.SH NAME',
-    `${name} \\- ${escaped(command.description())}`,
+    `${name} \\- ${escapeRoff(command.description())}`,
     '.SH SYNOPSIS',
-    `${escaped(`${name} ${command.usage()}`)}`,
+    `${escapeRoff(`${name} ${command.usage()}`)}`,
     '.SH OPTIONS',
     ...command.options.flatMap(optionLines),
     ...(command.commands.length === 0 ? [] : ['.SH COMMANDS']),
@@ -83,19 +88,19 @@ function commandLines(command: Command, above: readonly string[]): string[] {
     return command.commands.flatMap((each) => commandLines(each, path))
   }
   return [
-    `.SS ${escaped([...above, command.name(), command.usage()].join(' '))}`,
-    escaped(command.description()),
+    `.SS ${escapeRoff([...above, command.name(), command.usage()].join(' '))}`,
+    escapeRoff(command.description()),
     ...command.options.flatMap(optionLines),
   ]
 }
 
 function optionLines({ flags, description }: Option): string[] {
-  return ['.TP', `.B ${escaped(flags)}`, escaped(description)]
+  return ['.TP', `.B ${escapeRoff(flags)}`, escapeRoff(description)]
 }
 
 /**
  * Escapes text for roff, which reads a line that begins with a dot or an apostrophe as a command.
  */
-function escaped(text: string): string {
+function escapeRoff(text: string): string {
   return text.replaceAll('\\', '\\e').replaceAll('-', '\\-').replace(/^[.']/gm, '\\&$&')
 }

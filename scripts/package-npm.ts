@@ -3,7 +3,7 @@
 
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { libraries, type Library, manifestOf } from './build-libraries.ts'
+import { libraries, type Library, readLibraryManifest } from './build-libraries.ts'
 import { gatherNode } from './package-dependencies.ts'
 import {
   copy,
@@ -49,7 +49,7 @@ function serverManifest(): object {
 }
 
 export async function packLibrary(library: Library): Promise<string> {
-  const name = manifestOf(library).name.replace('@', '').replace('/', '-')
+  const name = readLibraryManifest(library).name.replace('@', '').replace('/', '-')
   const file = join(packages, `${name}-${version}.tgz`)
   const { folder } = library
   await tar(['-czf', file, `--transform=s,^${folder},package,`, '-C', dist, folder])

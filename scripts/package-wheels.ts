@@ -51,7 +51,7 @@ const headers: Readonly<Record<string, string>> = {
 
 /** Packs the Python client into the wheel that flit would build from its pyproject.toml. */
 export function packClientWheel(folder: string = packages): string {
-  const tables = projectTables(readFileSync(join(client, 'pyproject.toml'), 'utf8'))
+  const tables = parseProjectTables(readFileSync(join(client, 'pyproject.toml'), 'utf8'))
   const { '': project = {}, 'optional-dependencies': extras = {}, ...groups } = tables
   const metadata = Object.entries(project).flatMap(([field, value]) => {
     const header = headers[field] ?? unknown(field)
@@ -68,7 +68,7 @@ export function packClientWheel(folder: string = packages): string {
       ? 'console_scripts'
       : (/^entry-points\."?([\w.]+)"?$/.exec(table)?.[1] ?? unknown(table))
   const entryPoints = Object.fromEntries(Object.entries(groups).map(([k, v]) => [groupOf(k), v]))
-  const files = entriesIn(join(client, 'src/schedd'), 'schedd', /__pycache__/)
+  const files = readZipEntries(join(client, 'src/schedd'), 'schedd', /__pycache__/)
   const wheel = { name: 'schedd-client', platform: 'any', metadata, entryPoints, files }
   return writeWheel(wheel, folder, false)
 }
@@ -103,7 +103,7 @@ export function packServerWheel(target: Target, commands: readonly string[]): st
     entryPoints: { console_scripts: Object.fromEntries(scripts) },
     files: [
       textEntry('schedd_server/__init__.py', launcher + functions.join('')),
-      ...entriesIn(target.home, 'schedd_server/home', /^share\/(?!doc\/schedd\/copyright)/),
+      ...readZipEntries(target.home, 'schedd_server/home', /^share\/(?!doc\/schedd\/copyright)/),
     ],
   }
   return writeWheel(wheel, packages, target.isQuick)
@@ -157,7 +157,7 @@ function textEntry(path: string, text: string): ZipEntry {
   return { path, data: Buffer.from(text), isExecutable: false }
 }
 
-function entriesIn(folder: string, under: string, leftOut: RegExp): ZipEntry[] {
+function readZipEntries(folder: string, under: string, leftOut: RegExp): ZipEntry[] {
   return filesIn(folder)
     .filter((file) => !leftOut.test(file))
     .map((file) => ({
@@ -171,18 +171,18 @@ function entriesIn(folder: string, under: string, leftOut: RegExp): ZipEntry[] {
  * Parses `[project]` (under the key '') and its subtables. Only strings and lists of strings are
  * supported.
  */
-function projectTables(toml: string): Record<string, Table> {
+function parseProjectTables(toml: string): Record<string, Table> {
   const tables: Record<string, Table> = {}
   for (const section of toml.replace(/^\s*#.*$/gm, '').split(/^(?=\[)/m)) {
     const [, name = '', body] = /^\[project(?:\.(.+))?\]\n([^]*)/.exec(section) ?? []
     if (body === undefined) continue
     const pairs = body.split(/^(?=[\w"])/m).filter((pair) => pair.trim() !== '')
-    tables[name] = Object.fromEntries(pairs.map(pairOf))
+    tables[name] = Object.fromEntries(pairs.map(parseTomlPair))
   }
   return tables
 }
 
-function pairOf(text: string): [string, Table[string]] {
+function parseTomlPair(text: string): [string, Table[string]] {
   const [, key = '', value = ''] = /^"?([\w.-]+)"? = ([^]*)/.exec(text) ?? []
   try {
     return [key, JSON.parse(value.replace(/,\s*\]\s*$/, ']')) as Table[string]]

@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildSteps } from './build.ts'
-import { libraries, manifestOf } from './build-libraries.ts'
+import { libraries, readLibraryManifest } from './build-libraries.ts'
 import { commonJsFolder } from './npm-exports.ts'
 import { makeDebianPackage } from './package-debian.ts'
 import { gatherDependencies, gatherNode, nodePath } from './package-dependencies.ts'
@@ -38,7 +38,7 @@ import { writeManuals } from './package-manuals.ts'
 import { packageFolders, packLibrary, packServer } from './package-npm.ts'
 import { unitTemplate } from './package-units.ts'
 import { packClientWheel, packServerWheel } from './package-wheels.ts'
-import { root, runSteps, seconds, type Step } from './steps.ts'
+import { root, runSteps, formatSeconds, type Step } from './steps.ts'
 
 const usage = `usage: npm run package -- [--arch x64] [--arch arm64] [--image] [--npm] [--quick]
                           [--no-build]
@@ -67,14 +67,18 @@ function packageSteps(options: Options): Step[] {
   return [
     ...(options.isBuilt ? [step('empty dist/packages/', emptyPackages)] : buildSteps()),
     ...(isNpmOnly ? [] : [step('wheel: schedd-client', () => packClientWheel())]),
-    ...options.architectures.flatMap((architecture) => stepsOf(architecture, options)),
+    ...options.architectures.flatMap((architecture) =>
+      listArchitectureSteps(architecture, options),
+    ),
     step('npm: schedd', () => packServer(options.isQuick)),
-    ...libraries.map((each) => step(`npm: ${manifestOf(each).name}`, () => packLibrary(each))),
+    ...libraries.map((each) =>
+      step(`npm: ${readLibraryManifest(each).name}`, () => packLibrary(each)),
+    ),
     step('checksums', writeChecksums),
   ]
 }
 
-function stepsOf(architecture: Architecture, { hasImage, isQuick }: Options): Step[] {
+function listArchitectureSteps(architecture: Architecture, { hasImage, isQuick }: Options): Step[] {
   const scratch = join(packages, architecture)
   const home = join(scratch, `schedd-${version}-linux-${architecture}`)
   const target = { architecture, scratch, home, isQuick }
@@ -195,7 +199,7 @@ async function main(): Promise<number> {
   for (const scratch of options.architectures) {
     rmSync(join(packages, scratch), { recursive: true, force: true })
   }
-  const took = seconds(performance.now() - startedAt)
+  const took = formatSeconds(performance.now() - startedAt)
   console.log(`\n${passed ? 'packed dist/packages/' : 'FAILED'} after ${took}`)
   return passed ? 0 : 1
 }

@@ -25,7 +25,9 @@ export async function runSteps(steps: readonly Step[]): Promise<boolean> {
     const startedAt = performance.now()
     const result = await step.run()
     const note = result.ok ? (result.note ?? '') : ''
-    console.log(line(result.ok ? 'pass' : 'FAIL', step.name, performance.now() - startedAt, note))
+    console.log(
+      formatStepLine(result.ok ? 'pass' : 'FAIL', step.name, performance.now() - startedAt, note),
+    )
     if (result.ok) continue
     console.log(`\n${result.output.trimEnd()}\n\n${step.name} failed; alone: ${step.again}`)
     return false
@@ -33,12 +35,12 @@ export async function runSteps(steps: readonly Step[]): Promise<boolean> {
   return true
 }
 
-export function line(mark: string, name: string, ms: number, note: string): string {
-  const text = `${mark.padEnd(4)} ${name.padEnd(52)} ${seconds(ms).padStart(8)}`
+export function formatStepLine(mark: string, name: string, ms: number, note: string): string {
+  const text = `${mark.padEnd(4)} ${name.padEnd(52)} ${formatSeconds(ms).padStart(8)}`
   return note === '' ? text : `${text}  ${note}`
 }
 
-export function seconds(ms: number): string {
+export function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`
 }
 

@@ -201,7 +201,7 @@ describe('batchCreateTasks', () => {
       calls.push(client.batchCreateTasks([{ taskId, webhook: hook }]))
       await new Promise((resolve) => setImmediate(resolve))
     }
-    await cluster.arrived('BatchCreateTasks', ids.length)
+    await cluster.waitForCalls('BatchCreateTasks', ids.length)
     open()
     for (const [result] of await Promise.all(calls)) assert.equal(result?.error, undefined)
   })
@@ -329,7 +329,7 @@ describe('createTask', () => {
       return cluster.batchCreate(request)
     })
     const calls = Promise.all(inputs(65).map((input) => client.submitTask(input)))
-    await Promise.race([cluster.arrived('BatchCreateTasks', 3), calls])
+    await Promise.race([cluster.waitForCalls('BatchCreateTasks', 3), calls])
     const sizes = batches().map((call) => idsOf(call).length)
     open()
     await calls
@@ -356,7 +356,7 @@ describe('createTask', () => {
     })
     const ids = sameLeader(31)
     const first = client.submitTask({ taskId: ids[0] as string, webhook: hook })
-    await cluster.arrived('BatchCreateTasks', 1)
+    await cluster.waitForCalls('BatchCreateTasks', 1)
     const others: Promise<unknown>[] = []
     for (const taskId of ids.slice(1)) {
       others.push(client.submitTask({ taskId, webhook: hook }))
@@ -377,7 +377,7 @@ describe('createTask', () => {
     const { signal } = controller
     const options = { signal, deadlineMs: 5e7 }
     const stuck = codeOf(client.submitTask({ taskId: first, webhook: hook }, options))
-    await cluster.arrived('BatchCreateTasks', 1)
+    await cluster.waitForCalls('BatchCreateTasks', 1)
     await client.submitTask({ taskId: second, webhook: hook })
     controller.abort()
     assert.equal(await stuck, 'CANCELLED')
@@ -418,7 +418,7 @@ describe('createTask', () => {
     })
     const [first, second, third] = sameLeader(3) as [string, string, string]
     const sent = client.submitTask({ taskId: first, webhook: hook })
-    await cluster.arrived('BatchCreateTasks', 1)
+    await cluster.waitForCalls('BatchCreateTasks', 1)
     const controller = new AbortController()
     const { signal } = controller
     const aborted = client.submitTask({ taskId: second, webhook: hook }, { signal })

@@ -8,10 +8,16 @@ import { randomUUID } from 'node:crypto'
 import { monotonicMs } from './base/clock.ts'
 import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
-import { cancelled, SchedulerError } from './errors.ts'
+import { createCancelledError, SchedulerError } from './errors.ts'
 import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './options.ts'
-import { type Created, type Entry, notSent, settleWith, type TaskBatches } from './task-batch.ts'
-import { roughBytesOf } from './task-codec.ts'
+import {
+  type Created,
+  type Entry,
+  createNotSentError,
+  settleWith,
+  type TaskBatches,
+} from './task-batch.ts'
+import { estimateTaskBytes } from './task-codec.ts'
 
 /**
  * With fewer open calls than this, splitting them into two batches is not worth the extra request.
@@ -57,14 +63,15 @@ export class Batcher {
     callOptions: CallOptions | undefined,
   ): Promise<Created> {
     const { queuedTasksMax } = this.options.limits
-    if (this.openCount >= queuedTasksMax) return Promise.reject(overloaded(queuedTasksMax))
+    if (this.openCount >= queuedTasksMax)
+      return Promise.reject(createOverloadedError(queuedTasksMax))
     const namespace = wire.namespace || this.options.namespace
     return new Promise((resolve, reject) => {
       // This throws if the client is closed, which rejects the promise.
-      const lane = this.laneOf(this.cluster.nodeFor(namespace, wire.taskId))
+      const lane = this.getOrCreateLane(this.cluster.nodeFor(namespace, wire.taskId))
       const deadlineMs = checkedDeadlineMs(callOptions?.deadlineMs ?? this.options.deadlineMs)
       const signal = callOptions?.signal
-      if (signal?.aborted === true) throw cancelled(signal, {})
+      if (signal?.aborted === true) throw createCancelledError(signal, {})
       const finish = (): void => {
         clearTimeout(timer)
         signal?.removeEventListener('abort', abort)
@@ -74,7 +81,7 @@ export class Batcher {
       const entry: Waiting = {
         wire,
         namespace,
-        bytes: roughBytesOf(wire),
+        bytes: estimateTaskBytes(wire),
         path: 'task.',
         isSettled: false,
         maybeDone: undefined,
@@ -91,20 +98,23 @@ export class Batcher {
           reject(error)
         },
       }
-      const timer = setTimeout(() => settleWith(entry, lateError(entry)), deadlineMs)
+      const timer = setTimeout(() => settleWith(entry, createDeadlineError(entry)), deadlineMs)
       const abort = (): void =>
-        settleWith(entry, cancelled(signal as AbortSignal, entry.wasSent ? { requestId } : {}))
+        settleWith(
+          entry,
+          createCancelledError(signal as AbortSignal, entry.wasSent ? { requestId } : {}),
+        )
       signal?.addEventListener('abort', abort, { once: true })
       this.openCount += 1
       if (wire.orderingKey) this.orderedCount += 1
       if (lane.waiting.length === 0) lane.sinceMs = monotonicMs()
       lane.waiting.push(entry)
       lane.bytes += entry.bytes
-      this.plan()
+      this.scheduleFlush()
     })
   }
 
-  private laneOf(connection: Connection): Lane {
+  private getOrCreateLane(connection: Connection): Lane {
     const known = this.lanes.get(connection)
     if (known !== undefined) return known
     const lane: Lane = {
@@ -120,22 +130,22 @@ export class Batcher {
   }
 
   /** Flushes once all calls of this event-loop turn have been added. */
-  private plan(): void {
+  private scheduleFlush(): void {
     if (this.isPlanned) return
     this.isPlanned = true
     setImmediate(() => {
       this.isPlanned = false
-      for (const lane of this.lanes.values()) this.pump(lane)
+      for (const lane of this.lanes.values()) this.flushLane(lane)
     })
   }
 
-  private pump(lane: Lane): void {
-    while (lane.waiting.length > 0 && this.isTime(lane)) this.launch(lane)
+  private flushLane(lane: Lane): void {
+    while (lane.waiting.length > 0 && this.isReadyToSend(lane)) this.sendBatch(lane)
     clearTimeout(lane.timer)
     if (lane.waiting.length > 0) {
       const waitedMs = monotonicMs() - lane.sinceMs
       const leftMs = Math.max(1, this.options.limits.growMsMax - waitedMs)
-      lane.timer = setTimeout(() => this.pump(lane), leftMs)
+      lane.timer = setTimeout(() => this.flushLane(lane), leftMs)
     } else if (lane.inFlight === 0) {
       this.lanes.delete(lane.connection)
     }
@@ -145,7 +155,7 @@ export class Batcher {
    * Returns whether to send a batch now. If nothing is in flight to the node, it is sent at once.
    * Otherwise it grows until it is full or old enough.
    */
-  private isTime(lane: Lane): boolean {
+  private isReadyToSend(lane: Lane): boolean {
     const { bytesMax, inFlightMax, growMsMax } = this.options.limits
     if (lane.inFlight === 0) return true
     if (lane.inFlight >= inFlightMax) return false
@@ -169,7 +179,7 @@ export class Batcher {
     return isHalved ? Math.min(tasksMax, this.openCount / 2) : tasksMax
   }
 
-  private launch(lane: Lane): void {
+  private sendBatch(lane: Lane): void {
     const entries = this.take(lane)
     if (entries.length === 0) return
     const requestId = randomUUID()
@@ -184,7 +194,7 @@ export class Batcher {
     const budget = { endsMs, signal: undefined, requestId }
     const onFirstTried = (): void => {
       lane.inFlight -= 1
-      this.pump(lane)
+      this.flushLane(lane)
     }
     // This promise never rejects, because failures are reported through the entries.
     void this.batches.write(entries, { budget, returnTasks, onFirstTried })
@@ -211,14 +221,14 @@ export class Batcher {
   }
 }
 
-function lateError(entry: Waiting): SchedulerError {
-  if (!entry.wasSent) return notSent()
+function createDeadlineError(entry: Waiting): SchedulerError {
+  if (!entry.wasSent) return createNotSentError()
   const { requestId } = entry
   const message = 'the task was sent, but nobody confirmed it in time'
   return new SchedulerError('OUTCOME_UNKNOWN', message, { tryAgain: 'sameRequestId', requestId })
 }
 
-function overloaded(max: number): SchedulerError {
+function createOverloadedError(max: number): SchedulerError {
   const message =
     `${max} tasks are already waiting for a response (batch.queuedTasksMax); ` +
     'wait for some of them before creating more'

@@ -6,10 +6,10 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import {
   attemptMsMin,
-  decide,
+  decideRetry,
   defaultRetryPolicy,
   delayMs,
-  policyOf,
+  resolveRetryPolicy,
   type RetryPolicy,
 } from './call-retry-policy.ts'
 
@@ -64,7 +64,7 @@ test('what is repeated is allowed to be, in time, and not too often', () => {
   // CLIENT-4).
   fc.assert(
     fc.property(policies, failures, attempts, (policy, failure, so) => {
-      const decision = decide(policy, failure, so)
+      const decision = decideRetry(policy, failure, so)
       if (decision.type === 'giveUp') return
       assert.notEqual(failure.tryAgain, 'no')
       assert.ok(failure.tryAgain === 'yes' || so.repeatable)
@@ -80,22 +80,22 @@ test('what may be repeated, and is in time, is', () => {
   // Otherwise a short failover reaches every caller.
   const failure = { tryAgain: 'sameRequestId', retryAfterMs: 0, newLeader: false } as const
   const so = { count: 1, repeatable: true, leftMs: 1_000, random: 0.5 }
-  assert.deepEqual(decide(defaultRetryPolicy, failure, so), { type: 'retry', afterMs: 10 })
+  assert.deepEqual(decideRetry(defaultRetryPolicy, failure, so), { type: 'retry', afterMs: 10 })
   const unsafe = { ...so, repeatable: false }
-  assert.deepEqual(decide(defaultRetryPolicy, failure, unsafe), { type: 'giveUp' })
+  assert.deepEqual(decideRetry(defaultRetryPolicy, failure, unsafe), { type: 'giveUp' })
 })
 
 test('by default only the deadline ends the tries', () => {
   // Otherwise a long deadline would not ride out an outage.
   const failure = { tryAgain: 'yes', retryAfterMs: 0, newLeader: false } as const
   const so = { count: 100_000, repeatable: true, leftMs: 1_000, random: 0.5 }
-  assert.deepEqual(decide(defaultRetryPolicy, failure, so), { type: 'retry', afterMs: 500 })
+  assert.deepEqual(decideRetry(defaultRetryPolicy, failure, so), { type: 'retry', afterMs: 500 })
 })
 
 test('a policy that makes no sense is refused by name', () => {
   // A negative delay or no attempt at all would look like a broken network.
-  assert.throws(() => policyOf({ delayMsFirst: -1 }), /retry\.delayMsFirst/)
-  assert.throws(() => policyOf({ delayMsFirst: 10, delayMsMax: 5 }), /retry\.delayMsMax/)
-  assert.throws(() => policyOf({ multiplier: 0.5 }), /retry\.multiplier/)
-  assert.throws(() => policyOf({ attemptsMax: 0 }), /retry\.attemptsMax/)
+  assert.throws(() => resolveRetryPolicy({ delayMsFirst: -1 }), /retry\.delayMsFirst/)
+  assert.throws(() => resolveRetryPolicy({ delayMsFirst: 10, delayMsMax: 5 }), /retry\.delayMsMax/)
+  assert.throws(() => resolveRetryPolicy({ multiplier: 0.5 }), /retry\.multiplier/)
+  assert.throws(() => resolveRetryPolicy({ attemptsMax: 0 }), /retry\.attemptsMax/)
 })

@@ -33,7 +33,7 @@ export const defaultRetryPolicy: RetryPolicy = {
 }
 
 /** Merges the caller's changes into the defaults. Throws RangeError for invalid values. */
-export function policyOf(changes: Partial<RetryPolicy> = {}): RetryPolicy {
+export function resolveRetryPolicy(changes: Partial<RetryPolicy> = {}): RetryPolicy {
   const policy = { ...defaultRetryPolicy, ...changes }
   if (!(policy.delayMsFirst >= 0)) throw new RangeError('retry.delayMsFirst must be 0 or more')
   if (!(policy.delayMsMax >= policy.delayMsFirst)) {
@@ -69,7 +69,7 @@ export type Decision =
 
 const giveUp: Decision = { type: 'giveUp' }
 
-export function decide(policy: RetryPolicy, failure: Failure, attempts: Attempts): Decision {
+export function decideRetry(policy: RetryPolicy, failure: Failure, attempts: Attempts): Decision {
   if (failure.tryAgain === 'no') return giveUp
   if (failure.tryAgain === 'sameRequestId' && !attempts.repeatable) return giveUp
   if (attempts.count >= policy.attemptsMax) return giveUp

@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { monotonicMs } from './base/clock.ts'
-import { cancelled, finalError, isTimeout, SchedulerError } from './errors.ts'
-import { attemptTimeoutMs, decide, type RetryPolicy } from './call-retry-policy.ts'
+import { createCancelledError, finalError, isTimeout, SchedulerError } from './errors.ts'
+import { attemptTimeoutMs, decideRetry, type RetryPolicy } from './call-retry-policy.ts'
 
 /** The deadline, abort signal and request id that all attempts of a call share. */
 export interface Budget {
@@ -31,17 +31,17 @@ export class Retries {
    * Records a failed attempt. Returns the milliseconds to wait before the next one, or the error
    * with which the call should fail.
    */
-  after(error: unknown, budget: Budget, newLeader: boolean): number | Error {
+  recordFailure(error: unknown, budget: Budget, newLeader: boolean): number | Error {
     if (!(error instanceof SchedulerError)) return asError(error)
     this.failedCount += 1
     if (isTimeout(error)) this.timeoutCount += 1
     if (error.tryAgain === 'sameRequestId') this.maybeDone ??= error
     const { tryAgain, retryAfterMs } = error
-    if (error.code === 'CANCELLED') return this.givenUp(error)
+    if (error.code === 'CANCELLED') return this.toFinalError(error)
     const { failedCount: count, repeatable } = this
     const attempts = { count, repeatable, leftMs: leftMs(budget), random: Math.random() }
-    const decision = decide(this.policy, { tryAgain, retryAfterMs, newLeader }, attempts)
-    return decision.type === 'giveUp' ? this.givenUp(error) : decision.afterMs
+    const decision = decideRetry(this.policy, { tryAgain, retryAfterMs, newLeader }, attempts)
+    return decision.type === 'giveUp' ? this.toFinalError(error) : decision.afterMs
   }
 
   /** Returns the timeout of the next attempt, given the timeout of the first. */
@@ -53,7 +53,7 @@ export class Retries {
    * Returns the error with which the call fails, taking into account that an earlier attempt may
    * have been applied.
    */
-  givenUp(error: unknown): Error {
+  toFinalError(error: unknown): Error {
     return error instanceof SchedulerError ? finalError(error, this.maybeDone) : asError(error)
   }
 }
@@ -62,7 +62,7 @@ export class Retries {
 export async function pause(ms: number, budget: Budget, wasSent: boolean): Promise<void> {
   const { signal, requestId } = budget
   await sleep(ms, undefined, { signal }).catch(() => {
-    throw cancelled(signal as AbortSignal, wasSent ? { requestId } : {})
+    throw createCancelledError(signal as AbortSignal, wasSent ? { requestId } : {})
   })
 }
 
@@ -79,7 +79,10 @@ const repeatAfterMs = 500
  * Repeats a call beyond its own deadline and retries, for as long as its errors are retryable. The
  * call must be safe to repeat.
  */
-export async function persistently<T>(call: () => Promise<T>, options: RepeatOptions): Promise<T> {
+export async function retryThroughOutages<T>(
+  call: () => Promise<T>,
+  options: RepeatOptions,
+): Promise<T> {
   const { signal, endsMs = Infinity, onFailure } = options
   for (;;) {
     try {

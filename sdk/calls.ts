@@ -11,7 +11,7 @@ import { answered, SchedulerError } from './errors.ts'
 import { type MethodName, methodOf, type RequestOf, type ResponseOf } from './methods.ts'
 import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './options.ts'
 import { type Budget, leftMs, pause, Retries } from './call-retry-state.ts'
-import { warningsOf } from './warnings.ts'
+import { extractWarnings } from './warnings.ts'
 import { type Span, wireDuration } from './wire-values.ts'
 
 export class Calls {
@@ -51,7 +51,7 @@ export class Calls {
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
     const response = await this.withRetries(name, request, options)
-    for (const warning of warningsOf(response)) this.defaults.onWarning(warning)
+    for (const warning of extractWarnings(response)) this.defaults.onWarning(warning)
     return response as ResponseOf<M>
   }
 
@@ -61,7 +61,7 @@ export class Calls {
     options: CallOptions,
   ): Promise<object> {
     const method = methodOf(name)
-    const { namespace, id } = routeOf(request, this.namespace)
+    const { namespace, id } = findRoutingKey(request, this.namespace)
     const budget = this.budget(options)
     const requestId = method.isWrite ? requestIdOf(request) || budget.requestId : undefined
     const named: object = method.hasRequestId ? { ...request, requestId } : request
@@ -77,13 +77,13 @@ export class Calls {
       try {
         const { signal } = budget
         const answer = await connection.unary(method, named, { timeoutMs, signal, requestId })
-        connection.trust()
+        connection.markResponsive()
         return answer
       } catch (error) {
         const shard = id === '' ? 0 : this.cluster.shardOf(namespace, id)
         const isNew =
-          error instanceof SchedulerError && this.cluster.learn(error, connection, shard)
-        const after = retries.after(error, budget, isNew)
+          error instanceof SchedulerError && this.cluster.learnFromFailure(error, connection, shard)
+        const after = retries.recordFailure(error, budget, isNew)
         if (typeof after !== 'number') throw after
         await pause(after, budget, method.isWrite)
       }
@@ -117,7 +117,7 @@ export class Calls {
       return id === '' ? this.cluster.anyNode() : this.cluster.nodeFor(namespace, id)
     } catch (error) {
       // The client was closed, possibly after an attempt that may have been applied.
-      throw retries.givenUp(error)
+      throw retries.toFinalError(error)
     }
   }
 }
@@ -170,7 +170,7 @@ interface Routable {
 const requestIdOf = (request: object): string => (request as Routable).requestId ?? ''
 
 /** The task or schedule that a request addresses, if it addresses exactly one. */
-function routeOf(request: object, namespace: string): Route {
+function findRoutingKey(request: object, namespace: string): Route {
   const routable = request as Routable
   const about = routable.task ?? routable.schedule ?? routable
   const id = about.taskId || about.scheduleId || ''

@@ -283,7 +283,7 @@ describe('ends', () => {
     const controller = new AbortController()
     cluster.on('GetTask', () => silence)
     const call = failureOf(client.getTask('a', { signal: controller.signal }))
-    await cluster.arrived('GetTask', 1)
+    await cluster.waitForCalls('GetTask', 1)
     controller.abort()
     assert.equal((await call).code, 'CANCELLED')
   })
@@ -310,7 +310,7 @@ describe('closing', () => {
       return { task: { taskId } }
     })
     const early = client.getTask('early')
-    await cluster.arrived('GetTask', 1)
+    await cluster.waitForCalls('GetTask', 1)
     client.close()
     answer()
     assert.equal((await early).taskId, 'early')

@@ -29,7 +29,7 @@ import type {
   WatchOptions,
 } from './client-types.ts'
 import { Cluster } from './cluster.ts'
-import { type ClusterStatus, clusterStatusOf, type ShardMap, shardMapOf } from './cluster-status.ts'
+import { type ClusterStatus, toClusterStatus, type ShardMap, toShardMap } from './cluster-status.ts'
 import { ConfigClient } from './config-client.ts'
 import { ConnectionClient } from './connection-client.ts'
 import { answered, invalidArgument, SchedulerError } from './errors.ts'
@@ -65,17 +65,17 @@ import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { NamespaceClient } from './namespace-client.ts'
 import { ChannelClient, RuleClient } from './notification-client.ts'
 import { OperationClient } from './operation-client.ts'
-import { type CallOptions, type SchedulerClientOptions, settingsOf } from './options.ts'
+import { type CallOptions, type SchedulerClientOptions, resolveClientSettings } from './options.ts'
 import { ProblemClient } from './problem-client.ts'
 import { QueueClient } from './queue-client.ts'
 import { ReportClient } from './report-client.ts'
 import { ScheduleClient } from './schedule-client.ts'
 import type { Schedule, SchedulePage } from './schedule-types.ts'
 import { CredentialClient, SecretClient } from './secret-client.ts'
-import { securityOf } from './security.ts'
+import { createClientSecurity } from './security.ts'
 import { StickyShard } from './sticky-shard.ts'
 import { BatchEntry, type Created, type Entry, failedResult, TaskBatches } from './task-batch.ts'
-import { overridesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
+import { toWireOverrides, wireChangesOf, wireTaskOf } from './task-codec.ts'
 import { followTaskLog, readTaskLog, type TaskLog, type TaskLogOptions } from './task-log.ts'
 import { tracedBatch, tracedCreate, withTrace } from './task-tracing.ts'
 import {
@@ -131,11 +131,11 @@ export class SchedulerClient {
   private readonly stickyShard: StickyShard
 
   constructor(options: SchedulerClientOptions) {
-    const settings = settingsOf(options)
+    const settings = resolveClientSettings(options)
     this.autoBatch = options.autoBatch !== false
     this.namespace = settings.namespace
     this.cluster = new Cluster(options.endpoints, {
-      security: securityOf(options),
+      security: createClientSecurity(options),
       batchesInFlightMax: settings.limits.inFlightMax,
     })
     this.calls = new Calls(this.cluster, settings)
@@ -214,7 +214,8 @@ export class SchedulerClient {
       const input = inputs[position] as TaskInput
       try {
         const requestId =
-          requestIds?.[position] ?? this.stickyShard.requestIdOf(input, position, options.requestId)
+          requestIds?.[position] ??
+          this.stickyShard.chooseItemRequestId(input, position, options.requestId)
         const of = { namespace: this.namespace, requestId }
         const wire = withTrace(wireTaskOf(input, requestId), trace)
         entries.push(new BatchEntry(wire, of, results, position))
@@ -260,8 +261,11 @@ export class SchedulerClient {
     options: ChangeOptions = {},
   ): Promise<ChangedTask> {
     const { task, paths } = wireChangesOf(changes)
-    const request = { task: { ...task, ...this.named(taskId, options) }, updateMask: { paths } }
-    return changedOf(await this.calls.call('UpdateTask', request, options), 'UpdateTask')
+    const request = {
+      task: { ...task, ...this.identifyTask(taskId, options) },
+      updateMask: { paths },
+    }
+    return toChangedTask(await this.calls.call('UpdateTask', request, options), 'UpdateTask')
   }
 
   /** Changes when a task is due; also works between attempts. */
@@ -272,25 +276,33 @@ export class SchedulerClient {
   ): Promise<ChangedTask> {
     const scheduleTime = 'at' in when ? wireTime(when.at, 'at') : null
     const delay = 'delayMs' in when ? wireDuration(when.delayMs, 'delayMs') : null
-    const request = { ...this.named(taskId, options), scheduleTime, delay }
-    return changedOf(await this.calls.call('RescheduleTask', request, options), 'RescheduleTask')
+    const request = { ...this.identifyTask(taskId, options), scheduleTime, delay }
+    return toChangedTask(
+      await this.calls.call('RescheduleTask', request, options),
+      'RescheduleTask',
+    )
   }
 
   /** Makes a pending or retrying task due now. */
   async runTask(taskId: string, options: ChangeOptions = {}): Promise<Task> {
-    return taskOf(await this.calls.fetch('RunTask', 'task', this.named(taskId, options), options))
+    return taskOf(
+      await this.calls.fetch('RunTask', 'task', this.identifyTask(taskId, options), options),
+    )
   }
 
   /** Restarts a FAILED task, now or at a given time, with the same id and a fresh retry budget. */
   async retryTask(taskId: string, options: RetryOptions = {}): Promise<Task> {
-    const request = { ...this.named(taskId, options), scheduleTime: wireTime(options.at, 'at') }
+    const request = {
+      ...this.identifyTask(taskId, options),
+      scheduleTime: wireTime(options.at, 'at'),
+    }
     return taskOf(await this.calls.fetch('RetryTask', 'task', request, options))
   }
 
   /** Deletes a finished task. With `force`, an unfinished task is cancelled and deleted. */
   async deleteTask(taskId: string, options: DeleteTaskOptions = {}): Promise<void> {
     const { force = false, allowMissing = false } = options
-    const request = { ...this.named(taskId, options), force, allowMissing }
+    const request = { ...this.identifyTask(taskId, options), force, allowMissing }
     await this.calls.call('DeleteTask', request, options)
   }
 
@@ -336,7 +348,7 @@ export class SchedulerClient {
   /** Counts tasks by state. Very cheap if the filter has only states and queues. */
   async countTasks(options: ListTasksOptions = {}): Promise<TaskCount> {
     const request = { ...this.calls.readScope(options), filter: taskFilterToWire(options) }
-    return countOf(await this.calls.call('CountTasks', request, options))
+    return toTaskCount(await this.calls.call('CountTasks', request, options))
   }
 
   /**
@@ -360,17 +372,17 @@ export class SchedulerClient {
   /** Runs a dead letter again, optionally with changes. */
   async redriveDeadLetter(taskId: string, options: RedriveOptions = {}): Promise<Task> {
     const request = {
-      ...this.named(taskId, options),
+      ...this.identifyTask(taskId, options),
       scheduleTime: wireTime(options.at, 'at'),
-      overrides: overridesOf(options),
+      overrides: toWireOverrides(options),
     }
     return taskOf(await this.calls.fetch('RedriveDeadLetter', 'task', request, options))
   }
 
   /** Prevents further attempts. An attempt in flight is aborted, and named in the result. */
   async cancelTask(taskId: string, options: CancelOptions = {}): Promise<ChangedTask> {
-    const request = { ...this.named(taskId, options), reason: options.reason ?? '' }
-    return changedOf(await this.calls.call('CancelTask', request, options), 'CancelTask')
+    const request = { ...this.identifyTask(taskId, options), reason: options.reason ?? '' }
+    return toChangedTask(await this.calls.call('CancelTask', request, options), 'CancelTask')
   }
 
   /** Returns the task's retained attempts, oldest first. */
@@ -428,11 +440,11 @@ export class SchedulerClient {
   }
 
   async clusterStatus(options: CallOptions = {}): Promise<ClusterStatus> {
-    return clusterStatusOf(await this.calls.call('GetClusterStatus', {}, options))
+    return toClusterStatus(await this.calls.call('GetClusterStatus', {}, options))
   }
 
   async shardMap(options: CallOptions = {}): Promise<ShardMap> {
-    return shardMapOf(await this.calls.call('GetShardMap', {}, options))
+    return toShardMap(await this.calls.call('GetShardMap', {}, options))
   }
 
   /** Calls any API method with raw messages, with the usual routing and retries. */
@@ -471,20 +483,20 @@ export class SchedulerClient {
       .then(({ task, existing }) => ({ taskId: wire.taskId || task?.taskId || '', existing, task }))
   }
 
-  private named(taskId: string, options: ChangeOptions) {
+  private identifyTask(taskId: string, options: ChangeOptions) {
     return { ...this.calls.scope(options), taskId, etag: options.etag ?? '' }
   }
 }
 
 const waitMsDefault = 30_000
 
-function changedOf(answer: ResponseOf<'CancelTask'>, method: MethodName): ChangedTask {
+function toChangedTask(answer: ResponseOf<'CancelTask'>, method: MethodName): ChangedTask {
   const task = taskOf(answered(answer.task, method))
   const { inFlightAttempt: attempt } = answer
   return { task, inFlightAttempt: attempt ? inFlightAttemptOf(attempt) : undefined }
 }
 
-function countOf(answer: ResponseOf<'CountTasks'>): TaskCount {
+function toTaskCount(answer: ResponseOf<'CountTasks'>): TaskCount {
   const byState: Partial<Record<TaskState, number>> = {}
   for (const { state, count } of answer.byState) {
     byState[shortName('TASK_STATE_', state)] = Number(count)

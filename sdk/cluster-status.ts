@@ -85,18 +85,18 @@ export interface ShardMap {
 
 type WireStatus = ResponseOf<'GetClusterStatus'>
 
-export function clusterStatusOf(wire: WireStatus): ClusterStatus {
+export function toClusterStatus(wire: WireStatus): ClusterStatus {
   return {
     ...pick(wire, 'clusterId', 'warnings', 'shardCount', 'replicationFactor', 'answeringNodeId'),
     version: wire.clusterVersion,
     health: shortName('CLUSTER_HEALTH_', wire.health),
-    nodes: wire.nodes.map(nodeOf),
-    shards: wire.shards.map(shardStatusOf),
+    nodes: wire.nodes.map(toNodeStatus),
+    shards: wire.shards.map(toShardStatus),
     answerTime: dateOf(wire.answerTime),
   }
 }
 
-function nodeOf(wire: WireStatus['nodes'][number]): NodeStatus {
+function toNodeStatus(wire: WireStatus['nodes'][number]): NodeStatus {
   return {
     ...pick(wire, 'nodeId', 'zone', 'host', 'clientAddress', 'adminAddress', 'version', 'alive'),
     state: shortName('NODE_STATE_', wire.state),
@@ -108,7 +108,7 @@ function nodeOf(wire: WireStatus['nodes'][number]): NodeStatus {
   }
 }
 
-function shardStatusOf(wire: WireStatus['shards'][number]): ShardStatus {
+function toShardStatus(wire: WireStatus['shards'][number]): ShardStatus {
   return {
     ...pick(wire, 'shardId', 'leaderNodeId', 'available', 'membershipChanging'),
     ...counts(wire, 'term', 'commitIndex', 'appliedIndex'),
@@ -123,7 +123,7 @@ function shardStatusOf(wire: WireStatus['shards'][number]): ShardStatus {
   }
 }
 
-export function shardMapOf(wire: ResponseOf<'GetShardMap'>): ShardMap {
+export function toShardMap(wire: ResponseOf<'GetShardMap'>): ShardMap {
   const { shardCount = 0, routes = [], nodes = [] } = wire.shardMap ?? {}
   return {
     shardCount,

@@ -84,9 +84,9 @@ export class Cluster {
    * Updates the routing after a failed call. Returns true if the error named a different leader,
    * which can be tried at once.
    */
-  learn(error: SchedulerError, tried: Connection, shard: number): boolean {
-    if (error.answered) tried.trust()
-    else tried.avoid()
+  learnFromFailure(error: SchedulerError, tried: Connection, shard: number): boolean {
+    if (error.answered) tried.markResponsive()
+    else tried.markUnresponsive()
     if (error.tryAgain !== 'no') this.refreshIfOld(refreshGapMs)
     const leader = Number(error.metadata['leader'] ?? 0)
     if (shard === 0 || !(leader > 0) || this.map === undefined) return false
@@ -143,15 +143,15 @@ export class Cluster {
     const options = { timeoutMs: refreshTimeoutMs }
     try {
       const answer = await connection.unary(methodOf('GetShardMap'), {}, options)
-      connection.trust()
-      this.adopt((answer as ResponseOf<'GetShardMap'>).shardMap)
+      connection.markResponsive()
+      this.installShardMap((answer as ResponseOf<'GetShardMap'>).shardMap)
     } catch {
       // Without a map, calls go to any node. The next refresh tries another node.
-      connection.avoid()
+      connection.markUnresponsive()
     }
   }
 
-  private adopt(map: ResponseOf<'GetShardMap'>['shardMap']): void {
+  private installShardMap(map: ResponseOf<'GetShardMap'>['shardMap']): void {
     if (map === null || map.shardCount < 1 || this.closed) return
     const routes = new Map<number, Route>()
     for (const route of map.routes) {

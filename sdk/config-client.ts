@@ -16,7 +16,7 @@ import type {
 import { joinKeySlices } from './key-slices.ts'
 import { toWireNamespace } from './namespace-client.ts'
 import { toWireRule } from './notification-client.ts'
-import { wireQueueOf } from './queue-client.ts'
+import { toWireQueue } from './queue-client.ts'
 import { applyResources } from './resource-apply.ts'
 import type { Resource } from './resource-parts.ts'
 import { wireScheduleOf } from './schedule-codec.ts'
@@ -105,18 +105,18 @@ export class ConfigClient {
       requestId,
       ...rest
     } = options
-    const resources = resourcesOf(declared, namespace)
-    const declaredKinds = emptyKindsOf(declared)
+    const resources = toWireResources(declared, namespace)
+    const declaredKinds = listEmptyKinds(declared)
     const request = { namespace, resources, declaredKinds, dryRun, prune, maxDeletions }
     const changes = await applyResources(
       (method, message, named) => this.calls.call(method, message, { ...rest, ...named }),
       requestId === undefined ? request : { ...request, requestId },
     )
-    return changes.map(changeOf)
+    return changes.map(toResourceChange)
   }
 }
 
-export function changeOf(change: MessageOutputs['ResourceChange']): ResourceChange {
+export function toResourceChange(change: MessageOutputs['ResourceChange']): ResourceChange {
   return {
     kind: shortName('RESOURCE_KIND_', change.kind),
     id: change.resourceId,
@@ -131,7 +131,7 @@ export function changeOf(change: MessageOutputs['ResourceChange']): ResourceChan
  * Returns the kinds that are declared with an empty list. Unlike an omitted list, an empty list
  * states that no resources of the kind should exist.
  */
-function emptyKindsOf(declared: Declared): `RESOURCE_KIND_${ResourceKind}`[] {
+function listEmptyKinds(declared: Declared): `RESOURCE_KIND_${ResourceKind}`[] {
   const kinds = [
     ['NAMESPACE', declared.namespaces],
     ['QUEUE', declared.queues],
@@ -146,13 +146,13 @@ function emptyKindsOf(declared: Declared): `RESOURCE_KIND_${ResourceKind}`[] {
 }
 
 /** Converts the declared resources to API messages, with dependencies first. */
-function resourcesOf(declared: Declared, home: string): Resource[] {
+function toWireResources(declared: Declared, home: string): Resource[] {
   const { namespaces = [], queues = [], calendars = [], schedules = [], resources = [] } = declared
   const { connections = [], rules = [] } = declared
   return [
     ...namespaces.map((input) => ({ namespace: toWireNamespace(input) })),
     ...queues.map(({ queueId, namespace = home, ...settings }) => ({
-      queue: { ...wireQueueOf(settings).queue, queueId, namespace },
+      queue: { ...toWireQueue(settings).queue, queueId, namespace },
     })),
     ...calendars.map((input) => ({ calendar: toWireCalendar(input, home) })),
     ...connections.map((one) => ({ connection: { ...connectionToWire(one), namespace: home } })),

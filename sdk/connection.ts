@@ -10,7 +10,7 @@ import {
   type Metadata,
 } from '@grpc/grpc-js'
 import { monotonicMs, wallMs } from './base/clock.ts'
-import { type CallInfo, cancelled, errorOfCall, SchedulerError } from './errors.ts'
+import { type CallInfo, createCancelledError, convertCallError, SchedulerError } from './errors.ts'
 import type { Method } from './methods.ts'
 import type { ClientSecurity } from './security.ts'
 import { Slots } from './slots.ts'
@@ -90,10 +90,13 @@ export class Connection {
     return this.client
   }
 
-  private errorOf(failure: { code: number; details: string }, callInfo: CallInfo): SchedulerError {
+  private toSchedulerError(
+    failure: { code: number; details: string },
+    callInfo: CallInfo,
+  ): SchedulerError {
     // With a proxy, the channel's target is the proxy's address.
     const target = this.client.getChannel().getTarget().replace(/^dns:/, '')
-    return errorOfCall(failure, callInfo, target.endsWith(this.address) ? undefined : target)
+    return convertCallError(failure, callInfo, target.endsWith(this.address) ? undefined : target)
   }
 
   /** Resolves with the answer, or rejects with a SchedulerError. */
@@ -101,7 +104,7 @@ export class Connection {
     const { signal } = options
     const callInfo: CallInfo = { requestId: options.requestId, endpoint: this.address }
     return new Promise((resolve, reject) => {
-      if (signal?.aborted === true) throw cancelled(signal, { endpoint: this.address })
+      if (signal?.aborted === true) throw createCancelledError(signal, { endpoint: this.address })
       // A batch picks its connection before it is sent. In between, the client may have been closed
       // or the node may have left the cluster.
       if (this.isClosed) {
@@ -117,8 +120,8 @@ export class Connection {
         (error, answer) => {
           signal?.removeEventListener('abort', abort)
           if (error === null && answer !== undefined) resolve(answer)
-          else if (signal?.aborted === true) reject(cancelled(signal, callInfo))
-          else reject(this.errorOf(error ?? { code: 13, details: 'no answer' }, callInfo))
+          else if (signal?.aborted === true) reject(createCancelledError(signal, callInfo))
+          else reject(this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo))
         },
       )
       const abort = (): void => call.cancel()
@@ -134,7 +137,7 @@ export class Connection {
   ): AsyncGenerator<object, void, undefined> {
     const { signal, silentMs } = options
     const callInfo: CallInfo = { endpoint: this.address }
-    if (signal.aborted) throw cancelled(signal, callInfo)
+    if (signal.aborted) throw createCancelledError(signal, callInfo)
     const { path, serialize, deserialize } = method
     const metadata = this.metadata()
     const call = this.clientForCall().makeServerStreamRequest(
@@ -159,9 +162,10 @@ export class Connection {
         silence.refresh()
       }
     } catch (error) {
-      if (signal.aborted) throw cancelled(signal, callInfo)
-      if (wasSilent) throw this.errorOf({ code: 14, details: 'the stream went silent' }, callInfo)
-      throw this.errorOf(error as { code: number; details: string }, callInfo)
+      if (signal.aborted) throw createCancelledError(signal, callInfo)
+      if (wasSilent)
+        throw this.toSchedulerError({ code: 14, details: 'the stream went silent' }, callInfo)
+      throw this.toSchedulerError(error as { code: number; details: string }, callInfo)
     } finally {
       clearTimeout(silence)
       signal.removeEventListener('abort', abort)
@@ -176,12 +180,12 @@ export class Connection {
   }
 
   /** Records that the node did not respond, so that other nodes are preferred for a while. */
-  avoid(): void {
+  markUnresponsive(): void {
     this.avoidUntilMs = monotonicMs() + avoidMs
   }
 
   /** Records that the node responded, even if the response was an error. */
-  trust(): void {
+  markResponsive(): void {
     this.avoidUntilMs = -Infinity
   }
 

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Metadata, status } from '@grpc/grpc-js'
 import { encodeStatus, statusDetailsKey, statusObject } from '../proto/index.ts'
-import { errorOfCall, errorOfItem, finalError, SchedulerError } from './errors.ts'
-import { securityOf } from './security.ts'
+import { convertCallError, convertItemError, finalError, SchedulerError } from './errors.ts'
+import { createClientSecurity } from './security.ts'
 import { Refusal } from './testing/fake-node.ts'
 
 const write = { requestId: 'r-1', endpoint: 'a:1' }
@@ -27,19 +27,19 @@ test('a connection that broke leaves a write unknown and a read undone', () => {
     failure(status.INTERNAL, 'Received RST_STREAM with code 2 (Internal server error)'),
   ]
   for (const one of broken) {
-    assert.equal(errorOfCall(one, write).tryAgain, 'sameRequestId')
-    assert.equal(errorOfCall(one, read).tryAgain, 'yes')
-    assert.equal(errorOfCall(one, read).code, 'UNAVAILABLE')
-    assert.equal(errorOfCall(one, read).answered, false)
+    assert.equal(convertCallError(one, write).tryAgain, 'sameRequestId')
+    assert.equal(convertCallError(one, read).tryAgain, 'yes')
+    assert.equal(convertCallError(one, read).code, 'UNAVAILABLE')
+    assert.equal(convertCallError(one, read).answered, false)
   }
 })
 
 test('a key may end with a line break, and one that cannot be sent is not quoted', () => {
-  assert.deepEqual(securityOf({ apiKey: 'sk-1\r\n' }).metadata().get('authorization'), [
+  assert.deepEqual(createClientSecurity({ apiKey: 'sk-1\r\n' }).metadata().get('authorization'), [
     'Bearer sk-1',
   ])
   assert.throws(
-    () => securityOf({ apiKey: 'Your key:\nsk-1' }),
+    () => createClientSecurity({ apiKey: 'Your key:\nsk-1' }),
     ({ message }: Error) => message.includes('apiKey') && !message.includes('sk-1'),
   )
 })
@@ -52,7 +52,7 @@ test('a request that never left leaves nothing unknown', () => {
     failure(status.DEADLINE_EXCEEDED, 'Deadline exceeded after 0.3s,Waiting for LB pick'),
   ]
   for (const one of neverLeft) {
-    const error = errorOfCall(one, write)
+    const error = convertCallError(one, write)
     assert.equal(error.code, 'UNAVAILABLE')
     assert.equal(error.tryAgain, 'yes')
     assert.equal(error.answered, false)
@@ -62,7 +62,7 @@ test('a request that never left leaves nothing unknown', () => {
 test('a failure without facts from a server that answered is not repeated', () => {
   // Retrying cannot fix an oversized message or a bug.
   for (const code of [status.RESOURCE_EXHAUSTED, status.INTERNAL, status.UNIMPLEMENTED]) {
-    const error = errorOfCall(failure(code, 'said so'), write)
+    const error = convertCallError(failure(code, 'said so'), write)
     assert.equal(error.tryAgain, 'no')
     assert.equal(error.code, status[code])
     assert.equal(error.answered, true)
@@ -71,7 +71,7 @@ test('a failure without facts from a server that answered is not repeated', () =
 
 test('a call that HTTP/2 refuses as one too many is repeated', () => {
   const details = 'Bandwidth exhausted or memory limit exceeded'
-  const error = errorOfCall(failure(status.RESOURCE_EXHAUSTED, details), write)
+  const error = convertCallError(failure(status.RESOURCE_EXHAUSTED, details), write)
   assert.deepEqual([error.code, error.tryAgain], ['UNAVAILABLE', 'sameRequestId'])
 })
 
@@ -84,7 +84,7 @@ test('the facts of the server come through', () => {
   })
   const metadata = new Metadata()
   metadata.set(statusDetailsKey, encodeStatus(refusal.rich))
-  const error = errorOfCall({ code: status.RESOURCE_EXHAUSTED, details: '', metadata }, write)
+  const error = convertCallError({ code: status.RESOURCE_EXHAUSTED, details: '', metadata }, write)
   assert.deepEqual(Object.fromEntries([...Object.entries(error), ['message', error.message]]), {
     name: 'SchedulerError',
     message: 'refused: OVERLOADED',
@@ -103,7 +103,10 @@ test('details that can not be read do not hide the error', () => {
   // A proxy in between may cut headers.
   const metadata = new Metadata()
   metadata.set(statusDetailsKey, Buffer.from([0xff, 0xff, 0xff]))
-  const error = errorOfCall({ code: status.NOT_FOUND, details: 'no such task', metadata }, read)
+  const error = convertCallError(
+    { code: status.NOT_FOUND, details: 'no such task', metadata },
+    read,
+  )
   assert.equal(error.code, 'NOT_FOUND')
   assert.equal(error.message, 'no such task')
 })
@@ -114,14 +117,14 @@ test('an error of an item names the field where the caller has it', () => {
     { type: 'BadRequest', fieldViolations: [{ field: 'tasks[7].queue', description: 'no' }] },
   ] as const
   const rich = { code: status.INVALID_ARGUMENT, message: 'tasks[7].queue: no', details }
-  const error = errorOfItem(statusObject(rich), write, 'tasks[1204].')
+  const error = convertItemError(statusObject(rich), write, 'tasks[1204].')
   assert.equal(error.violations[0]?.field, 'tasks[1204].queue')
   assert.equal(error.message, 'tasks[1204].queue: no')
 })
 
 test('unknown stays unknown unless the last answer is for good', () => {
   // A later temporary error must not hide that an earlier try may have succeeded.
-  const unknown = errorOfCall(failure(status.DEADLINE_EXCEEDED), write)
+  const unknown = convertCallError(failure(status.DEADLINE_EXCEEDED), write)
   const notNow = new SchedulerError('NO_LEADER', 'no leader', { tryAgain: 'yes' })
   const forGood = new SchedulerError('TASK_EXISTS', 'exists', { tryAgain: 'no' })
   assert.equal(finalError(notNow, undefined), notNow)
@@ -134,7 +137,7 @@ test('unknown stays unknown unless the last answer is for good', () => {
 
 test('a value that can not be written is the caller’s mistake, not an error of the server', () => {
   const details = 'Request message serialization failure: no such enum value: TASK_STATE_FAILD'
-  const error = errorOfCall({ code: 13, details }, { endpoint: 'a', requestId: 'r' })
+  const error = convertCallError({ code: 13, details }, { endpoint: 'a', requestId: 'r' })
   assert.equal(error.code, 'INVALID_ARGUMENT')
   assert.match(error.message, /TASK_STATE_FAILD/)
 })

@@ -92,27 +92,27 @@ interface GrpcFailure {
 /**
  * Converts the failure of a whole gRPC call. `proxy` is the HTTP proxy that the call used, if any.
  */
-export function errorOfCall(
+export function convertCallError(
   failure: GrpcFailure,
   callInfo: CallInfo,
   proxy?: string,
 ): SchedulerError {
   const bytes = failure.metadata?.get(statusDetailsKey)[0]
   const rich = Buffer.isBuffer(bytes) ? decodeStatus(bytes) : undefined
-  if (rich !== undefined) return errorOfStatus(rich, callInfo)
-  return errorOfTransport(failure, callInfo, proxy)
+  if (rich !== undefined) return convertStatusError(rich, callInfo)
+  return convertTransportError(failure, callInfo, proxy)
 }
 
 /**
  * Converts the error of one item in a batch. In field names, the item's position in the batch is
  * replaced by `path`, its position in the caller's request.
  */
-export function errorOfItem(object: Status, callInfo: CallInfo, path: string): SchedulerError {
+export function convertItemError(object: Status, callInfo: CallInfo, path: string): SchedulerError {
   const rename = (text: string): string => text.replace(/^(?:tasks|schedules)\[\d+\]\./, path)
-  return errorOfStatus(richStatus(object), callInfo, rename)
+  return convertStatusError(richStatus(object), callInfo, rename)
 }
 
-function errorOfStatus(
+function convertStatusError(
   rich: RichStatus,
   callInfo: CallInfo,
   rename = (text: string) => text,
@@ -145,7 +145,7 @@ const isTryAgain = (text: string | undefined): text is TryAgain =>
   text === 'yes' || text === 'no' || text === 'sameRequestId'
 
 /** Converts a failure of the connection or of gRPC itself, which has no status from the server. */
-function errorOfTransport(
+function convertTransportError(
   failure: GrpcFailure,
   callInfo: CallInfo,
   proxy?: string,
@@ -168,7 +168,7 @@ function errorOfTransport(
     return new SchedulerError(name, message, { ...callInfo, tryAgain: maybeDone })
   }
   if (isLostConnection(failure)) {
-    const message = `no answer from ${node}: ${reasonOf(failure.details)}`
+    const message = `no answer from ${node}: ${extractReason(failure.details)}`
     return new SchedulerError('UNAVAILABLE', message, { ...callInfo, tryAgain: maybeDone })
   }
   const name = status[code] ?? 'UNKNOWN'
@@ -182,7 +182,7 @@ const neverSent =
   /No connection established|Name resolution failed|Waiting for LB pick|closed before call started/
 
 /** Extracts the system error from gRPC's message. */
-function reasonOf(details: string): string {
+function extractReason(details: string): string {
   // The HTTP/2 client reports a protocol error when the server responds in HTTP/1.
   if (details.includes('Protocol error')) {
     return "it does not speak gRPC; give the node's client port (7400), not its admin port (7402)"
@@ -224,7 +224,7 @@ function isLostConnection(failure: GrpcFailure): boolean {
 }
 
 /** Builds the error for a call that was aborted by the caller's signal. */
-export function cancelled(signal: AbortSignal, callInfo: CallInfo): SchedulerError {
+export function createCancelledError(signal: AbortSignal, callInfo: CallInfo): SchedulerError {
   return new SchedulerError('CANCELLED', 'the call was cancelled by its caller', {
     ...callInfo,
     tryAgain: callInfo.requestId === undefined ? 'yes' : 'sameRequestId',

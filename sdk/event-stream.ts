@@ -45,21 +45,22 @@ export async function* watchEvents(
     try {
       for await (const answer of connection.stream(method, request, { silentMs, signal })) {
         const { events, resumeToken } = answer as WatchEventsResponse__Output
-        connection.trust()
+        connection.markResponsive()
         retries = new Retries(retry, true)
-        yield { events: events.map(eventOf), resumeToken }
+        yield { events: events.map(toSchedulerEvent), resumeToken }
         request.resumeToken = resumeToken
       }
     } catch (error) {
-      const isNew = error instanceof SchedulerError && cluster.learn(error, connection, 0)
-      const after = retries.after(error, budget, isNew)
+      const isNew =
+        error instanceof SchedulerError && cluster.learnFromFailure(error, connection, 0)
+      const after = retries.recordFailure(error, budget, isNew)
       if (typeof after !== 'number') throw after
       await pause(after, budget, false)
     }
   }
 }
 
-function eventOf(wire: Event__Output): SchedulerEvent {
+function toSchedulerEvent(wire: Event__Output): SchedulerEvent {
   return {
     eventId: wire.eventId,
     type: shortName('EVENT_TYPE_', wire.type),

@@ -94,8 +94,10 @@ export class FailureClient {
     }
     const { groups, lowerBound } = await this.calls.call('CountFailures', request, options)
     return {
-      groups: groups.flatMap((group) => (group.expiredFilter ? [] : groupOf(group, filter))),
-      expired: groups.flatMap((group) => (group.expiredFilter ? expiredOf(group, filter) : [])),
+      groups: groups.flatMap((group) => (group.expiredFilter ? [] : toFailureGroup(group, filter))),
+      expired: groups.flatMap((group) =>
+        group.expiredFilter ? toExpiredGroup(group, filter) : [],
+      ),
       lowerBound,
     }
   }
@@ -110,7 +112,7 @@ export class FailureClient {
   }
 }
 
-function groupOf(wire: MessageOutputs['FailureGroup'], given: FailureFilter): FailureGroup {
+function toFailureGroup(wire: MessageOutputs['FailureGroup'], given: FailureFilter): FailureGroup {
   const { target, httpStatus, causeId } = wire
   const kind = shortName('FAILURE_KIND_', wire.kind)
   const targetKind = wire.targetKind as TargetKind
@@ -132,7 +134,7 @@ function groupOf(wire: MessageOutputs['FailureGroup'], given: FailureFilter): Fa
   }
 }
 
-function expiredOf(wire: MessageOutputs['FailureGroup'], given: FailureFilter): ExpiredGroup {
+function toExpiredGroup(wire: MessageOutputs['FailureGroup'], given: FailureFilter): ExpiredGroup {
   const until = dateOf(wire.expiredFilter?.endTime?.until)
   const endTime = { ...given.endTime, ...(until && { until }) }
   return {

@@ -28,14 +28,17 @@ export function payloadOf(input: { readonly payload?: Payload; readonly contentT
   if (payload instanceof ArrayBuffer) {
     return { payload: new Uint8Array(payload), contentType: given ?? '' }
   }
-  return { payload: Buffer.from(jsonOf(payload)), contentType: given ?? 'application/json' }
+  return {
+    payload: Buffer.from(serializePayload(payload)),
+    contentType: given ?? 'application/json',
+  }
 }
 
 /**
  * Serializes a payload. It rejects values such as a promise, a Map or a Blob, which JSON would
  * silently turn into `{}`.
  */
-function jsonOf(payload: unknown): string {
+function serializePayload(payload: unknown): string {
   let text: string | undefined
   try {
     text = JSON.stringify(payload) as string | undefined

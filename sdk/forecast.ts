@@ -30,7 +30,7 @@ export interface ForecastStep {
   readonly delayMs: number
 }
 
-export function forecastOf(response: ResponseOf<'GetForecast'>): Forecast {
+export function toForecast(response: ResponseOf<'GetForecast'>): Forecast {
   const wire = answered(response.forecast, 'GetForecast')
   const fields = forecastFieldsOf(wire)
   const steps = wire.taskCounts.map((taskCount, at) => ({

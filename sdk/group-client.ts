@@ -15,7 +15,7 @@ import { awaitedTaskOf } from './generated/from-wire.ts'
 import { taskToWire } from './generated/to-wire.ts'
 import type { AwaitedTask, TaskInput, TaskState } from './generated/types.ts'
 import { elsewhere, flag, listOf, shape, text, whole } from './shape.ts'
-import { roughBytesOf, wireTaskOf } from './task-codec.ts'
+import { estimateTaskBytes, wireTaskOf } from './task-codec.ts'
 import { newRequestId } from './task-id.ts'
 import { tracedCreate, withTrace } from './task-tracing.ts'
 import { wireDuration, wireEnums } from './wire-values.ts'
@@ -133,18 +133,21 @@ export class GroupClient {
       // Without KEEP, a retry creates a second group, so the children stored by this call would run
       // twice.
       const isResumable = group.task.ifExists === 'KEEP'
-      const parts = partsOf(group.children, trace, isResumable)
+      const parts = splitIntoParts(group.children, trace, isResumable)
       try {
         const first = (await parts.next()).value as Part
         const leaveOpen = !(seals && first.isLast)
         const request = { task, policy, children: first.children, leaveOpen, requestId }
-        const made = await naming(first, this.calls.call('CreateGroup', request, options))
+        const made = await withChildNamesInErrors(
+          first,
+          this.calls.call('CreateGroup', request, options),
+        )
         const { existing } = made
         const { taskId, awaited } = answered(made.task, 'CreateGroup')
         if (existing && awaited?.sealed) return { taskId, existing }
         const parent = { request: { namespace, taskId }, seals, options, trace, isResumable }
         if (existing) await this.send(parent, first)
-        else await this.fillInner(parent, first, made.childIds, false)
+        else await this.sendNestedGroup(parent, first, made.childIds, false)
         for await (const part of parts) await this.send(parent, part)
         return { taskId, existing }
       } finally {
@@ -219,7 +222,8 @@ export class GroupClient {
 
   private async sendAll(parent: Parent, children: AnyIterable<ChildInput>): Promise<void> {
     const { trace, isResumable = true } = parent
-    for await (const part of partsOf(children, trace, isResumable)) await this.send(parent, part)
+    for await (const part of splitIntoParts(children, trace, isResumable))
+      await this.send(parent, part)
   }
 
   private async send(parent: Parent, part: Part): Promise<void> {
@@ -227,11 +231,14 @@ export class GroupClient {
     const seal = parent.seals && part.isLast
     if (children.length === 0 && !seal) return
     const request = { ...parent.request, children, seal }
-    const added = await naming(part, this.calls.call('AddChildren', request, parent.options))
-    await this.fillInner(parent, part, added.childIds, added.addedCount < children.length)
+    const added = await withChildNamesInErrors(
+      part,
+      this.calls.call('AddChildren', request, parent.options),
+    )
+    await this.sendNestedGroup(parent, part, added.childIds, added.addedCount < children.length)
   }
 
-  private async fillInner(
+  private async sendNestedGroup(
     outer: Parent,
     { inner }: Part,
     childIds: readonly string[],
@@ -250,19 +257,20 @@ export class GroupClient {
   }
 }
 
-const begun = new WeakSet<object>()
+const consumedIterators = new WeakSet<object>()
 
 /**
  * Checks that `items` is an iterable that has not been consumed. A generator that has ended or
  * thrown looks empty, which would seal its group too early.
  */
-export function unread<T>(items: AnyIterable<T>, field: string): AnyIterable<T> {
+export function requireUnconsumed<T>(items: AnyIterable<T>, field: string): AnyIterable<T> {
   const given = Object(items) as object
   if (given !== items || !(Symbol.iterator in given || Symbol.asyncIterator in given)) {
     throw invalidArgument(field, 'must be a list, or any other iterable')
   }
-  if (begun.has(items)) throw invalidArgument(field, 'were read before: make a new iterator')
-  if ('next' in items) begun.add(items)
+  if (consumedIterators.has(items))
+    throw invalidArgument(field, 'were read before: make a new iterator')
+  if ('next' in items) consumedIterators.add(items)
   return items
 }
 
@@ -282,7 +290,7 @@ export function claimName(names: Set<string>, { name, children }: ChildInput): v
  * Splits the children into parts that fit one call each. The final part has `isLast` set, and may
  * be empty.
  */
-async function* partsOf(
+async function* splitIntoParts(
   inputs: AnyIterable<ChildInput>,
   trace: TraceContext | undefined,
   isResumable: boolean,
@@ -292,11 +300,12 @@ async function* partsOf(
   let bytes = 0
   let position = 0
   try {
-    for await (const input of unread(inputs, 'children')) {
+    for await (const input of requireUnconsumed(inputs, 'children')) {
       const child = childToWire(input, `children[${position}]`, trace)
       claimName(names, input)
       position += 1
-      const size = roughBytesOf(child.task) + Buffer.byteLength(child.name + child.after.join())
+      const size =
+        estimateTaskBytes(child.task) + Buffer.byteLength(child.name + child.after.join())
       const isFull = children.length === apiLimits.batchCountMax || bytes + size > partBytesMax
       if (isFull && children.length > 0) yield { children: children.splice(0), isLast: false }
       bytes = children.length === 0 ? size : bytes + size
@@ -335,7 +344,7 @@ function policyToWire(policy: GroupPolicy = {}): MessageInputs['GroupPolicy'] {
  * Awaits a call, and replaces child indexes in its error with child names. The server's indexes
  * refer to one part, and would mean nothing to the caller.
  */
-async function naming<T>({ children }: Part, call: Promise<T>): Promise<T> {
+async function withChildNamesInErrors<T>({ children }: Part, call: Promise<T>): Promise<T> {
   try {
     return await call
   } catch (error) {

@@ -64,7 +64,7 @@ export class KeySlices {
    * Rewrites the field paths in an error text, so that they refer to the caller's resources instead
    * of slices.
    */
-  inGiven(text: string): string {
+  toCallerPaths(text: string): string {
     const path = /\bresources\[(\d+)\](?:\.keys\[(\d+)\])?/g
     return text.replaceAll(path, (whole, at: string, key: string | undefined) => {
       const slice = this.further[Number(at) - this.givenCount]

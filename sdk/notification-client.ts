@@ -39,7 +39,7 @@ export class ChannelClient {
   private readonly resource: ResourceCalls<'NotificationChannel', NotificationChannel>
 
   constructor(calls: Calls) {
-    this.resource = new ResourceCalls(calls, 'NotificationChannel', channelOf)
+    this.resource = new ResourceCalls(calls, 'NotificationChannel', toChannel)
   }
 
   async create(input: ChannelInput, options: CallOptions = {}): Promise<NotificationChannel> {
@@ -119,7 +119,7 @@ export class RuleClient {
   }
 }
 
-function channelOf(wire: MessageOutputs['NotificationChannel']): NotificationChannel {
+function toChannel(wire: MessageOutputs['NotificationChannel']): NotificationChannel {
   return { ...notificationChannelOf(wire), kind: wire.kind as NotificationChannel['kind'] }
 }
 

@@ -57,7 +57,7 @@ export class OperationClient {
   }
 }
 
-export function bulkOf(options: BulkScheduleOptions, own: OwnOptions = {}) {
+export function toWireBulkOptions(options: BulkScheduleOptions, own: OwnOptions = {}) {
   checkBulkOptions(options, own)
   const { dryRun = false, maxAffected = 0, perSecond = 0, reason = '' } = options
   // Bulk requests nest their request id, so `Calls` does not fill it in.

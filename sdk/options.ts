@@ -1,7 +1,7 @@
 // Options of a client and of a call, with their defaults.
 
 import { invalidArgument } from './errors.ts'
-import { policyOf, type RetryPolicy } from './call-retry-policy.ts'
+import { resolveRetryPolicy, type RetryPolicy } from './call-retry-policy.ts'
 import type { SecurityOptions } from './security.ts'
 import { elsewhere, shape } from './shape.ts'
 import { createWarningEmitter, type Warning } from './warnings.ts'
@@ -105,9 +105,9 @@ export function checkedDeadlineMs(deadlineMs: number): number {
 }
 
 /** The client's options with the defaults filled in. */
-export type ClientSettings = Readonly<ReturnType<typeof settingsOf>>
+export type ClientSettings = Readonly<ReturnType<typeof resolveClientSettings>>
 
-export function settingsOf(options: SchedulerClientOptions) {
+export function resolveClientSettings(options: SchedulerClientOptions) {
   checkNames(options, '')
   return {
     namespace: options.namespace || 'default',
@@ -115,7 +115,7 @@ export function settingsOf(options: SchedulerClientOptions) {
     attemptTimeoutMs: options.attemptTimeoutMs ?? 4_000,
     limits: { ...defaultBatchLimits, ...options.batch },
     scheduleGrowMsMax: options.batch?.growMsMax ?? scheduleGrowMsDefault,
-    retry: policyOf(options.retry),
+    retry: resolveRetryPolicy(options.retry),
     onWarning: options.onWarning ?? createWarningEmitter(),
   }
 }

@@ -124,7 +124,7 @@ async function forward(relay: Relay): Promise<{ forwarded: Forwarded; hasMore: b
  * Builds the SQL that reads a name from a row's JSON. PostgreSQL's `->>` fails if the JSON contains
  * `\u0000` anywhere, so Unicode escapes are replaced first. Valid names never contain them.
  */
-const fieldOfRow = (name: string): string =>
+const buildFieldSql = (name: string): string =>
   String.raw`coalesce(replace(task::text, E'\\u', E'\\n')::json->>'${name}', '')`
 
 async function forwardBatch(relay: Relay, heldQueues: readonly string[]): Promise<Sent[]> {
@@ -138,12 +138,12 @@ async function forwardBatch(relay: Relay, heldQueues: readonly string[]): Promis
     const { rows } = await client.query(
       `select id, request_id, task::text from ${table} where refused is null
          and (cardinality($2::text[]) = 0
-           or ${fieldOfRow('namespace')} || '/' || ${fieldOfRow('queue')} <> all($2))
+           or ${buildFieldSql('namespace')} || '/' || ${buildFieldSql('queue')} <> all($2))
          order by id limit $1 for update skip locked`,
       [rowsMax, heldQueues],
     )
     sent = await sendRows(relay.client, rows as Row[])
-    await settle(table, client, sent)
+    await recordOutcomes(table, client, sent)
     await client.query('commit')
     isClean = true
   } finally {
@@ -155,7 +155,11 @@ async function forwardBatch(relay: Relay, heldQueues: readonly string[]): Promis
   return sent
 }
 
-async function settle(table: string, client: PostgresClient, sent: readonly Sent[]): Promise<void> {
+async function recordOutcomes(
+  table: string,
+  client: PostgresClient,
+  sent: readonly Sent[],
+): Promise<void> {
   const done = sent.filter(({ error }) => error === undefined).map(({ row }) => row.id)
   if (done.length > 0) {
     await client.query(`delete from ${table} where id = any($1::bigint[])`, [done])

@@ -5,14 +5,15 @@ import test from 'node:test'
 import * as fc from 'fast-check'
 import { payloadOf } from './field-codecs.ts'
 import type { TaskInput } from './generated/types.ts'
-import { storedTask, taskOfStored } from './outbox-rows.ts'
+import { serializeOutboxTask, parseOutboxTask } from './outbox-rows.ts'
 
 function sent(task: TaskInput): [hex: string, contentType: string] {
   const { payload, contentType } = payloadOf(task)
   return [Buffer.from(payload).toString('hex'), contentType]
 }
 
-const textIn = (row: string): string => Buffer.from(payloadOf(taskOfStored(row)).payload).toString()
+const textIn = (row: string): string =>
+  Buffer.from(payloadOf(parseOutboxTask(row)).payload).toString()
 
 test('a payload keeps the text of its row (OUTBOX-4)', () => {
   const payloads = [
@@ -25,8 +26,8 @@ test('a payload keeps the text of its row (OUTBOX-4)', () => {
     assert.equal(textIn(`{"labels": {"payload": "a"}, "payload" : ${payload} }`), payload)
     assert.equal(textIn(`{"payload":0,"p\\u0061yload":${payload},"queue":"payload"}`), payload)
   }
-  assert.equal(taskOfStored('{"payload": 1}').contentType, 'application/json')
-  assert.equal(taskOfStored('{"payload": 1, "contentType": "a/b"}').contentType, 'a/b')
+  assert.equal(parseOutboxTask('{"payload": 1}').contentType, 'application/json')
+  assert.equal(parseOutboxTask('{"payload": 1, "contentType": "a/b"}').contentType, 'a/b')
   assert.equal(textIn('{"payloadBase64": "YWJj\\nZA=="}'), 'abcd')
 })
 
@@ -38,7 +39,7 @@ test('through the outbox a payload is what createTask would send', () => {
     fc.date({ noInvalidDate: true }),
   )
   const property = fc.property(payloads, (payload) => {
-    assert.deepEqual(sent(taskOfStored(storedTask({ payload }))), sent({ payload }))
+    assert.deepEqual(sent(parseOutboxTask(serializeOutboxTask({ payload }))), sent({ payload }))
   })
   fc.assert(property, { seed: 51 })
 })
@@ -51,5 +52,6 @@ test('a row whose payload is unclear is refused with the field', () => {
     '{"payloadBase64": "\\\\x00ff"}': /payloadBase64: is not base64/,
     '{"payloadBase64": "", "payload": 1}': /two payloads/,
   }
-  for (const [row, message] of Object.entries(rows)) assert.throws(() => taskOfStored(row), message)
+  for (const [row, message] of Object.entries(rows))
+    assert.throws(() => parseOutboxTask(row), message)
 })

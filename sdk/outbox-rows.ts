@@ -35,7 +35,7 @@ export function checkLimits(task: TaskInput): void {
   }
 }
 
-export function storedTask(task: TaskInput): string {
+export function serializeOutboxTask(task: TaskInput): string {
   const { payload, at, ...others } = task
   const fields = { ...others, at: at instanceof Date ? at.getTime() : at }
   const isBytes = payload instanceof Uint8Array || payload instanceof ArrayBuffer
@@ -52,22 +52,22 @@ export function storedTask(task: TaskInput): string {
  * Parses a row's JSON, and throws a SchedulerError if it is not a task. Only the payload is
  * validated here, because the client validates the other fields.
  */
-export function taskOfStored(text: string): TaskInput {
+export function parseOutboxTask(text: string): TaskInput {
   const stored = JSON.parse(text) as (TaskInput & { readonly payloadBase64?: unknown }) | null
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) {
     throw invalidArgument('task', 'is no JSON object: give the fields of createTask')
   }
   const { payloadBase64, ...task } = stored
   if (payloadBase64 !== undefined) {
-    if ((task.payload ?? null) === null) return { ...task, payload: bytesOf(payloadBase64) }
+    if ((task.payload ?? null) === null) return { ...task, payload: decodeBase64(payloadBase64) }
     throw invalidArgument('payloadBase64', 'and payload are two payloads: give one')
   }
   if (task.payload === undefined || typeof task.payload === 'string') return task
-  const payload = Buffer.from(memberText(text, 'payload'))
+  const payload = Buffer.from(extractPropertySource(text, 'payload'))
   return { contentType: 'application/json', ...task, payload }
 }
 
-function bytesOf(base64: unknown): Buffer {
+function decodeBase64(base64: unknown): Buffer {
   // Allow whitespace, because PostgreSQL's encode() inserts line breaks. Reject other characters,
   // which Buffer.from would silently skip.
   if (typeof base64 === 'string' && /^[\w+/\s-]*(?:=\s*){0,2}$/.test(base64)) {
@@ -81,7 +81,7 @@ function bytesOf(base64: unknown): Buffer {
  * Returns the source text of a property of a valid JSON object. If the name occurs twice, the last
  * one wins, as in JSON.parse.
  */
-function memberText(json: string, name: string): string {
+function extractPropertySource(json: string, name: string): string {
   let found = ''
   let key = '""'
   let depth = 0
@@ -103,7 +103,7 @@ function memberText(json: string, name: string): string {
  * Converts any error to a permanent refusal. A row may be malformed in ways that the client's
  * checks do not foresee.
  */
-export function refusalOf(error: unknown): SchedulerError {
+export function toRefusal(error: unknown): SchedulerError {
   if (error instanceof SchedulerError) return error
   return invalidArgument('task', `can not be read: ${(error as Error).message}`)
 }

@@ -5,7 +5,7 @@ import type { SchedulerClient } from './client.ts'
 import { isQuotaError, SchedulerError } from './errors.ts'
 import { payloadOf } from './field-codecs.ts'
 import type { Task, TaskInput } from './generated/types.ts'
-import { refusalOf, taskOfStored } from './outbox-rows.ts'
+import { toRefusal, parseOutboxTask } from './outbox-rows.ts'
 import { wireTaskOf } from './task-codec.ts'
 import { msOf, wireTime } from './wire-values.ts'
 
@@ -30,32 +30,35 @@ export interface Sent {
 
 /** The results are in the order of the rows. */
 export async function sendRows(client: OutboxClient, rows: readonly Row[]): Promise<Sent[]> {
-  const all = rows.map(read)
+  const all = rows.map(parseRow)
   const readable = all.filter(({ error }) => error === undefined)
   await send(client, readable)
   // One invalid task can fail a whole request, which gives all its tasks the same error. Resend
   // such tasks one by one to find out which is at fault.
-  const blamed = byError(readable, ({ code, message }) => code === 'INVALID_ARGUMENT' && message)
+  const blamed = groupByError(
+    readable,
+    ({ code, message }) => code === 'INVALID_ARGUMENT' && message,
+  )
   const suspects = blamed.filter((group) => group.length > 1).flat()
   await Promise.all(suspects.map((one) => send(client, [one])))
-  const full = byError(readable, (error) => isQuotaError(error) && quotaOf(error))
-  await Promise.all(full.map((group) => fill(client, group)))
+  const full = groupByError(readable, (error) => isQuotaError(error) && buildQuotaKey(error))
+  await Promise.all(full.map((group) => fillRemainingQuota(client, group)))
   const taken = readable.filter(({ error }) => error?.code === 'TASK_EXISTS')
-  await Promise.all(taken.map((one) => compare(client, one)))
+  await Promise.all(taken.map((one) => compareWithExistingTask(client, one)))
   return all
 }
 
-function read(row: Row): Sent {
+function parseRow(row: Row): Sent {
   let task: TaskInput = { taskId: row.request_id }
   try {
-    const stored = taskOfStored(row.task)
+    const stored = parseOutboxTask(row.task)
     // If the task has a dedupe or ordering key, the server derives its id from the request id.
     const isNamedByServer = stored.dedupe !== undefined || Boolean(stored.orderingKey)
     task = isNamedByServer ? stored : { ...task, ...stored }
     wireTaskOf(task)
     return { row, task, error: undefined }
   } catch (error) {
-    return { row, task, error: refusalOf(error) }
+    return { row, task, error: toRefusal(error) }
   }
 }
 
@@ -71,7 +74,10 @@ async function send(client: OutboxClient, some: readonly Sent[]): Promise<void> 
  * Groups the failed rows by the key of their error. Rows for which `keyOf` returns false are left
  * out.
  */
-function byError(all: readonly Sent[], keyOf: (error: SchedulerError) => string | false): Sent[][] {
+function groupByError(
+  all: readonly Sent[],
+  keyOf: (error: SchedulerError) => string | false,
+): Sent[][] {
   const groups = new Map<string, Sent[]>()
   for (const one of all) {
     const key = one.error !== undefined && keyOf(one.error)
@@ -80,14 +86,14 @@ function byError(all: readonly Sent[], keyOf: (error: SchedulerError) => string 
   return [...groups.values()]
 }
 
-const quotaOf = ({ metadata }: SchedulerError): string =>
+const buildQuotaKey = ({ metadata }: SchedulerError): string =>
   `${metadata['limit']} ${metadata['namespace']}/${metadata['queue']}`
 
 /**
  * Resends as many of the oldest rows as fit into the quota that refused them. This is needed
  * because a quota admits either all tasks of a request or none.
  */
-async function fill(client: OutboxClient, refused: readonly Sent[]): Promise<void> {
+async function fillRemainingQuota(client: OutboxClient, refused: readonly Sent[]): Promise<void> {
   let waiting = refused
   for (;;) {
     const { limit, used, max } = waiting[0]?.error?.metadata ?? {}
@@ -105,12 +111,12 @@ async function fill(client: OutboxClient, refused: readonly Sent[]): Promise<voi
  * Handles a row whose task id already exists. If the existing task is identical, the row counts as
  * forwarded.
  */
-async function compare(client: OutboxClient, one: Sent): Promise<void> {
+async function compareWithExistingTask(client: OutboxClient, one: Sent): Promise<void> {
   if (client.getTask === undefined) return
   const { taskId = '', namespace } = one.task
   try {
     const existing = await client.getTask(taskId, namespace ? { namespace } : {})
-    const field = differenceOf(one.task, existing)
+    const field = findDifferingField(one.task, existing)
     const message = `task ${taskId} exists, and differs in its ${field}: give the row another id`
     const details = { tryAgain: 'no', answered: true } as const
     one.error = field === undefined ? field : new SchedulerError('REQUEST_REUSED', message, details)
@@ -132,7 +138,7 @@ const delayToleranceMs = 1_000
  * Returns the first field in which the tasks differ. It compares the fields that the server uses to
  * recognize a repeated request.
  */
-function differenceOf(given: TaskInput, task: Task): string | undefined {
+function findDifferingField(given: TaskInput, task: Task): string | undefined {
   const { message, worker, at, delayMs = 0, jitter } = given
   const webhook = typeof given.webhook === 'string' ? { url: given.webhook } : given.webhook
   const { url, method = 'POST', headers } = webhook ?? {}

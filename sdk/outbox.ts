@@ -2,7 +2,7 @@
 
 import { activeTraceContext } from './base/tracing.ts'
 import type { TaskInput } from './generated/types.ts'
-import { checkLimits, storedTask } from './outbox-rows.ts'
+import { checkLimits, serializeOutboxTask } from './outbox-rows.ts'
 import { checkedTable, migrationLock, type PostgresClient } from './receiver/postgres-client.ts'
 import { wireTaskOf } from './task-codec.ts'
 
@@ -44,7 +44,7 @@ export async function enqueueTasks(
   const traced = traceContext === undefined ? {} : { traceContext }
   const named = tasks.map((task) => ({ ...traced, ...task, taskId: wireTaskOf(task).taskId }))
   for (const task of tasks) checkLimits(task)
-  const texts = named.map(storedTask)
+  const texts = named.map(serializeOutboxTask)
   const insert = `insert into ${table} (task) select text::json from unnest($1::text[]) as text`
   await transaction.query(insert, [texts])
   return named.map((task) => task.taskId)

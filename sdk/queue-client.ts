@@ -17,7 +17,7 @@ import type {
   QueueSettings,
   QueueStats,
 } from './generated/types.ts'
-import { bulkOf } from './operation-client.ts'
+import { toWireBulkOptions } from './operation-client.ts'
 import type { CallOptions } from './options.ts'
 import type {
   DeadLetterFilter,
@@ -41,7 +41,7 @@ export class QueueClient {
 
   async create(input: QueueInput, options: CallOptions = {}): Promise<Queue> {
     const { queueId, namespace = this.calls.namespace, ...settings } = input
-    const queue = { ...wireQueueOf(settings).queue, queueId, namespace }
+    const queue = { ...toWireQueue(settings).queue, queueId, namespace }
     return queueOf(await this.calls.fetch('CreateQueue', 'queue', { queue }, options))
   }
 
@@ -64,9 +64,9 @@ export class QueueClient {
     changes: QueueSettings,
     options: QueueChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<Queue> {
-    const { queue, paths } = wireQueueOf(changes)
+    const { queue, paths } = toWireQueue(changes)
     const { etag = '', allowMissing = false } = options
-    const named = { ...queue, ...this.named(queueId, options), etag }
+    const named = { ...queue, ...this.identifyQueue(queueId, options), etag }
     const request = { queue: named, updateMask: { paths }, allowMissing }
     return queueOf(await this.calls.fetch('UpdateQueue', 'queue', request, options))
   }
@@ -83,7 +83,7 @@ export class QueueClient {
     } = {},
   ): Promise<BegunOperation | undefined> {
     const { force = false, allowMissing = false, etag = '' } = options
-    const request = { ...this.named(queueId, options), force, allowMissing, etag }
+    const request = { ...this.identifyQueue(queueId, options), force, allowMissing, etag }
     const { operation } = await this.calls.call('DeleteQueue', request, options)
     return operation === null ? undefined : operationOf(operation)
   }
@@ -92,37 +92,37 @@ export class QueueClient {
   async pause(queueId: string, options: PauseQueueOptions = {}): Promise<Queue> {
     const { reason = '', etag = '' } = options
     const until = wireTime(options.until, 'until')
-    const request = { ...this.named(queueId, options), reason, until, etag }
+    const request = { ...this.identifyQueue(queueId, options), reason, until, etag }
     return queueOf(await this.calls.fetch('PauseQueue', 'queue', request, options))
   }
 
   async resume(queueId: string, options: QueueChangeOptions = {}): Promise<Queue> {
-    const request = { ...this.named(queueId, options), etag: options.etag ?? '' }
+    const request = { ...this.identifyQueue(queueId, options), etag: options.etag ?? '' }
     return queueOf(await this.calls.fetch('ResumeQueue', 'queue', request, options))
   }
 
   /** Makes the queue refuse new tasks with QUEUE_DRAINING. Its existing tasks still run. */
   async drain(queueId: string, options: DrainQueueOptions = {}): Promise<DrainedQueue> {
     const { reason = '', etag = '' } = options
-    const request = { ...this.named(queueId, options), reason, etag }
+    const request = { ...this.identifyQueue(queueId, options), reason, etag }
     const { queue, scheduleIds } = await this.calls.call('DrainQueue', request, options)
     return { queue: queueOf(answered(queue, 'DrainQueue')), scheduleIds }
   }
 
   /** Makes a draining queue accept new tasks again. */
   async undrain(queueId: string, options: QueueChangeOptions = {}): Promise<Queue> {
-    const request = { ...this.named(queueId, options), etag: options.etag ?? '' }
+    const request = { ...this.identifyQueue(queueId, options), etag: options.etag ?? '' }
     return queueOf(await this.calls.fetch('UndrainQueue', 'queue', request, options))
   }
 
   /** Starts an operation (see `client.operations`) that cancels all waiting tasks. */
   async purge(queueId: string, options: BulkOptions = {}): Promise<BegunOperation> {
-    const request = { ...this.named(queueId, options), options: bulkOf(options) }
+    const request = { ...this.identifyQueue(queueId, options), options: toWireBulkOptions(options) }
     return operationOf(await this.calls.fetch('PurgeQueue', 'operation', request, options))
   }
 
   async stats(queueId: string, options: NamespaceOptions = {}): Promise<QueueStats> {
-    const request = this.named(queueId, options)
+    const request = this.identifyQueue(queueId, options)
     return queueStatsOf(await this.calls.fetch('GetQueueStats', 'stats', request, options))
   }
 
@@ -132,7 +132,7 @@ export class QueueClient {
     options: NamespaceOptions & { readonly prefix?: string; readonly onlyHeld?: boolean } = {},
   ): AsyncGenerator<QueueKey, void, undefined> {
     const { prefix = '', onlyHeld = false } = options
-    const request = { ...this.named(queueId, options), keyPrefix: prefix, onlyHeld }
+    const request = { ...this.identifyQueue(queueId, options), keyPrefix: prefix, onlyHeld }
     yield* this.calls.list('ListKeys', request, options, (page) => page.keys.map(keyOf))
   }
 
@@ -144,7 +144,7 @@ export class QueueClient {
     options: NamespaceOptions = {},
   ): Promise<QueueKey> {
     const wire = limit === undefined ? null : rateLimitToWire(limit)
-    const request = { ...this.named(queueId, options), key, limit: wire }
+    const request = { ...this.identifyQueue(queueId, options), key, limit: wire }
     return keyOf(await this.calls.fetch('SetKeyLimit', 'key', request, options))
   }
 
@@ -154,18 +154,23 @@ export class QueueClient {
     options: Omit<PauseQueueOptions, 'etag'> = {},
   ): Promise<QueueKey> {
     const until = wireTime(options.until, 'until')
-    const request = { ...this.named(queueId, options), key, reason: options.reason ?? '', until }
+    const request = {
+      ...this.identifyQueue(queueId, options),
+      key,
+      reason: options.reason ?? '',
+      until,
+    }
     return keyOf(await this.calls.fetch('PauseKey', 'key', request, options))
   }
 
   async resumeKey(queueId: string, key: string, options: NamespaceOptions = {}): Promise<QueueKey> {
-    const request = { ...this.named(queueId, options), key }
+    const request = { ...this.identifyQueue(queueId, options), key }
     return keyOf(await this.calls.fetch('ResumeKey', 'key', request, options))
   }
 
   /** Starts an operation that redrives all matching dead letters. */
   async redriveAll(filter: DeadLetterFilter, options: BulkOptions = {}): Promise<BegunOperation> {
-    const request = this.deadLetters(filter, options)
+    const request = this.buildDeadLetterRequest(filter, options)
     return operationOf(await this.calls.fetch('RedriveDeadLetters', 'operation', request, options))
   }
 
@@ -174,24 +179,29 @@ export class QueueClient {
     filter: DeadLetterFilter,
     options: BulkOptions = {},
   ): Promise<BegunOperation> {
-    const request = this.deadLetters(filter, options)
+    const request = this.buildDeadLetterRequest(filter, options)
     return operationOf(await this.calls.fetch('PurgeDeadLetters', 'operation', request, options))
   }
 
-  private deadLetters(of: DeadLetterFilter, options: BulkOptions) {
+  private buildDeadLetterRequest(of: DeadLetterFilter, options: BulkOptions) {
     checkDeadLetterFilter(of)
     const { queue = '', ...filter } = of
     const namespace = options.namespace ?? this.calls.namespace
-    return { namespace, queueId: queue, filter: taskFilterToWire(filter), options: bulkOf(options) }
+    return {
+      namespace,
+      queueId: queue,
+      filter: taskFilterToWire(filter),
+      options: toWireBulkOptions(options),
+    }
   }
 
-  private named(queueId: string, options: NamespaceOptions) {
+  private identifyQueue(queueId: string, options: NamespaceOptions) {
     return { ...this.calls.scope(options), queueId }
   }
 }
 
 /** Validates queue settings, and converts them to the API's message and update mask. */
-export function wireQueueOf(settings: QueueSettings): {
+export function toWireQueue(settings: QueueSettings): {
   queue: MessageInputs['Queue']
   paths: string[]
 } {

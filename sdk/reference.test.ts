@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { SchedulerClient } from './index.ts'
-import { settingsOf } from './options.ts'
+import { resolveClientSettings } from './options.ts'
 
 const page = readFileSync(new URL('../docs/reference/sdk.md', import.meta.url), 'utf8')
 const endpoints = ['127.0.0.1:9']
@@ -34,7 +34,7 @@ test('every call on the page exists', () => {
 })
 
 test('the numbers on the page are the defaults', () => {
-  const { deadlineMs, attemptTimeoutMs, limits, retry } = settingsOf({ endpoints })
+  const { deadlineMs, attemptTimeoutMs, limits, retry } = resolveClientSettings({ endpoints })
   const under = (prefix: string, values: object) =>
     Object.entries(values).map(([name, value]) => [`\`${prefix}${name}\``, value as number])
   const documented = rowsOf('option')

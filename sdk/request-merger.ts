@@ -54,7 +54,7 @@ export class RequestMerger<Entry> {
   /** Sends the batch at the end of this event-loop turn. All senders must have the same timeout. */
   send(batch: Batch<Entry>, sender: Sender<Entry>): Promise<Sent<Entry>> {
     if (this.open.length === 0) setImmediate(() => this.flush())
-    const request = this.requestFor(batch, sender)
+    const request = this.findOrOpenRequest(batch, sender)
     for (const entry of batch.entries) request.entries.push(entry)
     request.bytes += batch.bytes
     return new Promise((resolve) => {
@@ -62,7 +62,7 @@ export class RequestMerger<Entry> {
     })
   }
 
-  private requestFor(batch: Batch<Entry>, sender: Sender<Entry>): Request<Entry> {
+  private findOrOpenRequest(batch: Batch<Entry>, sender: Sender<Entry>): Request<Entry> {
     const { connection, namespace } = batch
     // Only the newest request to the node may grow, so that batches leave in the order given.
     const last = this.open.findLast((request) => request.connection === connection)
@@ -81,12 +81,12 @@ export class RequestMerger<Entry> {
     const requests = this.open
     this.open = []
     for (const request of requests) {
-      void request.sender.send(request).then((sent) => answer(request.members, sent))
+      void request.sender.send(request).then((sent) => distributeOutcome(request.members, sent))
     }
   }
 }
 
-function answer<Entry>(members: readonly Member<Entry>[], sent: Sent<Entry>): void {
+function distributeOutcome<Entry>(members: readonly Member<Entry>[], sent: Sent<Entry>): void {
   for (const { batch, sender, resolve } of members) {
     if (members.length === 1) resolve(sent)
     else if (Array.isArray(sent)) resolve(sent.filter(({ entry }) => batch.entries.includes(entry)))

@@ -9,7 +9,7 @@ import { pages } from './calls.ts'
 import { invalidArgument, SchedulerError } from './errors.ts'
 import { KeySlices } from './key-slices.ts'
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
-import { nameOf, type Part, partsOf, type Resource } from './resource-parts.ts'
+import { formatResourceName, type Part, splitIntoParts, type Resource } from './resource-parts.ts'
 
 export type Change = MessageOutputs['ResourceChange']
 
@@ -37,18 +37,18 @@ export interface ApplyRequest {
  * Applies the resources. Returns one change for each resource, in order, followed by the deletions.
  */
 export async function applyResources(call: Call, all: ApplyRequest): Promise<Change[]> {
-  refuseTwice(all.resources)
+  rejectDuplicates(all.resources)
   const slices = new KeySlices(all.resources)
   const { resources } = slices
-  const parts = partsOf(resources)
-  if (parts.length === 1) return await inOneCall(call, all)
-  return await inParts(call, { ...all, resources, slices }, parts)
+  const parts = splitIntoParts(resources)
+  if (parts.length === 1) return await applyInOneCall(call, all)
+  return await applyInParts(call, { ...all, resources, slices }, parts)
 }
 
-function refuseTwice(resources: readonly Resource[]): void {
+function rejectDuplicates(resources: readonly Resource[]): void {
   const known = new Set<string>()
   for (const [position, resource] of resources.entries()) {
-    const name = nameOf(resource)
+    const name = formatResourceName(resource)
     if (name === undefined) continue
     const at = name.indexOf('/')
     const [kind, id] = [name.slice(0, at), name.slice(at + 1)]
@@ -60,7 +60,7 @@ function refuseTwice(resources: readonly Resource[]): void {
 
 const isNone = (change: Change | undefined): boolean => change?.action === 'CHANGE_ACTION_NONE'
 
-async function inOneCall(call: Call, all: ApplyRequest): Promise<Change[]> {
+async function applyInOneCall(call: Call, all: ApplyRequest): Promise<Change[]> {
   const { namespace, prune: pruneLabelSelector, maxDeletions, dryRun, requestId } = all
   const resources = [...all.resources]
   const declaredKinds = [...(all.declaredKinds ?? [])]
@@ -82,11 +82,11 @@ async function inOneCall(call: Call, all: ApplyRequest): Promise<Change[]> {
 
 type Sliced = ApplyRequest & { readonly slices: KeySlices }
 
-async function inParts(call: Call, all: Sliced, parts: readonly Part[]): Promise<Change[]> {
-  const planned = await checked(call, all, parts)
+async function applyInParts(call: Call, all: Sliced, parts: readonly Part[]): Promise<Change[]> {
+  const planned = await dryRunParts(call, all, parts)
   const prunable = all.prune === '' ? [] : await findPrunable(call, all)
   if (all.dryRun) return [...all.slices.join(planned), ...prunable.map(({ change }) => change)]
-  const changes = all.slices.join(await makeParts(call, all, { parts, planned }))
+  const changes = all.slices.join(await applyChangedParts(call, all, { parts, planned }))
   // Prune only if everything was applied, because a failed resource may be a pruned one's
   // replacement.
   const isWhole = changes.every(({ error }) => error === null)
@@ -97,7 +97,7 @@ async function inParts(call: Call, all: Sliced, parts: readonly Part[]): Promise
 }
 
 /** Dry-runs every part, and throws the violations of all parts at once. */
-async function checked(call: Call, all: Sliced, parts: readonly Part[]): Promise<Change[]> {
+async function dryRunParts(call: Call, all: Sliced, parts: readonly Part[]): Promise<Change[]> {
   const { namespace } = all
   const planned: Change[] = []
   const wrong = new Map<string, SchedulerError['violations'][number]>()
@@ -111,7 +111,7 @@ async function checked(call: Call, all: Sliced, parts: readonly Part[]): Promise
       const violations = error instanceof SchedulerError ? error.violations : []
       if (violations.length === 0) throw error
       for (const { field, description } of violations) {
-        const path = inAll(all, field, sent)
+        const path = toRequestPaths(all, field, sent)
         wrong.set(`${path} ${description}`, { field: path, description })
       }
     }
@@ -126,7 +126,7 @@ async function checked(call: Call, all: Sliced, parts: readonly Part[]): Promise
  * Applies the parts that have changes. Once one part has been applied, a failed call is reported in
  * the changes of its resources instead of being thrown.
  */
-async function makeParts(
+async function applyChangedParts(
   call: Call,
   all: Sliced,
   { parts, planned }: { readonly parts: readonly Part[]; readonly planned: readonly Change[] },
@@ -140,7 +140,7 @@ async function makeParts(
   for (const { own } of parts) {
     const sent = own.filter((at) => !isNone(joined[at] ?? planned[at]))
     if (sent.length === 0) continue
-    const made = failure ?? (await makePart(call, all, sent))
+    const made = failure ?? (await applyPart(call, all, sent))
     if (made instanceof SchedulerError) {
       if (!hasMade) throw made
       failure = made
@@ -148,14 +148,14 @@ async function makeParts(
     hasMade = true
     for (const [position, at] of sent.entries()) {
       const error =
-        made instanceof SchedulerError ? notMade(all, made, sent) : made[position]?.error
+        made instanceof SchedulerError ? createPartError(all, made, sent) : made[position]?.error
       outcome[at] = { ...(planned[at] as Change), error: error ?? null }
     }
   }
   return outcome
 }
 
-async function makePart(
+async function applyPart(
   call: Call,
   all: ApplyRequest,
   sent: readonly number[],
@@ -170,14 +170,14 @@ async function makePart(
   }
 }
 
-function notMade(
+function createPartError(
   all: Sliced,
   { message }: SchedulerError,
   sent: readonly number[],
 ): Change['error'] {
   return {
     code: 10,
-    message: `a batch of the apply failed: ${inAll(all, message, sent)}`,
+    message: `a batch of the apply failed: ${toRequestPaths(all, message, sent)}`,
     details: [],
   }
 }
@@ -186,12 +186,12 @@ const resourcesAt = ({ resources }: ApplyRequest, at: readonly number[]): Resour
   at.map((each) => resources[each] as Resource)
 
 /** Rewrites indexes within a part to indexes within the whole request. */
-function inAll({ slices }: Sliced, text: string, sent: readonly number[]): string {
+function toRequestPaths({ slices }: Sliced, text: string, sent: readonly number[]): string {
   const inSliced = text.replaceAll(
     /\bresources\[(\d+)\]/g,
     (_, at: string) => `resources[${sent[Number(at)]}]`,
   )
-  return slices.inGiven(inSliced)
+  return slices.toCallerPaths(inSliced)
 }
 
 // The client prunes only when the resources span several calls. Otherwise the server does it.
@@ -204,7 +204,7 @@ interface Prunable {
 /** Lists the resources to prune, dependents first. Throws if there are more than `maxDeletions`. */
 async function findPrunable(call: Call, all: ApplyRequest): Promise<Prunable[]> {
   const { namespace, prune: labelSelector, resources, declaredKinds = [] } = all
-  const given = new Set(resources.map(nameOf))
+  const given = new Set(resources.map(formatResourceName))
   const isGiven = (kind: string): boolean =>
     declaredKinds.some((declared) => declared === `RESOURCE_KIND_${kind.toUpperCase()}`) ||
     [...given].some((name) => name?.startsWith(`${kind}/`))

@@ -32,7 +32,7 @@ export type KindField = (typeof kinds)[number]
 type Message = Readonly<Record<string, unknown>>
 
 /** Returns a resource's kind and id, such as `queue/mail`, or undefined for an unknown kind. */
-export function nameOf(resource: Resource): `${KindField}/${string}` | undefined {
+export function formatResourceName(resource: Resource): `${KindField}/${string}` | undefined {
   const kind = kinds.find((field) => (resource[field] ?? null) !== null)
   if (kind === undefined) return undefined
   const id = (resource[kind] as Message)[kind === 'namespace' ? kind : `${kind}Id`]
@@ -43,8 +43,8 @@ export function nameOf(resource: Resource): `${KindField}/${string}` | undefined
  * Splits resources into parts. A dependency is in the same part as its dependent, or in an earlier
  * one.
  */
-export function partsOf(resources: readonly Resource[]): Part[] {
-  const names = resources.map(nameOf)
+export function splitIntoParts(resources: readonly Resource[]): Part[] {
+  const names = resources.map(formatResourceName)
   const positions = new Map(names.map((name, at) => [name as string | undefined, at]))
   const rank = (at: number): number => kinds.findIndex((kind) => names[at]?.startsWith(`${kind}/`))
   const order = resources.map((_, at) => at).sort((a, b) => rank(a) - rank(b) || a - b)
@@ -56,14 +56,15 @@ export function partsOf(resources: readonly Resource[]): Part[] {
   let writes = 0
   for (const at of order) {
     const resource = resources[at] as Resource
-    const uses = usedBy(resource).flatMap((name) => positions.get(name) ?? [])
-    const size = sizeOf(resource) + uses.reduce((sum, each) => sum + sizeOf(resources[each]), 0)
+    const uses = listDependencies(resource).flatMap((name) => positions.get(name) ?? [])
+    const size =
+      estimateSize(resource) + uses.reduce((sum, each) => sum + estimateSize(resources[each]), 0)
     const isFull =
       writes >= partLimits.ownMax ||
       own.length + used.size + uses.length >= partLimits.allMax ||
       bytes + size > partLimits.bytesMax
     if (isFull && own.length > 0) {
-      parts.push(partOf(own, used))
+      parts.push(buildPart(own, used))
       own = []
       used = new Set(namespaces)
       bytes = 0
@@ -75,16 +76,16 @@ export function partsOf(resources: readonly Resource[]): Part[] {
     // A full slice of keys ends its part, so no part holds a queue twice (key-slices.ts).
     writes += 1 + (resource.keys?.length ?? 0)
   }
-  return [...parts, partOf(own, used)]
+  return [...parts, buildPart(own, used)]
 }
 
-function partOf(own: readonly number[], used: ReadonlySet<number>): Part {
+function buildPart(own: readonly number[], used: ReadonlySet<number>): Part {
   const owned = new Set(own)
   return { own, used: [...used].filter((at) => !owned.has(at)) }
 }
 
 /** Lists the resources that a resource depends on. Only schedules and rules have dependencies. */
-function usedBy({ schedule, rule }: Resource): string[] {
+function listDependencies({ schedule, rule }: Resource): string[] {
   if (rule?.queue) return [`queue/${rule.queue}`]
   if (schedule === undefined || schedule === null) return []
   const { spec, taskTemplate } = schedule
@@ -101,9 +102,12 @@ function usedBy({ schedule, rule }: Resource): string[] {
 /**
  * Estimates a value's encoded size as one byte per character and a few bytes for any other value.
  */
-function sizeOf(value: unknown): number {
+function estimateSize(value: unknown): number {
   if (typeof value === 'string') return value.length + 4
   if (value instanceof Uint8Array) return value.length + 4
   if (typeof value !== 'object' || value === null) return 4
-  return Object.entries(value).reduce((sum, [name, part]) => sum + name.length + sizeOf(part), 4)
+  return Object.entries(value).reduce(
+    (sum, [name, part]) => sum + name.length + estimateSize(part),
+    4,
+  )
 }

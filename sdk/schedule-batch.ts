@@ -11,7 +11,13 @@ import {
 import type { Calls } from './calls.ts'
 import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
-import { errorOfItem, finalError, isQuotaError, SchedulerError, withRequestId } from './errors.ts'
+import {
+  convertItemError,
+  finalError,
+  isQuotaError,
+  SchedulerError,
+  withRequestId,
+} from './errors.ts'
 import { methodOf } from './methods.ts'
 import { type Budget, leftMs } from './call-retry-state.ts'
 
@@ -70,7 +76,7 @@ export class ScheduleBatches {
       const { limits, scheduleGrowMsMax } = this.calls.defaults
       const { tasksMax, bytesMax } = limits
       const { length } = apiCodec('Schedule').encode(one.schedule)
-      const lane = this.laneOf(one, group)
+      const lane = this.getOrCreateLane(one, group)
       if (lane.waiting.length >= tasksMax || lane.bytes + length > bytesMax) this.launch(lane)
       lane.bytes += length
       if (lane.waiting.push({ ...one, settle }) > 1) return
@@ -80,7 +86,7 @@ export class ScheduleBatches {
     })
   }
 
-  private laneOf({ schedule, allowExisting }: NewSchedule, group: string): Lane {
+  private getOrCreateLane({ schedule, allowExisting }: NewSchedule, group: string): Lane {
     const { namespace, scheduleId } = schedule
     if (this.lanes.size === 0) this.fallback = undefined
     this.cluster.refreshIfOld()
@@ -110,7 +116,7 @@ export class ScheduleBatches {
   private async send(connection: Connection, batch: readonly Waiting[]): Promise<void> {
     const [first] = batch as [Waiting]
     if (batch.length === 1 && first.position === undefined) {
-      const created = this.alone(first)
+      const created = this.createIndividually(first)
       first.settle(created)
       await created.catch(() => {})
       return
@@ -118,22 +124,22 @@ export class ScheduleBatches {
     const answer = await this.tryBatch(connection, batch).catch((error: Error) => error)
     if (answer instanceof Error) {
       this.fallback = undefined
-      if (answer instanceof SchedulerError) this.cluster.learn(answer, connection, 0)
-      for (const one of batch) one.settle(this.alone(one, answer))
+      if (answer instanceof SchedulerError) this.cluster.learnFromFailure(answer, connection, 0)
+      for (const one of batch) one.settle(this.createIndividually(one, answer))
       return
     }
     this.passOnWarnings(answer, batch)
     for (const [at, one] of batch.entries()) {
       const result = answer.results[at]
       if (!result?.error) {
-        one.settle(result ?? this.alone(one))
+        one.settle(result ?? this.createIndividually(one))
         continue
       }
       const callInfo = { requestId: one.budget.requestId, endpoint: connection.address }
-      const error = errorOfItem(result.error, callInfo, pathOf(one))
+      const error = convertItemError(result.error, callInfo, buildFieldPrefix(one))
       // `batchCreate` does not wait for quota. Unlike tasks, schedules do not free it by finishing.
       const isFinal = error.tryAgain === 'no' || (isQuotaError(error) && one.position !== undefined)
-      one.settle(isFinal ? Promise.reject(error) : this.alone(one, error))
+      one.settle(isFinal ? Promise.reject(error) : this.createIndividually(one, error))
     }
   }
 
@@ -149,14 +155,14 @@ export class ScheduleBatches {
     const timeoutMs = Math.min(leftMs(budget), this.calls.defaults.attemptTimeoutMs)
     const options = { timeoutMs, signal: budget.signal, requestId: budget.requestId }
     const answer = await connection.unary(methodOf('BatchCreateSchedules'), request, options)
-    connection.trust()
+    connection.markResponsive()
     return answer as BatchCreateSchedulesResponse__Output
   }
 
   /**
    * Creates one schedule with its own call. `before` is the error that it got in its batch, if any.
    */
-  private async alone(one: NewSchedule, before?: Error): Promise<Created> {
+  private async createIndividually(one: NewSchedule, before?: Error): Promise<Created> {
     const { schedule, allowExisting, budget } = one
     const { requestId, signal } = budget
     const deadlineMs = Math.max(1, Math.ceil(leftMs(budget)))
@@ -182,7 +188,7 @@ export class ScheduleBatches {
     { warnings }: BatchCreateSchedulesResponse__Output,
     batch: readonly Waiting[],
   ): void {
-    const pathAt = (_: string, at: string): string => pathOf(batch[Number(at)] ?? {})
+    const pathAt = (_: string, at: string): string => buildFieldPrefix(batch[Number(at)] ?? {})
     for (const warning of warnings) {
       const field = warning.field.replace(/^schedules\[(\d+)\]\./, pathAt)
       try {
@@ -195,6 +201,6 @@ export class ScheduleBatches {
   }
 }
 
-function pathOf({ position }: Pick<NewSchedule, 'position'>): string {
+function buildFieldPrefix({ position }: Pick<NewSchedule, 'position'>): string {
   return position === undefined ? 'schedule.' : `schedules[${position}].`
 }

@@ -10,7 +10,7 @@ import type {
   ReadOptions,
 } from './client-types.ts'
 import { answered, invalidArgument, SchedulerError } from './errors.ts'
-import { type Forecast, forecastOf, type ForecastOptions } from './forecast.ts'
+import { type Forecast, toForecast, type ForecastOptions } from './forecast.ts'
 import {
   matchingTimeOf,
   operationOf,
@@ -28,12 +28,12 @@ import type {
   ScheduleTimes,
   Task,
 } from './generated/types.ts'
-import { bulkOf } from './operation-client.ts'
+import { toWireBulkOptions } from './operation-client.ts'
 import type { CallOptions } from './options.ts'
 import { ScheduleBatches } from './schedule-batch.ts'
 import {
   definitionPaths,
-  occurrenceOf,
+  toOccurrence,
   scheduleOf,
   wireScheduleChangesOf,
   wireScheduleOf,
@@ -56,7 +56,7 @@ import type {
   UpdateScheduleOptions,
 } from './schedule-types.ts'
 import { elsewhere, flag } from './shape.ts'
-import { overridesOf } from './task-codec.ts'
+import { toWireOverrides } from './task-codec.ts'
 import { newRequestId } from './task-id.ts'
 import {
   counts,
@@ -69,7 +69,7 @@ import {
 } from './wire-values.ts'
 
 /** The maximum number of schedules that `batchCreate` has in flight at a time. */
-const underWayMax = 1_000
+const inFlightMax = 1_000
 
 export class ScheduleClient {
   private readonly calls: Calls
@@ -117,9 +117,9 @@ export class ScheduleClient {
     const allowExisting = options.allowExisting === true
     const group = newRequestId()
     const results: ScheduleBatchResult[] = []
-    for (let from = 0; from < inputs.length; from += underWayMax) {
+    for (let from = 0; from < inputs.length; from += inFlightMax) {
       const shared = this.calls.budget(options)
-      const some = inputs.slice(from, from + underWayMax).map(async (input, at) => {
+      const some = inputs.slice(from, from + inFlightMax).map(async (input, at) => {
         const position = from + at
         const requestId = options.requestId ? `${options.requestId}/${position}` : newRequestId()
         try {
@@ -173,7 +173,7 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly until?: TimeInput } = {},
   ): Promise<BegunOperation> {
-    const bulk = this.bulk(filter, options, { until: elsewhere })
+    const bulk = this.buildBulkRequest(filter, options, { until: elsewhere })
     const request = { ...bulk, until: wireTime(options.until, 'until') }
     return operationOf(await this.calls.fetch('BulkPauseSchedules', 'operation', request, options))
   }
@@ -183,7 +183,7 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly catchUp?: boolean } = {},
   ): Promise<BegunOperation> {
-    const bulk = this.bulk(filter, options, { catchUp: flag })
+    const bulk = this.buildBulkRequest(filter, options, { catchUp: flag })
     const request = { ...bulk, catchUp: options.catchUp === true }
     return operationOf(await this.calls.fetch('BulkResumeSchedules', 'operation', request, options))
   }
@@ -196,7 +196,7 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly cancelTasks?: boolean } = {},
   ): Promise<BegunOperation> {
-    const bulk = this.bulk(filter, options, { cancelTasks: flag })
+    const bulk = this.buildBulkRequest(filter, options, { cancelTasks: flag })
     const request = { ...bulk, cancelTasks: options.cancelTasks === true }
     return operationOf(await this.calls.fetch('BulkDeleteSchedules', 'operation', request, options))
   }
@@ -228,7 +228,11 @@ export class ScheduleClient {
     options: UpdateScheduleOptions = {},
   ): Promise<Schedule> {
     const { schedule, paths } = wireScheduleChangesOf(changes)
-    const named = { ...schedule, ...this.named(scheduleId, options), etag: options.etag ?? '' }
+    const named = {
+      ...schedule,
+      ...this.identifySchedule(scheduleId, options),
+      etag: options.etag ?? '',
+    }
     const { allowMissing = false, updatePendingTasks = false } = options
     const request = { schedule: named, updateMask: { paths }, allowMissing, updatePendingTasks }
     return scheduleOf(await this.calls.fetch('UpdateSchedule', 'schedule', request, options))
@@ -240,7 +244,12 @@ export class ScheduleClient {
     options: DeleteScheduleOptions & ChangeOptions & { readonly cancelTasks?: boolean } = {},
   ): Promise<void> {
     const { allowMissing = false, cancelTasks = false, etag = '' } = options
-    const request = { ...this.named(scheduleId, options), allowMissing, cancelTasks, etag }
+    const request = {
+      ...this.identifySchedule(scheduleId, options),
+      allowMissing,
+      cancelTasks,
+      etag,
+    }
     await this.calls.call('DeleteSchedule', request, options)
   }
 
@@ -251,7 +260,7 @@ export class ScheduleClient {
   async pause(scheduleId: string, options: PauseOptions = {}): Promise<Schedule> {
     const { reason = '', etag = '' } = options
     const until = wireTime(options.until, 'until')
-    const request = { ...this.named(scheduleId, options), reason, until, etag }
+    const request = { ...this.identifySchedule(scheduleId, options), reason, until, etag }
     return scheduleOf(await this.calls.fetch('PauseSchedule', 'schedule', request, options))
   }
 
@@ -260,7 +269,7 @@ export class ScheduleClient {
    */
   async resume(scheduleId: string, options: ResumeOptions = {}): Promise<Resumed> {
     const { catchUp = false, validateOnly = false, etag = '' } = options
-    const request = { ...this.named(scheduleId, options), catchUp, validateOnly, etag }
+    const request = { ...this.identifySchedule(scheduleId, options), catchUp, validateOnly, etag }
     const answer = await this.calls.call('ResumeSchedule', request, options)
     const schedule = scheduleOf(answered(answer.schedule, 'ResumeSchedule'))
     return { schedule, releasedCount: answer.releasedCount }
@@ -269,9 +278,9 @@ export class ScheduleClient {
   /** Starts a run now, even while paused. The overlap policy may make the task SKIPPED. */
   async trigger(scheduleId: string, options: TriggerOptions = {}): Promise<Task> {
     const request = {
-      ...this.named(scheduleId, options),
+      ...this.identifySchedule(scheduleId, options),
       overlapPolicy: wireEnum('OVERLAP_POLICY_', options.overlap),
-      overrides: overridesOf(options),
+      overrides: toWireOverrides(options),
       nominalTime: wireTime(options.nominalTime, 'nominalTime'),
     }
     return taskOf(await this.calls.fetch('TriggerSchedule', 'task', request, options))
@@ -283,11 +292,11 @@ export class ScheduleClient {
    */
   async backfill(scheduleId: string, options: BackfillOptions): Promise<BegunOperation> {
     const request = {
-      ...this.named(scheduleId, options),
+      ...this.identifySchedule(scheduleId, options),
       startTime: wireTime(options.from, 'from'),
       endTime: wireTime(options.until, 'until'),
       overlapPolicy: wireEnum('OVERLAP_POLICY_', options.overlap),
-      overrides: overridesOf(options),
+      overrides: toWireOverrides(options),
       maxPerSecond: options.perSecond ?? 0,
       dryRun: options.dryRun === true,
       maxAffected: options.maxAffected ?? 0,
@@ -303,13 +312,13 @@ export class ScheduleClient {
   ): AsyncGenerator<Occurrence, void, undefined> {
     const { states, pageSize = 0, from, until } = options
     const request = {
-      ...this.named(scheduleId, options),
+      ...this.identifySchedule(scheduleId, options),
       pageSize,
       states: wireEnums('TASK_STATE_', states),
       nominalTime: { from: wireTime(from, 'from'), until: wireTime(until, 'until') },
     }
     yield* this.calls.list('ListOccurrences', request, options, (page) =>
-      page.tasks.flatMap((task) => occurrenceOf(task) ?? []),
+      page.tasks.flatMap((task) => toOccurrence(task) ?? []),
     )
   }
 
@@ -361,16 +370,24 @@ export class ScheduleClient {
   async forecast(options: ForecastOptions = {}): Promise<Forecast> {
     const namespace = options.namespace ?? this.calls.namespace
     const request = { namespace, ...forecastQueryToWire(options) }
-    return forecastOf(await this.calls.call('GetForecast', request, options))
+    return toForecast(await this.calls.call('GetForecast', request, options))
   }
 
-  private bulk(filter: ScheduleFilterOptions, options: BulkScheduleOptions, own: OwnOptions) {
+  private buildBulkRequest(
+    filter: ScheduleFilterOptions,
+    options: BulkScheduleOptions,
+    own: OwnOptions,
+  ) {
     checkScheduleFilter(filter)
     const { namespace } = this.calls.scope(options)
-    return { namespace, filter: scheduleFilterToWire(filter), options: bulkOf(options, own) }
+    return {
+      namespace,
+      filter: scheduleFilterToWire(filter),
+      options: toWireBulkOptions(options, own),
+    }
   }
 
-  private named(scheduleId: string, options: NamespaceOptions) {
+  private identifySchedule(scheduleId: string, options: NamespaceOptions) {
     return { ...this.calls.scope(options), scheduleId }
   }
 }

@@ -99,7 +99,7 @@ export function scheduleOf(wire: MessageOutputs['Schedule']): Schedule {
   return { ...fields, webhook, message, runCount: fields.stats.runCount }
 }
 
-export function occurrenceOf(wire: MessageOutputs['Task']): Occurrence | undefined {
+export function toOccurrence(wire: MessageOutputs['Task']): Occurrence | undefined {
   const nominalTime = dateOf(wire.nominalTime)
   if (nominalTime === undefined) return undefined
   return {

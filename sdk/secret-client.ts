@@ -60,7 +60,7 @@ export class SecretClient {
   async create(input: WebhookSecretInput = {}, options: SecretOptions = {}): Promise<MadeSecret> {
     const { calls } = this.resource
     const request = { ...secretCreationToWire(input), ...calls.scope(options) }
-    return madeOf(await calls.call('CreateWebhookSecret', request, options), 'Create')
+    return toMadeSecret(await calls.call('CreateWebhookSecret', request, options), 'Create')
   }
 
   async get(secretId: string, options: SecretOptions = {}): Promise<WebhookSecret> {
@@ -79,7 +79,7 @@ export class SecretClient {
   async rotate(secretId: string, options: RotateOptions = {}): Promise<MadeSecret> {
     const { calls } = this.resource
     const request = { ...secretRotationToWire(options), ...calls.scope(options), secretId }
-    return madeOf(await calls.call('RotateWebhookSecret', request, options), 'Rotate')
+    return toMadeSecret(await calls.call('RotateWebhookSecret', request, options), 'Rotate')
   }
 
   /** Deletes a secret immediately. Webhooks that use it fail until it is created again. */
@@ -129,7 +129,10 @@ export class CredentialClient {
   }
 }
 
-function madeOf(answer: MessageOutputs['CreateWebhookSecretResponse'], verb: string): MadeSecret {
+function toMadeSecret(
+  answer: MessageOutputs['CreateWebhookSecretResponse'],
+  verb: string,
+): MadeSecret {
   const webhookSecret = webhookSecretOf(answered(answer.webhookSecret, `${verb}WebhookSecret`))
   return { webhookSecret, secret: answer.secret }
 }

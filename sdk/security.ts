@@ -46,26 +46,33 @@ export interface ClientSecurity {
 /**
  * The SNI name to send to a node that is addressed by IP, because SNI does not allow IP addresses.
  */
-const unnamed = 'schedd'
+const placeholderServerName = 'schedd'
 
-export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions): ClientSecurity {
+export function createClientSecurity({
+  tls,
+  apiKey,
+  credentials: given,
+}: SecurityOptions): ClientSecurity {
   const buildMetadata = (key: string | undefined): Metadata => {
     const shown = new Metadata()
-    if (key !== undefined) shown.set('authorization', `Bearer ${sendable(key)}`)
+    if (key !== undefined) shown.set('authorization', `Bearer ${sanitizeApiKey(key)}`)
     return shown
   }
   const always = typeof apiKey === 'function' ? undefined : buildMetadata(apiKey)
   const metadata = (): Metadata => always ?? buildMetadata((apiKey as () => string)())
   if (given !== undefined || tls === undefined) {
-    const channel = { credentials: adopted(given ?? credentials.createInsecure()), options: {} }
+    const channel = {
+      credentials: adaptCredentials(given ?? credentials.createInsecure()),
+      options: {},
+    }
     return { metadata, channelTo: () => channel }
   }
   const { authority, certificate, key } = tls === true ? ({} as TlsOptions) : tls
   const context = createSecureContext({
     minVersion: 'TLSv1.2',
-    ca: bytesOf(authority),
-    cert: bytesOf(certificate),
-    key: bytesOf(key),
+    ca: toBuffer(authority),
+    cert: toBuffer(certificate),
+    key: toBuffer(key),
   })
   return {
     metadata,
@@ -74,7 +81,7 @@ export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions)
       const check = (_: string, shown: PeerCertificate) => checkServerIdentity(host, shown)
       return {
         credentials: credentials.createFromSecureContext(context, { checkServerIdentity: check }),
-        options: isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': unnamed },
+        options: isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': placeholderServerName },
       }
     },
   }
@@ -86,7 +93,7 @@ export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions)
  * Wraps credentials from the application's copy of grpc-js. This package bundles its own copy,
  * whose `instanceof` check would reject them.
  */
-function adopted(given: AnyChannelCredentials): ChannelCredentials {
+function adaptCredentials(given: AnyChannelCredentials): ChannelCredentials {
   if (given instanceof ChannelCredentials) return given
   const foreign = given as ChannelCredentials
   if (typeof foreign._createSecureConnector === 'function') return new CredentialsAdapter(foreign)
@@ -123,12 +130,12 @@ type NewConnector = ChannelCredentials['_createSecureConnector']
  * Trims a key, which ends in a line break if it was read from a file, and validates it. gRPC's own
  * error for an invalid value would reveal the key.
  */
-function sendable(key: string): string {
+function sanitizeApiKey(key: string): string {
   const trimmed = `${key}`.trim()
   if (/^[ -~]*$/.test(trimmed)) return trimmed
   throw invalidArgument('apiKey', 'must be one line of ASCII characters: give the key alone')
 }
 
-function bytesOf(pem: string | Uint8Array | undefined): Buffer | undefined {
+function toBuffer(pem: string | Uint8Array | undefined): Buffer | undefined {
   return pem === undefined ? undefined : Buffer.from(pem)
 }

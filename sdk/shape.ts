@@ -2,7 +2,7 @@
 // type checker. A misspelt field would otherwise be ignored, and a wrong type would be coerced.
 // Lengths and ranges are checked by the server.
 
-import { readChoice, shown } from '../proto/index.ts'
+import { readChoice, quoteInput } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 
 /** Checks a value, and throws an error that names `field` if it is invalid. */
@@ -12,22 +12,22 @@ export type Check = (value: unknown, field: string) => void
 export type Fields<T> = { readonly [K in keyof Required<T>]: Check }
 
 export const text: Check = (value, field) => {
-  if (typeof value !== 'string') throw invalidArgument(field, `${shown(value)} is not a text`)
+  if (typeof value !== 'string') throw invalidArgument(field, `${quoteInput(value)} is not a text`)
 }
 
 export const whole: Check = (value, field) => {
   if (!Number.isSafeInteger(value)) {
-    throw invalidArgument(field, `${shown(value)} is not a whole number`)
+    throw invalidArgument(field, `${quoteInput(value)} is not a whole number`)
   }
 }
 
 export const number: Check = (value, field) => {
-  if (!Number.isFinite(value)) throw invalidArgument(field, `${shown(value)} is not a number`)
+  if (!Number.isFinite(value)) throw invalidArgument(field, `${quoteInput(value)} is not a number`)
 }
 
 export const flag: Check = (value, field) => {
   if (typeof value !== 'boolean') {
-    throw invalidArgument(field, `${shown(value)} is neither true nor false`)
+    throw invalidArgument(field, `${quoteInput(value)} is neither true nor false`)
   }
 }
 
@@ -39,10 +39,10 @@ export const elsewhere: Check = () => {}
 
 export const texts: Check = (value, field) => {
   if (!isPlain(value))
-    throw invalidArgument(field, `${shown(value)} is not an object with string values`)
+    throw invalidArgument(field, `${quoteInput(value)} is not an object with string values`)
   for (const key in value) {
     if (typeof value[key] !== 'string') {
-      const what = `${shown(value[key])} is not a text: write ${shown(String(value[key]))}`
+      const what = `${quoteInput(value[key])} is not a text: write ${quoteInput(String(value[key]))}`
       throw invalidArgument(`${field}.${key}`, what)
     }
   }
@@ -53,14 +53,14 @@ export function oneOf(...names: readonly string[]): Check {
   return (value, field) => {
     if (known.has(value)) return
     const guess = readChoice(String(value), names)
-    const advice = guess.ok ? `write ${guess.value}` : guess.mend
-    throw invalidArgument(field, `${shown(value)} is not known: ${advice}`)
+    const advice = guess.ok ? `write ${guess.value}` : guess.howToFix
+    throw invalidArgument(field, `${quoteInput(value)} is not known: ${advice}`)
   }
 }
 
 export function listOf(check: Check): Check {
   return (value, field) => {
-    if (!Array.isArray(value)) throw invalidArgument(field, `${shown(value)} is not a list`)
+    if (!Array.isArray(value)) throw invalidArgument(field, `${quoteInput(value)} is not a list`)
     for (const [at, one] of value.entries()) check(one, `${field}[${at}]`)
   }
 }
@@ -74,7 +74,10 @@ export function shape<T extends object>(fields: Fields<T>): Check {
   return (value, field) => {
     const names = (): string => [...checks.keys()].join(', ')
     if (!isPlain(value)) {
-      throw invalidArgument(field, `${shown(value)} is not an object; its fields are: ${names()}`)
+      throw invalidArgument(
+        field,
+        `${quoteInput(value)} is not an object; its fields are: ${names()}`,
+      )
     }
     for (const name in value) {
       const path = field === '' ? name : `${field}.${name}`

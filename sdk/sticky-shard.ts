@@ -29,7 +29,7 @@ export class StickyShard {
    * Returns the request id for one item of a batch. If the caller gave an id for the whole batch,
    * items without a task id get their position appended, so that they derive distinct task ids.
    */
-  requestIdOf(input: TaskInput, position: number, given: string | undefined): string {
+  chooseItemRequestId(input: TaskInput, position: number, given: string | undefined): string {
     if (given === undefined) return this.newRequestId(input)
     return input.taskId || position === 0 ? given : `${given}-${position}`
   }
@@ -38,12 +38,12 @@ export class StickyShard {
   newRequestId({ taskId, namespace }: TaskInput): string {
     const { shardCount } = this.cluster
     if (taskId || shardCount === 0) return newRequestId()
-    if (this.left === 0) this.moveOn(shardCount)
+    if (this.left === 0) this.advanceShard(shardCount)
     this.left -= 1
     return newRequestId({ namespace: namespace || this.namespace, shardCount, shard: this.shard })
   }
 
-  private moveOn(shardCount: number): void {
+  private advanceShard(shardCount: number): void {
     // A random start keeps clients from rotating in lockstep.
     const next = this.shard === 0 ? Math.floor(Math.random() * shardCount) : this.shard
     this.shard = (next % shardCount) + 1

@@ -13,7 +13,7 @@ import type { BatchResult } from './client-types.ts'
 import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
 import {
-  errorOfItem,
+  convertItemError,
   finalError,
   isQuotaError,
   isTimeout,
@@ -25,10 +25,10 @@ import { methodOf } from './methods.ts'
 import type { ClientSettings } from './options.ts'
 import { type Batch, type Failure, RequestMerger, type Sent } from './request-merger.ts'
 import { type Budget, leftMs, pause } from './call-retry-state.ts'
-import { attemptTimeoutMs, decide } from './call-retry-policy.ts'
+import { attemptTimeoutMs, decideRetry } from './call-retry-policy.ts'
 import { partsPerSlot } from './slots.ts'
-import { roughBytesOf } from './task-codec.ts'
-import { warningsOf } from './warnings.ts'
+import { estimateTaskBytes } from './task-codec.ts'
+import { extractWarnings } from './warnings.ts'
 
 export interface Created {
   readonly taskId: string
@@ -55,7 +55,7 @@ export interface Entry {
   fail(error: SchedulerError): void
 }
 
-type Group = Batch<Entry>
+type EntryBatch = Batch<Entry>
 type Failed = Failure<Entry>
 
 interface Tries {
@@ -101,12 +101,12 @@ export class TaskBatches {
       if (openCount === 0) onFirstTried?.()
     }
     const tries = { failed: 0, timedOut: 0, onTried }
-    await Promise.all(groups.map((group) => this.writeGroup(group, options, tries)))
+    await Promise.all(groups.map((group) => this.writeBatch(group, options, tries)))
   }
 
-  private async writeGroup(group: Group, options: BatchOptions, tries: Tries): Promise<void> {
+  private async writeBatch(group: EntryBatch, options: BatchOptions, tries: Tries): Promise<void> {
     const { connection } = group
-    const parts = this.partsOf(group)
+    const parts = this.computeSlotParts(group)
     const waiting = connection.batchSlots.acquire(parts, tries.failed > 0)
     if (waiting !== undefined) {
       await waiting
@@ -117,16 +117,17 @@ export class TaskBatches {
         return
       }
     }
-    const send = (batch: Group): Promise<Sent<Entry>> => this.send(batch, options, tries.timedOut)
+    const send = (batch: EntryBatch): Promise<Sent<Entry>> =>
+      this.send(batch, options, tries.timedOut)
     const isShared = tries.failed === 0 && this.mayShare(options)
     const { returnTasks } = options
     const sent = await (isShared ? this.merger.send(group, { returnTasks, send }) : send(group))
-    const { failures, spared } = outcomeOf(group, sent)
+    const { failures, spared } = separateFailures(group, sent)
     connection.batchSlots.release(parts)
     tries.onTried?.()
     if (failures.length === 0) return
     await Promise.all([
-      this.again(failures, connection, { options, tries }),
+      this.retryFailures(failures, connection, { options, tries }),
       this.writeAgain(spared, options, tries),
     ])
   }
@@ -140,7 +141,7 @@ export class TaskBatches {
     return leftMs(budget) > this.settings.attemptTimeoutMs
   }
 
-  private async again(
+  private async retryFailures(
     failures: readonly Failed[],
     connection: Connection,
     before: { readonly options: BatchOptions; readonly tries: Tries },
@@ -155,7 +156,7 @@ export class TaskBatches {
     for (const failure of failures) {
       const { entry, error } = failure
       const shard = this.cluster.shardOf(entry.namespace, entry.wire.taskId)
-      if (this.cluster.learn(error, connection, shard)) newLeader = true
+      if (this.cluster.learnFromFailure(error, connection, shard)) newLeader = true
       if (error.tryAgain === 'sameRequestId') entry.maybeDone ??= error
       const isFinal = error.tryAgain === 'no' || error.code === 'CANCELLED'
       if (isFinal || (!waitForQuota && isQuotaError(error))) settleFailed(failure)
@@ -163,7 +164,7 @@ export class TaskBatches {
       retryAfterMs = Math.max(retryAfterMs, error.retryAfterMs)
     }
     if (rest.length === 0) return
-    const decision = decide(
+    const decision = decideRetry(
       this.settings.retry,
       { tryAgain: 'sameRequestId', retryAfterMs, newLeader },
       { count: failed, repeatable: true, leftMs: leftMs(budget), random: Math.random() },
@@ -191,14 +192,14 @@ export class TaskBatches {
     // After a failure, send one batch per shard, so that a shard without a leader cannot delay the
     // others.
     const groups = this.split(open, failed > 0)
-    await Promise.all(groups.map((group) => this.writeGroup(group, options, { failed, timedOut })))
+    await Promise.all(groups.map((group) => this.writeBatch(group, options, { failed, timedOut })))
   }
 
   /**
    * Computes how many parts of an in-flight slot a batch takes, by task count or size, whichever is
    * more.
    */
-  private partsOf({ entries, bytes }: Group): number {
+  private computeSlotParts({ entries, bytes }: EntryBatch): number {
     const { tasksMax, bytesMax } = this.settings.limits
     const share = Math.max(entries.length / tasksMax, bytes / bytesMax)
     return Math.min(partsPerSlot, Math.max(1, Math.ceil(share * partsPerSlot)))
@@ -208,7 +209,7 @@ export class TaskBatches {
    * Returns true if the node failed or lost the leadership while the batch waited for a slot.
    * Without this check, each waiting batch would time out on that node in turn.
    */
-  private hasMoved({ connection, entries }: Group): boolean {
+  private hasMoved({ connection, entries }: EntryBatch): boolean {
     const [{ namespace, wire }] = entries as [Entry]
     const leader = this.cluster.leaderFor(namespace, wire.taskId)
     if (leader !== undefined) return leader !== connection
@@ -217,7 +218,7 @@ export class TaskBatches {
   }
 
   private async send(
-    group: Group,
+    group: EntryBatch,
     options: BatchOptions,
     timeoutCount: number,
   ): Promise<Sent<Entry>> {
@@ -226,7 +227,7 @@ export class TaskBatches {
     const { requestId, signal } = budget
     const { connection, entries } = group
     const left = leftMs(budget)
-    if (left <= 0) return { error: notSent() }
+    if (left <= 0) return { error: createNotSentError() }
     const timeoutMs = Math.min(left, attemptTimeoutMs(this.settings.attemptTimeoutMs, timeoutCount))
     const tasks = entries.map((entry) => entry.wire)
     const requestIds = entries.map((entry) => entry.requestId)
@@ -234,11 +235,11 @@ export class TaskBatches {
     try {
       const method = methodOf('BatchCreateTasks')
       const answer = await connection.unary(method, request, { timeoutMs, signal, requestId })
-      connection.trust()
+      connection.markResponsive()
       this.passOnWarnings(answer, entries)
       return settleResults(group, answer as BatchCreateTasksResponse__Output, requestId)
     } catch (error) {
-      return { error: ownError(error) }
+      return { error: wrapLocalError(error) }
     }
   }
 
@@ -248,7 +249,7 @@ export class TaskBatches {
    */
   private passOnWarnings(answer: object, entries: readonly Entry[]): void {
     const pathAt = (own: string, position: string): string => entries[Number(position)]?.path ?? own
-    for (const warning of warningsOf(answer)) {
+    for (const warning of extractWarnings(answer)) {
       const field = warning.field.replace(/^tasks\[(\d+)\]\./, pathAt)
       try {
         this.settings.onWarning({ ...warning, field })
@@ -262,22 +263,22 @@ export class TaskBatches {
   /**
    * Splits entries by node or by shard into batches within the size limits, preserving their order.
    */
-  private split(entries: readonly Entry[], byShard: boolean): Group[] {
+  private split(entries: readonly Entry[], byShard: boolean): EntryBatch[] {
     try {
-      return this.groupsOf(entries, byShard)
+      return this.buildBatches(entries, byShard)
     } catch (error) {
       // The client was closed meanwhile.
-      const closed = ownError(error)
+      const closed = wrapLocalError(error)
       for (const entry of entries) settleFailed({ entry, error: closed })
       return []
     }
   }
 
-  private groupsOf(entries: readonly Entry[], byShard: boolean): Group[] {
+  private buildBatches(entries: readonly Entry[], byShard: boolean): EntryBatch[] {
     this.cluster.refreshIfOld()
-    const groups: Group[] = []
+    const groups: EntryBatch[] = []
     // One namespace per batch, so that a refusal in one does not affect the others.
-    const openIn = new Map<string, Map<Connection | number, Group>>()
+    const openIn = new Map<string, Map<Connection | number, EntryBatch>>()
     const { tasksMax, bytesMax } = this.settings.limits
     // Entries without a known leader share one node, which forwards them.
     let fallback: Connection | undefined
@@ -308,7 +309,10 @@ export class TaskBatches {
  * Determines which entries have failed. A node may refuse a whole request because of one queue,
  * which its error names. The tasks of other queues are then returned as `spared`, to be sent again.
  */
-function outcomeOf({ entries }: Group, sent: Sent<Entry>): { failures: Failed[]; spared: Entry[] } {
+function separateFailures(
+  { entries }: EntryBatch,
+  sent: Sent<Entry>,
+): { failures: Failed[]; spared: Entry[] } {
   if (Array.isArray(sent)) return { failures: sent, spared: [] }
   const { error } = sent
   const isNamed = ({ wire }: Entry): boolean =>
@@ -320,7 +324,7 @@ function outcomeOf({ entries }: Group, sent: Sent<Entry>): { failures: Failed[];
 
 /** Settles the entries that succeeded, and returns the failures. */
 function settleResults(
-  { entries, connection }: Group,
+  { entries, connection }: EntryBatch,
   { results }: BatchCreateTasksResponse__Output,
   requestId: string,
 ): Failed[] {
@@ -335,7 +339,7 @@ function settleResults(
     } else if (result.error === null) {
       settle(entry, result)
     } else {
-      failures.push({ entry, error: errorOfItem(result.error, callInfo, entry.path) })
+      failures.push({ entry, error: convertItemError(result.error, callInfo, entry.path) })
     }
   }
   return failures
@@ -360,7 +364,7 @@ export function settleWith(entry: Entry, error: SchedulerError): void {
 /**
  * Builds the error for a task whose deadline passed while its batch was still waiting to be sent.
  */
-export function notSent(): SchedulerError {
+export function createNotSentError(): SchedulerError {
   const message = 'the deadline came before the task was sent'
   return new SchedulerError('DEADLINE_EXCEEDED', message, { tryAgain: 'yes', answered: true })
 }
@@ -369,7 +373,7 @@ export function notSent(): SchedulerError {
  * Wraps an exception that is not a SchedulerError. It has a local cause, such as a value that
  * cannot be encoded, so nothing was sent.
  */
-function ownError(error: unknown): SchedulerError {
+function wrapLocalError(error: unknown): SchedulerError {
   if (error instanceof SchedulerError) return error
   const message = error instanceof Error ? error.message : String(error)
   return new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', cause: error })
@@ -396,7 +400,7 @@ export class BatchEntry implements Entry {
     position: number,
   ) {
     this.wire = wire
-    this.bytes = roughBytesOf(wire)
+    this.bytes = estimateTaskBytes(wire)
     this.results = results
     this.position = position
     this.namespace = wire.namespace || of.namespace

@@ -9,7 +9,7 @@ import { SchedulerError } from './errors.ts'
 import { taskOf } from './generated/from-wire.ts'
 import type { TaskChanges, TaskInput } from './generated/types.ts'
 import { wireScheduleOf } from './schedule-codec.ts'
-import { roughBytesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
+import { estimateTaskBytes, wireChangesOf, wireTaskOf } from './task-codec.ts'
 import { newTaskId } from './task-id.ts'
 import { wireDuration, wireTime } from './wire-values.ts'
 
@@ -193,7 +193,7 @@ test('the rough size is not far below the true one', () => {
     fc.property(full, (input) => {
       const wire = wireTaskOf(input)
       const nameBytes = 4 * (input.queue.length + input.contentType.length)
-      assert.ok(roughBytesOf(wire) + nameBytes >= codec.encode(wire).length)
+      assert.ok(estimateTaskBytes(wire) + nameBytes >= codec.encode(wire).length)
     }),
   )
 })

@@ -44,7 +44,7 @@ export function wireChangesOf(changes: TaskChanges): { task: WireTask; paths: st
   if (paths.length === 0) throw invalidArgument('changes', 'are empty: say what to change')
   const task = withAnyTarget(changes, (whole) => wireTaskOf({ ...whole, taskId: '-' }))
   if (changes.payload !== undefined && !paths.includes('content_type')) paths.push('content_type')
-  return { task, paths: paths.flatMap((path) => innerPaths(path, changes)) }
+  return { task, paths: paths.flatMap((path) => expandMaskPath(path, changes)) }
 }
 
 /**
@@ -63,7 +63,7 @@ export function withAnyTarget<Wire extends Pick<WireTask, 'target'>>(
  * Expands the mask path of a webhook, message or retry policy, so that only the given subfields
  * change.
  */
-function innerPaths(path: string, { webhook, message, retry }: TaskChanges): string[] {
+function expandMaskPath(path: string, { webhook, message, retry }: TaskChanges): string[] {
   const under = (inner: string[]): string[] => inner.map((one) => `${path}.${one}`)
   if (path === taskPaths.webhook) return under(webhookPaths(webhook ?? ''))
   if (path === taskPaths.message) return under(maskOf(message ?? {}, queueTargetPaths))
@@ -82,7 +82,7 @@ function webhookPaths(webhook: Webhook | string): string[] {
 }
 
 /** Estimates a task's encoded size for the batch limit. The estimate is never much too low. */
-export function roughBytesOf(task: WireTask): number {
+export function estimateTaskBytes(task: WireTask): number {
   const { payload, target, labels, metadata } = task
   let bytes = 256 + (payload?.length ?? 0) + 3 * (target?.webhook?.url?.length ?? 0)
   bytes += mapBytes(target?.webhook?.headers) + mapBytes(labels) + mapBytes(metadata)
@@ -99,7 +99,7 @@ function mapBytes(map: Readonly<Record<string, string>> | undefined): number {
 }
 
 /** Builds the overrides for a redrive or a manual run. Returns null if nothing is overridden. */
-export function overridesOf(options: TaskChanges): TaskOverrides | null {
+export function toWireOverrides(options: TaskChanges): TaskOverrides | null {
   const { payload, contentType, labels, metadata, queue, priority, webhook, message } = options
   const target = webhook ?? message
   const first = payload ?? contentType ?? labels ?? metadata ?? queue ?? priority ?? target

@@ -33,7 +33,7 @@ export function newTaskId(nowMs: number = wallMs()): string {
   }
   const at = poolAt
   poolAt += randomBytesPerId
-  return prefix + fiveBytes(at) + fiveBytes(at + 5)
+  return prefix + encodeFiveBytes(at) + encodeFiveBytes(at + 5)
 }
 
 const ownPrefix = 'sdk-'
@@ -75,13 +75,13 @@ function timePrefix(ms: number): string {
 }
 
 /** Encodes 40 random bits from the pool as 8 characters. */
-function fiveBytes(at: number): string {
+function encodeFiveBytes(at: number): string {
   const high = pool.readUInt16BE(at) * 16 + (pool.readUInt8(at + 2) >>> 4)
   const low = ((pool.readUInt8(at + 2) & 15) << 16) + pool.readUInt16BE(at + 3)
-  return twentyBits(high) + twentyBits(low)
+  return encodeTwentyBits(high) + encodeTwentyBits(low)
 }
 
-function twentyBits(value: number): string {
+function encodeTwentyBits(value: number): string {
   return (
     alphabet.charAt((value >>> 15) & 31) +
     alphabet.charAt((value >>> 10) & 31) +

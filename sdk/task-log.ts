@@ -5,7 +5,7 @@ import type { NamespaceOptions } from './client-types.ts'
 import { answered } from './errors.ts'
 import { logLineOf, taskOf } from './generated/from-wire.ts'
 import type { LogLine, Task } from './generated/types.ts'
-import { persistently } from './call-retry-state.ts'
+import { retryThroughOutages } from './call-retry-state.ts'
 import { wireDuration } from './wire-values.ts'
 
 export interface TaskLogOptions extends NamespaceOptions {
@@ -48,7 +48,7 @@ export async function* followTaskLog(
 ): AsyncGenerator<TaskLog, void, undefined> {
   for (let cursor = options.cursor ?? '', ended = false; !ended; ) {
     const read = (): Promise<TaskLog> => readTaskLog(calls, taskId, { ...options, cursor }, pollMs)
-    const log = await persistently(read, { signal: options.signal })
+    const log = await retryThroughOutages(read, { signal: options.signal })
     if (log.cursor !== cursor || log.ended) yield log
     ;({ cursor, ended } = log)
   }

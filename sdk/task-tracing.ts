@@ -15,7 +15,7 @@ export function tracedCreate<Created extends { readonly taskId: string }>(
 ): Promise<Created> {
   if (!lacksContext(input)) return send()
   const span = startSend(() => ({ queue: input.queue || 'default', attributes: {} }))
-  return span === undefined ? send() : within(span, send, ({ taskId }) => ({ taskId }))
+  return span === undefined ? send() : sendInSpan(span, send, ({ taskId }) => ({ taskId }))
 }
 
 /** Runs `send` in one span for the whole batch. The span is marked as failed if any task fails. */
@@ -27,7 +27,7 @@ export async function tracedBatch(
   const describe = () => ({ queue: undefined, attributes })
   const span = inputs.some(lacksContext) ? startSend(describe) : undefined
   if (span === undefined) return await send()
-  return await within(span, send, (results) => ({
+  return await sendInSpan(span, send, (results) => ({
     errorType: results.find(({ error }) => error !== undefined)?.error?.code,
   }))
 }
@@ -36,7 +36,7 @@ export function withTrace<Wire extends WireTask>(wire: Wire, traceContext?: Trac
   return traceContext === undefined || wire.traceContext ? wire : { ...wire, traceContext }
 }
 
-async function within<Result>(
+async function sendInSpan<Result>(
   span: SendSpan,
   send: Send<Result>,
   outcomeOf: (result: Result) => Parameters<SendSpan['end']>[0],

@@ -16,7 +16,7 @@ export interface Warning {
  * Extracts the warnings from any method's response. It skips the plain strings in the cluster
  * status, which describe the cluster and not the call.
  */
-export function warningsOf(response: object): readonly Warning[] {
+export function extractWarnings(response: object): readonly Warning[] {
   const { warnings = [] } = response as { readonly warnings?: readonly (Warning | string)[] }
   return warnings.filter((warning) => typeof warning !== 'string')
 }

@@ -23,7 +23,7 @@ export type TimeInput = Date | number | string
 
 export function wireTime(value: TimeInput | undefined, field: string): Span | null {
   if (value === undefined) return null
-  const ms = Math.ceil(typeof value === 'string' ? msIn(value, field) : Number(value))
+  const ms = Math.ceil(typeof value === 'string' ? parseTimeMs(value, field) : Number(value))
   if (!(Math.abs(ms) <= msMax) || value === null || typeof value === 'boolean') {
     throw invalidArgument(field, 'is not a time: give a Date, or milliseconds since 1970')
   }
@@ -42,10 +42,10 @@ export function wireTime(value: TimeInput | undefined, field: string): Span | nu
  */
 const [secondsMin, secondsMax] = [1e9, 1e11]
 
-function msIn(text: string, field: string): number {
+function parseTimeMs(text: string, field: string): number {
   const read = readTime(text)
   if (read.ok) return read.value
-  throw invalidArgument(field, `${read.wrong}: ${read.mend}`)
+  throw invalidArgument(field, `${read.wrong}: ${read.howToFix}`)
 }
 
 export function wireDuration(ms: number | undefined, field: string): Span | null {

@@ -9,11 +9,11 @@ import {
   AttemptAborted,
   decodedPayload,
   NonRetryableError,
-  outcomeOfError,
+  errorToOutcome,
   type ReportedOutcome,
   Snooze,
 } from './worker-outcomes.ts'
-import { AttemptOutput, logOf, textOf } from './worker-output.ts'
+import { AttemptOutput, createLog, formatLogValue } from './worker-output.ts'
 import { addWatchedSignal, type SignalWatch } from './worker-signal.ts'
 import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
@@ -21,7 +21,7 @@ import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './
  * An attempt is reported as RUNNING only after this time. For shorter attempts, that is not worth a
  * write.
  */
-const shownAfterMs = 1_000
+const reportRunningAfterMs = 1_000
 /** A handler counts as overdue if it is still running this long after its signal was aborted. */
 export const overdueAfterMs = 5_000
 
@@ -104,14 +104,14 @@ export class WorkerAttempt {
 
   /** Resolves with the outcome; never rejects. */
   async run(handlers: Handlers, report: Reporting): Promise<ReportedOutcome> {
-    const shown = setTimeout(report.started, shownAfterMs)
+    const shown = setTimeout(report.started, reportRunningAfterMs)
     this.onOverdue = report.overdue
     try {
-      const handler = handlerOf(handlers, this.assignment.task?.target?.worker?.handler ?? '')
-      const task = workerTaskOf(this.assignment, handler)
-      const context = this.context(report.progress)
+      const handler = findHandler(handlers, this.assignment.task?.target?.worker?.handler ?? '')
+      const task = toWorkerTask(this.assignment, handler)
+      const context = this.createContext(report.progress)
       const result = await inProcessSpan(
-        () => processingOf(task, context),
+        () => describeProcessSpan(task, context),
         () => handler(task, context),
       )
       const seenStop = this.watch.wasRead && !handler.throwsIfStopped ? this.abortReason : undefined
@@ -122,11 +122,11 @@ export class WorkerAttempt {
       const acceptLate = this.mayOverrun && seenStop === undefined
       return { completed: { ...(await encodeResult(result)), acceptLate } }
     } catch (error) {
-      if (this.isFailure(error)) this.tell(report.failed, error)
+      if (this.isFailure(error)) this.notifyHandlerError(report.failed, error)
       // Wait until the handler has really ended. The report lets the next attempt start, and the
       // two must not overlap.
       if (this.mayOverrun && this.abortReason?.cause === 'TIMED_OUT') await this.watch.handlerEnd
-      return outcomeOfError(error, this.abortReason?.cause)
+      return errorToOutcome(error, this.abortReason?.cause)
     } finally {
       clearTimeout(shown)
       this.output?.close()
@@ -151,7 +151,7 @@ export class WorkerAttempt {
     return !isAbort && !(thrown instanceof Snooze)
   }
 
-  private tell(failed: Reporting['failed'], error: unknown): void {
+  private notifyHandlerError(failed: Reporting['failed'], error: unknown): void {
     const { task, attempt, lastAttempt } = this.assignment
     try {
       failed(error, {
@@ -166,7 +166,7 @@ export class WorkerAttempt {
     }
   }
 
-  private context(send: Reporting['progress']): WorkerContext {
+  private createContext(send: Reporting['progress']): WorkerContext {
     const { task, attempt, lastAttempt, idempotencyKey } = this.assignment
     const output = (): AttemptOutput => {
       this.output ??= new AttemptOutput(send)
@@ -180,9 +180,9 @@ export class WorkerAttempt {
       idempotencyKey,
       fencingToken: Number(this.leaseToken),
       traceContext: task?.traceContext ?? undefined,
-      heartbeat: (progress) => output().setProgress({ message: textOf(progress) }, true),
+      heartbeat: (progress) => output().setProgress({ message: formatLogValue(progress) }, true),
       progress: (progress) => output().setProgress(progress),
-      log: logOf(output),
+      log: createLog(output),
     }
     return addWatchedSignal(context, this.watch)
   }
@@ -194,7 +194,7 @@ export function logFailure(error: unknown, attempt: FailedAttempt): void {
   console.error(`schedd worker: ${what}:`, error)
 }
 
-function workerTaskOf(
+function toWorkerTask(
   assignment: MessageOutputs['WorkerAssignment'],
   { decodesPayload }: HandlerTraits,
 ): WorkerTask<never> {
@@ -204,7 +204,7 @@ function workerTaskOf(
   return { ...task, payload: payload as never, payloadBytes: task.payload }
 }
 
-function processingOf(task: WorkerTask<never>, context: WorkerContext): Processing {
+function describeProcessSpan(task: WorkerTask<never>, context: WorkerContext): Processing {
   return {
     queue: task.queue,
     attributes: {
@@ -218,12 +218,12 @@ function processingOf(task: WorkerTask<never>, context: WorkerContext): Processi
   }
 }
 
-function handlerOf(handlers: Handlers, name: string): Handlers[string] {
+function findHandler(handlers: Handlers, name: string): Handlers[string] {
   const handler = Object.hasOwn(handlers, name) ? handlers[name] : handlers['*']
   if (handler !== undefined) return handler
   const [only, ...others] = Object.keys(handlers)
   // A task without a handler name goes to the worker's only handler.
-  if (name === '' && only !== undefined && others.length === 0) return handlerOf(handlers, only)
+  if (name === '' && only !== undefined && others.length === 0) return findHandler(handlers, only)
   const named = name === '' ? 'a task that names no handler' : `tasks of the handler "${name}"`
   throw new Error(`this worker has no handler for ${named}: add it, or "*" for all others`)
 }

@@ -36,7 +36,7 @@ test('a task that is cancelled leaves the batch, and a stop runs what is collect
   )
   stream.assign('gone')
   const reason = 'REVOCATION_REASON_CANCELLED'
-  stream.say({ revocation: { taskId: 'gone', leaseToken: '7', reason } })
+  stream.send({ revocation: { taskId: 'gone', leaseToken: '7', reason } })
   for (const id of ['a', 'b', 'c', 'last']) stream.assign(id)
   // Its failure shows that the worker has read all assignments before it.
   stream.assign('mark', { target: { worker: { handler: 'none' } } })

@@ -1,6 +1,6 @@
 // Idempotent worker handlers, built on the dedupe stores of the webhook receiver.
 
-import { binaryOf, encodeResult, isUnread, omissionNote } from './base/handler-result.ts'
+import { asBinary, encodeResult, isUnread, omissionNote } from './base/handler-result.ts'
 import { runOnce, type RunOptions } from './receiver/run-once.ts'
 import type { DedupeStore, Done, Result as Outcome } from './receiver/store.ts'
 import { RetryAfter } from './worker-outcomes.ts'
@@ -56,7 +56,7 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
       const handling = handler(task, { ...context, signal }, transaction)
       findWatch(context).handlerEnd = Promise.allSettled([handling])
       const returned = await handling
-      return { answer: await textOf(returned, createdMs), final: true }
+      return { answer: await serializeResult(returned, createdMs), final: true }
     }
     // The first task with an id is stored under `idKey`. A later task that reuses the id is stored
     // under `ownKey`. A retry checks `ownKey` first, because `idKey` may have expired by then.
@@ -71,7 +71,7 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
     switch (result.type) {
       case 'WORKED':
       case 'REPEATED':
-        return resultOf(result.answer) as Result
+        return parseStoredResult(result.answer) as Result
       case 'BUSY':
         throw new RetryAfter(retryAfterMs, 'another attempt is still at work')
       case 'STALE':
@@ -102,8 +102,8 @@ interface Stored {
  * Serializes a result for the store. It never rejects, because that would roll back completed work
  * (CLIENT-13).
  */
-async function textOf(result: unknown, createdMs: number | undefined): Promise<string> {
-  const bytes = isUnread(result) ? (await encodeResult(result)).data : binaryOf(result)
+async function serializeResult(result: unknown, createdMs: number | undefined): Promise<string> {
+  const bytes = isUnread(result) ? (await encodeResult(result)).data : asBinary(result)
   const stored: Stored = bytes
     ? { base64: Buffer.from(bytes).toString('base64') }
     : { value: result }
@@ -114,7 +114,7 @@ async function textOf(result: unknown, createdMs: number | undefined): Promise<s
   }
 }
 
-function resultOf(text: string): unknown {
+function parseStoredResult(text: string): unknown {
   const { value, base64 } = JSON.parse(text) as Stored
   return base64 === undefined ? value : Buffer.from(base64, 'base64')
 }

@@ -4,7 +4,7 @@
 //       work stays completed, and a delay that is too long is shortened to the node's maximum
 //       rather than dropped.
 
-import { noteOf, omissionNote } from './base/handler-result.ts'
+import { buildPlaceholderResult, omissionNote } from './base/handler-result.ts'
 import { wallMs } from './base/clock.ts'
 import { msOf, wireDuration } from './wire-values.ts'
 import type { ReportedOutcome } from './worker-outcomes.ts'
@@ -28,16 +28,19 @@ export const fallbacksMax = 4
  * Returns the next outcome to try, which always asks for less than the rejected one. Returns
  * undefined if there is none left.
  */
-export function fallbackFor(outcome: ReportedOutcome, why: string): Fallback | undefined {
+export function chooseFallback(outcome: ReportedOutcome, why: string): Fallback | undefined {
   const { completed, snoozed, failed } = outcome
-  if (snoozed) return ofSnooze(snoozed, why)
-  if (failed) return ofFailure(failed, why)
+  if (snoozed) return chooseSnoozeFallback(snoozed, why)
+  if (failed) return chooseFailureFallback(failed, why)
   if (!completed) return undefined
   const change = 'it completes without its result'
-  return { outcome: { completed: noteOf(omissionNote(why)) }, change }
+  return { outcome: { completed: buildPlaceholderResult(omissionNote(why)) }, change }
 }
 
-function ofSnooze(snoozed: NonNullable<ReportedOutcome['snoozed']>, why: string): Fallback {
+function chooseSnoozeFallback(
+  snoozed: NonNullable<ReportedOutcome['snoozed']>,
+  why: string,
+): Fallback {
   const askedMs = msOf(snoozed.delay) ?? (msOf(snoozed.until) ?? 0) - wallMs()
   const delayMs = Math.min(Math.max(askedMs, snoozeMsMin), waitMsMax)
   const delay = wireDuration(delayMs, 'until')
@@ -49,7 +52,7 @@ function ofSnooze(snoozed: NonNullable<ReportedOutcome['snoozed']>, why: string)
   return { outcome: { failed }, change: 'it fails, and its retry waits as long' }
 }
 
-function ofFailure(failed: NonNullable<ReportedOutcome['failed']>, why: string) {
+function chooseFailureFallback(failed: NonNullable<ReportedOutcome['failed']>, why: string) {
   const askedMs = msOf(failed.retryAfter) ?? 0
   const waitMs = askedMs < 0 ? 0 : [waitMsMax, olderRetryAfterMsMax].find((ms) => askedMs > ms)
   if (waitMs !== undefined) {

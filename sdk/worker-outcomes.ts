@@ -69,12 +69,12 @@ export class AttemptAborted extends Error {
   override readonly cause: AbortCause
 
   constructor(cause: AbortCause) {
-    super(sentences[cause])
+    super(abortMessages[cause])
     this.cause = cause
   }
 }
 
-const sentences: Readonly<Record<AbortCause, string>> = {
+const abortMessages: Readonly<Record<AbortCause, string>> = {
   CANCELLED: 'the task was cancelled',
   TIMED_OUT: 'the attempt took longer than the task allows',
   LEASE_LOST: 'the lease was lost, or could not be renewed in time',
@@ -97,7 +97,7 @@ const errorTypeCharsMax = 128
  * Converts the value that a handler threw into the outcome to report. `cause` is set if its signal
  * had been aborted.
  */
-export function outcomeOfError(thrown: unknown, cause?: AbortCause): ReportedOutcome {
+export function errorToOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   try {
     return thrownOutcome(thrown, cause)
   } catch (error) {
@@ -110,7 +110,7 @@ export function outcomeOfError(thrown: unknown, cause?: AbortCause): ReportedOut
  * Builds the outcome for a handler that is still running when its worker shuts down. The retry is
  * delayed by one lease time, within which the process usually exits.
  */
-export function abandoned(leaseTtlMs: number): ReportedOutcome {
+export function buildAbandonedOutcome(leaseTtlMs: number): ReportedOutcome {
   const message = 'the worker stopped, and its handler did not end when it was told to'
   return {
     failed: { message, interrupted: true, retryAfter: wireDuration(leaseTtlMs, 'leaseTtlMs') },
@@ -120,7 +120,7 @@ export function abandoned(leaseTtlMs: number): ReportedOutcome {
 function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   if (thrown instanceof Snooze) return snoozed(thrown)
   const error = thrown instanceof Error ? thrown : new Error(String(thrown))
-  const retryAfterMs = thrown instanceof RetryAfter ? finite(thrown.delayMs) : undefined
+  const retryAfterMs = thrown instanceof RetryAfter ? capDelay(thrown.delayMs) : undefined
   const permanent = thrown instanceof NonRetryableError
   // An abort can surface as any error. These two, however, are deliberate, so they do not count as
   // an interruption.
@@ -129,7 +129,7 @@ function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
     failed: {
       message: error.message.slice(0, messageCharsMax),
       errorType: error.name.slice(0, errorTypeCharsMax),
-      stack: stackOf(error).slice(0, stackCharsMax),
+      stack: formatStack(error).slice(0, stackCharsMax),
       permanent,
       interrupted: cause === 'WORKER_STOPPED' && !isVerdict,
       timedOut: error.cause instanceof AttemptAborted && error.cause.cause === 'TIMED_OUT',
@@ -139,21 +139,21 @@ function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
 }
 
 /** Caps a delay at a century. Infinity cannot be encoded, and means "as long as possible". */
-const finite = (ms: number): number => (ms > centuryMs ? centuryMs : ms)
+const capDelay = (ms: number): number => (ms > centuryMs ? centuryMs : ms)
 const centuryMs = 36_525 * 86_400_000
 
 /** Limits the chain of causes in a stack trace, because it may be circular. */
 const causesMax = 5
 
-function stackOf(error: Error, causesLeft: number = causesMax): string {
+function formatStack(error: Error, causesLeft: number = causesMax): string {
   const { stack = '', cause } = error
   if (!(cause instanceof Error) || causesLeft === 0 || stack === '') return stack
-  return `${stack}\nCaused by: ${stackOf(cause, causesLeft - 1)}`
+  return `${stack}\nCaused by: ${formatStack(cause, causesLeft - 1)}`
 }
 
 function snoozed({ until, resetAttempts }: Snooze): ReportedOutcome {
   if (until instanceof Date) return { snoozed: { until: wireTime(until, 'until'), resetAttempts } }
-  return { snoozed: { delay: wireDuration(finite(until), 'until'), resetAttempts } }
+  return { snoozed: { delay: wireDuration(capDelay(until), 'until'), resetAttempts } }
 }
 
 /** Decodes a payload according to its content type. Malformed JSON fails the task permanently. */

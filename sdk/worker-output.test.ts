@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { AttemptOutput, logOf } from './worker-output.ts'
+import { AttemptOutput, createLog } from './worker-output.ts'
 
 function open(t: TestContext) {
   t.mock.timers.enable({ apis: ['setTimeout'] })
@@ -11,7 +11,12 @@ function open(t: TestContext) {
     sent.push([done, ...log.map(({ lineNumber }) => lineNumber)])
     return true
   })
-  return { output, log: logOf(() => output), sent, tick: (ms: number) => t.mock.timers.tick(ms) }
+  return {
+    output,
+    log: createLog(() => output),
+    sent,
+    tick: (ms: number) => t.mock.timers.tick(ms),
+  }
 }
 
 test('CLIENT-21: one report a second, and lines are sent until they are confirmed', (t) => {

@@ -34,7 +34,7 @@ export class AttemptOutput {
   private lineCount = 0
   private chars = 0
   private progress = { progress: '', done: 0, total: 0 }
-  private hasNews = false
+  private hasUnsentChanges = false
   /**
    * The number of the last line in the report in flight, or undefined if no report is in flight.
    */
@@ -56,7 +56,7 @@ export class AttemptOutput {
     this.lines.push({ lineNumber: this.lineCount, time, level: `LOG_LEVEL_${level}`, message })
     this.chars += message.length
     while (this.lines.length > linesMax || this.chars > logCharsMax) this.dropOldest()
-    this.changed()
+    this.scheduleReport()
   }
 
   /**
@@ -66,10 +66,10 @@ export class AttemptOutput {
   setProgress(given: Progress | undefined, isUrgent = false): void {
     if (this.isClosed) return
     const { done, total, message = '' } = given ?? {}
-    const progress = cutText(textOf(message), progressBytesMax)
-    this.progress = { progress, done: countOf(done), total: countOf(total) }
+    const progress = cutText(formatLogValue(message), progressBytesMax)
+    this.progress = { progress, done: numberOrZero(done), total: numberOrZero(total) }
     this.isUrgent ||= isUrgent
-    this.changed()
+    this.scheduleReport()
   }
 
   /**
@@ -80,7 +80,7 @@ export class AttemptOutput {
     if (sentThrough === undefined) return
     this.sentThrough = undefined
     while (isStored && (this.lines[0]?.lineNumber ?? Infinity) <= sentThrough) this.dropOldest()
-    if (!this.isClosed && (this.hasNews || !isStored)) this.changed()
+    if (!this.isClosed && (this.hasUnsentChanges || !isStored)) this.scheduleReport()
   }
 
   /** Called when the handler has ended. Any remaining output is sent with its outcome. */
@@ -97,8 +97,8 @@ export class AttemptOutput {
     this.chars -= this.lines.shift()?.message.length ?? 0
   }
 
-  private changed(): void {
-    this.hasNews = true
+  private scheduleReport(): void {
+    this.hasUnsentChanges = true
     if (this.sentThrough !== undefined) return
     if (this.isUrgent) this.flush()
     else this.timer ??= setTimeout(() => this.flush(), this.delayMs).unref()
@@ -108,33 +108,34 @@ export class AttemptOutput {
     clearTimeout(this.timer)
     this.timer = undefined
     this.delayMs = reportEveryMs
-    this.hasNews = false
+    this.hasUnsentChanges = false
     this.isUrgent = false
     this.sentThrough = this.lineCount
     if (!this.send(this.unconfirmed)) this.settle(false)
   }
 }
 
-const countOf = (value: unknown): number => (typeof value === 'number' ? value : 0)
+const numberOrZero = (value: unknown): number => (typeof value === 'number' ? value : 0)
 
 /**
  * Creates a handler's logger. `output` is called only when a line is written, so that a handler
  * that does not log allocates no buffer.
  */
-export function logOf(output: () => AttemptOutput): Log {
+export function createLog(output: () => AttemptOutput): Log {
   return {
-    debug: (message, fields) => output().write('DEBUG', lineOf(message, fields)),
-    info: (message, fields) => output().write('INFO', lineOf(message, fields)),
-    warning: (message, fields) => output().write('WARNING', lineOf(message, fields)),
-    error: (message, fields) => output().write('ERROR', lineOf(message, fields)),
+    debug: (message, fields) => output().write('DEBUG', formatLine(message, fields)),
+    info: (message, fields) => output().write('INFO', formatLine(message, fields)),
+    warning: (message, fields) => output().write('WARNING', formatLine(message, fields)),
+    error: (message, fields) => output().write('ERROR', formatLine(message, fields)),
   }
 }
 
-function lineOf(message: unknown, fields: LogFields | undefined): string {
-  const text = textOf(message)
+function formatLine(message: unknown, fields: LogFields | undefined): string {
+  const text = formatLogValue(message)
   if (fields === undefined) return text
   // Support calls such as `log.error('failed', error)`.
-  if (typeof fields !== 'object' || fields instanceof Error) return `${text} ${textOf(fields)}`
+  if (typeof fields !== 'object' || fields instanceof Error)
+    return `${text} ${formatLogValue(fields)}`
   try {
     const pairs = Object.entries(fields).map(([key, value]) => `${key}=${fieldText(value)}`)
     return [text, ...pairs].join(' ')
@@ -144,13 +145,13 @@ function lineOf(message: unknown, fields: LogFields | undefined): string {
 }
 
 function fieldText(value: unknown): string {
-  if (typeof value !== 'string' && !(value instanceof Error)) return textOf(value)
+  if (typeof value !== 'string' && !(value instanceof Error)) return formatLogValue(value)
   const text = String(value)
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
 }
 
 /** Formats any value as text. It never throws, because logging must not fail the handler. */
-export function textOf(value: unknown): string {
+export function formatLogValue(value: unknown): string {
   try {
     if (typeof value === 'string' || value instanceof Error) return String(value)
     return JSON.stringify(value) ?? ''

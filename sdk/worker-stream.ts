@@ -4,9 +4,9 @@ import type { ClientDuplexStream } from '@grpc/grpc-js'
 import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
 import { monotonicMs } from './base/clock.ts'
 import type { Connection } from './connection.ts'
-import { type CallInfo, errorOfCall, type SchedulerError } from './errors.ts'
+import { type CallInfo, convertCallError, type SchedulerError } from './errors.ts'
 import { methodOf } from './methods.ts'
-import { type Warning, warningsOf } from './warnings.ts'
+import { type Warning, extractWarnings } from './warnings.ts'
 import { msOf } from './wire-values.ts'
 
 export type Hello = MessageInputs['WorkerHello']
@@ -23,7 +23,7 @@ const silentShare = 0.6
 export interface StreamEvents {
   /**
    * Called when the node accepts the worker. The leases listed in the hello message have been
-   * renewed, except for `lost`.
+   * renewed, except for `createLostError`.
    */
   readonly onWelcome: (lost: readonly HeldLease[], warnings: readonly Warning[]) => void
   /**
@@ -61,14 +61,17 @@ export class WorkerStream {
     this.events = events
     this.call = connection.duplex(methodOf('PollTasks'))
     this.call.on('data', (message: MessageOutputs['PollTasksResponse']) => this.dispatch(message))
-    this.call.on('error', (error) => this.end(errorOfCall(error as never, this.callInfo)))
-    this.call.on('end', () => this.end(this.lost('the stream ended')))
-    this.silence = setTimeout(() => this.end(this.lost('no welcome in time')), welcomeMsMax)
+    this.call.on('error', (error) => this.end(convertCallError(error as never, this.callInfo)))
+    this.call.on('end', () => this.end(this.createLostError('the stream ended')))
+    this.silence = setTimeout(
+      () => this.end(this.createLostError('no welcome in time')),
+      welcomeMsMax,
+    )
     this.call.write({ hello })
   }
 
-  private lost(details: string): SchedulerError {
-    return errorOfCall({ code: 14, details }, this.callInfo)
+  private createLostError(details: string): SchedulerError {
+    return convertCallError({ code: 14, details }, this.callInfo)
   }
 
   /** Drops the message if the stream has ended; the worker resends reports on the next stream. */
@@ -77,7 +80,7 @@ export class WorkerStream {
   }
 
   close(): void {
-    this.end(this.lost('closed'))
+    this.end(this.createLostError('closed'))
   }
 
   /** Resolves when everything the node has sent so far has arrived, or the stream has ended. */
@@ -105,24 +108,27 @@ export class WorkerStream {
     const { events } = this
     if (message.assignment) events.onAssignment(message.assignment)
     else if (message.reportResult) events.onReportResult(message.reportResult)
-    else if (message.keepaliveResult) this.renewed(message.keepaliveResult)
+    else if (message.keepaliveResult) this.handleKeepaliveResult(message.keepaliveResult)
     else if (message.revocation) events.onRevocation(message.revocation)
-    else if (message.welcome) this.welcomed(message.welcome)
-    else if (message.goAway) this.end(this.lost(message.goAway.reason))
+    else if (message.welcome) this.handleWelcome(message.welcome)
+    else if (message.goAway) this.end(this.createLostError(message.goAway.reason))
   }
 
-  private welcomed(welcome: MessageOutputs['WorkerWelcome']): void {
+  private handleWelcome(welcome: MessageOutputs['WorkerWelcome']): void {
     const ttlMs = msOf(welcome.leaseTtl) ?? 0
     const intervalMs = Math.max(100, msOf(welcome.keepaliveInterval) ?? ttlMs / 4)
     clearTimeout(this.silence)
     const silentMs = ttlMs * silentShare
-    this.silence = setTimeout(() => this.end(this.lost('no keepalive was answered')), silentMs)
+    this.silence = setTimeout(
+      () => this.end(this.createLostError('no keepalive was answered')),
+      silentMs,
+    )
     this.keepalives = setTimeout(() => {
       this.keepalive()
       if (!this.isOver) this.keepalives?.refresh()
     }, intervalMs)
     this.events.onRenewed(this.helloSentMs, ttlMs)
-    this.events.onWelcome(welcome.lostLeases, warningsOf(welcome))
+    this.events.onWelcome(welcome.lostLeases, extractWarnings(welcome))
   }
 
   private keepalive(): void {
@@ -132,7 +138,10 @@ export class WorkerStream {
     this.write({ keepalive: { sequence, overdueCount: this.events.overdueCount() } })
   }
 
-  private renewed({ sequence, leaseTtl }: MessageOutputs['WorkerKeepaliveResult']): void {
+  private handleKeepaliveResult({
+    sequence,
+    leaseTtl,
+  }: MessageOutputs['WorkerKeepaliveResult']): void {
     const sentMs = this.sentMs.get(sequence)
     if (sentMs === undefined) return
     // The node may answer only the newest keepalive, so forget the earlier ones too.

@@ -236,7 +236,7 @@ test('a cancelled task: its handler hears why, and its end is reported without a
   stream.assign('a')
   await until(() => contexts.length === 1)
   const revocation = { taskId: 'a', leaseToken: '7', reason: 'REVOCATION_REASON_CANCELLED' }
-  stream.say({ revocation })
+  stream.send({ revocation })
   await until(() => contexts[0]?.signal.aborted === true)
   const reason: unknown = contexts[0]?.signal.reason
   assert.ok(reason instanceof AttemptAborted)
@@ -254,7 +254,7 @@ test('a run that is to make room: its handler hears so, and its end is reported'
   stream.assign('a')
   await until(() => contexts.length === 1)
   const revocation = { taskId: 'a', leaseToken: '7', reason: 'REVOCATION_REASON_REPLACED' }
-  stream.say({ revocation })
+  stream.send({ revocation })
   await until(() => contexts[0]?.signal.aborted === true)
   end(undefined)
   await until(() => stream.reports('a').length > 0)
@@ -280,7 +280,7 @@ test('without renewals its handlers are told to stop', async (t) => {
   const { stream } = await start(t, handler, { ttlMs: 1_500, onError })
   stream.assign('a')
   await until(() => contexts.length === 1)
-  stream.isWilling = false
+  stream.isResponding = false
   await until(() => contexts[0]?.signal.aborted === true)
   const reason = contexts[0]?.signal.reason as AttemptAborted | undefined
   assert.equal(reason?.cause, 'LEASE_LOST')
@@ -293,11 +293,11 @@ test('a node goes: the next one hears what it holds, and has to tell (CLIENT-12)
   stream.assign('a')
   stream.assign('b')
   await until(() => contexts.length === 2)
-  stream.say({ goAway: { reason: 'the node stops' } })
+  stream.send({ goAway: { reason: 'the node stops' } })
   const second = await gateway.stream(1)
   const names = second.hello?.heldLeases.map(({ taskId }) => taskId)
   assert.deepEqual(names, ['a', 'b'])
-  second.isWilling = false
+  second.isResponding = false
   second.welcome([{ taskId: 'b', leaseToken: '7' }])
   await until(() => contexts[1]?.signal.aborted === true)
   assert.equal(contexts[0]?.signal.aborted, false)

@@ -11,17 +11,17 @@ import { hostname } from 'node:os'
 import { isInTime, monotonicMs } from './base/clock.ts'
 import { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
-import { errorOfItem, invalidArgument, SchedulerError } from './errors.ts'
+import { convertItemError, invalidArgument, SchedulerError } from './errors.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
 import { defaultBatchLimits, securityFields } from './options.ts'
 import { defaultRetryPolicy, delayMs } from './call-retry-policy.ts'
-import { securityOf, type SecurityOptions } from './security.ts'
+import { createClientSecurity, type SecurityOptions } from './security.ts'
 import { elsewhere, shape } from './shape.ts'
 import { createWarningEmitter, type Warning } from './warnings.ts'
 import { shortName, wireDuration } from './wire-values.ts'
 import { type Handlers, logFailure, overdueAfterMs, WorkerAttempt } from './worker-attempt.ts'
-import { fallbackFor, fallbacksMax } from './worker-fallback.ts'
-import { abandoned, type AttemptAborted } from './worker-outcomes.ts'
+import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
+import { buildAbandonedOutcome, type AttemptAborted } from './worker-outcomes.ts'
 import {
   type Assignment,
   type HeldLease,
@@ -133,7 +133,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.cluster =
       options.client === undefined
         ? new Cluster(options.endpoints, {
-            security: securityOf(options),
+            security: createClientSecurity(options),
             batchesInFlightMax: defaultBatchLimits.inFlightMax,
           })
         : options.client['cluster']
@@ -177,21 +177,21 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       this.fail(error as SchedulerError)
       return
     }
-    this.stream = new WorkerStream(connection, this.hello(), {
+    this.stream = new WorkerStream(connection, this.buildHello(), {
       onWelcome: (lost, warnings) => {
-        this.welcomed(connection, lost)
+        this.handleWelcome(connection, lost)
         for (const warning of warnings) this.onWarning(warning)
       },
       overdueCount: () => [...this.attempts.values()].filter(({ isOverdue }) => isOverdue).length,
-      onRenewed: (sentMs, ttlMs) => this.renewed(sentMs, ttlMs),
-      onAssignment: (assignment) => this.assigned(assignment),
-      onRevocation: (revocation) => this.revoked(revocation),
-      onReportResult: (result) => this.reported(result),
-      onEnd: (error) => this.ended(connection, error),
+      onRenewed: (sentMs, ttlMs) => this.handleRenewal(sentMs, ttlMs),
+      onAssignment: (assignment) => this.handleAssignment(assignment),
+      onRevocation: (revocation) => this.handleRevocation(revocation),
+      onReportResult: (result) => this.handleReportResult(result),
+      onEnd: (error) => this.handleStreamEnd(connection, error),
     })
   }
 
-  private hello(): Hello {
+  private buildHello(): Hello {
     const { namespace = '', queues = ['default'], handlers, labels = {}, leaseTtlMs } = this.options
     const names = Object.keys(handlers)
     return {
@@ -211,8 +211,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     }
   }
 
-  private welcomed(connection: Connection, lost: readonly HeldLease[]): void {
-    connection.trust()
+  private handleWelcome(connection: Connection, lost: readonly HeldLease[]): void {
+    connection.markResponsive()
     this.welcomedMs = monotonicMs()
     this.wasWelcomed = true
     this.started?.resolve()
@@ -227,14 +227,14 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.giveCredit()
   }
 
-  private ended(connection: Connection, error: SchedulerError): void {
+  private handleStreamEnd(connection: Connection, error: SchedulerError): void {
     this.stream = undefined
     this.credits = 0
     this.reports.clear()
     for (const attempt of this.attempts.values()) attempt.output?.settle(false)
     if (this.state === 'stopped') return
     // The node is shutting down or unresponsive.
-    connection.avoid()
+    connection.markUnresponsive()
     if (error.tryAgain === 'no' && !this.wasWelcomed) {
       this.fail(error)
       return
@@ -256,7 +256,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
    * Reports a problem that affects the outcome of tasks. Unlike other errors, it is logged if there
    * is no `onError`.
    */
-  private complain(code: string, message: string, cause?: Error): void {
+  private reportProblem(code: string, message: string, cause?: Error): void {
     const { onError } = this.options
     if (onError === undefined) console.warn(`schedd worker: ${message}`)
     else onError(new SchedulerError(code, message, { tryAgain: 'no', cause }))
@@ -264,7 +264,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   // ---- leases
 
-  private renewed(sentMs: number, ttlMs: number): void {
+  private handleRenewal(sentMs: number, ttlMs: number): void {
     this.leaseDeadline.renewed(sentMs, ttlMs)
     this.watchLeaseDeadline()
   }
@@ -283,7 +283,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     for (const attempt of this.attempts.values()) attempt.abort('LEASE_LOST')
   }
 
-  private revoked({ taskId, leaseToken, reason }: Revocation): void {
+  private handleRevocation({ taskId, leaseToken, reason }: Revocation): void {
     const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
     if (attempt === undefined) return
     const cause = shortName('REVOCATION_REASON_', reason)
@@ -304,7 +304,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.stream?.write({ credit: { count: room } })
   }
 
-  private assigned(assignment: Assignment): void {
+  private handleAssignment(assignment: Assignment): void {
     const attempt = new WorkerAttempt(assignment)
     this.credits = Math.max(0, this.credits - 1)
     if (this.attempts.has(attempt.name)) return
@@ -323,7 +323,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const outcome = await attempt.run(handlers as Handlers, {
       started: () => this.report(attempt, 'started', { started: {} }),
       progress: (progress) => this.report(attempt, 'progress', { progress }),
-      overdue: (reason) => this.overdue(attempt, reason),
+      overdue: (reason) => this.reportOverdueHandler(attempt, reason),
       failed: this.options.onHandlerError ?? logFailure,
     })
     this.running -= 1
@@ -335,12 +335,12 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.giveCredit()
   }
 
-  private overdue({ taskId }: WorkerAttempt, reason: AttemptAborted): void {
+  private reportOverdueHandler({ taskId }: WorkerAttempt, reason: AttemptAborted): void {
     const message =
       `the handler of task ${taskId} still runs ${overdueAfterMs / 1_000} s after it was told to ` +
       `stop (${reason.message}), and takes up one of ${this.concurrency} slots until it ends: ` +
       'pass its signal on to whatever it waits for'
-    this.complain('HANDLER_OVERDUE', message, reason)
+    this.reportProblem('HANDLER_OVERDUE', message, reason)
   }
 
   // ---- reports
@@ -362,21 +362,21 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     return true
   }
 
-  private reported({ sequence, error: status }: ReportResult): void {
+  private handleReportResult({ sequence, error: status }: ReportResult): void {
     const pending = this.reports.get(sequence)
     this.reports.delete(sequence)
     if (pending === undefined) return
     const { attempt, kind } = pending
-    const error = status && errorOfItem(status, {}, '')
+    const error = status && convertItemError(status, {}, '')
     if (kind !== 'outcome') {
       if (error?.code === 'STALE_LEASE') attempt.abort('LEASE_LOST')
       // Treat permanently rejected progress as stored, so that it is not sent again.
       if (kind === 'progress') attempt.output?.settle(!error || reportRefusals.has(error.code))
     } else if (error === null) this.forget(attempt)
-    else this.refused(attempt, error)
+    else this.handleRefusedOutcome(attempt, error)
   }
 
-  private refused(attempt: WorkerAttempt, error: SchedulerError): void {
+  private handleRefusedOutcome(attempt: WorkerAttempt, error: SchedulerError): void {
     if (!reportRefusals.has(error.code)) {
       if (error.tryAgain === 'no') this.options.onError?.(error)
       const waitMs = Math.max(error.retryAfterMs, defaultRetryPolicy.delayMsMax * Math.random())
@@ -396,10 +396,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   private fallBack(attempt: WorkerAttempt, error: SchedulerError): void {
     const { outcome = {}, taskId, fallbackCount } = attempt
-    const fallback = fallbackCount < fallbacksMax ? fallbackFor(outcome, error.message) : undefined
+    const fallback =
+      fallbackCount < fallbacksMax ? chooseFallback(outcome, error.message) : undefined
     const change = fallback?.change ?? 'its lease will expire'
     const message = `the outcome of task ${taskId} was refused (${error.message}), so ${change}`
-    this.complain(error.code, message, error)
+    this.reportProblem(error.code, message, error)
     if (fallback === undefined) {
       this.forget(attempt)
       return
@@ -449,12 +450,12 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private abandon(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) return
     attempt.output?.close()
-    attempt.outcome = abandoned(this.options.leaseTtlMs ?? leaseTtlMsDefault)
+    attempt.outcome = buildAbandonedOutcome(this.options.leaseTtlMs ?? leaseTtlMsDefault)
     if (attempt.isRevoked || attempt.isCancelled) this.forget(attempt)
     else this.reportOutcome(attempt)
   }
 
-  private finish(error = closed()): void {
+  private finish(error = createStoppedError()): void {
     this.state = 'stopped'
     this.started?.reject(error)
     clearTimeout(this.timer)
@@ -464,7 +465,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   }
 }
 
-function closed(): SchedulerError {
+function createStoppedError(): SchedulerError {
   return new SchedulerError('CLOSED', 'the worker was stopped', { tryAgain: 'no' })
 }
 

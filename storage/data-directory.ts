@@ -17,7 +17,7 @@
 import * as fs from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { codeOf, isDiskFull, writeSynced } from './files.ts'
+import { getErrorCode, isDiskFull, writeSynced } from './files.ts'
 import { DiskFailure } from './state-errors.ts'
 import { discardUnfinished } from './state-quarantine.ts'
 
@@ -100,13 +100,13 @@ export function openDataDirectory(request: DataDirectoryRequest): DataDirectory 
   try {
     return openAt(path, request)
   } catch (error) {
-    throw explained(error, path)
+    throw translateError(error, path)
   }
 }
 
 /** Translates a system error into one that names the setting and the remedy. */
-function explained(error: unknown, path: string): unknown {
-  const code = codeOf(error)
+function translateError(error: unknown, path: string): unknown {
+  const code = getErrorCode(error)
   if (isDiskFull(error)) {
     return new DiskFailure('DISK_FULL', `${code} in ${path}, ${setting}`, { cause: error })
   }
@@ -120,7 +120,7 @@ function explained(error: unknown, path: string): unknown {
   )
 }
 
-function assertRoom(path: string): void {
+function assertFreeSpace(path: string): void {
   const { bavail, bsize } = fs.statfsSync(path)
   if (bavail * bsize >= roomBytesMin) return
   const free = `${Math.floor((bavail * bsize) / 1024)} KiB free for ${path}, ${setting}`
@@ -131,12 +131,12 @@ function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
   // The mode is explicit, because a restore may run under another umask than the node.
   const created = fs.mkdirSync(path, { recursive: true, mode: 0o700 })
   if (created !== undefined) syncFolder(dirname(path))
-  if (isMarked(path)) discardRestore(path, request)
+  if (hasRestoreMarker(path)) discardRestore(path, request)
   const found = readDataIdentity(path)
   if (found === undefined) assertNothingInside(path)
   else assertSameNode(path, found, request)
   removeLeftovers(path)
-  assertRoom(path)
+  assertFreeSpace(path)
   const release = lock(path)
   try {
     const wal = join(path, names.wal)
@@ -162,11 +162,11 @@ function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
 
 // ----------------------------------------------------------------------------------------- restore
 
-const isMarked = (path: string): boolean => fs.existsSync(join(path, names.restoring))
+const hasRestoreMarker = (path: string): boolean => fs.existsSync(join(path, names.restoring))
 
 /** Returns whether the directory has a node's data. An interrupted restore does not count. */
 export function holdsData(path: string): boolean {
-  return fs.existsSync(join(path, names.node)) && !isMarked(path)
+  return fs.existsSync(join(path, names.node)) && !hasRestoreMarker(path)
 }
 
 /** Removes the restore marker. Call this when everything that was restored is durable. */
@@ -286,14 +286,14 @@ function assertNothingInside(path: string): void {
 /** Takes the pid file, replacing a stale one. Returns the function that releases it. */
 function lock(path: string): () => void {
   const file = join(path, names.pid)
-  const mine = `${process.pid} ${startOf(process.pid) ?? '-'}\n`
+  const mine = `${process.pid} ${readProcessStart(process.pid) ?? '-'}\n`
   const temporary = join(path, temporaryName(names.pid))
   try {
     writeSynced(temporary, mine)
     for (let attempt = 0; !tryLink(temporary, file); attempt += 1) {
       const holder = readIfPresent(file)
-      if (holder !== undefined && isAlive(holder)) throw lockedBy(path, holder)
-      if (attempt > 0) throw lockedBy(path, holder ?? '')
+      if (holder !== undefined && isAlive(holder)) throw createLockedError(path, holder)
+      if (attempt > 0) throw createLockedError(path, holder ?? '')
       fs.rmSync(file, { force: true })
     }
   } finally {
@@ -312,7 +312,7 @@ function tryLink(from: string, to: string): boolean {
     fs.linkSync(from, to)
     return true
   } catch (error) {
-    if (codeOf(error) === 'EEXIST') return false
+    if (getErrorCode(error) === 'EEXIST') return false
     throw error
   }
 }
@@ -329,20 +329,20 @@ function isAlive(holder: string): boolean {
     process.kill(pid, 0)
   } catch (error) {
     // EPERM means that the process exists and belongs to another user.
-    if (codeOf(error) !== 'EPERM') return false
+    if (getErrorCode(error) !== 'EPERM') return false
   }
-  const startNow = startOf(pid)
+  const startNow = readProcessStart(pid)
   return start === '-' || startNow === undefined || startNow === start
 }
 
 /** Returns when a process started, in clock ticks since boot, or undefined without /proc. */
-function startOf(pid: number): string | undefined {
+function readProcessStart(pid: number): string | undefined {
   const stat = readIfPresent(`/proc/${pid}/stat`)
   // The second field is the command in parentheses and may hold spaces; start time is the 22nd.
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
 }
 
-function lockedBy(path: string, holder: string): DataDirectoryError {
+function createLockedError(path: string, holder: string): DataDirectoryError {
   const pid = holder.split(' ')[0] ?? ''
   return new DataDirectoryError(
     'DATA_DIR_LOCKED',
@@ -394,7 +394,7 @@ function readIfPresent(file: string): string | undefined {
   try {
     return fs.readFileSync(file, 'utf8')
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined
+    if (getErrorCode(error) === 'ENOENT') return undefined
     throw error
   }
 }

@@ -7,7 +7,7 @@ import { StateDamageError } from './state-errors.ts'
 import { damagedSuffix } from './wal-quarantine.ts'
 
 /** A finding must repeat after this delay, to rule out a running write or a just-deleted file. */
-const againMs = 1_000
+const recheckDelayMs = 1_000
 /** Bytes of the log read between two pauses. */
 const stepBytes = 1 << 20
 
@@ -29,25 +29,28 @@ export async function findDamage(
   const pace = (bytes: number): Promise<void> =>
     pause(systemClock, (bytes / bytesPerSecondMax) * 1_000)
   const looks = [
-    () => inState(() => checkTablesOnline(state, pace), true),
-    () => inState(() => checkLogsOnline(state), false),
-    () => inLog(wal, pace),
+    () => findStateDamage(() => checkTablesOnline(state, pace), true),
+    () => findStateDamage(() => checkLogsOnline(state), false),
+    () => findWalDamage(wal, pace),
   ]
   const found: DiskDamage[] = []
-  for (const look of looks) found.push(...(await seenTwice(look)))
+  for (const look of looks) found.push(...(await findRepeatedDamage(look)))
   // One bad frame breaks the checksum chain of all later ones, so report only one per file.
   return found.filter(({ file }, i) => found.findIndex((each) => each.file === file) === i)
 }
 
-async function seenTwice(look: () => Promise<DiskDamage[]>): Promise<DiskDamage[]> {
+async function findRepeatedDamage(look: () => Promise<DiskDamage[]>): Promise<DiskDamage[]> {
   const first = await look()
   if (first.length === 0) return first
-  await pause(systemClock, againMs)
+  await pause(systemClock, recheckDelayMs)
   const again = new Set((await look()).map(({ file, what }) => `${file} ${what}`))
   return first.filter(({ file, what }) => again.has(`${file} ${what}`))
 }
 
-async function inState(check: () => Promise<unknown>, isServed: boolean): Promise<DiskDamage[]> {
+async function findStateDamage(
+  check: () => Promise<unknown>,
+  isServed: boolean,
+): Promise<DiskDamage[]> {
   try {
     await check()
     return []
@@ -59,7 +62,7 @@ async function inState(check: () => Promise<unknown>, isServed: boolean): Promis
   }
 }
 
-async function inLog(
+async function findWalDamage(
   directory: string,
   pace: (bytes: number) => Promise<void>,
 ): Promise<DiskDamage[]> {
@@ -67,7 +70,7 @@ async function inLog(
   let bytes = 0
   for await (const finding of walFindings(directory)) {
     if (finding.name.endsWith(damagedSuffix)) continue
-    const what = problemOf(finding)
+    const what = describeProblem(finding)
     if (what !== undefined) found.push({ file: `wal/${finding.name}`, what, isServed: false })
     if (finding.type === 'frame') bytes += finding.end - finding.offset
     if (bytes < stepBytes) continue
@@ -77,7 +80,7 @@ async function inLog(
   return found
 }
 
-function problemOf(finding: WalFinding): string | undefined {
+function describeProblem(finding: WalFinding): string | undefined {
   switch (finding.type) {
     case 'segment':
       return finding.problem

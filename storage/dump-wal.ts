@@ -3,7 +3,7 @@
 import { basename, join } from 'node:path'
 import { unreachable } from '#base/assert'
 import type { HardState, SnapshotMeta } from '#raft/core'
-import { type FilePort, messageOf, nodeFiles, type OpenFile } from './files.ts'
+import { type FilePort, getErrorMessage, nodeFiles, type OpenFile } from './files.ts'
 import { type EndMarker, endMarkerName, readEndMarker } from './wal-end-marker.ts'
 import {
   type ChainPoint,
@@ -65,7 +65,7 @@ export async function* walFindings(
   try {
     names = await files.list(directory)
   } catch (error) {
-    yield { type: 'failure', name: directory, reason: messageOf(error) }
+    yield { type: 'failure', name: directory, reason: getErrorMessage(error) }
     return
   }
   let chain: ChainPoint | undefined
@@ -73,7 +73,7 @@ export async function* walFindings(
     try {
       chain = yield* segmentFindings(await files.open(join(directory, name), 'read'), name, chain)
     } catch (error) {
-      yield { type: 'failure', name, reason: messageOf(error) }
+      yield { type: 'failure', name, reason: getErrorMessage(error) }
     }
   }
   const endMarker = (await readEndMarker(files, directory))?.latest
@@ -93,7 +93,7 @@ export async function* dumpWal(
   let count = 0
   for await (const finding of walFindings(directory, files)) {
     count += 1
-    yield* lines(finding)
+    yield* formatFinding(finding)
   }
   if (count === 0) yield `${directory}: no segments`
 }
@@ -163,7 +163,7 @@ function frameFinding(
   try {
     return { ...finding, ...decodeBody(head, frame.bytes, version), problem: broken }
   } catch (error) {
-    return { ...finding, parts: [], trail: undefined, problem: messageOf(error) }
+    return { ...finding, parts: [], trail: undefined, problem: getErrorMessage(error) }
   }
 }
 
@@ -188,9 +188,9 @@ async function readHeader(file: OpenFile): Promise<ReadHeader> {
     for (const mark of guesses) {
       const reader = await SegmentReader.open(file, mark)
       const found = mark === 0 ? undefined : await reader.findFrame(0)
-      if (found !== undefined) return { header: undefined, mark, problem: messageOf(error) }
+      if (found !== undefined) return { header: undefined, mark, problem: getErrorMessage(error) }
     }
-    return { header: undefined, mark: 0, problem: messageOf(error) }
+    return { header: undefined, mark: 0, problem: getErrorMessage(error) }
   }
 }
 
@@ -200,20 +200,20 @@ function sameChain(a: ChainPoint, b: ChainPoint | undefined): boolean {
 
 // -------------------------------------------------------------------------------------------- text
 
-function* lines(finding: WalFinding): Generator<string, void, undefined> {
+function* formatFinding(finding: WalFinding): Generator<string, void, undefined> {
   switch (finding.type) {
     case 'segment': {
       const { header } = finding
       const about = header === undefined ? 'header unreadable' : describeHeader(header)
       const aside = finding.name.endsWith(damagedSuffix) ? 'quarantined, never read again; ' : ''
-      yield `${finding.name}  ${aside}${about}, ${finding.size} bytes${bad(finding.problem)}`
+      yield `${finding.name}  ${aside}${about}, ${finding.size} bytes${formatProblem(finding.problem)}`
       return
     }
     case 'frame': {
       const { head, offset, end } = finding
       const crc = `crc ${hex(head.crc)} ok`
       const about = `frame ${head.number} ${head.type}, ${end - offset} bytes`
-      yield `  ${hex(offset)} ${about}, ${crc}${bad(finding.problem)}`
+      yield `  ${hex(offset)} ${about}, ${crc}${formatProblem(finding.problem)}`
       for (const part of finding.parts) yield `             ${describePart(part)}`
       return
     }
@@ -291,7 +291,7 @@ function describeSnapshot({ index, term, membership }: SnapshotMeta): string {
   return `up to ${index}@${term} (${sets.join('; ')}${autoLeave ? '; auto leave' : ''})`
 }
 
-function bad(problem: string | undefined): string {
+function formatProblem(problem: string | undefined): string {
   return problem === undefined ? '' : `  BAD: ${problem}`
 }
 

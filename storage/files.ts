@@ -24,7 +24,7 @@ export interface OpenFile {
 }
 
 /** Adds a `writeDurably` that calls `write` and then `datasync`. Either step may fail. */
-export function inTwoSteps(file: Omit<OpenFile, 'writeDurably'>): OpenFile {
+export function withWriteThenSync(file: Omit<OpenFile, 'writeDurably'>): OpenFile {
   return {
     ...file,
     async writeDurably(buffers, position) {
@@ -47,16 +47,16 @@ export interface FilePort {
 }
 
 /** The system's error code, such as ENOENT; '' if there is none. */
-export function codeOf(error: unknown): string {
+export function getErrorCode(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : ''
 }
 
-export function messageOf(error: unknown): string {
+export function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
 export function isDiskFull(error: unknown): boolean {
-  return ['ENOSPC', 'EDQUOT'].includes(codeOf(error))
+  return ['ENOSPC', 'EDQUOT'].includes(getErrorCode(error))
 }
 
 const lostCodes = new Set(['EIO', 'ENOENT', 'ENXIO', 'ENODATA', 'EBADMSG', 'EUCLEAN'])
@@ -66,11 +66,11 @@ const lostCodes = new Set(['EIO', 'ENOENT', 'ENXIO', 'ENODATA', 'EBADMSG', 'EUCL
  * permissions or limits, and must never cause a Raft group to be treated as damaged.
  */
 export function isLost(error: unknown): boolean {
-  return lostCodes.has(codeOf(error))
+  return lostCodes.has(getErrorCode(error))
 }
 
 /** Returns a `catch` handler that gives `value` if the data is lost, and rethrows other errors. */
-export function whenLost<T>(value: T): (error: unknown) => T {
+export function fallBackIfLost<T>(value: T): (error: unknown) => T {
   return (error) => {
     if (!isLost(error)) throw error
     return value
@@ -109,11 +109,11 @@ export const nodeFiles: FilePort = {
   },
   list: (directory) => fs.promises.readdir(directory),
   async open(path, mode) {
-    const file = openedFile(await open(path, openFlags[mode]))
+    const file = wrapDescriptor(await open(path, openFlags[mode]))
     // Outside Linux, O_DSYNC is unknown or guarantees less than a sync.
     if (mode === 'read' || process.platform !== 'linux') return file
     try {
-      return writingDurably(file, await open(path, O_WRONLY | O_DSYNC))
+      return withDsyncWrites(file, await open(path, O_WRONLY | O_DSYNC))
     } catch (error) {
       await file.close()
       throw error
@@ -131,8 +131,8 @@ export const nodeFiles: FilePort = {
   },
 }
 
-function openedFile(fd: number): OpenFile {
-  return inTwoSteps({
+function wrapDescriptor(fd: number): OpenFile {
+  return withWriteThenSync({
     size: async () => (await fstat(fd)).size,
     read: (target, position) => readFully(fd, target, position),
     write: (buffers, position) => writeFully(fd, buffers, position),
@@ -146,7 +146,7 @@ function openedFile(fd: number): OpenFile {
  * Makes `writeDurably` use `fd`, which has O_DSYNC. A durable write then takes one trip to the
  * thread pool instead of two. At 100 tasks/s that cut the p99 dispatch delay from 22 ms to 16.
  */
-function writingDurably(file: OpenFile, fd: number): OpenFile {
+function withDsyncWrites(file: OpenFile, fd: number): OpenFile {
   return {
     ...file,
     writeDurably: (buffers, position) => writeFully(fd, buffers, position),

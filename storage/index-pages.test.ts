@@ -11,7 +11,7 @@ import fc from 'fast-check'
 import { raftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import { createPrng, type Prng } from '#base/prng'
-import { decodePage, editPage, noPage, pageKeyOf } from './index-pages.ts'
+import { decodePage, editPage, noPage, toPageKey } from './index-pages.ts'
 import { scanIndex } from './index-scan.ts'
 import { IndexWriter } from './index-writer.ts'
 import * as keys from './keys.ts'
@@ -175,9 +175,9 @@ test('the bytes of a page are those of the storage layout', () => {
     { place: 1, head: Buffer.of(), key: 'a/b' },
   ]
   assert.equal(hex(editPage(noPage, 0, page) ?? Buffer.of()), '800000020003612f620004612f6364')
-  const key = pageKeyOf(keys.indexEntryKey(group, 7, 33))
+  const key = toPageKey(keys.indexEntryKey(group, 7, 33))
   assert.equal(hex(key), '0001780000000000000007000000000000003f00')
-  assert.throws(() => keys.indexEntryOf(key), /scanIndex/)
+  assert.throws(() => keys.tryParseIndexEntry(key), /scanIndex/)
 })
 
 test('any bytes are refused as a page, or are the one that they are read as', () => {

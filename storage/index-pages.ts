@@ -27,7 +27,7 @@ export type Page = (Uint8Array | undefined)[]
 const noEntries = Array.from({ length: blockSize }, () => undefined)
 
 /** The key of the page that can hold this entry. */
-export function pageKeyOf(entryKey: Uint8Array): Uint8Array {
+export function toPageKey(entryKey: Uint8Array): Uint8Array {
   const key = Buffer.allocUnsafe(entryKey.length + 1) // every byte is written below
   key.set(entryKey)
   key[entryKey.length - 1] = (entryKey.at(-1) as number) | placeMask
@@ -35,7 +35,7 @@ export function pageKeyOf(entryKey: Uint8Array): Uint8Array {
   return key
 }
 
-export function entryKeyOf(pageKey: Uint8Array, place: number): Uint8Array {
+export function toEntryKey(pageKey: Uint8Array, place: number): Uint8Array {
   const key = Buffer.allocUnsafe(pageKey.length - 1) // every byte is written below
   for (let at = 0; at < key.length; at += 1) key[at] = pageKey[at] as number
   key[key.length - 1] = ((key.at(-1) as number) & ~placeMask) | place
@@ -51,7 +51,7 @@ export function isPageKey(key: Uint8Array, entryKeyBytes: number): boolean {
 export const noPage: Uint8Array = Buffer.alloc(placesBytes)
 
 /** Returns the page's bit mask, with one bit set for each place that has an entry. */
-export function placesOf(stored: Uint8Array): number {
+export function readPlaceMask(stored: Uint8Array): number {
   return asBuffer(stored).readInt32BE(0)
 }
 
@@ -71,8 +71,8 @@ const scratch = new Scratch()
  * Encodes the value of an entry that gets its own row. The result is valid until the next call of
  * this function or of `editPage`.
  */
-export function rowValueOf(entry: NewEntry): Uint8Array {
-  scratch.reserve(bytesMaxOf(entry))
+export function encodeRowValue(entry: NewEntry): Uint8Array {
+  scratch.reserve(maxValueBytes(entry))
   return scratch.lend(writeValue(scratch.bytes, entry, 0))
 }
 
@@ -87,12 +87,12 @@ export function editPage(
   added: readonly NewEntry[],
 ): Uint8Array | undefined {
   const stored = asBuffer(page)
-  const had = placesOf(stored)
+  const had = readPlaceMask(stored)
   let places = had & ~removed
   if (places === 0 && added.length === 0) return undefined
   const byPlace: (NewEntry | undefined)[] = noEntries.slice()
   for (const entry of added) byPlace[entry.place] = entry
-  scratch.reserve(added.reduce((sum, one) => sum + lengthBytes + bytesMaxOf(one), stored.length))
+  scratch.reserve(added.reduce((sum, one) => sum + lengthBytes + maxValueBytes(one), stored.length))
   const { bytes } = scratch
   // `[runFrom, readAt)` is the run of stored bytes that is kept and has not been copied yet.
   let [runFrom, readAt, writeAt] = [placesBytes, placesBytes, placesBytes]
@@ -118,7 +118,7 @@ export function editPage(
   return scratch.lend(writeAt)
 }
 
-function bytesMaxOf({ head, key }: NewEntry): number {
+function maxValueBytes({ head, key }: NewEntry): number {
   return head.length + key.length * bytesPerCharMax
 }
 
@@ -131,7 +131,7 @@ function writeValue(bytes: Buffer, { head, key }: NewEntry, from: number): numbe
 /** Decodes a page. The returned values share memory with `stored`. */
 export function decodePage(stored: Uint8Array): Page {
   const bytes = asBuffer(stored)
-  const places = placesOf(bytes)
+  const places = readPlaceMask(bytes)
   assert(places !== 0, 'PAGE-2: a stored page holds an entry')
   const page: Page = noEntries.slice()
   let at = placesBytes

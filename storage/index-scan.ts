@@ -3,8 +3,8 @@
 //   PAGE-3. A scan returns the same entries in the same order, whichever of them are in pages.
 
 import { compareBytes } from '#base/order'
-import { blockSize, decodePage, entryKeyOf, isPageKey, pageKeyOf } from './index-pages.ts'
-import { entryKeyBytesOf } from './keys.ts'
+import { blockSize, decodePage, toEntryKey, isPageKey, toPageKey } from './index-pages.ts'
+import { getEntryKeyLength } from './keys.ts'
 import type { ReadView, Row, ScanRange } from './state-store.ts'
 
 /** The size limit of one read. It is about a thousand entries, whether in rows or in pages. */
@@ -19,11 +19,11 @@ export async function* scanIndex(
 ): AsyncGenerator<readonly Row[]> {
   const { from, limitRows = Number.POSITIVE_INFINITY, reverse = false } = range
   if (compareBytes(from, range.until) >= 0) return
-  const keyBytes = entryKeyBytesOf(from)
+  const keyBytes = getEntryKeyLength(from)
   const direction = reverse ? -1 : 1
   const stored: ScanRange = {
     from,
-    until: pastBlock(range.until, keyBytes),
+    until: extendPastBlock(range.until, keyBytes),
     reverse,
     bytesPerRead: Math.min(bytesPerRead, (limitRows + 2 * blockSize) * bytesPerEntry),
     // Allow for one block at each end whose rows are read but not returned.
@@ -45,7 +45,7 @@ export async function* scanIndex(
     }
     if (hasPages) entries.sort((a, b) => direction * compareBytes(a.key, b.key))
     // Hold back the last block: the next read may bring entries that sort between its entries.
-    const whole = entries.splice(0, lastBlockFrom(entries))
+    const whole = entries.splice(0, findLastBlockStart(entries))
     if (whole.length >= left) {
       entries = whole
       break
@@ -57,26 +57,26 @@ export async function* scanIndex(
 }
 
 /** Moves the end of a range that is inside a block past that block's page, which sorts last. */
-function pastBlock(until: Uint8Array, keyBytes: number): Uint8Array {
+function extendPastBlock(until: Uint8Array, keyBytes: number): Uint8Array {
   if (until.length < keyBytes) return until
-  return Buffer.concat([pageKeyOf(until.subarray(0, keyBytes)), Buffer.of(0)])
+  return Buffer.concat([toPageKey(until.subarray(0, keyBytes)), Buffer.of(0)])
 }
 
 function addEntries(entries: Row[], page: Row, { from, until }: ScanRange): void {
   const isInside = (key: Uint8Array): boolean =>
     compareBytes(key, from) >= 0 && compareBytes(key, until) < 0
-  const isWhole = isInside(entryKeyOf(page.key, 0)) && isInside(page.key)
+  const isWhole = isInside(toEntryKey(page.key, 0)) && isInside(page.key)
   for (const [place, value] of decodePage(page.value).entries()) {
     if (value === undefined) continue
-    const key = entryKeyOf(page.key, place)
+    const key = toEntryKey(page.key, place)
     if (isWhole || isInside(key)) entries.push({ key, value })
   }
 }
 
 /** The position of the first entry that shares its block with the last. */
-function lastBlockFrom(entries: readonly Row[]): number {
+function findLastBlockStart(entries: readonly Row[]): number {
   const last = entries.at(-1)
   if (last === undefined) return 0
-  const pageKey = pageKeyOf(last.key)
-  return entries.findLastIndex(({ key }) => compareBytes(pageKeyOf(key), pageKey) !== 0) + 1
+  const pageKey = toPageKey(last.key)
+  return entries.findLastIndex(({ key }) => compareBytes(toPageKey(key), pageKey) !== 0) + 1
 }

@@ -9,9 +9,9 @@ import {
   editPage,
   type NewEntry,
   noPage,
-  pageKeyOf,
-  placesOf,
-  rowValueOf,
+  toPageKey,
+  readPlaceMask,
+  encodeRowValue,
 } from './index-pages.ts'
 import type { StateBatch, StateStore } from './state-store.ts'
 
@@ -58,13 +58,13 @@ export class IndexWriter {
 
   /** Removals take effect before additions. An entry that exists is replaced by calling both. */
   remove(prefix: number, number: number): void {
-    const block = this.blockOf(prefix, number)
+    const block = this.getOrCreateBlock(prefix, number)
     block.removed |= 1 << (number - block.firstNumber)
   }
 
   /** Adds an entry whose value is `head`, followed by the task's key. */
   add(prefix: number, number: number, key: string, head: Uint8Array = noHead): void {
-    const block = this.blockOf(prefix, number)
+    const block = this.getOrCreateBlock(prefix, number)
     block.added.push({ place: (number - block.firstNumber) | 0, head, key })
   }
 
@@ -97,7 +97,7 @@ export class IndexWriter {
     }
   }
 
-  private blockOf(prefix: number, number: number): Block {
+  private getOrCreateBlock(prefix: number, number: number): Block {
     const firstNumber = Math.floor(number / blockSize) * blockSize
     if (this.last?.prefix === prefix && this.last.firstNumber === firstNumber) return this.last
     let byPrefix = this.blocksAt.get(firstNumber)
@@ -113,7 +113,7 @@ export class IndexWriter {
 
   private takeBlock(): Block {
     // Sort first: LevelDB finds and inserts a key faster if it is next to the previous one.
-    if (this.writtenCount === 0) this.blocks.sort(inIndexOrder)
+    if (this.writtenCount === 0) this.blocks.sort(compareBlocks)
     this.writtenCount += 1
     return this.blocks[this.writtenCount - 1] as Block
   }
@@ -122,10 +122,10 @@ export class IndexWriter {
     const { removed, added } = block
     const isDense = this.options.makesPages && added.length >= pageEntriesMin
     if (!isDense && removed === 0) return this.writeRows(batch, block)
-    const pageKey = pageKeyOf(this.keyOf(block, 0))
+    const pageKey = toPageKey(this.keyOf(block, 0))
     const stored = this.options.store.get(pageKey) ?? noPage
     if (stored === noPage && !isDense) return this.writeRows(batch, block)
-    const gone = removed & placesOf(stored)
+    const gone = removed & readPlaceMask(stored)
     // A removed entry that is not in the page must have a row of its own (PAGE-1).
     this.deleteRows(batch, block, removed & ~gone)
     if (gone === 0 && added.length === 0) return
@@ -136,9 +136,9 @@ export class IndexWriter {
 
   private moveRemovedToRows(batch: StateBatch, block: Block): void {
     if (block.removed === 0) return
-    const pageKey = pageKeyOf(this.keyOf(block, 0))
+    const pageKey = toPageKey(this.keyOf(block, 0))
     const stored = this.options.store.get(pageKey) ?? noPage
-    const moved = block.removed & placesOf(stored)
+    const moved = block.removed & readPlaceMask(stored)
     if (moved === 0) return
     for (const [place, value] of decodePage(stored).entries()) {
       const isMoved = value !== undefined && (moved & (1 << place)) !== 0
@@ -149,7 +149,8 @@ export class IndexWriter {
 
   private writeRows(batch: StateBatch, block: Block): void {
     this.deleteRows(batch, block, block.removed)
-    for (const entry of block.added) batch.put(this.keyOf(block, entry.place), rowValueOf(entry))
+    for (const entry of block.added)
+      batch.put(this.keyOf(block, entry.place), encodeRowValue(entry))
   }
 
   private deleteRows(batch: StateBatch, block: Block, places: number): void {
@@ -164,7 +165,7 @@ export class IndexWriter {
   }
 }
 
-function inIndexOrder(a: Block, b: Block): number {
+function compareBlocks(a: Block, b: Block): number {
   return compareNumbers(a.prefix, b.prefix) || compareNumbers(a.firstNumber, b.firstNumber)
 }
 

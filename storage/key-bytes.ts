@@ -53,7 +53,7 @@ export function rawKey(prefix: number, kind: number, fieldBytes: number): Buffer
 }
 
 export function textKey(prefix: number, kind: number, text: string): Buffer {
-  const key = textAfter(headBytes, text)
+  const key = encodeTextAfterGap(headBytes, text)
   key.writeUInt16BE(prefix, 0)
   key[2] = kind
   return key
@@ -85,7 +85,7 @@ function tryWriteAscii(bytes: Uint8Array, text: string, from: number): boolean {
 }
 
 /** Returns a buffer with `gapBytes` bytes for the caller to fill, followed by `text` as UTF-8. */
-export function textAfter(gapBytes: number, text: string): Buffer {
+export function encodeTextAfterGap(gapBytes: number, text: string): Buffer {
   if (text.length <= keyBytesMax - headBytes) {
     const ascii = Buffer.allocUnsafe(gapBytes + text.length)
     if (tryWriteAscii(ascii, text, gapBytes)) return ascii

@@ -43,7 +43,7 @@ import {
   readNumber,
   readText,
   stagingBit,
-  textAfter,
+  encodeTextAfterGap,
   textKey,
   type TextPage,
   textRange,
@@ -299,12 +299,15 @@ export function dueRangeAfter(
   after: { readonly dueMs: number; readonly number: number },
   untilMs: number,
 ): KeyRange {
-  return { from: dueKey(group, after.dueMs, after.number + 1), until: dueFrom(group, untilMs) }
+  return {
+    from: dueKey(group, after.dueMs, after.number + 1),
+    until: buildDueBound(group, untilMs),
+  }
 }
 
 /** Timers due in `[fromMs, untilMs)`, oldest first. */
 export function dueRange(group: RaftGroupId, span: { fromMs: number; untilMs: number }): KeyRange {
-  return { from: dueFrom(group, span.fromMs), until: dueFrom(group, span.untilMs) }
+  return { from: buildDueBound(group, span.fromMs), until: buildDueBound(group, span.untilMs) }
 }
 
 export function leaseRange(group: RaftGroupId): KeyRange {
@@ -450,7 +453,7 @@ export function encodeDueValue({ kind, priority, key, extra }: DueValue): Uint8A
   assert(isByte(kind) && kind < hasExtra, 'the kind of a timer is less than a byte')
   assert(isByte(priority), 'a priority is a byte')
   const keyAt = extra === undefined ? 2 : 4 + extra.length
-  const bytes = textAfter(keyAt, key)
+  const bytes = encodeTextAfterGap(keyAt, key)
   bytes[0] = extra === undefined ? kind : kind | hasExtra
   bytes[1] = priority
   if (extra !== undefined) {
@@ -475,7 +478,7 @@ export function decodeDueValue(bytes: Uint8Array): DueValue {
 }
 
 export function encodeLeaseValue(key: string): Uint8Array {
-  return textAfter(0, key)
+  return encodeTextAfterGap(0, key)
 }
 
 export function decodeLeaseValue(bytes: Uint8Array): string {
@@ -483,7 +486,7 @@ export function decodeLeaseValue(bytes: Uint8Array): string {
 }
 
 /** Builds a range bound at `dueMs`. A time beyond the maximum means the end of the due index. */
-function dueFrom(group: RaftGroupId, dueMs: number): Uint8Array {
+function buildDueBound(group: RaftGroupId, dueMs: number): Uint8Array {
   if (dueMs > dueMsMax) return allocateKey(group, kinds.due + 1, 0)
   const key = allocateKey(group, kinds.due, 6)
   writeDueMs(key, dueMs)
@@ -491,14 +494,16 @@ function dueFrom(group: RaftGroupId, dueMs: number): Uint8Array {
 }
 
 /** Parses a key of the secondary index. Returns undefined for any other key. */
-export function indexEntryOf(bytes: Uint8Array): { term: number; number: number } | undefined {
+export function tryParseIndexEntry(
+  bytes: Uint8Array,
+): { term: number; number: number } | undefined {
   const key = parseKey(bytes)
   assert(key?.type !== 'page', 'an index is read by scanIndex')
   return key?.type === 'index' ? key : undefined
 }
 
 /** Returns the length of an entry's key in the index to which the range bound `bound` belongs. */
-export function entryKeyBytesOf(bound: Uint8Array): number {
+export function getEntryKeyLength(bound: Uint8Array): number {
   const bytes = entryKeyBytes.get(bound[headBytes - 1] ?? 0)
   assert(bytes !== undefined, 'the range lies in an index that has pages')
   return bytes

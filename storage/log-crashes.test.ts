@@ -9,7 +9,7 @@ import * as fc from 'fast-check'
 import { raftGroupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
-import { acknowledged, open, record, restart, type Run } from './testing/log-fixture.ts'
+import { countAcknowledged, open, record, restart, type Run } from './testing/log-fixture.ts'
 import { LogModel } from './testing/memory-store.ts'
 import {
   crashImage,
@@ -109,7 +109,7 @@ function prefixPolicies(last: DiskStep): readonly CrashPolicy[] {
 async function checkCrash(run: Run, steps: number, policy: CrashPolicy): Promise<void> {
   const image = crashImage(run.disk.base, run.disk.steps.slice(0, steps), policy)
   const found = await restart(new SimulatedDisk(image))
-  const last = acknowledged(run, steps)
+  const last = countAcknowledged(run, steps)
   // The round in flight may be there, whole. Nothing else may.
   const legal = [run.states[last], run.states[last + 1]]
   assert.ok(legal.includes(found), `after step ${steps}, round ${last}: found ${found}`)

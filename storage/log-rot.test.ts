@@ -9,8 +9,8 @@ import { raftGroupId, logIndex, term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import type { Entry } from '#raft/core'
 import { walFindings } from './dump-wal.ts'
-import { directory, HandClock, open, record, segmentsIn } from './testing/log-fixture.ts'
-import { byGroup, logShapes, recordHistory } from './testing/log-histories.ts'
+import { directory, ManualTimerClock, open, record, segmentsIn } from './testing/log-fixture.ts'
+import { describeEachRaftGroup, logShapes, recordHistory } from './testing/log-histories.ts'
 import { count, type RotTally, runRotCases } from './testing/log-rot-cases.ts'
 import { judgeStart, type RotOutcome } from './testing/log-rot.ts'
 import {
@@ -35,7 +35,7 @@ import { raftGroupsOf, type WalPart } from './wal-parts.ts'
 async function foundIn(disk: SimulatedDisk) {
   const store = await open(disk)
   const damaged = new Map(store.damagedRaftGroups().map(({ group, reason }) => [group, reason]))
-  const groups = byGroup(store.recovered())
+  const groups = describeEachRaftGroup(store.recovered())
   await store.close()
   return { groups, damaged }
 }
@@ -127,7 +127,7 @@ describe('damage and groups (STORAGE-18)', () => {
   // service.
   it('a checkpoint behind the damage is a new beginning (STORAGE-19)', async () => {
     const disk = new SimulatedDisk()
-    const clock = new HandClock()
+    const clock = new ManualTimerClock()
     const store = await open(disk, { clock, sealedSegmentsMax: 100 })
     const [pinned, moving] = [raftGroupId(1), raftGroupId(2)]
     await store.write([{ group: pinned, entries: [entryAt(1, 'needed for ever')] }])

@@ -7,7 +7,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { nodeFiles, whenLost } from './files.ts'
+import { nodeFiles, fallBackIfLost } from './files.ts'
 
 /** The metadata entries by name, with a generation number that grows with each change. */
 export interface MetadataCopy {
@@ -17,7 +17,7 @@ export interface MetadataCopy {
 
 /** Reads the copy. Returns undefined if it is missing or damaged. */
 export async function readMetadataCopy(file: string): Promise<MetadataCopy | undefined> {
-  const text = await readFile(file, 'utf8').catch(whenLost(undefined))
+  const text = await readFile(file, 'utf8').catch(fallBackIfLost(undefined))
   if (text === undefined) return undefined
   try {
     const { crc, ...backup } = JSON.parse(text) as StoredCopy

@@ -17,7 +17,13 @@ import {
 import { encodeRange } from './range-stream.ts'
 import { StateDamageError } from './state-errors.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
-import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
+import {
+  group1,
+  readAll,
+  generateRows,
+  temporaryDirectory,
+  writeRows,
+} from './testing/state-fixture.ts'
 
 const small = { rowsPerBatch: 7, bytesPerBatch: 4_096, chunksPerProgress: 4 }
 const group2 = raftGroupId(2)
@@ -69,7 +75,7 @@ interface Source {
 async function sourceOf(t: TestContext): Promise<Source> {
   const store = await openStateStore(temporaryDirectory(t))
   await writeRows(store, [{ key: metaKey(group1), value: Buffer.from('applied 90') }])
-  await writeRows(store, rowsOf({ from: 20, until: 60 }))
+  await writeRows(store, generateRows({ from: 20, until: 60 }))
   const view = store.view()
   const chunks: Uint8Array[] = []
   const meta = Buffer.from('members')
@@ -99,7 +105,7 @@ async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
 async function receiver(directory: string): Promise<StateStore> {
   const store = await openStateStore(directory)
   await writeRows(store, [{ key: metaKey(group1), value: Buffer.from('applied 10') }])
-  await writeRows(store, rowsOf({ from: 0, until: 30, bytes: 50 }))
+  await writeRows(store, generateRows({ from: 0, until: 30, bytes: 50 }))
   await writeRows(store, [{ key: taskKey(group2, 'neighbour'), value: Buffer.from('untouched') }])
   return store
 }

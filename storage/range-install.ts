@@ -102,7 +102,7 @@ export async function stageRange(
   const reader = new RangeReader(known?.point)
   const writer = new RowWriter(store, options)
   try {
-    await takeChunks(group, stream, reader, writer)
+    await stageChunks(group, stream, reader, writer)
   } catch (error) {
     if (!(error instanceof RangeStreamError) || store.failure !== undefined) throw error
     await writer.flush()
@@ -118,7 +118,7 @@ export async function stageRange(
 }
 
 /** Reads until the stream ends or breaks off. The rows and the progress are then on disk. */
-async function takeChunks(
+async function stageChunks(
   group: RaftGroupId,
   stream: StagedStream,
   reader: RangeReader,
@@ -126,9 +126,9 @@ async function takeChunks(
 ): Promise<void> {
   let point: ReaderPoint | undefined
   let unnoted = 0
-  const note = async (): Promise<void> => {
+  const saveProgress = async (): Promise<void> => {
     if (point !== undefined)
-      writer.mark(installKey(group), partialMarker(group, stream.name, point))
+      writer.mark(installKey(group), encodePartialMarker(group, stream.name, point))
     unnoted = 0
     await writer.flush()
   }
@@ -142,9 +142,9 @@ async function takeChunks(
     const isGood = reader.end === undefined && (reached?.rest.length ?? 0) <= restBytesMax
     if (isGood) point = reached
     unnoted += 1
-    if (unnoted >= writer.options.chunksPerProgress) await note()
+    if (unnoted >= writer.options.chunksPerProgress) await saveProgress()
   }
-  await note()
+  await saveProgress()
 }
 
 /** Treats a broken connection as the end of the input. */
@@ -156,7 +156,7 @@ async function* untilBroken(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<U
   }
 }
 
-function partialMarker(group: RaftGroupId, name: string, point: ReaderPoint): Uint8Array {
+function encodePartialMarker(group: RaftGroupId, name: string, point: ReaderPoint): Uint8Array {
   const { header, chunks, crc, rest, rows, checksum } = point
   const text = Buffer.from(name)
   assert(text.length <= streamNameBytesMax, 'the name of a stream is short', () => name)
@@ -248,7 +248,7 @@ export async function recoverInstalls(
     else kept.add(marker.group)
     if (marker.state === 'staged') staged.push(marker)
   }
-  await clearRemains(store, kept)
+  await clearLeftovers(store, kept)
   return { staged }
 }
 
@@ -326,7 +326,7 @@ class RowWriter {
 }
 
 /** Deletes the staged rows of all Raft groups except those in `keep`. */
-async function clearRemains(store: StateStore, keep: ReadonlySet<number>): Promise<void> {
+async function clearLeftovers(store: StateStore, keep: ReadonlySet<number>): Promise<void> {
   let { from } = allStagedRange()
   const { until } = allStagedRange()
   for (;;) {

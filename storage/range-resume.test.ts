@@ -14,7 +14,13 @@ import {
 } from './range-install.ts'
 import { encodeRange } from './range-stream.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
-import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
+import {
+  group1,
+  readAll,
+  generateRows,
+  temporaryDirectory,
+  writeRows,
+} from './testing/state-fixture.ts'
 
 const options = { rowsPerBatch: 200, bytesPerBatch: 512 * 1024, chunksPerProgress: 4 }
 
@@ -28,7 +34,10 @@ async function sourceOf(t: TestContext, seed: number): Promise<Source> {
   const store = await openStateStore(temporaryDirectory(t))
   await writeRows(store, [{ key: metaKey(group1), value: Buffer.from(`applied ${seed}`) }])
   for (let from = 0; from < 300; from += 50) {
-    await writeRows(store, rowsOf({ from: from + seed, until: from + seed + 50, bytes: 9_973 }))
+    await writeRows(
+      store,
+      generateRows({ from: from + seed, until: from + seed + 50, bytes: 9_973 }),
+    )
   }
   const view = store.view()
   const chunks: Uint8Array[] = []

@@ -14,7 +14,14 @@ import {
   RangeStreamError,
 } from './range-stream.ts'
 import { openStateStore, type Row, type StateStore } from './state-store.ts'
-import { group1, hex, row, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
+import {
+  group1,
+  hex,
+  row,
+  generateRows,
+  temporaryDirectory,
+  writeRows,
+} from './testing/state-fixture.ts'
 
 const header = { group: group1, index: 2 ** 40 + 1, term: 7, meta: Buffer.from('membership') }
 
@@ -47,10 +54,10 @@ test('a stream carries exactly the rows of its group, whatever their size', asyn
   // If this breaks, a replica built from a snapshot differs from its peers.
   const rows = [
     { key: metaKey(group1), value: Buffer.alloc(0) },
-    ...rowsOf({ from: 0, until: 3_000 }),
+    ...generateRows({ from: 0, until: 3_000 }),
     { key: taskKey(group1, 'p/big'), value: Buffer.alloc(3 * chunkBytesMax + 17, 'big ') },
     { key: taskKey(group1, 'q/just fits'), value: Buffer.alloc(chunkBytesMax - 40, 'x') },
-    ...rowsOf({ from: 5_000, until: 5_010 }),
+    ...generateRows({ from: 5_000, until: 5_010 }),
   ]
   const store = await storeWith(t, rows)
   await writeRows(store, [
@@ -74,7 +81,7 @@ test('a stream carries exactly the rows of its group, whatever their size', asyn
 
 test('equal rows give equal checksums, different rows do not (STORAGE-13)', async (t) => {
   // If this breaks, replicas that agree are called different, or the other way round.
-  const rows = [...rowsOf({ from: 0, until: 50 })]
+  const rows = [...generateRows({ from: 0, until: 50 })]
   const end = async (list: readonly Row[]): Promise<RangeEnd> => {
     const store = await storeWith(t, list)
     const result = await chunksOf(store)
@@ -94,7 +101,7 @@ test('equal rows give equal checksums, different rows do not (STORAGE-13)', asyn
 
 test('any altered, missing, doubled or swapped chunk is refused (STORAGE-12)', async (t) => {
   // If this breaks, a damaged snapshot replaces a healthy state.
-  const store = await storeWith(t, [...rowsOf({ from: 0, until: 2_500, bytes: 300 })])
+  const store = await storeWith(t, [...generateRows({ from: 0, until: 2_500, bytes: 300 })])
   const { chunks } = await chunksOf(store)
   await store.close()
   assert.ok(chunks.length >= 5)
@@ -129,8 +136,8 @@ test('any altered, missing, doubled or swapped chunk is refused (STORAGE-12)', a
 
 test('a chunk of another stream is refused (STORAGE-12)', async (t) => {
   // If this breaks, two snapshots that were sent at once become one.
-  const one = await storeWith(t, [...rowsOf({ from: 0, until: 2_500 })])
-  const other = await storeWith(t, [...rowsOf({ from: 1, until: 2_501 })])
+  const one = await storeWith(t, [...generateRows({ from: 0, until: 2_500 })])
+  const other = await storeWith(t, [...generateRows({ from: 1, until: 2_501 })])
   const [a, b] = [await chunksOf(one), await chunksOf(other)]
   assert.equal(a.chunks.length, b.chunks.length)
   const mixed = [...a.chunks.slice(0, -1), b.chunks.at(-1) as Uint8Array]

@@ -188,7 +188,7 @@ export class RangeReader {
    * Verifies a chunk and returns the rows that it completes. Their keys have no Raft group prefix.
    */
   accept(bytes: Uint8Array): readonly Row[] {
-    const body = this.open(bytes)
+    const body = this.verifyChunk(bytes)
     const type = bytes[0]
     check((type === types.header) === (this.header === undefined), 'the header is the first chunk')
     if (type === types.rows) return this.takeRows(body)
@@ -198,7 +198,7 @@ export class RangeReader {
     return []
   }
 
-  private open(bytes: Uint8Array): Buffer {
+  private verifyChunk(bytes: Uint8Array): Buffer {
     check(this.end === undefined, 'nothing follows the last chunk')
     check(bytes.length >= headBytes + crcBytes, 'a chunk is too short')
     check(bytes.length <= chunkBytesMax, 'a chunk is too long')

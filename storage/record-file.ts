@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { appendFile, rename, rm, writeFile } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
-import { codeOf } from './files.ts'
+import { getErrorCode } from './files.ts'
 
 const headBytes = 8
 
@@ -24,11 +24,11 @@ export interface RecordFile {
 export function recordFile(path: string): RecordFile {
   const temporary = `${path}.tmp`
   return {
-    read: () => recordsIn(contentOf(path)),
-    append: (records) => appendFile(path, Buffer.concat([...framed(records)])),
+    read: () => parseRecords(readFileOrEmpty(path)),
+    append: (records) => appendFile(path, Buffer.concat([...frameRecords(records)])),
     async replace(records) {
       try {
-        await writeFile(temporary, framed(records), { mode: 0o600, flush: true })
+        await writeFile(temporary, frameRecords(records), { mode: 0o600, flush: true })
         await rename(temporary, path)
       } finally {
         // On a full disk, half a file would take the room that the log needs.
@@ -38,7 +38,7 @@ export function recordFile(path: string): RecordFile {
   }
 }
 
-function* framed(records: Iterable<Uint8Array>): Generator<Uint8Array> {
+function* frameRecords(records: Iterable<Uint8Array>): Generator<Uint8Array> {
   for (const record of records) {
     const head = Buffer.alloc(headBytes)
     head.writeUInt32BE(record.length, 0)
@@ -47,16 +47,16 @@ function* framed(records: Iterable<Uint8Array>): Generator<Uint8Array> {
   }
 }
 
-function contentOf(path: string): Buffer {
+function readFileOrEmpty(path: string): Buffer {
   try {
     return readFileSync(path)
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return Buffer.alloc(0)
+    if (getErrorCode(error) === 'ENOENT') return Buffer.alloc(0)
     throw error
   }
 }
 
-function recordsIn(bytes: Buffer): Uint8Array[] {
+function parseRecords(bytes: Buffer): Uint8Array[] {
   const records: Uint8Array[] = []
   for (let at = 0; at + headBytes < bytes.length; ) {
     const end = at + headBytes + bytes.readUInt32BE(at)

@@ -50,7 +50,7 @@ function checksum(key: Uint8Array, payload: Uint8Array): number {
   return crc32(payload, crc32(key, valueVersion))
 }
 
-export function openValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
+export function decodeStoredValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
   if (stored.length < valueHeadBytes) throw new StateDamageError('a value is cut short', { key })
   const version = stored[0]
   if (version !== valueVersion) {
@@ -64,7 +64,7 @@ export function openValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
 }
 
 /** Encodes a value as it is stored on disk, with its version and checksum. */
-export function storedValue(key: Uint8Array, payload: Uint8Array): Buffer {
+export function encodeStoredValue(key: Uint8Array, payload: Uint8Array): Buffer {
   return frameInto(Buffer.alloc(valueHeadBytes + payload.length), key, payload)
 }
 
@@ -96,16 +96,16 @@ export class LevelBatch implements StateBatch {
 
   put(key: Uint8Array, value: Uint8Array): void {
     assert(value.length <= stateLimits.valueBytesMax, 'a value stays within valueBytesMax')
-    this.grow(key.length, key.length + value.length)
+    this.countOperation(key.length, key.length + value.length)
     const stored = this.scratch.lend(valueHeadBytes + value.length)
     this.chained.put(key, frameInto(stored, key, value))
-    this.note(key, value)
+    this.trackChange(key, value)
   }
 
   del(key: Uint8Array): void {
-    this.grow(key.length, key.length)
+    this.countOperation(key.length, key.length)
     this.chained.del(key)
-    this.note(key, undefined)
+    this.trackChange(key, undefined)
   }
 
   /**
@@ -114,10 +114,10 @@ export class LevelBatch implements StateBatch {
    */
   seal(counts: Uint8Array): void {
     const key = countsKey()
-    this.chained.put(key, storedValue(key, counts))
+    this.chained.put(key, encodeStoredValue(key, counts))
   }
 
-  private note(key: Uint8Array, value: Uint8Array | undefined): void {
+  private trackChange(key: Uint8Array, value: Uint8Array | undefined): void {
     const prefix = prefixOf(key)
     if (prefix === this.lastPrefix && prefix !== nodePrefix) return
     this.lastPrefix = prefix
@@ -126,7 +126,7 @@ export class LevelBatch implements StateBatch {
     if (parsed?.type === 'node') this.metadata.set(parsed.name, value && new Uint8Array(value))
   }
 
-  private grow(keyBytes: number, bytes: number): void {
+  private countOperation(keyBytes: number, bytes: number): void {
     assert(keyBytes > 0, 'a key is not empty')
     assert(keyBytes <= keyBytesMax, 'a key stays within keyBytesMax', () => keyBytes)
     this.size += 1

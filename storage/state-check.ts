@@ -6,7 +6,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
-import { codeOf, nodeFiles } from './files.ts'
+import { getErrorCode, nodeFiles } from './files.ts'
 import { LevelDbReader } from './state-bytes.ts'
 import { StateDamageError } from './state-errors.ts'
 import { type LogFile, readLogFile } from './state-log-file.ts'
@@ -45,7 +45,7 @@ export async function checkStateFiles(
   directory: string,
   options: { readonly data: boolean },
 ): Promise<CheckReport> {
-  const names = await namesIn(directory)
+  const names = await listDirectory(directory)
   const current = await readIfPresent(join(directory, 'CURRENT'))
   if (current === undefined) {
     const orphan = names.find((name) => dataFile.test(name))
@@ -64,8 +64,8 @@ export async function checkStateFiles(
  * deleted after the folder was synced with the next one in it. So if there is no log, no write was
  * ever acknowledged.
  */
-export async function isHalfMade(directory: string): Promise<boolean> {
-  const names = await namesIn(directory)
+export async function wasCreationInterrupted(directory: string): Promise<boolean> {
+  const names = await listDirectory(directory)
   if (names.some((name) => dataFile.test(name))) return false
   const first = 'MANIFEST-000001'
   const current = await readIfPresent(join(directory, 'CURRENT'))
@@ -82,7 +82,7 @@ export async function checkTablesOnline(
   let bytes = 0
   for (const [number, { size }] of manifest.tables) {
     try {
-      await checkWhole(await readWhole(directory, { number, size }))
+      await checkAllBlocks(await readTableFile(directory, { number, size }))
       bytes += size
       await pace(size)
     } catch (error) {
@@ -97,7 +97,7 @@ export async function checkTablesOnline(
 /** Checks the write logs while they are written. A torn tail is not damage. */
 export async function checkLogsOnline(directory: string): Promise<void> {
   const manifest = await currentManifest(directory)
-  await checkLogs(directory, await namesIn(directory), manifest)
+  await checkLogs(directory, await listDirectory(directory), manifest)
 }
 
 /**
@@ -246,7 +246,7 @@ async function checkTables(
     const table = await coming
     if (table === undefined) break
     coming = readAhead(directory, tables[i + 1], buffers[i % 2 === 0 ? 1 : 0])
-    if (options.data) await checkWhole(table)
+    if (options.data) await checkAllBlocks(table)
     else checkStructure(table)
   }
   return { tables: tables.length, bytes: tables.reduce((sum, { size }) => sum + size, 0) }
@@ -264,7 +264,7 @@ function readAhead(
   buffer: SpareBuffer,
 ): Promise<TableFile | undefined> {
   if (table === undefined) return Promise.resolve(undefined)
-  const part = readWhole(directory, table, buffer)
+  const part = readTableFile(directory, table, buffer)
   part.catch(() => {})
   return part
 }
@@ -273,7 +273,7 @@ export function tableName(number: number): string {
   return `${String(number).padStart(6, '0')}.ldb`
 }
 
-async function readWhole(
+async function readTableFile(
   directory: string,
   table: ListedTable,
   buffer = new SpareBuffer(),
@@ -295,7 +295,7 @@ async function readWhole(
   }
 }
 
-async function checkWhole(table: TableFile): Promise<void> {
+async function checkAllBlocks(table: TableFile): Promise<void> {
   let checked = 0
   for (const block of checkStructure(table)) {
     checkBlock(table, block)
@@ -316,7 +316,7 @@ class SpareBuffer {
   }
 }
 
-async function namesIn(directory: string): Promise<string[]> {
+async function listDirectory(directory: string): Promise<string[]> {
   return (await readdir(directory).catch(ignoreMissing)) ?? []
 }
 
@@ -325,5 +325,5 @@ function readIfPresent(file: string): Promise<Buffer | undefined> {
 }
 
 function ignoreMissing(error: unknown): undefined {
-  if (codeOf(error) !== 'ENOENT') throw error
+  if (getErrorCode(error) !== 'ENOENT') throw error
 }

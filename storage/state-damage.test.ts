@@ -24,14 +24,14 @@ import { type LogFile, readLogFile } from './state-log-file.ts'
 import { openStateStore } from './state-store.ts'
 import { checkBlock, checkStructure } from './state-table-file.ts'
 import {
-  copyOf,
+  copyDirectory,
   everything,
-  filesOf,
+  listMatchingFiles,
   flipBit,
   group1,
   readAll,
   row,
-  rowsOf,
+  generateRows,
   temporaryDirectory,
   writeRows,
 } from './testing/state-fixture.ts'
@@ -50,7 +50,7 @@ async function sampleInLog(t: TestContext, batches: number): Promise<Sample> {
   const directory = join(temporaryDirectory(t), 'state')
   const store = await openStateStore(directory)
   for (let n = 0; n < batches; n += 1) {
-    await writeRows(store, rowsOf({ from: n * batchRows, until: (n + 1) * batchRows }))
+    await writeRows(store, generateRows({ from: n * batchRows, until: (n + 1) * batchRows }))
   }
   const contents = await readAll(store)
   await store.close()
@@ -68,7 +68,7 @@ async function sampleInTables(t: TestContext, compression: boolean): Promise<Sam
     for (let n = 0; n < 10; n += 1) {
       const from = session * 37 + n * batchRows
       older.add((await readAll(store)).join())
-      await writeRows(store, rowsOf({ from, until: from + 30, bytes: 40 + session * 20 }))
+      await writeRows(store, generateRows({ from, until: from + 30, bytes: 40 + session * 20 }))
     }
     older.add((await readAll(store)).join())
     await store.clear({ from: row(session * 20).key, until: row(session * 20 + 15).key })
@@ -126,7 +126,7 @@ test('the CRC is that of LevelDB', () => {
 test('every bit of a write log: refused, or the batches are the same (STORAGE-9)', async (t) => {
   // If this breaks, one flipped bit silently drops acknowledged batches, as it does in LevelDB.
   const { directory } = await sampleInLog(t, 1)
-  const [file] = filesOf(directory, /\.log$/)
+  const [file] = listMatchingFiles(directory, /\.log$/)
   assert.ok(file !== undefined)
   const bytes = readFileSync(file).subarray(0)
   const whole = readLogFile(bytes, 'x.log')
@@ -157,10 +157,10 @@ test('every bit of a table: refused, but for the padding of its footer (STORAGE-
     const directory = join(temporaryDirectory(t), 'state')
     for (let session = 0; session < 2; session += 1) {
       const store = await openStateStore(directory, { compression })
-      if (session === 0) await writeRows(store, rowsOf({ from: 0, until: 60, bytes: 30 }))
+      if (session === 0) await writeRows(store, generateRows({ from: 0, until: 60, bytes: 30 }))
       await store.close()
     }
-    const [file] = filesOf(directory, /\.ldb$/)
+    const [file] = listMatchingFiles(directory, /\.ldb$/)
     assert.ok(file !== undefined)
     const bytes = readFileSync(file)
     const harmless = new Set<number>()
@@ -193,8 +193,8 @@ for (const compression of [true, false]) {
     // If this breaks, a replica serves altered or missing rows and calls them the truth
     // (PITFALL-22).
     const sample = await sampleInTables(t, compression)
-    const files = filesOf(sample.directory, /\.ldb$|\.log$|^MANIFEST|^CURRENT$/).map((f) =>
-      basename(f),
+    const files = listMatchingFiles(sample.directory, /\.ldb$|\.log$|^MANIFEST|^CURRENT$/).map(
+      (f) => basename(f),
     )
     assert.ok(files.filter((name) => name.endsWith('.ldb')).length >= 2)
     const prng = createPrng(42)
@@ -202,7 +202,7 @@ for (const compression of [true, false]) {
     const outcomes = { refused: 0, named: 0, older: 0, equal: 0 }
     for (let trial = 0; trial < 120; trial += 1) {
       const name = files[trial % files.length] ?? ''
-      copyOf(sample.directory, copy)
+      copyDirectory(sample.directory, copy)
       const file = join(copy, name)
       const bit = prng.range(0, statSync(file).size * 8)
       flipBit(file, bit)
@@ -219,13 +219,13 @@ test('a log cut anywhere opens with a prefix of the batches (STORAGE-1, STORAGE-
   // If this breaks, a crash leaves half a batch, or a healthy node is refused after a crash.
   const batches = 30
   const sample = await sampleInLog(t, batches)
-  const [log] = filesOf(sample.directory, /\.log$/)
+  const [log] = listMatchingFiles(sample.directory, /\.log$/)
   assert.ok(log !== undefined)
   assert.ok(statSync(log).size > 3 * 32 * 1024, 'batches span blocks')
   const prng = createPrng(7)
   const copy = join(temporaryDirectory(t), 'copy')
   for (let trial = 0; trial < 40; trial += 1) {
-    copyOf(sample.directory, copy)
+    copyDirectory(sample.directory, copy)
     const file = join(copy, basename(log))
     const size = trial === 0 ? statSync(file).size : prng.range(0, statSync(file).size)
     truncateSync(file, size)
@@ -246,14 +246,14 @@ test('files that are missing or do not belong together are noticed (STORAGE-11)'
   const sample = await sampleInTables(t, true)
   const copy = join(temporaryDirectory(t), 'copy')
   const refuses = async (injure: () => void, expected: RegExp): Promise<void> => {
-    copyOf(sample.directory, copy)
+    copyDirectory(sample.directory, copy)
     injure()
     const isIt = (error: unknown): boolean =>
       error instanceof StateDamageError && expected.test(error.message)
     await assert.rejects(checkStateFiles(copy, { data: true }), isIt)
     await openInjured(sample, copy)
   }
-  const first = (pattern: RegExp): string => filesOf(copy, pattern)[0] ?? ''
+  const first = (pattern: RegExp): string => listMatchingFiles(copy, pattern)[0] ?? ''
   await refuses(() => rmSync(join(copy, 'CURRENT')), /CURRENT is missing/)
   await refuses(() => rmSync(first(/^MANIFEST/)), /MANIFEST-\d+: it is missing/)
   await refuses(() => rmSync(first(/\.log$/)), /write log \d+ is missing/)
@@ -278,7 +278,7 @@ test('a batch taken out of the middle of a log is missed (STORAGE-11)', async (t
   const store = await openStateStore(directory)
   for (const n of [1, 2, 3]) await writeRows(store, [row(n)])
   await store.close()
-  const [log] = filesOf(directory, /\.log$/)
+  const [log] = listMatchingFiles(directory, /\.log$/)
   assert.ok(log !== undefined)
   const bytes = readFileSync(log)
   const second = 7 + bytes.readUInt16LE(4)
@@ -292,7 +292,7 @@ test('a batch taken out of the middle of a log is missed (STORAGE-11)', async (t
 test('an emptied record is not the end of a log (STORAGE-9)', async (t) => {
   // If this breaks, LevelDB skips the rest of a block and nobody notices.
   const { directory } = await sampleInLog(t, 1)
-  const bytes = readFileSync(filesOf(directory, /\.log$/)[0] ?? '')
+  const bytes = readFileSync(listMatchingFiles(directory, /\.log$/)[0] ?? '')
   bytes.fill(0, 4, 7) // length and type
   assert.throws(() => readLogFile(bytes, 'x.log'), StateDamageError)
   assert.deepEqual(readLogFile(bytes.fill(0), 'x.log'), { records: [], torn: true })
@@ -301,7 +301,7 @@ test('an emptied record is not the end of a log (STORAGE-9)', async (t) => {
 test('a table whose footer points elsewhere is refused (STORAGE-10)', async (t) => {
   // If this breaks, a valid block in the wrong place hides rows.
   const { directory } = await sampleInTables(t, true)
-  const bytes = readFileSync(filesOf(directory, /\.ldb$/)[0] ?? '')
+  const bytes = readFileSync(listMatchingFiles(directory, /\.ldb$/)[0] ?? '')
   const footer = bytes.subarray(-48, -8)
   const ends = [...footer.entries()].filter(([, byte]) => byte < 128).map(([at]) => at + 1)
   const [, middle = 0, , end = 0] = ends // two handles of two numbers each
@@ -319,11 +319,11 @@ test('what LevelDB drops from its log is found in its trace', async (t) => {
     await db.close()
     return findDropped(directory)
   }
-  const healthy = copyOf(directory, `${directory}-healthy`)
-  const [log] = filesOf(directory, /\.log$/)
+  const healthy = copyDirectory(directory, `${directory}-healthy`)
+  const [log] = listMatchingFiles(directory, /\.log$/)
   flipBit(log ?? '', 8 * 5_000)
   assert.match((await open()) ?? '', /ignoring error.*dropping \d+ bytes/)
-  copyOf(healthy, directory)
+  copyDirectory(healthy, directory)
   assert.equal(await open(), undefined)
 })
 
@@ -332,7 +332,7 @@ test('tables that are read while others are checked are no damage', async (t) =>
   const directory = join(temporaryDirectory(t), 'state')
   const store = await openStateStore(directory, { compression: false, writeBufferBytes: 4 << 20 })
   for (let from = 0; from < 8_000; from += 500) {
-    await writeRows(store, rowsOf({ from, until: from + 500, bytes: 3_000 }))
+    await writeRows(store, generateRows({ from, until: from + 500, bytes: 3_000 }))
   }
   await store.close()
   const { tables, bytes } = await checkStateFiles(directory, { data: true })
@@ -345,7 +345,7 @@ test('an empty directory and a half-made database are no damage', async (t) => {
   assert.equal((await checkStateFiles(directory, { data: true })).tables, 0)
   await (await openStateStore(directory)).close()
   rmSync(join(directory, 'CURRENT'))
-  for (const log of filesOf(directory, /\.log$/)) rmSync(log) // died before CURRENT was written
+  for (const log of listMatchingFiles(directory, /\.log$/)) rmSync(log) // died before CURRENT was written
   const store = await openStateStore(directory)
   assert.deepEqual(await readAll(store, everything), [])
   await store.close()
@@ -360,7 +360,10 @@ test('a scrub passes over a store that is written and compacted meanwhile', asyn
   const progress = { writing: true, scrubs: 0 }
   const write = async (): Promise<void> => {
     for (let n = 0; n < 80; n += 1) {
-      await writeRows(store, rowsOf({ from: (n * 131) % 900, until: ((n * 131) % 900) + 100 }))
+      await writeRows(
+        store,
+        generateRows({ from: (n * 131) % 900, until: ((n * 131) % 900) + 100 }),
+      )
     }
     progress.writing = false
   }

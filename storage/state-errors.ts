@@ -68,7 +68,7 @@ export class StateLockedError extends Error {
   readonly pid: number | undefined
 
   constructor(directory: string, options: ErrorOptions & { readonly pid?: number } = {}) {
-    const pid = options.pid ?? holderOf(join(directory, 'LOCK'))
+    const pid = options.pid ?? findLockHolder(join(directory, 'LOCK'))
     const who = pid === undefined ? 'another process' : `process ${pid}`
     super(
       `${directory} is in use by ${who}: two schedd must not share a data directory. ` +
@@ -86,7 +86,7 @@ export type StateFailure = StateDamageError | DiskFailure | StateLockedError
  */
 export function toStateFailure(error: unknown, at: FailureLocation): StateFailure | undefined {
   if (isStateFailure(error)) return error
-  const parts = describe(error)
+  const parts = describeErrorChain(error)
   if (parts.includes('LEVEL_LOCKED')) return new StateLockedError(at.directory, { cause: error })
   const file = /MANIFEST-\d+|\d{6,}\.(?:ldb|sst|log)/.exec(parts)?.[0]
   if (/LEVEL_CORRUPTION|Corruption:/.test(parts)) {
@@ -115,7 +115,7 @@ function isStateFailure(error: unknown): error is StateFailure {
 }
 
 /** Joins the codes and messages of an error and its causes. The LevelDB binding uses both. */
-function describe(error: unknown): string {
+function describeErrorChain(error: unknown): string {
   const parts: string[] = []
   for (let at: unknown = error; at instanceof Error; at = at.cause) {
     const code = 'code' in at && typeof at.code === 'string' ? `${at.code} ` : ''
@@ -125,7 +125,7 @@ function describe(error: unknown): string {
 }
 
 /** The pid that holds a POSIX lock on the file, on Linux. */
-function holderOf(file: string): number | undefined {
+function findLockHolder(file: string): number | undefined {
   try {
     const inode = statSync(file).ino
     for (const line of readFileSync('/proc/locks', 'utf8').split('\n')) {

@@ -37,10 +37,11 @@ export function readLogFile(bytes: Buffer, file: string, keptBytes = Infinity): 
     const fragment = readFragment(bytes, at, file)
     if (fragment === undefined) return { records, torn: true }
     const starts = fragment.type === recordTypes.full || fragment.type === recordTypes.first
-    if (starts === parts.length > 0) throw damaged(file, at, 'a record lacks its start or its end')
+    if (starts === parts.length > 0)
+      throw createDamageError(file, at, 'a record lacks its start or its end')
     parts.push(fragment.body)
     if (fragment.type === recordTypes.full || fragment.type === recordTypes.last) {
-      records.push(joined(parts, keptBytes))
+      records.push(joinLeadingParts(parts, keptBytes))
       parts = []
     }
     at = fragment.next
@@ -48,7 +49,7 @@ export function readLogFile(bytes: Buffer, file: string, keptBytes = Infinity): 
 }
 
 /** Joins the leading parts that cover `keptBytes`. */
-function joined(parts: readonly Buffer[], keptBytes: number): Buffer {
+function joinLeadingParts(parts: readonly Buffer[], keptBytes: number): Buffer {
   let count = 1
   let bytes = parts[0]?.length ?? 0
   for (; count < parts.length && bytes < keptBytes; count += 1) bytes += parts[count]?.length ?? 0
@@ -126,18 +127,19 @@ function readFragment(bytes: Buffer, at: number, file: string): Fragment | undef
   const type = bytes.readUInt8(at + 6)
   const from = at + headBytes
   if (headBytes + length > blockBytes - (at % blockBytes)) {
-    throw damaged(file, at, 'a record is longer than its block')
+    throw createDamageError(file, at, 'a record is longer than its block')
   }
   if (headBytes + length > left) {
-    if (hasRecordAt(bytes, at, crc)) throw damaged(file, at, 'the length of a record was altered')
+    if (hasRecordAt(bytes, at, crc))
+      throw createDamageError(file, at, 'the length of a record was altered')
     return undefined
   }
   if (type === 0 && length === 0 && isZero(bytes, at)) return undefined
   if (crc32c(bytes, at + 6, from + length) !== crc) {
-    throw damaged(file, at, 'a record does not match its checksum')
+    throw createDamageError(file, at, 'a record does not match its checksum')
   }
   if (type < recordTypes.full || type > recordTypes.last) {
-    throw damaged(file, at, `a record has the unknown type ${type}`)
+    throw createDamageError(file, at, `a record has the unknown type ${type}`)
   }
   return { type, body: bytes.subarray(from, from + length), next: from + length }
 }
@@ -158,6 +160,6 @@ function isZero(bytes: Buffer, from: number): boolean {
   return true
 }
 
-function damaged(file: string, at: number, what: string): StateDamageError {
+function createDamageError(file: string, at: number, what: string): StateDamageError {
   return new StateDamageError(`${what} (at byte ${at})`, { file })
 }

@@ -10,7 +10,7 @@ import { Level } from 'level'
 import { isLost } from './files.ts'
 import { readMetadataCopy } from './node-metadata.ts'
 import type { Database } from './state-batch.ts'
-import { checkStateFiles, findDropped, isHalfMade } from './state-check.ts'
+import { checkStateFiles, findDropped, wasCreationInterrupted } from './state-check.ts'
 import { StateDamageError, toStateFailure } from './state-errors.ts'
 import {
   beginSalvage,
@@ -70,7 +70,7 @@ export async function openDatabase(
 }
 
 async function openChecked(directory: string, options: StateStoreOptions): Promise<Database> {
-  const db = databaseIn(directory, options)
+  const db = createDatabase(directory, options)
   try {
     await db.open()
     const dropped = await findDropped(directory)
@@ -87,19 +87,19 @@ async function salvageIfDamaged(directory: string, options: StateStoreOptions): 
   const suspicion = await readSuspicion(directory)
   // After a corrupt value was read, every block is checked.
   const data = options.verify !== 'structure' || suspicion !== undefined
-  const problem = await problemOf(checkStateFiles(directory, { data }))
+  const problem = await catchDamage(checkStateFiles(directory, { data }))
   if (problem === undefined && suspicion === undefined) return
   const { metadataCopyFile } = options
   const hasPast =
     suspicion !== undefined || metadataCopyFile === undefined || existsSync(metadataCopyFile)
   // Without CURRENT LevelDB creates a new database, as after a slightly earlier crash.
-  if (!hasPast && (await isHalfMade(directory))) return rm(join(directory, 'CURRENT'))
+  if (!hasPast && (await wasCreationInterrupted(directory))) return rm(join(directory, 'CURRENT'))
   const backup =
     metadataCopyFile === undefined ? undefined : await readMetadataCopy(metadataCopyFile)
   const totalLoss = suspicion?.startsWith(refusal) === true ? suspicion : undefined
   const findings = await examineState(directory, backup, totalLoss)
   if (problem === undefined && findings.isIntact) return forgetSuspicion(directory)
-  const fresh = databaseIn(await beginSalvage(directory), options)
+  const fresh = createDatabase(await beginSalvage(directory), options)
   try {
     await fresh.open()
     await saveState(directory, findings, fresh)
@@ -110,7 +110,7 @@ async function salvageIfDamaged(directory: string, options: StateStoreOptions): 
   await finishSalvage(directory)
 }
 
-async function problemOf(check: Promise<unknown>): Promise<StateDamageError | undefined> {
+async function catchDamage(check: Promise<unknown>): Promise<StateDamageError | undefined> {
   try {
     await check
     return undefined
@@ -122,7 +122,7 @@ async function problemOf(check: Promise<unknown>): Promise<StateDamageError | un
   }
 }
 
-function databaseIn(directory: string, options: StateStoreOptions): Database {
+function createDatabase(directory: string, options: StateStoreOptions): Database {
   const share = 1 - writeBufferSpread * (((options.node ?? 0) * goldenRatio) % 1)
   return new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',

@@ -13,9 +13,9 @@ import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { nodeFiles, writeSynced } from './files.ts'
 
-export const salvagingOf = (directory: string): string => `${directory}.salvaging`
-const salvagedOf = (directory: string): string => `${directory}.salvaged`
-const suspectOf = (directory: string): string => `${directory}.suspect`
+export const salvagingPath = (directory: string): string => `${directory}.salvaging`
+const salvagedPath = (directory: string): string => `${directory}.salvaged`
+const suspectPath = (directory: string): string => `${directory}.suspect`
 
 /**
  * Frees the space of an interrupted salvage. Renames first, so that a process still writing there
@@ -24,23 +24,23 @@ const suspectOf = (directory: string): string => `${directory}.suspect`
 export function discardUnfinished(directory: string): void {
   const path = `${directory}.unfinished`
   rmSync(path, { recursive: true, force: true })
-  if (!existsSync(salvagingOf(directory))) return
-  renameSync(salvagingOf(directory), path)
+  if (!existsSync(salvagingPath(directory))) return
+  renameSync(salvagingPath(directory), path)
   rmSync(path, { recursive: true })
 }
 
 /** Finishes an interrupted quarantine. Call before opening the state. */
 export async function resumeQuarantine(directory: string): Promise<void> {
-  await rm(salvagingOf(directory), { recursive: true, force: true })
-  if (!existsSync(salvagedOf(directory))) return
+  await rm(salvagingPath(directory), { recursive: true, force: true })
+  if (!existsSync(salvagedPath(directory))) return
   if (existsSync(directory)) await moveToQuarantine(directory)
-  await rename(salvagedOf(directory), directory)
+  await rename(salvagedPath(directory), directory)
   await nodeFiles.syncDirectory(dirname(directory))
 }
 
 /** Creates the directory for the salvaged state. */
 export async function beginSalvage(directory: string): Promise<string> {
-  const path = salvagingOf(directory)
+  const path = salvagingPath(directory)
   await rm(path, { recursive: true, force: true })
   await mkdir(path)
   return path
@@ -48,9 +48,9 @@ export async function beginSalvage(directory: string): Promise<string> {
 
 /** Replaces the damaged state by the salvaged one, which must be complete, durable and closed. */
 export async function finishSalvage(directory: string): Promise<void> {
-  const path = salvagingOf(directory)
+  const path = salvagingPath(directory)
   await nodeFiles.syncDirectory(path)
-  await rename(path, salvagedOf(directory))
+  await rename(path, salvagedPath(directory))
   await nodeFiles.syncDirectory(dirname(directory))
   await resumeQuarantine(directory)
   await forgetSuspicion(directory)
@@ -71,13 +71,15 @@ async function moveToQuarantine(directory: string): Promise<void> {
 
 /** Records that damage was seen, so that the next opening checks every file and value. */
 export function noteSuspicion(directory: string, what: string): void {
-  writeSynced(suspectOf(directory), what, 0o600)
+  writeSynced(suspectPath(directory), what, 0o600)
 }
 
 export async function readSuspicion(directory: string): Promise<string | undefined> {
-  return existsSync(suspectOf(directory)) ? await readFile(suspectOf(directory), 'utf8') : undefined
+  return existsSync(suspectPath(directory))
+    ? await readFile(suspectPath(directory), 'utf8')
+    : undefined
 }
 
 export async function forgetSuspicion(directory: string): Promise<void> {
-  await rm(suspectOf(directory), { force: true })
+  await rm(suspectPath(directory), { force: true })
 }

@@ -36,7 +36,13 @@ import { readMetadataCopy, writeMetadataCopy } from './node-metadata.ts'
 import { crc32c } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
 import { openStateStore, type StateStore } from './state-store.ts'
-import { copyOf, filesOf, flipBit, readAll, temporaryDirectory } from './testing/state-fixture.ts'
+import {
+  copyDirectory,
+  listMatchingFiles,
+  flipBit,
+  readAll,
+  temporaryDirectory,
+} from './testing/state-fixture.ts'
 
 const groups = [0, 1, 2, 3, 7].map(raftGroupId)
 const small = { writeBufferBytes: 64 * 1024, maxFileBytes: 1024 * 1024 }
@@ -111,7 +117,7 @@ async function sampleOf(t: TestContext, seed: number): Promise<Sample> {
     }
     await store.close()
   }
-  const files = filesOf(stateIn(folder), /\.ldb$|\.log$|^MANIFEST|^CURRENT$/).map((f) =>
+  const files = listMatchingFiles(stateIn(folder), /\.ldb$|\.log$|^MANIFEST|^CURRENT$/).map((f) =>
     basename(f),
   )
   return { folder, histories, files }
@@ -184,7 +190,7 @@ test('any injury: every group is whole, or older and whole, or named (STORAGE-23
     const prng = createPrng(seed)
     for (let trial = 0; trial < 30; trial += 1) {
       rmSync(copy, { recursive: true, force: true })
-      copyOf(sample.folder, copy)
+      copyDirectory(sample.folder, copy)
       const name = sample.files[trial % sample.files.length] ?? ''
       const [kind, injure] = prng.pick(Object.entries(injuries))
       injure(prng, join(stateIn(copy), name))
@@ -211,7 +217,7 @@ test('a flipped bit or a cut in any file of a state: it opens (STORAGE-26)', asy
       (file: string) => truncateSync(file, size >> 1),
     ]
     for (const [number, damage] of damages.entries()) {
-      copyOf(sample.folder, copy)
+      copyDirectory(sample.folder, copy)
       damage(join(stateIn(copy), name))
       const outcomes = await judge(sample, copy).catch((cause: unknown) => {
         throw new Error(`${name}, damage ${number}`, { cause })
@@ -225,7 +231,7 @@ test('a flipped bit or a cut in any file of a state: it opens (STORAGE-26)', asy
 test('what LevelDB refuses though it looks sound loses all groups (STORAGE-26)', async (t) => {
   // If this breaks, damage that only LevelDB detects makes the node fail at every start.
   const sample = await sampleOf(t, 4)
-  const [manifest] = filesOf(stateIn(sample.folder), /^MANIFEST/)
+  const [manifest] = listMatchingFiles(stateIn(sample.folder), /^MANIFEST/)
   // This manifest record deletes a table from level 99, which does not exist.
   const record = Buffer.from([1, 6, 99, 1])
   const sum = crc32c(record, 0, record.length)
@@ -250,9 +256,9 @@ test('a damaged block loses the groups of its keys and no others (STORAGE-23)', 
   }
   await store.close()
   await (await openPlain(folder)).close()
-  const [table] = filesOf(stateIn(folder), /\.ldb$/)
+  const [table] = listMatchingFiles(stateIn(folder), /\.ldb$/)
   for (const group of groups) {
-    const copy = copyOf(folder, `${folder}-${group}`)
+    const copy = copyDirectory(folder, `${folder}-${group}`)
     const file = join(stateIn(copy), basename(table ?? ''))
     const bytes = readFileSync(file)
     const first = bytes.indexOf(`find ${group} `)
@@ -279,11 +285,11 @@ test('a lost batch loses its group and no others (STORAGE-22)', async (t) => {
   // If this breaks, damage of the write log, which holds the last writes of all groups, loses
   // all of them, or none.
   const sample = await sampleOf(t, 9)
-  const [log] = filesOf(stateIn(sample.folder), /\.log$/)
+  const [log] = listMatchingFiles(stateIn(sample.folder), /\.log$/)
   const size = statSync(log ?? '').size
   let alone = 0
   for (let at = 200; at < size - 6000; at += Math.floor(size / 12)) {
-    const copy = copyOf(sample.folder, `${sample.folder}-${at}`)
+    const copy = copyDirectory(sample.folder, `${sample.folder}-${at}`)
     flipBit(join(stateIn(copy), basename(log ?? '')), at * 8)
     const store = await openIn(copy)
     assert.equal(store.damagedRaftGroups.length, 1, `byte ${at}`)
@@ -308,10 +314,10 @@ test("the node's metadata outlive the state, and the state their second home (ST
       assert.ok(store.get(nodeMetadataKey(memberEntry(group))) !== undefined)
     await store.close()
   }
-  const withoutState = copyOf(sample.folder, `${sample.folder}-a`)
+  const withoutState = copyDirectory(sample.folder, `${sample.folder}-a`)
   rmSync(stateIn(withoutState), { recursive: true })
   await isWhole(withoutState)
-  const withoutFile = copyOf(sample.folder, `${sample.folder}-b`)
+  const withoutFile = copyDirectory(sample.folder, `${sample.folder}-b`)
   rmSync(metadataCopyIn(withoutFile))
   await isWhole(withoutFile)
   rmSync(stateIn(withoutFile), { recursive: true })
@@ -331,15 +337,15 @@ test("the node's metadata outlive the state, and the state their second home (ST
     undefined,
     'it is not what was written',
   )
-  const damagedFile = copyOf(sample.folder, `${sample.folder}-c`)
+  const damagedFile = copyDirectory(sample.folder, `${sample.folder}-c`)
   for (const at of [3, 40, 90]) {
     flipBit(metadataCopyIn(damagedFile), at * 8)
     await isWhole(damagedFile)
   }
   // With both copies of the metadata lost, the directory's owner is unknown.
-  const both = copyOf(sample.folder, `${sample.folder}-d`)
+  const both = copyDirectory(sample.folder, `${sample.folder}-d`)
   rmSync(metadataCopyIn(both))
-  const [manifest] = filesOf(stateIn(both), /^MANIFEST/)
+  const [manifest] = listMatchingFiles(stateIn(both), /^MANIFEST/)
   flipBit(manifest ?? '', 300)
   await assert.rejects(openIn(both), StateDamageError)
   assert.equal(existsSync(`${stateIn(both)}.damaged-1`), false, 'nothing was changed')
@@ -388,7 +394,7 @@ test('after a damaged value was read, the next start checks everything (STORAGE-
 test('a lost MANIFEST costs the groups, never the metadata', async (t) => {
   // If this breaks, a state of which nothing is known passes for an empty one.
   const sample = await sampleOf(t, 6)
-  rmSync(filesOf(stateIn(sample.folder), /^MANIFEST/)[0] ?? '')
+  rmSync(listMatchingFiles(stateIn(sample.folder), /^MANIFEST/)[0] ?? '')
   const outcomes = await judge(sample, sample.folder)
   assert.deepEqual([...outcomes], [['named', groups.length]])
 })
@@ -415,10 +421,10 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
   await store.write(batch)
   await store.close()
   await (await openPlain(folder)).close()
-  const [table] = filesOf(stateIn(folder), /\.ldb$/)
+  const [table] = listMatchingFiles(stateIn(folder), /\.ldb$/)
   const bytes = readFileSync(table ?? '')
   // If the install markers are lost, it is unknown which Raft group's rows were being replaced.
-  const unmarked = copyOf(folder, `${folder}-unmarked`)
+  const unmarked = copyDirectory(folder, `${folder}-unmarked`)
   flipBit(join(stateIn(unmarked), basename(table ?? '')), bytes.lastIndexOf('member/') * 8)
   store = await openIn(unmarked)
   assert.deepEqual(
@@ -451,7 +457,7 @@ test('a state that could not be saved is saved by the next try of the same proce
   await store.close()
   const backup = await readMetadataCopy(metadataCopyIn(folder))
   assert.ok(backup !== undefined)
-  truncateSync(filesOf(stateIn(folder), /^MANIFEST/)[0] ?? '')
+  truncateSync(listMatchingFiles(stateIn(folder), /^MANIFEST/)[0] ?? '')
   // This name is too long for a key, so the salvage fails at its last step, writing the new state.
   const metadata = new Map([...backup.metadata, ['x'.repeat(100_000), Buffer.of(1)]])
   await writeMetadataCopy(metadataCopyIn(folder), { ...backup, metadata })
@@ -465,9 +471,9 @@ test('a state that could not be saved is saved by the next try of the same proce
 test('a crash at any step of putting a state aside (STORAGE-24)', async (t) => {
   // If this breaks, a power loss in the middle leaves a node without a state, or with two.
   const sample = await sampleOf(t, 8)
-  const [table] = filesOf(stateIn(sample.folder), /\.ldb$/)
+  const [table] = listMatchingFiles(stateIn(sample.folder), /\.ldb$/)
   flipBit(table ?? '', 900)
-  const done = copyOf(sample.folder, `${sample.folder}-done`)
+  const done = copyDirectory(sample.folder, `${sample.folder}-done`)
   const expected = await judge(sample, done)
   assert.ok(expected.has('named') && expected.has('equal'), JSON.stringify([...expected]))
   const fresh = stateIn(done)
@@ -476,22 +482,22 @@ test('a crash at any step of putting a state aside (STORAGE-24)', async (t) => {
       mkdirSync(`${stateIn(folder)}.salvaging`)
       writeFileSync(join(`${stateIn(folder)}.salvaging`, 'CURRENT'), 'MANIFEST-000001\n')
     },
-    'when it is whole': (folder) => copyOf(fresh, `${stateIn(folder)}.salvaged`),
+    'when it is whole': (folder) => copyDirectory(fresh, `${stateIn(folder)}.salvaged`),
     'when the old one is aside': (folder) => {
-      copyOf(fresh, `${stateIn(folder)}.salvaged`)
+      copyDirectory(fresh, `${stateIn(folder)}.salvaged`)
       renameSync(stateIn(folder), `${stateIn(folder)}.damaged-1`)
     },
     'when a start has made the directory anew': (folder) => {
-      copyOf(fresh, `${stateIn(folder)}.salvaged`)
+      copyDirectory(fresh, `${stateIn(folder)}.salvaged`)
       renameSync(stateIn(folder), `${stateIn(folder)}.damaged-1`)
       mkdirSync(stateIn(folder))
     },
   }
   for (const [name, crash] of Object.entries(steps)) {
-    const folder = copyOf(sample.folder, `${sample.folder}-${name.length}`)
+    const folder = copyDirectory(sample.folder, `${sample.folder}-${name.length}`)
     crash(folder)
     assert.deepEqual(await judge(sample, folder), expected, name)
-    const beside = filesOf(folder, /^state\./).map((path) => basename(path))
+    const beside = listMatchingFiles(folder, /^state\./).map((path) => basename(path))
     assert.deepEqual(beside, ['state.damaged-1'], name)
   }
 })

@@ -20,7 +20,7 @@ import {
   prefixOf,
 } from './keys.ts'
 import type { MetadataCopy } from './node-metadata.ts'
-import { type Database, openValue, storedValue } from './state-batch.ts'
+import { type Database, decodeStoredValue, encodeStoredValue } from './state-batch.ts'
 import { type BatchCounts, countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import { StateDamageError } from './state-errors.ts'
 import { type SurveyListener, surveyState } from './state-survey.ts'
@@ -57,12 +57,12 @@ export async function examineState(
   totalLoss?: string,
 ): Promise<Findings> {
   const survey = new Survey(backup)
-  if (totalLoss !== undefined) survey.loseAll(totalLoss)
+  if (totalLoss !== undefined) survey.markAllLost(totalLoss)
   try {
     await surveyState(directory, survey)
   } catch (error) {
     if (!(error instanceof StateDamageError)) throw error
-    survey.loseAll(error.what)
+    survey.markAllLost(error.what)
   }
   return survey.finish()
 }
@@ -91,8 +91,8 @@ class Survey implements SurveyListener {
     const { key, value } = row
     const owner = ownerOf(key)
     const prefix = prefixOf(key)
-    const payload = value === undefined ? undefined : this.payloadOf(key, value, owner)
-    if (prefix === nodePrefix) this.nodeRow(key, payload)
+    const payload = value === undefined ? undefined : this.verifyValue(key, value, owner)
+    if (prefix === nodePrefix) this.recordNodeRow(key, payload)
     else if (isStagedPrefix(prefix)) this.staged.add(owner as RaftGroupId)
     else this.seen.add(owner as RaftGroupId)
   }
@@ -113,7 +113,7 @@ class Survey implements SurveyListener {
     let recorded: BatchCounts | undefined
     const own = Buffer.from(countsKey())
     for (const row of rows) {
-      if (own.equals(row.key)) recorded = this.countsIn(row)
+      if (own.equals(row.key)) recorded = this.readCounts(row)
       else touched.add(ownerOf(row.key) ?? nodePrefix)
       this.row(row)
     }
@@ -122,7 +122,7 @@ class Survey implements SurveyListener {
     this.missed = undefined
   }
 
-  loseAll(what: string): void {
+  markAllLost(what: string): void {
     this.isIntact = false
     this.allProblem ??= what
   }
@@ -134,9 +134,9 @@ class Survey implements SurveyListener {
       const group = raftGroupOfEntry(name)
       if (group !== undefined) known.add(group)
     }
-    for (const gap of this.gaps) this.loseBetween(gap, known)
+    for (const gap of this.gaps) this.markLostInGap(gap, known)
     if (this.allProblem !== undefined) {
-      for (const group of known) this.lose(group, this.allProblem)
+      for (const group of known) this.markLost(group, this.allProblem)
     }
     const unstaged = new Set<RaftGroupId>()
     for (const group of this.staged) {
@@ -146,9 +146,9 @@ class Survey implements SurveyListener {
       // damaged, the marker of such an install may have been lost.
       const isLive = this.nodeProblem === undefined && this.markers.get(group)?.[0] !== installing
       if (isLive) unstaged.add(group)
-      else this.lose(group, problem)
+      else this.markLost(group, problem)
     }
-    for (const { group, reason } of damagedIn(metadata)) this.lost.set(group, reason)
+    for (const { group, reason } of listDamaged(metadata)) this.lost.set(group, reason)
     if (this.allProblem !== undefined && this.lost.size === 0) {
       const what = `${this.allProblem}, and nothing tells whose rows are lost`
       throw new StateDamageError(what, { isFinal: true })
@@ -172,13 +172,13 @@ class Survey implements SurveyListener {
     throw new StateDamageError(what, { isFinal: true })
   }
 
-  private loseBetween({ from, until, what }: TableGap, known: ReadonlySet<RaftGroupId>): void {
+  private markLostInGap({ from, until, what }: TableGap, known: ReadonlySet<RaftGroupId>): void {
     const [first, last] = [prefixOf(from), prefixOf(until)]
     // A two-byte boundary is a separator that LevelDB made up. A longer one names a Raft group.
     const borders = [from, until].filter((key) => key.length > 2).map(prefixOf)
     const isLive = (prefix: number): boolean => prefix < nodePrefix && !isStagedPrefix(prefix)
     for (const group of [...known, ...(borders.filter(isLive) as RaftGroupId[])]) {
-      if (group >= first && group <= last) this.lose(group, what)
+      if (group >= first && group <= last) this.markLost(group, what)
     }
     for (const group of this.staged) {
       const prefix = prefixOf(Buffer.of(0x80 | (group >> 8), group & 0xff))
@@ -192,7 +192,7 @@ class Survey implements SurveyListener {
   ): void {
     const { missed } = this
     if (recorded === undefined || expected === undefined) {
-      if (missed !== undefined) this.loseAll(missed)
+      if (missed !== undefined) this.markAllLost(missed)
       return
     }
     for (const group of new Set([...recorded.keys(), ...expected.keys()])) {
@@ -200,11 +200,11 @@ class Survey implements SurveyListener {
       this.isIntact = false
       const what = missed ?? 'batches are missing, by the count'
       if (group === nodePrefix) this.nodeProblem ??= what
-      else this.lose(group as RaftGroupId, what)
+      else this.markLost(group as RaftGroupId, what)
     }
   }
 
-  private nodeRow(key: Buffer, payload: Uint8Array | undefined): void {
+  private recordNodeRow(key: Buffer, payload: Uint8Array | undefined): void {
     const parsed = parseKey(key)
     if (parsed?.type === 'counts' && payload !== undefined) this.counts = decodeCounts(payload)
     if (parsed?.type === 'install') {
@@ -216,24 +216,24 @@ class Survey implements SurveyListener {
     else this.metadata.set(parsed.name, payload)
   }
 
-  private countsIn({ key, value }: TableRow): BatchCounts | undefined {
-    const payload = value === undefined ? undefined : this.payloadOf(key, value, undefined)
+  private readCounts({ key, value }: TableRow): BatchCounts | undefined {
+    const payload = value === undefined ? undefined : this.verifyValue(key, value, undefined)
     return payload === undefined ? undefined : decodeCounts(payload)
   }
 
-  private payloadOf(key: Buffer, value: Buffer, owner: RaftGroupId | undefined) {
+  private verifyValue(key: Buffer, value: Buffer, owner: RaftGroupId | undefined) {
     try {
-      return openValue(key, value)
+      return decodeStoredValue(key, value)
     } catch (error) {
       if (!(error instanceof StateDamageError)) throw error
       this.isIntact = false
       if (owner === undefined) this.nodeProblem ??= error.what
-      else this.lose(owner, error.what)
+      else this.markLost(owner, error.what)
       return undefined
     }
   }
 
-  private lose(group: RaftGroupId, reason: string): void {
+  private markLost(group: RaftGroupId, reason: string): void {
     if (!this.lost.has(group)) this.lost.set(group, reason)
   }
 }
@@ -300,13 +300,13 @@ class Saver implements SurveyListener {
     const { metadata, damaged } = this.findings
     const batch = this.fresh.batch()
     const put = (key: Uint8Array, payload: Uint8Array): void => {
-      batch.put(key, storedValue(key, payload))
+      batch.put(key, encodeStoredValue(key, payload))
     }
     for (const [name, value] of metadata) put(nodeMetadataKey(name), value)
     for (const { group, reason } of damaged) {
       put(nodeMetadataKey(damagedEntry(group)), Buffer.from(reason))
     }
-    put(nodeMetadataKey(generationEntry), encodeGeneration(generationOf(metadata) + 1))
+    put(nodeMetadataKey(generationEntry), encodeGeneration(readGeneration(metadata) + 1))
     put(countsKey(), encodeCounts(new Map()))
     await batch.write({ sync: true })
   }
@@ -319,7 +319,9 @@ class Saver implements SurveyListener {
 }
 
 /** Lists the Raft groups that were lost and have not been erased since. */
-export function damagedIn(metadata: ReadonlyMap<string, Uint8Array>): readonly DamagedRaftGroup[] {
+export function listDamaged(
+  metadata: ReadonlyMap<string, Uint8Array>,
+): readonly DamagedRaftGroup[] {
   const damaged: DamagedRaftGroup[] = []
   for (const [name, value] of metadata) {
     const group = /^damaged\/(\d+)$/.exec(name)?.[1]
@@ -329,7 +331,7 @@ export function damagedIn(metadata: ReadonlyMap<string, Uint8Array>): readonly D
   return damaged.sort((a, b) => a.group - b.group)
 }
 
-export function generationOf(metadata: ReadonlyMap<string, Uint8Array>): number {
+export function readGeneration(metadata: ReadonlyMap<string, Uint8Array>): number {
   const value = metadata.get(generationEntry)
   return value === undefined ? 0 : Number(Buffer.from(value).toString())
 }

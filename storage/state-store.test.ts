@@ -24,15 +24,15 @@ import {
 import { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
 import { openStateStore, type Row, stateLimits, type StateStore } from './state-store.ts'
 import {
-  copyOf,
+  copyDirectory,
   everything,
-  filesOf,
+  listMatchingFiles,
   flipBit,
   group1,
   hex,
   readAll,
   row,
-  rowsOf,
+  generateRows,
   temporaryDirectory,
   writeRows,
 } from './testing/state-fixture.ts'
@@ -77,7 +77,7 @@ test('batches against a sorted map, reopened in between', async (t) => {
 test('scans: ranges, direction, limit and pages', async (t) => {
   // If this breaks, a loader misses rows at the seam of two pages.
   const store = await openStateStore(temporaryDirectory(t))
-  const rows = [...rowsOf({ from: 0, until: 3_500, bytes: 20 })]
+  const rows = [...generateRows({ from: 0, until: 3_500, bytes: 20 })]
   await writeRows(store, rows)
   const scan = async (range: Parameters<StateStore['scan']>[0]): Promise<Row[]> => {
     const found: Row[] = []
@@ -106,13 +106,13 @@ test('a view and a running scan keep the state of one moment', async (t) => {
   // If this breaks, a snapshot mixes rows of two applied indexes, and a replica built from it
   // differs.
   const store = await openStateStore(temporaryDirectory(t))
-  await writeRows(store, rowsOf({ from: 0, until: 2_500 }))
+  await writeRows(store, generateRows({ from: 0, until: 2_500 }))
   const before = await readAll(store)
   const view = store.view()
   const scanned: Row[] = []
   for await (const page of store.scan(everything)) {
     scanned.push(...page)
-    await writeRows(store, rowsOf({ from: 2_000, until: 2_600, bytes: 7 }))
+    await writeRows(store, generateRows({ from: 2_000, until: 2_600, bytes: 7 }))
     await store.clear({ from: row(0).key, until: row(2_000).key })
   }
   assert.equal(scanned.length, 2_500)
@@ -140,10 +140,10 @@ test('a flipped bit in a value is found, and the store stays failed (STORAGE-7, 
   const directory = temporaryDirectory(t)
   let store = await openStateStore(directory, { compression: false })
   const marked = { key: row(7).key, value: Buffer.alloc(400, 'find me') }
-  await writeRows(store, [...rowsOf({ from: 0, until: 100 }), marked])
+  await writeRows(store, [...generateRows({ from: 0, until: 100 }), marked])
   await store.close()
   store = await openStateStore(directory, { compression: false }) // moves the rows to a table
-  const [table] = filesOf(directory, /\.ldb$/)
+  const [table] = listMatchingFiles(directory, /\.ldb$/)
   assert.ok(table !== undefined)
   const at = (await readFile(table)).indexOf('find me')
   assert.ok(at > 0)
@@ -162,10 +162,10 @@ test('a flipped bit in a value is found, and the store stays failed (STORAGE-7, 
 
   // The same bit, found by a scan, by a scrub, and by the next opening.
   const copy = join(temporaryDirectory(t), 'copy')
-  const byScan = await openUnchecked(copyOf(directory, copy))
+  const byScan = await openUnchecked(copyDirectory(directory, copy))
   await assert.rejects(readAll(byScan), isDamage)
   await byScan.close()
-  const byScrub = await openUnchecked(copyOf(directory, `${copy}-2`))
+  const byScrub = await openUnchecked(copyDirectory(directory, `${copy}-2`))
   await assert.rejects(byScrub.scrub(), StateDamageError)
   assert.throws(() => byScrub.get(row(1).key), StateDamageError)
   await byScrub.close()
@@ -183,7 +183,9 @@ function openUnchecked(directory: string): Promise<StateStore> {
 
 /** The next write log lands on a device that takes every byte but cannot sync. */
 function breakNextLog(directory: string): void {
-  const numbers = filesOf(directory, /\d+\./).map((file) => Number.parseInt(basename(file), 10))
+  const numbers = listMatchingFiles(directory, /\d+\./).map((file) =>
+    Number.parseInt(basename(file), 10),
+  )
   const next = 1 + numbers.reduce((a, b) => (a > b ? a : b))
   for (let n = next; n < next + 60; n += 1) {
     symlinkSync('/dev/null', join(directory, `${String(n).padStart(6, '0')}.log`))
@@ -195,15 +197,15 @@ test('a write whose fsync fails is refused, and so is every call after it (STORA
   const attempts: Readonly<Record<string, (store: StateStore) => Promise<void>>> = {
     write: async (store) => {
       for (let n = 0; n < 40; n += 1)
-        await writeRows(store, rowsOf({ from: n * 50, until: n * 50 + 50 }))
+        await writeRows(store, generateRows({ from: n * 50, until: n * 50 + 50 }))
     },
     clear: (store) => store.clear(everything),
   }
   for (const [name, attempt] of Object.entries(attempts)) {
     const directory = temporaryDirectory(t)
     const store = await openStateStore(directory, { writeBufferBytes: 64 * 1024 })
-    await writeRows(store, rowsOf({ from: 0, until: 36_000, bytes: 1 }))
-    await writeRows(store, rowsOf({ from: 0, until: 1 })) // the log behind the big batch is begun
+    await writeRows(store, generateRows({ from: 0, until: 36_000, bytes: 1 }))
+    await writeRows(store, generateRows({ from: 0, until: 1 })) // the log behind the big batch is begun
     breakNextLog(directory)
     const isDiskFailure = (error: unknown): boolean =>
       error instanceof DiskFailure && error.code === 'DISK_FAILED'
@@ -261,7 +263,7 @@ test('a directory in use is refused with the name of its user', async (t) => {
       () => console.log('opened'),
       (error) => console.log(error.code, error.pid),
     )`
-  const [manifest] = filesOf(directory, /^MANIFEST/)
+  const [manifest] = listMatchingFiles(directory, /^MANIFEST/)
   // Whoever looks at the files of a running node must not call it damaged.
   flipBit(manifest ?? '', 0)
   const child = spawn(process.execPath, ['--input-type=module', '-e', other])
@@ -270,7 +272,7 @@ test('a directory in use is refused with the name of its user', async (t) => {
   flipBit(manifest ?? '', 0)
   const pid = process.platform === 'linux' ? process.pid : undefined
   assert.equal(line, `DATA_DIR_LOCKED ${pid}`)
-  await writeRows(store, rowsOf({ from: 0, until: 3 })) // unharmed by the attempts
+  await writeRows(store, generateRows({ from: 0, until: 3 })) // unharmed by the attempts
   await store.close()
   await (await openStateStore(directory)).close()
 })

@@ -27,7 +27,7 @@ import { readMetadataCopy, writeMetadataCopy } from './node-metadata.ts'
 import {
   type Database,
   LevelBatch,
-  openValue,
+  decodeStoredValue,
   type StateBatch,
   stateLimits,
 } from './state-batch.ts'
@@ -43,10 +43,10 @@ import { openDatabase, type StateStoreOptions } from './state-opening.ts'
 import { noteSuspicion } from './state-quarantine.ts'
 import {
   damagedEntry,
-  damagedIn,
+  listDamaged,
   encodeGeneration,
   generationEntry,
-  generationOf,
+  readGeneration,
 } from './state-salvage.ts'
 
 export { type StateBatch, stateLimits } from './state-batch.ts'
@@ -181,12 +181,12 @@ class LevelStateStore implements StateStore {
   }
 
   get damagedRaftGroups(): readonly DamagedRaftGroup[] {
-    return damagedIn(this.metadata)
+    return listDamaged(this.metadata)
   }
 
   private async reconcileMetadata(file: string): Promise<void> {
     const backup = await readMetadataCopy(file)
-    const generation = generationOf(this.metadata)
+    const generation = readGeneration(this.metadata)
     if (backup === undefined || backup.generation < generation) {
       // The copy is missing or damaged, or a crash came between the two writes.
       await writeMetadataCopy(file, { generation, metadata: this.metadata })
@@ -220,7 +220,7 @@ class LevelStateStore implements StateStore {
   }
 
   scan(range: ScanRange, view?: ReadView): AsyncIterable<readonly Row[]> {
-    return view === undefined ? this.pages(range, undefined) : view.scan(range)
+    return view === undefined ? this.readPages(range, undefined) : view.scan(range)
   }
 
   view(): ReadView {
@@ -231,7 +231,7 @@ class LevelStateStore implements StateStore {
     let open = true
     return {
       get: (key) => this.getAt(key, snapshot),
-      scan: (range) => this.pages(range, snapshot),
+      scan: (range) => this.readPages(range, snapshot),
       close: async () => {
         if (!open) return
         open = false
@@ -306,7 +306,7 @@ class LevelStateStore implements StateStore {
     try {
       const stored =
         snapshot === undefined ? this.db.getSync(key) : this.db.getSync(key, { snapshot })
-      return stored === undefined ? undefined : openValue(key, stored)
+      return stored === undefined ? undefined : decodeStoredValue(key, stored)
     } catch (error) {
       throw this.fail(error, key)
     }
@@ -335,7 +335,10 @@ class LevelStateStore implements StateStore {
     if (metadata === undefined) return
     this.metadata = metadata
     if (this.metadataCopyFile === undefined) return
-    await writeMetadataCopy(this.metadataCopyFile, { generation: generationOf(metadata), metadata })
+    await writeMetadataCopy(this.metadataCopyFile, {
+      generation: readGeneration(metadata),
+      metadata,
+    })
   }
 
   /**
@@ -345,7 +348,7 @@ class LevelStateStore implements StateStore {
   private metadataAfter(batch: LevelBatch): Map<string, Uint8Array> | undefined {
     if (batch.metadata.size === 0) return undefined
     if (!batch.metadata.has(generationEntry)) {
-      const generation = encodeGeneration(generationOf(this.metadata) + 1)
+      const generation = encodeGeneration(readGeneration(this.metadata) + 1)
       batch.put(nodeMetadataKey(generationEntry), generation)
     }
     const metadata = new Map(this.metadata)
@@ -356,7 +359,10 @@ class LevelStateStore implements StateStore {
     return metadata
   }
 
-  private async *pages(range: ScanRange, snapshot: Snapshot | undefined): AsyncGenerator<Row[]> {
+  private async *readPages(
+    range: ScanRange,
+    snapshot: Snapshot | undefined,
+  ): AsyncGenerator<Row[]> {
     this.throwIfFailed()
     const options: IteratorOptions<Uint8Array, Uint8Array> = {
       gte: range.from,
@@ -387,7 +393,7 @@ class LevelStateStore implements StateStore {
     try {
       this.throwIfFailed()
       const page = await iterator.nextv(rows)
-      return page.map(([key, stored]) => ({ key, value: openValue(key, stored) }))
+      return page.map(([key, stored]) => ({ key, value: decodeStoredValue(key, stored) }))
     } catch (error) {
       throw this.fail(error)
     }

@@ -6,7 +6,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
-import { whenLost } from './files.ts'
+import { fallBackIfLost } from './files.ts'
 import { LevelDbReader } from './state-bytes.ts'
 import {
   liveLogs,
@@ -35,7 +35,7 @@ export interface SurveyListener {
 export async function surveyState(directory: string, listener: SurveyListener): Promise<void> {
   const names = await readdir(directory)
   const manifest = await findManifest(directory, names)
-  for (const [number, table] of oldestFirst(manifest)) {
+  for (const [number, table] of sortOldestFirst(manifest)) {
     await surveyTable(directory, number, table, listener)
     await listener.settle?.()
     await yieldToLoop()
@@ -46,7 +46,7 @@ export async function surveyState(directory: string, listener: SurveyListener): 
 /** The MANIFEST that CURRENT names, or else the only one. */
 async function findManifest(directory: string, names: readonly string[]): Promise<Manifest> {
   const manifests = names.filter((name) => /^MANIFEST-\d+$/.test(name))
-  const current = await readFile(join(directory, 'CURRENT'), 'latin1').catch(whenLost(''))
+  const current = await readFile(join(directory, 'CURRENT'), 'latin1').catch(fallBackIfLost(''))
   const named = manifests.find((name) => current === `${name}\n`)
   const name = named ?? (manifests.length === 1 ? manifests[0] : undefined)
   if (name === undefined) {
@@ -55,7 +55,7 @@ async function findManifest(directory: string, names: readonly string[]): Promis
   return await readManifestFile(directory, name)
 }
 
-function oldestFirst({ tables }: Manifest): readonly (readonly [number, TableInfo])[] {
+function sortOldestFirst({ tables }: Manifest): readonly (readonly [number, TableInfo])[] {
   return [...tables].sort(([numberA, a], [numberB, b]) => {
     if (a.level !== b.level) return b.level - a.level
     if (a.level === 0) return numberA - numberB
@@ -71,7 +71,7 @@ async function surveyTable(
 ): Promise<void> {
   const file = tableName(number)
   const { smallest, largest, size } = table
-  const bytes = await readFile(join(directory, file)).catch(whenLost(undefined))
+  const bytes = await readFile(join(directory, file)).catch(fallBackIfLost(undefined))
   if (bytes?.length !== size) {
     const what = bytes === undefined ? 'can not be read' : `has ${bytes.length} bytes, not ${size}`
     listener.gap({ from: smallest, until: largest, what: `${file} ${what}` })
@@ -96,7 +96,7 @@ async function surveyLogs(
   let next = manifest.lastSequence + 1
   let isFirst = true
   for (const name of logs) {
-    const bytes = await readFile(join(directory, name)).catch(whenLost(undefined))
+    const bytes = await readFile(join(directory, name)).catch(fallBackIfLost(undefined))
     if (bytes === undefined) listener.missing(`${name} can not be read`)
     for (const piece of bytes === undefined ? [] : salvageLogFile(bytes, name)) {
       const batch = 'what' in piece ? undefined : readBatch(piece, name)

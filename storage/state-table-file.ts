@@ -25,7 +25,7 @@ export interface TableFile {
 /** Checks footer, index and filter. Returns the data blocks, which it has not checked. */
 export function checkStructure(table: TableFile): readonly Block[] {
   const { bytes, file } = table
-  const footer = footerOf(table)
+  const footer = readFooter(table)
   const footerAt = bytes.length - footerBytes
   const magic = [bytes.readUInt32LE(footerAt + 40), bytes.readUInt32LE(footerAt + 44)]
   if (magic[0] !== magicLow || magic[1] !== magicHigh) {
@@ -38,11 +38,11 @@ export function checkStructure(table: TableFile): readonly Block[] {
   const filters = blockHandles(table, metaIndex)
   for (const filter of filters) checkBlock(table, filter)
   const dataBlocks = blockHandles(table, index)
-  assertTiled([...dataBlocks, ...filters, metaIndex, index], footerAt, file)
+  assertContiguous([...dataBlocks, ...filters, metaIndex, index], footerAt, file)
   return dataBlocks
 }
 
-function footerOf({ bytes, file }: TableFile): LevelDbReader {
+function readFooter({ bytes, file }: TableFile): LevelDbReader {
   const footerAt = bytes.length - footerBytes
   if (footerAt < 0) throw new StateDamageError('a table is too short', { file })
   return new LevelDbReader(bytes.subarray(footerAt, footerAt + 40), file)
@@ -63,7 +63,7 @@ export function checkBlock({ bytes, file }: TableFile, block: Block): void {
   }
 }
 
-function assertTiled(blocks: readonly Block[], until: number, file: string): void {
+function assertContiguous(blocks: readonly Block[], until: number, file: string): void {
   let at = 0
   for (const block of blocks) {
     if (block.offset !== at) throw new StateDamageError(`a gap at byte ${at}`, { file })
@@ -74,7 +74,7 @@ function assertTiled(blocks: readonly Block[], until: number, file: string): voi
 
 /** Reads the block positions that an index block lists. The block must have been checked. */
 function blockHandles(table: TableFile, block: Block): Block[] {
-  const reader = rowsOf(table, block)
+  const reader = openBlock(table, block)
   const handles: Block[] = []
   while (!reader.atEnd) {
     reader.varint()
@@ -87,7 +87,7 @@ function blockHandles(table: TableFile, block: Block): Block[] {
 }
 
 /** A block's rows, without its restart points. */
-function rowsOf({ bytes, file }: TableFile, { offset, size }: Block): LevelDbReader {
+function openBlock({ bytes, file }: TableFile, { offset, size }: Block): LevelDbReader {
   const stored = bytes.subarray(offset, offset + size)
   const isPacked = bytes.readUInt8(offset + size) === 1
   const content = isPacked ? unpackSnappy(stored, file) : stored
@@ -100,7 +100,7 @@ function* blockRows(
   table: TableFile,
   block: Block,
 ): Generator<{ readonly key: Buffer; readonly value: Buffer }> {
-  const reader = rowsOf(table, block)
+  const reader = openBlock(table, block)
   let key = Buffer.alloc(0)
   while (!reader.atEnd) {
     const sharedBytes = reader.varint() // with the key before
@@ -143,12 +143,12 @@ export function* salvageTable(
   let from = span.smallest
   let index: Block
   try {
-    const footer = footerOf(table)
+    const footer = readFooter(table)
     readHandle(footer)
     index = readHandle(footer)
     checkBlock(table, index)
   } catch (error) {
-    yield { from, until: span.largest, what: whatOf(error) }
+    yield { from, until: span.largest, what: describeDamage(error) }
     return
   }
   let before: Buffer | undefined
@@ -156,7 +156,7 @@ export function* salvageTable(
   function* newestRows(block: Block): Generator<TableRow> {
     for (const row of blockRows(table, block)) {
       const own = userKey(row.key)
-      if (before === undefined || !before.equals(own)) yield rowOf(own, row)
+      if (before === undefined || !before.equals(own)) yield toTableRow(own, row)
       before = own
     }
   }
@@ -167,18 +167,18 @@ export function* salvageTable(
       checkBlock(table, block)
       yield* newestRows(block)
     } catch (error) {
-      yield { from, until, what: whatOf(error) }
+      yield { from, until, what: describeDamage(error) }
     }
     from = until
   }
 }
 
-function rowOf(key: Buffer, row: { readonly key: Buffer; readonly value: Buffer }): TableRow {
+function toTableRow(key: Buffer, row: { readonly key: Buffer; readonly value: Buffer }): TableRow {
   const isDeleted = row.key.readUInt8(row.key.length - keyTrailerBytes) === 0
   return { key, value: isDeleted ? undefined : row.value }
 }
 
-function whatOf(error: unknown): string {
+function describeDamage(error: unknown): string {
   if (error instanceof StateDamageError) return error.what
   throw error
 }

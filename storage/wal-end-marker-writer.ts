@@ -35,9 +35,9 @@ export class EndMarkerWriter {
   }
 
   /** Schedules an update, because the log has advanced beyond the marker. */
-  frameIsDurable(): void {
+  scheduleUpdate(): void {
     if (this.#isDue) this.#start()
-    else this.#timer ??= this.#options.clock.after(this.#options.delayMs, this.#due)
+    else this.#timer ??= this.#options.clock.after(this.#options.delayMs, this.#onDue)
   }
 
   /** Writes the final marker and closes the file. */
@@ -53,7 +53,7 @@ export class EndMarkerWriter {
     }
   }
 
-  readonly #due = (): void => {
+  readonly #onDue = (): void => {
     this.#timer = undefined
     this.#isDue = true
     this.#start()

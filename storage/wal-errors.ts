@@ -1,7 +1,7 @@
 // The errors of the write-ahead log, worded for operators.
 
 import type { RaftGroupId } from '#base/brand'
-import { isDiskFull, messageOf } from './files.ts'
+import { isDiskFull, getErrorMessage } from './files.ts'
 
 const rebuild =
   'This node can no longer vouch for what it has acknowledged, so it must not vote. Move the' +
@@ -57,7 +57,7 @@ export class WalReadError extends Error {
 
   constructor(directory: string, cause: unknown) {
     super(
-      `the write-ahead log in ${directory} could not be read: ${messageOf(cause)}. Nothing was` +
+      `the write-ahead log in ${directory} could not be read: ${getErrorMessage(cause)}. Nothing was` +
         ' changed: fix the cause, then start the node',
       { cause },
     )
@@ -74,7 +74,7 @@ export class WalWriteError extends Error {
     super(
       full
         ? `no space left for the write-ahead log in ${directory}: free some, then start the node`
-        : `the write-ahead log in ${directory} could not be written: ${messageOf(cause)}. The` +
+        : `the write-ahead log in ${directory} could not be written: ${getErrorMessage(cause)}. The` +
             ' node stops. Check the disk; when the node starts it reads what the disk really holds',
       { cause },
     )

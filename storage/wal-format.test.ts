@@ -9,7 +9,7 @@ import * as fc from 'fast-check'
 import { raftGroupId, logIndex, nodeId, term } from '#base/brand'
 import type { RaftGroupWrite } from '#raft/host/ports'
 import { dumpWal } from './dump-wal.ts'
-import { HandClock } from './testing/log-fixture.ts'
+import { ManualTimerClock } from './testing/log-fixture.ts'
 import { SimulatedDisk } from './testing/simulated-files.ts'
 import { WalFieldReader, WalFieldWriter, DecodeError } from './wal-bytes.ts'
 import {
@@ -34,7 +34,7 @@ async function workedExample(): Promise<SimulatedDisk> {
     files: disk.files,
     growthBytes: 0,
     newMark: () => 0xa1b2c3d4,
-    clock: new HandClock(),
+    clock: new ManualTimerClock(),
   })
   const entry = {
     index: logIndex(1),
@@ -98,7 +98,7 @@ describe('the format of the log', () => {
   it('refuses version 1 by name, and changes nothing', async () => {
     const image = () => new Map([[`/log/${segmentName(1)}`, new Uint8Array(versionOne)]])
     const disk = new SimulatedDisk(image())
-    const opening = openWal({ directory: '/log', files: disk.files, clock: new HandClock() })
+    const opening = openWal({ directory: '/log', files: disk.files, clock: new ManualTimerClock() })
     await assert.rejects(opening, /has format version 1, this release reads version 2/)
     assert.deepEqual(disk.image(), image())
   })

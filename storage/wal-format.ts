@@ -193,7 +193,7 @@ export class FrameEncoder {
     this.#outside.length = 0
     this.#outsideBytes = 0
     this.#partCount = parts.length
-    for (const part of parts) writePart(this.#writer, part, (bytes) => this.#payload(bytes))
+    for (const part of parts) writePart(this.#writer, part, (bytes) => this.#appendPayload(bytes))
     this.#writer.u32(trail.size)
     for (const [group, previous] of trail) {
       this.#writer.u32(group)
@@ -220,7 +220,7 @@ export class FrameEncoder {
     writer.putU64(16, place.number)
     writer.putU32(24, (frameTypes.indexOf(place.type) + 1) * 0x100_0000)
     writer.putU32(28, this.#partCount)
-    const buffers = this.#pieces()
+    const buffers = this.#collectBuffers()
     let crc = 0
     let skip = 8
     for (const buffer of buffers) {
@@ -231,7 +231,7 @@ export class FrameEncoder {
     return { buffers, crc }
   }
 
-  #payload(bytes: Uint8Array): void {
+  #appendPayload(bytes: Uint8Array): void {
     if (bytes.length <= this.#inlineBytesMax) {
       this.#writer.raw(bytes)
       return
@@ -240,7 +240,7 @@ export class FrameEncoder {
     this.#outsideBytes += bytes.length
   }
 
-  #pieces(): Uint8Array[] {
+  #collectBuffers(): Uint8Array[] {
     const scratch = this.#writer.bytes
     const pieces: Uint8Array[] = []
     let from = 0

@@ -77,14 +77,14 @@ export class WalLedger {
 
   /** Returns the ledgers of all Raft groups, in ascending order of id. */
   groups(): readonly RaftGroupLedger[] {
-    return sortedNumberKeys(this.#groups).map((id) => this.of(id as RaftGroupId))
+    return sortedNumberKeys(this.#groups).map((id) => this.getOrCreate(id as RaftGroupId))
   }
 
   find(group: RaftGroupId): RaftGroupLedger | undefined {
     return this.#groups.get(group)
   }
 
-  of(group: RaftGroupId): RaftGroupLedger {
+  getOrCreate(group: RaftGroupId): RaftGroupLedger {
     const found = this.#groups.get(group)
     if (found !== undefined) return found
     const fresh = freshLedger(group)
@@ -99,13 +99,13 @@ export class WalLedger {
   /**
    * Builds the trail of a new frame: the number of the previous frame of each of its Raft groups.
    */
-  trailOf(groups: readonly RaftGroupId[]): Trail {
+  buildTrail(groups: readonly RaftGroupId[]): Trail {
     return new Map(groups.map((group) => [group, this.find(group)?.lastFrame ?? 0]))
   }
 
   /** Builds the trail of a checkpoint, which covers all Raft groups. */
   fullTrail(): Trail {
-    return this.trailOf(this.groups().map(({ group }) => group))
+    return this.buildTrail(this.groups().map(({ group }) => group))
   }
 
   /** Records that frame `number` includes these Raft groups. */
@@ -117,15 +117,15 @@ export class WalLedger {
   }
 
   /** The rule that `part` would break at this point of the log, if any. */
-  problemOf(part: WalPart): string | undefined {
+  findViolation(part: WalPart): string | undefined {
     // A check must not add the Raft group to the ledger as a side effect.
-    const problem = problemOfPart(this.find(part.group) ?? freshLedger(part.group), part)
+    const problem = checkPart(this.find(part.group) ?? freshLedger(part.group), part)
     return problem === undefined ? undefined : `group ${part.group}: ${problem}`
   }
 
   /** Applies a part that has no problem. `segment` is the one that stores it. */
   apply(part: WalPart, segment: number): void {
-    const ledger = this.of(part.group)
+    const ledger = this.getOrCreate(part.group)
     switch (part.type) {
       case 'entries': {
         const from = firstIndexOf(part.entries)
@@ -153,7 +153,7 @@ export class WalLedger {
         return
       case 'damaged': {
         this.forget(part.group)
-        this.of(part.group).damage = part.reason
+        this.getOrCreate(part.group).damage = part.reason
         return
       }
       default:
@@ -182,7 +182,7 @@ export class WalLedger {
 
   /** Returns the state of all Raft groups, for the checkpoint frame that begins a new segment. */
   checkpoint(): readonly WalPart[] {
-    return this.groups().map(checkpointOf)
+    return this.groups().map(toCheckpointPart)
   }
 }
 
@@ -198,7 +198,7 @@ function freshLedger(group: RaftGroupId): RaftGroupLedger {
 }
 
 /** Builds the part that describes one Raft group in a checkpoint. */
-export function checkpointOf(ledger: RaftGroupLedger): WalPart {
+export function toCheckpointPart(ledger: RaftGroupLedger): WalPart {
   const { group, hardState, snapshot, damage } = ledger
   if (damage !== undefined) return { type: 'damaged', group, reason: damage }
   return { type: 'checkpoint', group, hardState, snapshot, lastIndex: lastIndexOf(ledger) }
@@ -212,21 +212,21 @@ function firstIndexOf(entries: readonly Entry[]): number {
 
 // ------------------------------------------------------------------------------------------- rules
 
-function problemOfPart(ledger: RaftGroupLedger, part: WalPart): string | undefined {
+function checkPart(ledger: RaftGroupLedger, part: WalPart): string | undefined {
   if (ledger.damage !== undefined && part.type !== 'erased') {
     return `it is damaged and has to be erased first: ${ledger.damage}`
   }
   switch (part.type) {
     case 'entries':
-      return problemOfEntries(ledger, part.entries)
+      return checkEntries(ledger, part.entries)
     case 'copied':
-      return problemOfCopies(ledger, part.entries)
+      return checkCopies(ledger, part.entries)
     case 'hardState':
-      return problemOfHardState(ledger, part.hardState)
+      return checkHardState(ledger, part.hardState)
     case 'snapshot':
-      return problemOfSnapshot(ledger, part.snapshot)
+      return checkSnapshot(ledger, part.snapshot)
     case 'release':
-      return problemOfRelease(ledger, part.snapshot)
+      return checkRelease(ledger, part.snapshot)
     case 'checkpoint':
       // The oldest segment's checkpoint is the initial state. All others are compared, not applied.
       return ledger.runs.length > 0 || ledger.snapshot.index > 0 ? 'a second beginning' : undefined
@@ -238,7 +238,7 @@ function problemOfPart(ledger: RaftGroupLedger, part: WalPart): string | undefin
   }
 }
 
-function problemOfEntries(ledger: RaftGroupLedger, entries: readonly Entry[]): string | undefined {
+function checkEntries(ledger: RaftGroupLedger, entries: readonly Entry[]): string | undefined {
   const first = entries[0]
   if (first === undefined) return 'a run of no entries'
   const last = lastIndexOf(ledger)
@@ -254,10 +254,10 @@ function problemOfEntries(ledger: RaftGroupLedger, entries: readonly Entry[]): s
   if (before !== undefined && first.term < before) {
     return `term falls from ${before} to ${first.term} at entry ${first.index}`
   }
-  return problemOfRun(entries)
+  return checkRun(entries)
 }
 
-function problemOfRun(entries: readonly Entry[]): string | undefined {
+function checkRun(entries: readonly Entry[]): string | undefined {
   let previous: Entry | undefined
   for (const entry of entries) {
     if (previous !== undefined) {
@@ -273,7 +273,7 @@ function problemOfRun(entries: readonly Entry[]): string | undefined {
   return undefined
 }
 
-function problemOfCopies(ledger: RaftGroupLedger, entries: readonly Entry[]): string | undefined {
+function checkCopies(ledger: RaftGroupLedger, entries: readonly Entry[]): string | undefined {
   for (const { index, term } of entries) {
     const run = runAt(ledger, index)
     if (run === undefined) return `copied entry ${index} is not in the log`
@@ -281,10 +281,10 @@ function problemOfCopies(ledger: RaftGroupLedger, entries: readonly Entry[]): st
       return `copied entry ${index} has term ${term}, the log has ${run.term}`
     }
   }
-  return problemOfRun(entries)
+  return checkRun(entries)
 }
 
-function problemOfHardState(ledger: RaftGroupLedger, next: HardState): string | undefined {
+function checkHardState(ledger: RaftGroupLedger, next: HardState): string | undefined {
   const known = ledger.hardState
   const last = lastIndexOf(ledger)
   if (next.commit > last) return `commit ${next.commit} is beyond the last entry ${last} (RAFT-3)`
@@ -296,7 +296,7 @@ function problemOfHardState(ledger: RaftGroupLedger, next: HardState): string | 
   return undefined
 }
 
-function problemOfSnapshot(ledger: RaftGroupLedger, next: SnapshotMeta): string | undefined {
+function checkSnapshot(ledger: RaftGroupLedger, next: SnapshotMeta): string | undefined {
   if (next.index < ledger.snapshot.index) {
     return `snapshot ${next.index} is older than snapshot ${ledger.snapshot.index}`
   }
@@ -307,7 +307,7 @@ function problemOfSnapshot(ledger: RaftGroupLedger, next: SnapshotMeta): string 
   return undefined
 }
 
-function problemOfRelease(ledger: RaftGroupLedger, next: SnapshotMeta): string | undefined {
+function checkRelease(ledger: RaftGroupLedger, next: SnapshotMeta): string | undefined {
   if (next.index < ledger.snapshot.index) {
     return `release ${next.index} is older than snapshot ${ledger.snapshot.index}`
   }

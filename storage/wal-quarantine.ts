@@ -10,7 +10,7 @@ import type { Entry } from '#raft/core'
 import type { RecoveredRaftGroup } from '#raft/host/ports'
 import type { FilePort } from './files.ts'
 import { formatVersion, FrameEncoder, type SegmentHeader, segmentName } from './wal-format.ts'
-import { type Recovery, sequencesIn } from './wal-recovery.ts'
+import { type Recovery, listSegmentNumbers } from './wal-recovery.ts'
 import { SegmentWriter } from './wal-segment.ts'
 
 /** Suffix of a quarantined segment. */
@@ -30,8 +30,8 @@ export interface QuarantineOptions {
 /** Writes the new first segment and quarantines all others. Recover the log again afterwards. */
 export async function restartLog(place: QuarantineOptions, recovery: Recovery): Promise<void> {
   const { files, directory } = place
-  const old = await sequencesIn(files, directory, '')
-  const aside = await sequencesIn(files, directory, damagedSuffix)
+  const old = await listSegmentNumbers(files, directory, '')
+  const aside = await listSegmentNumbers(files, directory, damagedSuffix)
   const sequence = Math.max(0, ...old, ...aside) + 1
   const nextNumber = Math.max(recovery.nextNumber, (recovery.endMarker?.number ?? 0) + 1)
   // `end` 0 in any segment but the first marks a restart of the log.
@@ -69,14 +69,14 @@ async function writeIntactRaftGroups(
   const encoder = new FrameEncoder(inlineBytesMax)
   encoder.encode(ledger.checkpoint(), ledger.fullTrail())
   await segment.appendUnsynced(encoder, 'checkpoint')
-  for (const { group, entries } of copiesOf(groups)) {
-    encoder.encode([{ type: 'copied', group, entries }], ledger.trailOf([group]))
+  for (const { group, entries } of splitIntoFrames(groups)) {
+    encoder.encode([{ type: 'copied', group, entries }], ledger.buildTrail([group]))
     ledger.noteFrame([group], segment.point.nextNumber)
     await segment.appendUnsynced(encoder, 'round')
   }
 }
 
-function* copiesOf(
+function* splitIntoFrames(
   groups: readonly RecoveredRaftGroup[],
 ): Generator<Pick<RecoveredRaftGroup, 'group' | 'entries'>> {
   for (const { group, entries } of groups) {

@@ -112,7 +112,7 @@ export class SegmentReader {
   async frameAt(offset: number): Promise<Frame | Stop> {
     const headBytes = await this.#window.view(offset, offset + frameHeadBytes)
     if (headBytes.length < frameHeadBytes) return { offset, reason: 'the file ends' }
-    const head = headOf(headBytes)
+    const head = tryDecodeHead(headBytes)
     if (typeof head === 'string') return { offset, reason: head }
     if (head.mark !== this.#mark) return { offset, reason: 'no frame starts here (mark)' }
     const end = offset + frameHeadBytes + head.bodyBytes
@@ -158,7 +158,7 @@ export class SegmentReader {
   }
 }
 
-function headOf(bytes: Uint8Array): FrameHead | string {
+function tryDecodeHead(bytes: Uint8Array): FrameHead | string {
   try {
     return decodeFrameHead(bytes)
   } catch (error) {

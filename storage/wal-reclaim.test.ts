@@ -7,7 +7,14 @@ import { raftGroupId, logIndex, term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import type { Entry } from '#raft/core'
 import { walFindings } from './dump-wal.ts'
-import { directory, open, record, restart, segmentsIn, segmentsOf } from './testing/log-fixture.ts'
+import {
+  directory,
+  open,
+  record,
+  restart,
+  segmentsIn,
+  listSegments,
+} from './testing/log-fixture.ts'
 import { LogModel } from './testing/memory-store.ts'
 import { SimulatedDisk } from './testing/simulated-files.ts'
 import { describeRaftGroups, Workload } from './testing/store-workload.ts'
@@ -89,7 +96,10 @@ describe('reclaiming segments', () => {
       if (i > 2)
         store.release(id, { ...emptySnapshot, index: logIndex(index(i) - 1), term: term(1) })
       await store.write([{ group: id, entries: [entryAt(index(i))] }])
-      assert.ok(segmentsOf(disk).length <= 3, `${segmentsOf(disk).length} segments in round ${i}`)
+      assert.ok(
+        listSegments(disk).length <= 3,
+        `${listSegments(disk).length} segments in round ${i}`,
+      )
     }
     await store.close()
     const removed = disk.steps.filter((step) => step.type === 'remove').length
@@ -121,7 +131,10 @@ describe('reclaiming segments', () => {
       }
       await store.write(round)
       model.write(round)
-      assert.ok(segmentsOf(disk).length <= 8, `${segmentsOf(disk).length} segments in round ${i}`)
+      assert.ok(
+        listSegments(disk).length <= 8,
+        `${listSegments(disk).length} segments in round ${i}`,
+      )
     }
     assert.ok((await countParts(disk, 'copied')) > 0, 'nothing was moved')
     await store.close()
@@ -135,7 +148,7 @@ describe('reclaiming segments', () => {
     const size = { payloadBytesMax: 400, rounds: 150, wal }
     const usage = await run({ neverReleased: [0, 1, 2, 3], chance: 0, ...size })
     assert.equal(await countParts(usage.disk, 'copied'), 0)
-    assert.ok(segmentsOf(usage.disk).length > 10)
+    assert.ok(listSegments(usage.disk).length > 10)
     assert.equal(await restart(usage.disk), usage.final)
   })
 

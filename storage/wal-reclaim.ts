@@ -57,13 +57,13 @@ export class WalReclaimer {
     return this.#failure
   }
 
-  sealed(segment: RecoveredSegment): void {
+  addSealed(segment: RecoveredSegment): void {
     this.#sealed.push(segment)
     this.#mayCopy = true
   }
 
   /** Returns the live entries of the oldest segment that the next frame should carry, if any. */
-  async copies(): Promise<readonly WalPart[]> {
+  async takeEntriesToCopy(): Promise<readonly WalPart[]> {
     if (this.#cursor === undefined) {
       if (!this.#mayCopy) return []
       this.#mayCopy = false
@@ -74,7 +74,7 @@ export class WalReclaimer {
   }
 
   /** Call after each durable frame: deletes unneeded segments in the background. */
-  async settle(): Promise<void> {
+  async deleteUnneeded(): Promise<void> {
     const needed = this.#ledger.oldestSegment() ?? Number.MAX_SAFE_INTEGER
     while (this.#sealed.length > 0 && (this.#sealed[0] as RecoveredSegment).sequence < needed) {
       const { sequence } = this.#sealed.shift() as RecoveredSegment
@@ -148,14 +148,14 @@ export class WalReclaimer {
     const { version, sequence } = cursor.segment
     for (const part of decodeBody(frame.head, frame.bytes, version).parts) {
       if (part.type === 'entries' || part.type === 'copied') {
-        live.push(...this.#liveOf(part, sequence))
+        live.push(...this.#selectLive(part, sequence))
       }
     }
     return live
   }
 
   /** The entries of `part` whose newest copy is in this segment, as contiguous parts. */
-  #liveOf(part: { group: WalPart['group']; entries: readonly Entry[] }, segment: number) {
+  #selectLive(part: { group: WalPart['group']; entries: readonly Entry[] }, segment: number) {
     const { group } = part
     const ledger = this.#ledger.find(group)
     if (ledger === undefined) return []

@@ -16,7 +16,7 @@ export interface Recovery extends ScanResult, Verdict {
 }
 
 export async function recover(files: FilePort, directory: string): Promise<Recovery> {
-  const sequences = await sequencesIn(files, directory, '')
+  const sequences = await listSegmentNumbers(files, directory, '')
   const endMarker = (await readEndMarker(files, directory))?.latest
   const reading = new LogVerifier(endMarker)
   const scan = await scanLog({ files, directory }, sequences, reading)
@@ -24,7 +24,7 @@ export async function recover(files: FilePort, directory: string): Promise<Recov
 }
 
 /** The sorted numbers of the segments whose file names have this suffix. */
-export async function sequencesIn(
+export async function listSegmentNumbers(
   files: FilePort,
   directory: string,
   suffix: string,

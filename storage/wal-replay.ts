@@ -19,7 +19,7 @@ export class WalReplay {
   readonly #groups = new Map<RaftGroupId, RaftGroupEntries>()
 
   apply(part: WalPart): void {
-    const log = this.#of(part.group)
+    const log = this.#getOrCreate(part.group)
     switch (part.type) {
       case 'entries':
         truncateFrom(log, part.entries)
@@ -60,14 +60,17 @@ export class WalReplay {
   }
 
   entriesOf(group: RaftGroupId): readonly Entry[] {
-    return this.#of(group).entries.map((entry, i) => {
+    return this.#getOrCreate(group).entries.map((entry, i) => {
       assert(entry !== undefined, 'the ledger saw every entry')
-      assert(entry.index === this.#of(group).start + i, 'the ledger found no gap (PITFALL-19)')
+      assert(
+        entry.index === this.#getOrCreate(group).start + i,
+        'the ledger found no gap (PITFALL-19)',
+      )
       return entry
     })
   }
 
-  #of(group: RaftGroupId): RaftGroupEntries {
+  #getOrCreate(group: RaftGroupId): RaftGroupEntries {
     const found = this.#groups.get(group)
     if (found !== undefined) return found
     const fresh = { start: 1, entries: [] }

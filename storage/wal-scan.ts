@@ -12,7 +12,7 @@
 //         logs, and there is no way to tell which one is this node's
 
 import { join } from 'node:path'
-import { type FilePort, isLost, messageOf, type OpenFile } from './files.ts'
+import { type FilePort, isLost, getErrorMessage, type OpenFile } from './files.ts'
 import { DecodeError } from './wal-bytes.ts'
 import { WalFormatError } from './wal-errors.ts'
 import {
@@ -95,7 +95,7 @@ interface Segment {
 type IntactSegment = Segment & { readonly header: SegmentHeader; readonly reader: SegmentReader }
 
 /** The point at which the expected frame was not found. */
-interface Bad extends Defect {
+interface MissingFrame extends Defect {
   /** True if a crash cannot explain the defect. */
   readonly isForeign?: boolean
 }
@@ -142,7 +142,7 @@ async function openSegment(
     }
     const onUnreadable = (offset: number, error: unknown): void => {
       unreadable.offset = offset
-      unreadable.what = `it can not be read: ${messageOf(error)}`
+      unreadable.what = `it can not be read: ${getErrorMessage(error)}`
     }
     const reader = await SegmentReader.open(handle, header.mark, { onUnreadable })
     return { sequence, file, handle, header, reader, problem: '', unreadable }
@@ -152,7 +152,7 @@ async function openSegment(
       throw error
     }
     const what =
-      error instanceof DecodeError ? error.message : `it can not be read: ${messageOf(error)}`
+      error instanceof DecodeError ? error.message : `it can not be read: ${getErrorMessage(error)}`
     return { ...bad, handle, problem: what }
   }
 }
@@ -168,7 +168,7 @@ class Scan {
   /** The end of the last frame found; undefined before the first. */
   #point: ChainPoint | undefined
   /** Frames seem to be missing from `#point` on; the next frame found shows how many. */
-  #bad: Bad | undefined
+  #pendingLoss: MissingFrame | undefined
 
   constructor(segments: readonly Segment[], listener: ScanListener) {
     this.#segments = segments
@@ -180,40 +180,40 @@ class Scan {
     for (const [i, segment] of this.#segments.entries()) {
       const next = this.#segments[i + 1]
       if (!isIntact(segment)) {
-        this.#bad = { file: segment.file, offset: 0, what: segment.problem }
+        this.#pendingLoss = { file: segment.file, offset: 0, what: segment.problem }
       } else {
-        this.#enter(segment)
+        this.#enterSegment(segment)
         const last = await this.#readFrames(segment, next?.header?.previous.nextNumber)
-        if (next === undefined) tail = await this.#judgeTail(segment, last)
+        if (next === undefined) tail = await this.#checkTail(segment, last)
         const { sequence, version, mark } = segment.header
         this.#recovered.push({ sequence, version, mark, end: (this.#point as ChainPoint).end })
       }
     }
-    const isOpenEnded = this.#bad !== undefined
-    if (isOpenEnded) this.#loseUntil(Number.POSITIVE_INFINITY)
+    const isOpenEnded = this.#pendingLoss !== undefined
+    if (isOpenEnded) this.#reportLoss(Number.POSITIVE_INFINITY)
     const nextNumber = this.#point?.nextNumber ?? 1
     return { segments: this.#recovered, tail: isOpenEnded ? undefined : tail, nextNumber }
   }
 
   /** Reports the pending loss, now known to end before frame `until`. */
-  #loseUntil(until: number): void {
-    const bad = this.#bad
+  #reportLoss(until: number): void {
+    const bad = this.#pendingLoss
     if (bad === undefined) return
-    this.#bad = undefined
+    this.#pendingLoss = undefined
     const { file, offset, what } = bad
     this.#listener.lost({ file, offset, what, from: this.#point?.nextNumber ?? 1, until })
   }
 
   /** Checks that the header continues the chain, and reports frames missing before it. */
-  #enter({ header, file, sequence }: IntactSegment): void {
+  #enterSegment({ header, file, sequence }: IntactSegment): void {
     const { crc, nextNumber } = header.previous
     const point = this.#point
-    const isMissing = this.#bad === undefined || this.#isMissingBefore(sequence)
+    const isMissing = this.#pendingLoss === undefined || this.#isMissingBefore(sequence)
     if (point !== undefined && nextNumber > point.nextNumber && isMissing) {
       const what = `the segment before it is missing (${segmentName(sequence - 1)})`
-      this.#bad = { file, offset: 0, what }
+      this.#pendingLoss = { file, offset: 0, what }
     }
-    this.#loseUntil(nextNumber)
+    this.#reportLoss(nextNumber)
     if (point !== undefined) {
       const isNext = nextNumber > point.nextNumber
       if (nextNumber < point.nextNumber || (!isNext && crc !== point.crc)) {
@@ -236,7 +236,7 @@ class Scan {
       if (until !== undefined && (this.#point as ChainPoint).nextNumber >= until) break
       const frame = await this.#nextFrame(segment, offset)
       if (frame === undefined) break
-      this.#take(segment, frame)
+      this.#acceptFrame(segment, frame)
       last = frame
       offset = frame.end
     }
@@ -247,25 +247,25 @@ class Scan {
   async #nextFrame({ reader, file }: IntactSegment, offset: number): Promise<Frame | undefined> {
     const { nextNumber } = this.#point as ChainPoint
     let found = await reader.frameAt(offset)
-    if (!('head' in found)) this.#bad ??= { file, offset, what: found.reason }
+    if (!('head' in found)) this.#pendingLoss ??= { file, offset, what: found.reason }
     for (;;) {
       const frame = 'head' in found ? found : await reader.findFrame(found.offset + 1)
       if (frame === undefined) return undefined
       if (frame.head.number >= nextNumber) return frame
       const what = `frame ${frame.head.number} is here again`
-      this.#bad = { file, offset: frame.offset, what, isForeign: true }
+      this.#pendingLoss = { file, offset: frame.offset, what, isForeign: true }
       found = { offset: frame.offset, reason: what }
     }
   }
 
-  #take(segment: IntactSegment, frame: Frame): void {
+  #acceptFrame(segment: IntactSegment, frame: Frame): void {
     const { file, header, sequence } = segment
     const { head, offset } = frame
     const point = this.#point as ChainPoint
     if (head.number > point.nextNumber) {
-      this.#bad ??= { file, offset, what: `frame ${point.nextNumber} is missing before it` }
+      this.#pendingLoss ??= { file, offset, what: `frame ${point.nextNumber} is missing before it` }
     }
-    this.#loseUntil(head.number)
+    this.#reportLoss(head.number)
     if (head.number === point.nextNumber && head.previousCrc !== point.crc) {
       const what = `frame ${head.number} does not continue the chain`
       this.#listener.contradiction({ file, offset, what })
@@ -279,15 +279,15 @@ class Scan {
   }
 
   /** No valid frame follows the last one: decides between a torn write and a truncated file. */
-  async #judgeTail(
+  async #checkTail(
     segment: IntactSegment,
     last: Frame | undefined,
   ): Promise<RecoveredTail | undefined> {
     const { reader, header, file, unreadable } = segment
     const point = this.#point as ChainPoint
-    const bad = this.#bad
+    const bad = this.#pendingLoss
     if (last === undefined) {
-      this.#bad = { file, offset: point.end, what: bad?.what ?? 'no checkpoint' }
+      this.#pendingLoss = { file, offset: point.end, what: bad?.what ?? 'no checkpoint' }
       return undefined
     }
     const tornUntil = await reader.endOfContent(point.end)
@@ -296,11 +296,11 @@ class Scan {
     const settled = tornUntil > point.end ? point.end : last.offset
     const sizeMin = preallocatedSize(settled, header.growthBytes)
     const isUnreadable = unreadable.offset >= 0 && unreadable.offset + pageBytes > point.end
-    if (isUnreadable) this.#bad = { file, offset: unreadable.offset, what: unreadable.what }
+    if (isUnreadable) this.#pendingLoss = { file, offset: unreadable.offset, what: unreadable.what }
     else if (reader.size < sizeMin) {
       const what = `the file was cut; it had at least ${sizeMin} bytes`
-      this.#bad = { file, offset: reader.size, what }
-    } else if (bad?.isForeign !== true) this.#bad = undefined
+      this.#pendingLoss = { file, offset: reader.size, what }
+    } else if (bad?.isForeign !== true) this.#pendingLoss = undefined
     const lastFrame = { offset: last.offset, bytes: new Uint8Array(last.bytes) }
     return { header, point, lastFrame, size: reader.size, tornUntil }
   }

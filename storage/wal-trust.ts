@@ -17,7 +17,7 @@ import type { DamagedRaftGroup, RecoveredRaftGroup } from '#raft/host/ports'
 import { DecodeError } from './wal-bytes.ts'
 import type { EndMarker } from './wal-end-marker.ts'
 import { decodeBody, type FrameBody, segmentName, type Trail } from './wal-format.ts'
-import { checkpointOf, type RaftGroupLedger, missingSegment, WalLedger } from './wal-ledger.ts'
+import { toCheckpointPart, type RaftGroupLedger, missingSegment, WalLedger } from './wal-ledger.ts'
 import { raftGroupsOf, type WalPart } from './wal-parts.ts'
 import { WalReplay } from './wal-replay.ts'
 import type { Defect, FoundFrame, Loss, ScanListener, ScanResult } from './wal-scan.ts'
@@ -44,7 +44,7 @@ export class LogVerifier implements ScanListener {
   readonly #losses: Loss[] = []
   readonly #suspects = new Map<RaftGroupId, Suspicion>()
   /** For each Raft group, the frame number up to which all its frames are accounted for. */
-  readonly #vouchedUntil = new Map<RaftGroupId, number>()
+  readonly #verifiedUntil = new Map<RaftGroupId, number>()
   /** The frame number of the last checkpoint. Raft groups that it omits did not exist then. */
   #baseline = -1
   #isBegun = false
@@ -57,7 +57,7 @@ export class LogVerifier implements ScanListener {
 
   lost(loss: Loss): void {
     this.#losses.push(loss)
-    this.#finding ??= describe(loss)
+    this.#finding ??= describeLoss(loss)
   }
 
   contradiction(at: Defect): void {
@@ -80,15 +80,15 @@ export class LogVerifier implements ScanListener {
       this.lost({ file, offset, what, from: head.number, until: head.number + 1 })
       return
     }
-    if (head.type === 'checkpoint') this.#checkpoint(found, body)
-    else this.#round(found, body)
+    if (head.type === 'checkpoint') this.#verifyCheckpoint(found, body)
+    else this.#verifyRound(found, body)
     this.#isBegun = true
   }
 
   finish({ nextNumber, segments }: ScanResult): Verdict {
-    this.#missAtEnd(nextNumber, segments.at(-1)?.sequence)
-    for (const ledger of this.#ledger.groups()) this.#judge(ledger)
-    for (const group of this.#endMarker?.frames?.keys() ?? []) this.#judgeUnseen(group)
+    this.#reportMissingEnd(nextNumber, segments.at(-1)?.sequence)
+    for (const ledger of this.#ledger.groups()) this.#verifyComplete(ledger)
+    for (const group of this.#endMarker?.frames?.keys() ?? []) this.#verifyUnseen(group)
     const damaged = this.#markDamaged()
     const ledgers = this.#ledger.groups().filter(({ damage }) => damage === undefined)
     const groups = ledgers.map(({ group, hardState, snapshot }) => ({
@@ -102,19 +102,19 @@ export class LogVerifier implements ScanListener {
 
   // ---------------------------------------------------------------------------------------- rounds
 
-  #round({ frame, file, sequence }: FoundFrame, { parts, trail }: FrameBody): void {
+  #verifyRound({ frame, file, sequence }: FoundFrame, { parts, trail }: FrameBody): void {
     const { number } = frame.head
     const groups = raftGroupsOf(parts)
     for (const group of groups) {
       const first = parts.find((part) => part.group === group)
       // Erasing a Raft group makes its earlier losses irrelevant.
       if (first?.type === 'erased') this.#forget(group)
-      else this.#compare(group, trail.get(group), `${file}:${frame.offset}`)
-      if (!this.#suspects.has(group)) this.#vouchedUntil.set(group, number)
+      else this.#compareTrail(group, trail.get(group), `${file}:${frame.offset}`)
+      if (!this.#suspects.has(group)) this.#verifiedUntil.set(group, number)
     }
     for (const part of parts) {
       if (this.#suspects.has(part.group)) continue
-      const problem = this.#ledger.problemOf(part)
+      const problem = this.#ledger.findViolation(part)
       if (problem === undefined) this.#apply(part, sequence)
       else this.#suspect(part.group, `${file}:${frame.offset}: ${problem}`, true)
     }
@@ -122,26 +122,26 @@ export class LogVerifier implements ScanListener {
   }
 
   /** Suspects the Raft group unless the trail names the last of its frames that was read. */
-  #compare(group: RaftGroupId, recorded: number | undefined, where: string): void {
+  #compareTrail(group: RaftGroupId, recorded: number | undefined, where: string): void {
     if (recorded === (this.#ledger.find(group)?.lastFrame ?? 0)) return
     const loss = this.#lossSince(group)
-    if (loss !== undefined) this.#suspect(group, describe(loss), false)
+    if (loss !== undefined) this.#suspect(group, describeLoss(loss), false)
     else this.#suspect(group, `${where}: frame ${recorded} of the group was never seen`, true)
   }
 
   // ----------------------------------------------------------------------------------- checkpoints
 
-  #checkpoint({ frame, file, sequence }: FoundFrame, { parts, trail }: FrameBody): void {
+  #verifyCheckpoint({ frame, file, sequence }: FoundFrame, { parts, trail }: FrameBody): void {
     const { number } = frame.head
     const where = `${file}:${frame.offset}`
     for (const part of parts) {
       if (!this.#isBegun) this.#adopt(part, trail, sequence)
       else this.#compareCheckpoint(part, trail, where, sequence)
-      if (!this.#suspects.has(part.group)) this.#vouchedUntil.set(part.group, number)
+      if (!this.#suspects.has(part.group)) this.#verifiedUntil.set(part.group, number)
     }
     const named = new Set(raftGroupsOf(parts))
     for (const { group } of this.#ledger.groups())
-      if (!named.has(group)) this.#unnamed(group, where)
+      if (!named.has(group)) this.#handleOmitted(group, where)
     this.#baseline = number
   }
 
@@ -152,30 +152,30 @@ export class LogVerifier implements ScanListener {
     const ledger = this.#ledger.find(group)
     const loss = this.#lossSince(group)
     const isUnbroken = ledger !== undefined && trail.get(group) === ledger.lastFrame
-    if (suspicion === undefined && isUnbroken && isSame(checkpointOf(ledger), part)) return
+    if (suspicion === undefined && isUnbroken && isSame(toCheckpointPart(ledger), part)) return
     if (loss !== undefined || suspicion !== undefined) {
       this.#forget(group)
       this.#adopt(part, trail, sequence)
       return
     }
-    const known = ledger === undefined ? 'nothing' : JSON.stringify(checkpointOf(ledger))
+    const known = ledger === undefined ? 'nothing' : JSON.stringify(toCheckpointPart(ledger))
     const says = JSON.stringify(part)
     const what = `${where}: the checkpoint says ${says}, the segments before say ${known}`
     this.#suspect(group, what, true)
   }
 
   #adopt(part: WalPart, trail: Trail, sequence: number): void {
-    const problem = this.#ledger.problemOf(part)
+    const problem = this.#ledger.findViolation(part)
     if (problem !== undefined || (part.type !== 'checkpoint' && part.type !== 'damaged')) {
       this.#suspect(part.group, problem ?? `${part.type} in a checkpoint`, true)
       return
     }
     this.#apply(part, sequence)
-    this.#ledger.of(part.group).lastFrame = trail.get(part.group) ?? 0
+    this.#ledger.getOrCreate(part.group).lastFrame = trail.get(part.group) ?? 0
   }
 
   /** Handles a known Raft group that a checkpoint omits. A lost frame may have erased it. */
-  #unnamed(group: RaftGroupId, where: string): void {
+  #handleOmitted(group: RaftGroupId, where: string): void {
     if (this.#suspects.get(group)?.isFinal === true) return
     if (this.#suspects.has(group) || this.#lossSince(group) !== undefined) this.#forget(group)
     else this.#suspect(group, `${where}: the checkpoint does not know the group`, true)
@@ -184,7 +184,7 @@ export class LogVerifier implements ScanListener {
   // ------------------------------------------------------------------------------------------- end
 
   /** Reports frames that the marker names but the log lacks: a crash loses nothing durable. */
-  #missAtEnd(nextNumber: number, sequence: number | undefined): void {
+  #reportMissingEnd(nextNumber: number, sequence: number | undefined): void {
     const { number } = this.#endMarker ?? { number: 0 }
     if (number < nextNumber) return
     const isKnown = this.#losses.some(({ until }) => until > number)
@@ -194,20 +194,24 @@ export class LogVerifier implements ScanListener {
     this.lost({ file, offset: 0, what, from: nextNumber, until: number + 1 })
   }
 
-  #judge(ledger: RaftGroupLedger): void {
+  #verifyComplete(ledger: RaftGroupLedger): void {
     const { group, lastFrame, damage } = ledger
     if (damage !== undefined || this.#suspects.has(group)) return
     const hole = ledger.runs.find((run) => run.segment === missingSegment)
     const loss = this.#losses.findLast(
-      ({ from, until }) => until > from && from > this.#until(group),
+      ({ from, until }) => until > from && from > this.#lastVerifiedFrame(group),
     )
-    if (loss !== undefined && !this.#isVouched(ledger, loss.until)) {
-      this.#suspect(group, describe(loss), false)
+    if (loss !== undefined && !this.#isConfirmedByMarker(ledger, loss.until)) {
+      this.#suspect(group, describeLoss(loss), false)
     } else if (hole !== undefined) {
       const what = `entries ${hole.from} to ${hole.until - 1} are gone with a lost segment`
       this.#suspect(group, what, true)
-    } else if (this.#isDenied(lastFrame, group)) {
-      this.#suspect(group, `the end marker names frame ${this.#marked(group)} of the group`, true)
+    } else if (this.#contradictsMarker(lastFrame, group)) {
+      this.#suspect(
+        group,
+        `the end marker names frame ${this.#lastFrameInMarker(group)} of the group`,
+        true,
+      )
     }
   }
 
@@ -215,28 +219,28 @@ export class LogVerifier implements ScanListener {
    * Returns whether the marker is newer than the lost frames, and shows that none of them included
    * this Raft group.
    */
-  #isVouched({ group, lastFrame }: RaftGroupLedger, until: number): boolean {
+  #isConfirmedByMarker({ group, lastFrame }: RaftGroupLedger, until: number): boolean {
     const { number } = this.#endMarker ?? { number: -1 }
-    return until - 1 <= number && this.#marked(group) === lastFrame
+    return until - 1 <= number && this.#lastFrameInMarker(group) === lastFrame
   }
 
-  #isDenied(lastFrame: number, group: RaftGroupId): boolean {
-    const marked = this.#marked(group)
+  #contradictsMarker(lastFrame: number, group: RaftGroupId): boolean {
+    const marked = this.#lastFrameInMarker(group)
     if (marked === undefined || this.#endMarker === undefined) return false
     return lastFrame <= this.#endMarker.number && marked !== lastFrame
   }
 
-  #marked(group: RaftGroupId): number | undefined {
+  #lastFrameInMarker(group: RaftGroupId): number | undefined {
     return this.#endMarker?.frames?.get(group)
   }
 
   /** Checks a Raft group that appears only in the marker. A lost frame may have created it. */
-  #judgeUnseen(group: RaftGroupId): void {
+  #verifyUnseen(group: RaftGroupId): void {
     if (this.#ledger.find(group) !== undefined || this.#suspects.has(group)) return
-    const frame = this.#marked(group) as number
+    const frame = this.#lastFrameInMarker(group) as number
     const loss = this.#losses.find(({ from, until }) => from <= frame && frame < until)
-    const erasedLater = (this.#vouchedUntil.get(group) ?? -1) > frame
-    if (loss !== undefined && !erasedLater) this.#suspect(group, describe(loss), false)
+    const erasedLater = (this.#verifiedUntil.get(group) ?? -1) > frame
+    if (loss !== undefined && !erasedLater) this.#suspect(group, describeLoss(loss), false)
   }
 
   #markDamaged(): readonly DamagedRaftGroup[] {
@@ -263,13 +267,13 @@ export class LogVerifier implements ScanListener {
 
   // --------------------------------------------------------------------------------------- lookups
 
-  #until(group: RaftGroupId): number {
-    return this.#vouchedUntil.get(group) ?? this.#baseline
+  #lastVerifiedFrame(group: RaftGroupId): number {
+    return this.#verifiedUntil.get(group) ?? this.#baseline
   }
 
   /** Returns the first loss after the last frame that accounted for the Raft group. */
   #lossSince(group: RaftGroupId): Loss | undefined {
-    const known = this.#until(group)
+    const known = this.#lastVerifiedFrame(group)
     return this.#losses.find(({ from, until }) => until > from && from > known)
   }
 
@@ -294,7 +298,7 @@ function isSame(a: WalPart, b: WalPart): boolean {
   return JSON.stringify(a) === JSON.stringify(b)
 }
 
-function describe({ file, offset, what, from, until }: Loss): string {
+function describeLoss({ file, offset, what, from, until }: Loss): string {
   assert(from <= until, 'a loss has an order')
   const last = until - 1
   if (until === from) return `${file}:${offset}: ${what}`

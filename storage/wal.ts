@@ -27,7 +27,7 @@ import { lastIndexOf, type WalLedger } from './wal-ledger.ts'
 import { raftGroupsOf, type WalPart } from './wal-parts.ts'
 import { moveToQuarantine, restartLog } from './wal-quarantine.ts'
 import { WalReclaimer } from './wal-reclaim.ts'
-import { recover, type Recovery, sequencesIn } from './wal-recovery.ts'
+import { recover, type Recovery, listSegmentNumbers } from './wal-recovery.ts'
 import { SegmentWriter, unfinishedSuffix } from './wal-segment.ts'
 
 export interface WalOptions {
@@ -86,7 +86,7 @@ async function recoverIntact(settings: Settings): Promise<Recovery> {
   const { files, directory } = settings
   for (let restarts = 0; ; restarts += 1) {
     const recovery = await recover(files, directory).catch((error: unknown) => {
-      throw isOurs(error) ? error : new WalReadError(directory, error)
+      throw isClassifiedError(error) ? error : new WalReadError(directory, error)
     })
     const { finding, damaged } = recovery
     if (finding === undefined) return recovery
@@ -100,7 +100,7 @@ async function recoverIntact(settings: Settings): Promise<Recovery> {
 
 /** Deletes segments whose creation was interrupted. They hold nothing that was acknowledged. */
 async function removeUnfinished(files: FilePort, directory: string): Promise<void> {
-  for (const sequence of await sequencesIn(files, directory, unfinishedSuffix)) {
+  for (const sequence of await listSegmentNumbers(files, directory, unfinishedSuffix)) {
     await files.remove(join(directory, segmentName(sequence) + unfinishedSuffix))
   }
 }
@@ -114,11 +114,11 @@ async function guardWrites<T>(directory: string, act: () => Promise<T>): Promise
 }
 
 function asFailure(directory: string, error: unknown): Error {
-  return isOurs(error) ? error : new WalWriteError(directory, error)
+  return isClassifiedError(error) ? error : new WalWriteError(directory, error)
 }
 
 /** These errors need no wrapping. */
-function isOurs(error: unknown): error is Error {
+function isClassifiedError(error: unknown): error is Error {
   return (
     error instanceof AssertionFailure ||
     error instanceof WalDamageError ||
@@ -169,11 +169,11 @@ class Wal implements LogStore {
       tail === undefined
         ? await createSegment(settings, undefined, recovery.ledger)
         : await SegmentWriter.resume(settings, tail)
-    const now = (): EndMarker => endMarkerOf(segment, recovery.ledger)
+    const now = (): EndMarker => buildEndMarker(segment, recovery.ledger)
     const endMarkerFile = await EndMarkerFile.open(settings.files, settings.directory, now)
     const wal = new Wal(settings, recovery, { segment, endMarkerFile })
     // After a crash the log may be ahead of the marker.
-    wal.#endMarkerWriter.frameIsDurable()
+    wal.#endMarkerWriter.scheduleUpdate()
     return wal
   }
 
@@ -194,7 +194,7 @@ class Wal implements LogStore {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     this.#recovered = undefined
     for (const { group, erase } of round) if (erase === true) this.#releases.delete(group)
-    this.#lastWrite = this.#writeOnce(() => partsOfRound(round), 'round')
+    this.#lastWrite = this.#writeOnce(() => toParts(round), 'round')
     return this.#lastWrite
   }
 
@@ -226,7 +226,7 @@ class Wal implements LogStore {
     try {
       const behind = this.#reclaimer.failure ?? this.#endMarkerWriter.failure
       if (behind !== undefined) throw behind.cause
-      const copies = type === 'closed' ? [] : await this.#reclaimer.copies()
+      const copies = type === 'closed' ? [] : await this.#reclaimer.takeEntriesToCopy()
       const all = [...copies, ...this.#takeReleases(), ...parts()]
       if (all.length > 0 || type === 'closed') await this.#writeFrame(all, type)
     } catch (error) {
@@ -235,24 +235,24 @@ class Wal implements LogStore {
     } finally {
       this.#isWriting = false
     }
-    this.#endMarkerWriter.frameIsDurable()
+    this.#endMarkerWriter.scheduleUpdate()
   }
 
   async #writeFrame(parts: readonly WalPart[], type: 'round' | 'closed'): Promise<void> {
     const groups = raftGroupsOf(parts)
-    this.#encoder.encode(parts, this.#ledger.trailOf(groups))
+    this.#encoder.encode(parts, this.#ledger.buildTrail(groups))
     const isFull = this.#mustRotate()
     // The checkpoint holds the state before this round, which follows it in the new segment.
     if (isFull) await this.#rotate()
     const { point, header } = this.#segment
     for (const part of parts) {
-      const problem = this.#ledger.problemOf(part)
+      const problem = this.#ledger.findViolation(part)
       assert(problem === undefined, problem ?? '')
       this.#ledger.apply(part, header.sequence)
     }
     this.#ledger.noteFrame(groups, point.nextNumber)
     await this.#segment.append(this.#encoder, type)
-    await this.#reclaimer.settle()
+    await this.#reclaimer.deleteUnneeded()
   }
 
   #mustRotate(): boolean {
@@ -264,12 +264,12 @@ class Wal implements LogStore {
 
   async #rotate(): Promise<void> {
     const next = await createSegment(this.#settings, this.#segment, this.#ledger)
-    this.#reclaimer.sealed(await this.#segment.seal())
+    this.#reclaimer.addSealed(await this.#segment.seal())
     this.#segment = next
   }
 
   #endMarker(): EndMarker {
-    return endMarkerOf(this.#segment, this.#ledger)
+    return buildEndMarker(this.#segment, this.#ledger)
   }
 
   /** Takes the releases that can be written now. One beyond the last entry stays pending. */
@@ -285,7 +285,7 @@ class Wal implements LogStore {
   }
 }
 
-function partsOfRound(round: readonly RaftGroupWrite[]): readonly WalPart[] {
+function toParts(round: readonly RaftGroupWrite[]): readonly WalPart[] {
   const parts: WalPart[] = []
   for (const { group, erase, snapshot, entries, hardState } of round) {
     if (erase === true) parts.push({ type: 'erased', group })
@@ -296,7 +296,7 @@ function partsOfRound(round: readonly RaftGroupWrite[]): readonly WalPart[] {
   return parts
 }
 
-function endMarkerOf({ point }: SegmentWriter, ledger: WalLedger): EndMarker {
+function buildEndMarker({ point }: SegmentWriter, ledger: WalLedger): EndMarker {
   return { number: point.nextNumber - 1, crc: point.crc, frames: ledger.fullTrail() }
 }
 

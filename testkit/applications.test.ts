@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { recorded } from './testing/recorded-cluster.ts'
+import { startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const schedule = (name: string, cron = '0 3 * * *') => ({
   schedule: {
@@ -17,7 +17,7 @@ const said = (changes: readonly { resourceId: string; action: string; error: unk
   changes.map((one) => `${one.resourceId} ${one.action.slice(14)}${one.error ? ' fails' : ''}`)
 
 async function shop(t: TestContext) {
-  const { client, clock } = await recorded(t)
+  const { client, clock } = await startRecordingCluster(t)
   const declare = async (revision: string, ...resources: object[]) => {
     const answer = await client.call('DeclareApplication', {
       application: 'shop',

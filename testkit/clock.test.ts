@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { describe, it } from 'node:test'
-import { app, dayMs, hourMs, recorded, startMs } from './testing/recorded-cluster.ts'
+import { app, dayMs, hourMs, startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
 
 const steps = (count: number, stepMs: number, fromMs = stepMs): number[] =>
   Array.from({ length: count }, (_, at) => fromMs + at * stepMs)
@@ -15,7 +15,7 @@ const fails = (): Response => new Response('down', { status: 503 })
 
 describe('the clock of a test cluster', () => {
   it('delivers a task at its millisecond, and not one earlier', async (t) => {
-    const { client, clock, times } = await recorded(t)
+    const { client, clock, times } = await startRecordingCluster(t)
     await client.createTask({ taskId: 'a', delayMs: 400 * dayMs, webhook: app })
     await client.createTask({ taskId: 'b', delayMs: 400 * dayMs - 1, webhook: app })
     await clock.advance(400 * dayMs - 1)
@@ -26,7 +26,9 @@ describe('the clock of a test cluster', () => {
   })
 
   it('runs a month of a schedule, across a change to summer time', async (t) => {
-    const { client, clock, calls } = await recorded(t, { startTime: '2030-03-15T00:00:00Z' })
+    const { client, clock, calls } = await startRecordingCluster(t, {
+      startTime: '2030-03-15T00:00:00Z',
+    })
     const times = { cron: '30 9 * * *', timeZone: 'Europe/Berlin' }
     await client.schedules.create({ scheduleId: 'daily', ...times, task: { webhook: app } })
     await clock.advance('30d')
@@ -39,7 +41,7 @@ describe('the clock of a test cluster', () => {
   })
 
   it('retries after the nominal backoff, and ends in a dead letter that expires', async (t) => {
-    const { client, clock, times } = await recorded(t, { answer: fails })
+    const { client, clock, times } = await startRecordingCluster(t, { answer: fails })
     const retry = { maxAttempts: 30, minBackoffMs: hourMs, maxBackoffMs: 2 * hourMs }
     const queue = { retry: { ...retry, backoffMultiplier: 1, maxAgeMs: 20 * dayMs } }
     await client.queues.create({ queueId: 'q', ...queue, deadLetters: { retentionMs: 5 * dayMs } })
@@ -59,7 +61,7 @@ describe('the clock of a test cluster', () => {
       assert.equal(running, 1)
       running -= 1
     }
-    const cluster = await recorded(t, { answer })
+    const cluster = await startRecordingCluster(t, { answer })
     const tasks = { d: [2, 9], b: [1, 0], c: [1, 0], a: [1, 5] } as const
     for (const [taskId, [hours, priority]] of Object.entries(tasks)) {
       await cluster.client.createTask({ taskId, priority, delayMs: hours * hourMs, webhook: app })
@@ -70,21 +72,21 @@ describe('the clock of a test cluster', () => {
 
   it('runs a task that a handler creates, within the same advance', async (t) => {
     const answer = (): unknown => cluster.client.createTask({ delayMs: dayMs, webhook: app })
-    const cluster = await recorded(t, { answer })
+    const cluster = await startRecordingCluster(t, { answer })
     await answer()
     await cluster.clock.advance('1w')
     assert.deepEqual(cluster.times(), steps(7, dayMs))
   })
 
   it('delivers a burst at its one time', async (t) => {
-    const { client, clock, times } = await recorded(t)
+    const { client, clock, times } = await startRecordingCluster(t)
     await client.batchCreateTasks(steps(700, 0).map(() => ({ delayMs: hourMs, webhook: app })))
     await clock.advance('1h')
     assert.deepEqual(times(), Array(700).fill(hourMs))
   })
 
   it('counts a rate limit on its own time', async (t) => {
-    const { client, clock, times } = await recorded(t)
+    const { client, clock, times } = await startRecordingCluster(t)
     await client.queues.create({ queueId: 'q', limit: { perSecond: 0.1, burst: 1 } })
     for (const _ of steps(6, 0))
       await client.createTask({ queue: 'q', delayMs: hourMs, webhook: app })
@@ -94,7 +96,7 @@ describe('the clock of a test cluster', () => {
   })
 
   it('ends a pause, and expires a task that it held too long', async (t) => {
-    const { client, clock, calls, times } = await recorded(t)
+    const { client, clock, calls, times } = await startRecordingCluster(t)
     await client.queues.create({ queueId: 'q' })
     await client.queues.pause('q', { until: new Date(startMs + dayMs) })
     await client.createTask({ taskId: 'held', queue: 'q', webhook: app })
@@ -105,7 +107,7 @@ describe('the clock of a test cluster', () => {
   })
 
   it('probes a host whose circuit breaker is open, until it is back', async (t) => {
-    const { client, clock } = await recorded(t)
+    const { client, clock } = await startRecordingCluster(t)
     const server = createServer((_, response) => {
       if (clock.now().getTime() < startMs + 60_000) response.destroy()
       else response.end()
@@ -128,7 +130,7 @@ describe('the clock of a test cluster', () => {
 
   it('times out an attempt that gets no answer, after its timeout on this clock', async (t) => {
     const answer = (): Promise<void> => new Promise(() => {})
-    const { client, clock } = await recorded(t, { answer, attemptWait: 0 })
+    const { client, clock } = await startRecordingCluster(t, { answer, attemptWait: 0 })
     const retry = { maxAttempts: 1 }
     await client.createTask({
       taskId: 'a',
@@ -144,7 +146,7 @@ describe('the clock of a test cluster', () => {
 
   it('runs a bulk operation before it moves on', async (t) => {
     let answer: Response | undefined = new Response(null, { status: 400 })
-    const { client, clock, times } = await recorded(t, { answer: () => answer })
+    const { client, clock, times } = await startRecordingCluster(t, { answer: () => answer })
     await client.createTask({ taskId: 'a', webhook: app, retry: { maxAttempts: 1 } })
     await clock.advance('1d')
     answer = undefined
@@ -154,7 +156,7 @@ describe('the clock of a test cluster', () => {
   })
 
   it('stands still while the API works and due tasks run', async (t) => {
-    const { client, clock } = await recorded(t)
+    const { client, clock } = await startRecordingCluster(t)
     await client.createTask({ taskId: 'now', webhook: app })
     await client.createTask({ taskId: 'soon', webhook: app, delayMs: 1 })
     assert.equal((await client.waitTask('now')).state, 'COMPLETED')
@@ -167,7 +169,7 @@ describe('the clock of a test cluster', () => {
   it('gives the same deliveries every time, in clusters that run side by side', async (t) => {
     const run = async (): Promise<unknown> => {
       let count = 0
-      const { client, clock, calls } = await recorded(t, {
+      const { client, clock, calls } = await startRecordingCluster(t, {
         answer: () => ++count % 3 > 0 && fails(),
       })
       for (const scheduleId of ['a', 'b', 'c']) {

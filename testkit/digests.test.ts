@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { app, recorded } from './testing/recorded-cluster.ts'
+import { app, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const dedupe = { key: 'ada', onConflict: 'DEDUPE_CONFLICT_COLLECT' } as const
 const event = (json: string, more: object = {}) => ({
@@ -20,7 +20,7 @@ async function started(t: TestContext, statuses: number[] = []) {
     bodies.push(await request.text())
     return new Response(null, { status: statuses.shift() ?? 204 })
   }
-  const cluster = await recorded(t, { answer })
+  const cluster = await startRecordingCluster(t, { answer })
   const send = async (task: object, requestId = '') =>
     (await cluster.client.call('CreateTask', { task, requestId })).task?.taskId ?? ''
   return { ...cluster, bodies, send }

@@ -34,12 +34,12 @@ export class HandlerServer {
   private async answer(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const abandoned = new AbortController()
     response.once('close', () => response.writableEnded || abandoned.abort())
-    const answer = await this.respond(await this.requestOf(incoming, abandoned.signal))
+    const answer = await this.respond(await this.toFetchRequest(incoming, abandoned.signal))
     const body = Buffer.from(await answer.arrayBuffer())
     response.writeHead(answer.status, [...answer.headers].flat()).end(body)
   }
 
-  private async requestOf(incoming: IncomingMessage, signal: AbortSignal): Promise<Request> {
+  private async toFetchRequest(incoming: IncomingMessage, signal: AbortSignal): Promise<Request> {
     const { method = 'POST', url = '/', headersDistinct } = incoming
     const chunks: Buffer[] = []
     for await (const chunk of incoming) chunks.push(chunk as Buffer)

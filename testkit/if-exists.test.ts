@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { app, dayMs, recorded, startMs } from './testing/recorded-cluster.ts'
+import { app, dayMs, startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
 
 const replace = { taskId: 'a', ifExists: 'REPLACE' } as const
 const worker = { handler: 'h' }
 const textOf = ({ payload }: { payload: Uint8Array }): string => Buffer.from(payload).toString()
 
 test('a taken id is refused with its state, or kept, or replaced while it waits', async (t) => {
-  const { client, clock, times } = await recorded(t)
+  const { client, clock, times } = await startRecordingCluster(t)
   await client.createTask({ taskId: 'a', webhook: app, delayMs: dayMs, payload: 'old' })
   const again = { taskId: 'a', webhook: app, delayMs: 2 * dayMs, payload: 'new' }
   await assert.rejects(client.createTask(again), { code: 'TASK_EXISTS', message: /is PENDING/ })
@@ -25,7 +25,7 @@ test('a taken id is refused with its state, or kept, or replaced while it waits'
 })
 
 test('an ended task makes room, a running one does not, and retries count anew', async (t) => {
-  const { client, clock, calls } = await recorded(t, {
+  const { client, clock, calls } = await startRecordingCluster(t, {
     answer: () => new Response('', { status: 500 }),
   })
   const twice = { ...replace, webhook: app, retry: { waitsMs: [dayMs] } }
@@ -50,7 +50,7 @@ test('an ended task makes room, a running one does not, and retries count anew',
 })
 
 test('a late retry of a replacement undoes neither a later one nor a deletion', async (t) => {
-  const { client } = await recorded(t)
+  const { client } = await startRecordingCluster(t)
   const put = (payload: string) =>
     client.createTask({ ...replace, worker, delayMs: dayMs, payload }, { requestId: payload })
   await put('first')

@@ -9,10 +9,10 @@ import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
 import { application, type Job, job, JobFailed, unchecked } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
-import { recorded, startMs } from './testing/recorded-cluster.ts'
+import { startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
 
 async function working(t: TestContext, jobs: Job[], more: object = {}) {
-  const { schedd, client, clock } = await recorded(t)
+  const { schedd, client, clock } = await startRecordingCluster(t)
   const said: string[] = []
   const log = (level: string, message: string): void => void said.push(`${level} ${message}`)
   const app = application({ name: 'shop', jobs })
@@ -56,7 +56,7 @@ test('a result that does not fit, or is no JSON, is a dead letter', async (t) =>
 })
 
 test('handlers are attached by name, and one that is missing ends the start', async (t) => {
-  const { schedd, clock } = await recorded(t)
+  const { schedd, clock } = await startRecordingCluster(t)
   const input = unchecked<{ id: number }>()
   const resize = job('resize', { input, retry: { after: [] }, hasFailureHandler: true })
   const train = job('train', { queue: 'python' })
@@ -140,7 +140,7 @@ test('a job is paused, updated and retried like any task, and its handle follows
 })
 
 test("a queue's settings limit jobs by their key, and a deploy removes what has gone", async (t) => {
-  const { schedd, client, clock } = await recorded(t)
+  const { schedd, client, clock } = await startRecordingCluster(t)
   const sync = job('sync', {
     input: z.string(),
     queue: 'crm',
@@ -192,7 +192,7 @@ test('enqueueMany sends nothing if one is unfit, and names what the server refus
 test('with once, an attempt whose outcome was lost is not run again', async (t) => {
   const run = t.mock.fn(() => 'receipt')
   const pay = job('pay', { once: memoryStore(), run })
-  const { schedd, client, clock } = await recorded(t)
+  const { schedd, client, clock } = await startRecordingCluster(t)
   const app = application({ name: 'shop', jobs: [pay] })
   await schedd.work(app)
   const handle = await pay.enqueue(undefined, { id: 'pay-1' })
@@ -224,7 +224,7 @@ test('a batch does not make the test clock wait, and only its failed job is retr
 })
 
 test("a schedule's callback may go to a worker", async (t) => {
-  const { schedd, client, clock } = await recorded(t)
+  const { schedd, client, clock } = await startRecordingCluster(t)
   const told: unknown[] = []
   const fail = (): Promise<never> => Promise.reject(new Error('no'))
   const handlers = { fail, told: ({ payload }: { payload: unknown }) => void told.push(payload) }
@@ -242,7 +242,7 @@ test("a schedule's callback may go to a worker", async (t) => {
 })
 
 test('a job that has moved still runs in the queue that the application lists', async (t) => {
-  const { schedd, client, clock } = await recorded(t)
+  const { schedd, client, clock } = await startRecordingCluster(t)
   await client.queues.create({ queueId: 'old' })
   await client.createTask({ taskId: 'a', queue: 'old', worker: { handler: 'moved' }, delayMs: 1 })
   const jobs = [job('moved', { queue: 'new', run() {} })]

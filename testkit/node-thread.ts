@@ -38,18 +38,18 @@ class NodeThread {
 
   link(): NodeLink {
     const cluster = ++this.lastId
-    this.count(1)
+    this.adjustLinkCount(1)
     return async (request) => {
       const answer = await this.call({ id: ++this.lastId, cluster, request })
       const isOver = request.type === 'open' ? answer.type === 'failed' : request.type === 'close'
-      if (isOver) this.count(-1)
+      if (isOver) this.adjustLinkCount(-1)
       if (answer.type === 'done') return answer.addresses
       // Create the error in this thread, so that `instanceof` works in the test.
       throw answer.isBadInput ? new RangeError(answer.message) : new Error(answer.message)
     }
   }
 
-  private count(change: number): void {
+  private adjustLinkCount(change: number): void {
     this.linkCount += change
     if (this.linkCount > 0) this.worker.ref()
     else this.worker.unref()

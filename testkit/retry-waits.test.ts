@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { app, dayMs, recorded } from './testing/recorded-cluster.ts'
+import { app, dayMs, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const answer = (): Response => new Response('', { status: 500 })
 const waitsMs = [1, 3, 60].map((days) => days * dayMs)
 
 test("waits pass as listed, whatever the queue's backoff, attempts and age are", async (t) => {
-  const { client, clock, times } = await recorded(t, { answer })
+  const { client, clock, times } = await startRecordingCluster(t, { answer })
   const retry = { maxAttempts: 2, maxAgeMs: 60_000, minBackoffMs: 500, jitter: 0.5 }
   await client.queues.create({ queueId: 'q', retry })
   await client.createTask({ taskId: 'a', queue: 'q', webhook: app, retry: { waitsMs } })
@@ -22,7 +22,7 @@ test("waits pass as listed, whatever the queue's backoff, attempts and age are",
 })
 
 test('an update or a task that names one kind of wait displaces the other', async (t) => {
-  const { client } = await recorded(t)
+  const { client } = await startRecordingCluster(t)
   const later = { webhook: app, delayMs: dayMs }
   const retryOf = async (id: string) => {
     const { retry } = await client.getTask(id)

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { app, recorded } from './testing/recorded-cluster.ts'
+import { app, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 test('a lowered max_count is enforced before the next run', async (t) => {
-  const { client, clock } = await recorded(t)
+  const { client, clock } = await startRecordingCluster(t)
   const task = { webhook: app }
   await client.schedules.create({
     scheduleId: 's',

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ScheduleBatchResult, SchedulerClient, wireScheduleOf } from '#sdk'
-import { app, dayMs, recorded } from './testing/recorded-cluster.ts'
+import { app, dayMs, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const yearly = (scheduleId: string, more: object = {}) => ({
   scheduleId,
@@ -16,7 +16,7 @@ const outcomes = (results: readonly ScheduleBatchResult[]) =>
   results.map(({ error, existing }) => error?.code ?? (existing ? 'existing' : 'created'))
 
 test('schedules in a batch', async (t) => {
-  const { schedd, clock, calls } = await recorded(t)
+  const { schedd, clock, calls } = await startRecordingCluster(t)
   const warned: string[] = []
   const client = new SchedulerClient({
     endpoints: [schedd.endpoint],

@@ -1,16 +1,16 @@
 // Checks the options of a test cluster and fills in their defaults.
 
 import { isIP } from 'node:net'
-import { shown } from '#proto/read'
+import { quoteInput } from '#proto/read'
 import type { NodeSettings } from './thread-messages.ts'
-import { durationOf, timeOf } from './time-input.ts'
+import { parseDuration, parseTime } from './time-input.ts'
 import type { TestClusterOptions } from './types.ts'
 
 const attemptWaitMsDefault = 10_000
 const attemptWaitMsMax = 86_400_000
 const portMax = 65_535
 
-export function settingsOf(
+export function resolveSettings(
   options: TestClusterOptions,
   dateMs: number,
 ): Omit<NodeSettings, 'dateOffsetMs'> {
@@ -21,12 +21,12 @@ export function settingsOf(
     const known = 'startTime, attemptWait, allowHosts, host, port and restPort'
     throw new RangeError(`${unknownName}: there is no such option; there are ${known}`)
   }
-  const attemptWaitMs = durationOf(attemptWait, 'attemptWait')
+  const attemptWaitMs = parseDuration(attemptWait, 'attemptWait')
   if (attemptWaitMs > attemptWaitMsMax) throw new RangeError('attemptWait: must be at most 1d')
   if (isIP(host) === 0) {
-    throw new RangeError(`host: ${shown(host)} is not an IP address, such as 127.0.0.1`)
+    throw new RangeError(`host: ${quoteInput(host)} is not an IP address, such as 127.0.0.1`)
   }
-  const startMs = timeOf(startTime, 'startTime')
+  const startMs = parseTime(startTime, 'startTime')
   const time = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT))
   Atomics.store(time, 0, BigInt(startMs))
   return {
@@ -34,20 +34,20 @@ export function settingsOf(
     time,
     attemptWaitMs,
     host,
-    allowHosts: hostsOf(allowHosts),
-    port: portOf(port, 'port'),
-    restPort: portOf(restPort, 'restPort'),
+    allowHosts: validateHosts(allowHosts),
+    port: validatePort(port, 'port'),
+    restPort: validatePort(restPort, 'restPort'),
   }
 }
 
-function hostsOf(hosts: readonly string[]): readonly string[] {
+function validateHosts(hosts: readonly string[]): readonly string[] {
   const isHost = (host: string): boolean => isIP(host) !== 0 || /^[\w.-]+$/.test(host)
   if (Array.isArray(hosts) && hosts.every(isHost)) return hosts
   const advice = 'give a list of host names without scheme or port, such as ["app"]'
-  throw new RangeError(`allowHosts: ${shown(hosts)} is not valid; ${advice}`)
+  throw new RangeError(`allowHosts: ${quoteInput(hosts)} is not valid; ${advice}`)
 }
 
-function portOf(port: number, field: string): number {
+function validatePort(port: number, field: string): number {
   if (Number.isInteger(port) && port >= 0 && port <= portMax) return port
   throw new RangeError(`${field}: must be 1 to ${portMax}, or 0 for a free port`)
 }

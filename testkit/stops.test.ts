@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SchedulerClient } from '#sdk'
-import { app, recorded, startMs } from './testing/recorded-cluster.ts'
+import { app, startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
 
 const minuteMs = 60_000
 const at = (minutes: number): Date => new Date(startMs + minutes * minuteMs)
@@ -91,7 +91,7 @@ for (const [name, { start, minutes }] of Object.entries(scenarios)) {
   test(`one long advance stops for ${name}`, async (t) => {
     const answer = ({ url }: Request): Response =>
       new Response(null, answers[new URL(url).search.slice(1)])
-    const { client, clock, times } = await recorded(t, { answer })
+    const { client, clock, times } = await startRecordingCluster(t, { answer })
     await start(client)
     await clock.advance('1h')
     assert.deepEqual(

@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { recorded } from './testing/recorded-cluster.ts'
+import { startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const lines = (...numbers: number[]) =>
   numbers.map((lineNumber) => ({ lineNumber, message: `line ${lineNumber}` }))
 
 async function started(t: TestContext) {
-  const { client, clock } = await recorded(t)
+  const { client, clock } = await startRecordingCluster(t)
   const callbacks = [
     { events: ['DEAD_LETTER'], worker: { handler: 'told' }, includePayload: true },
   ] as const

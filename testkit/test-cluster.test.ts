@@ -8,13 +8,13 @@ import type { AddressInfo } from 'node:net'
 import { describe, it } from 'node:test'
 import { createReceiver, memoryStore } from '#sdk/receiver'
 import { testCluster } from './index.ts'
-import { app, dayMs, recorded, startMs } from './testing/recorded-cluster.ts'
+import { app, dayMs, startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
 
 const oneAttempt = { retry: { maxAttempts: 1 } }
 
 describe('the client of a test cluster', () => {
   it('prints a warning once, and prunes the last schedule of a declared kind', async (t) => {
-    const { client } = await recorded(t)
+    const { client } = await startRecordingCluster(t)
     const emit = t.mock.method(process, 'emitWarning', () => {})
     const billing = { cron: '0 9 31 * *', labels: { app: 'a' }, task: { worker: { handler: 'b' } } }
     for (const scheduleId of ['a', 'b']) await client.schedules.create({ scheduleId, ...billing })
@@ -27,7 +27,7 @@ describe('the client of a test cluster', () => {
 
 describe('webhooks of a test cluster', () => {
   it("reach a loopback server, whose receiver accepts their signature's time", async (t) => {
-    const { client, clock } = await recorded(t)
+    const { client, clock } = await startRecordingCluster(t)
     const { secret } = await client.secrets.create()
     const due: unknown[] = []
     const receiver = createReceiver({
@@ -46,7 +46,7 @@ describe('webhooks of a test cluster', () => {
 
   it('are signed with the time of a fake Date, and run under fake timers', async (t) => {
     t.mock.timers.enable({ apis: ['Date', 'setTimeout', 'setInterval'], now: startMs })
-    const { schedd, client, clock } = await recorded(t)
+    const { schedd, client, clock } = await startRecordingCluster(t)
     const { secret } = await client.secrets.create()
     const receiver = createReceiver({ secrets: [secret], store: memoryStore(), handle: () => {} })
     await schedd.handle(app, receiver.fetch)
@@ -57,7 +57,7 @@ describe('webhooks of a test cluster', () => {
   })
 
   it('go to the handler of the longest path, with URL, credential and body', async (t) => {
-    const { schedd, client, clock, calls } = await recorded(t)
+    const { schedd, client, clock, calls } = await startRecordingCluster(t)
     await schedd.handle(`${app}/mail`, async (request) =>
       Response.json([request.url, request.headers.get('authorization'), await request.json()]),
     )
@@ -84,7 +84,7 @@ describe('webhooks of a test cluster', () => {
 
 describe('a test cluster', () => {
   it("takes notifications and calendar downloads to the test's handlers too", async (t) => {
-    const { schedd, client } = await recorded(t)
+    const { schedd, client } = await startRecordingCluster(t)
     // A request that is not routed ends at this cluster's own REST port, which refuses it.
     const [url, icsUrl] = [`${schedd.url}/alerts`, `${schedd.url}/days.ics`]
     await schedd.handle(url, () => {})
@@ -112,7 +112,7 @@ describe('a test cluster', () => {
   })
 
   it('refuses a move that is none, and a second one at the same time', async (t) => {
-    const { schedd, clock } = await recorded(t)
+    const { schedd, clock } = await startRecordingCluster(t)
     await assert.rejects(clock.advance('30'), /duration: "30" has no unit; write 30s/)
     await assert.rejects(clock.advance(-1), /duration: -1 is not a duration/)
     await assert.rejects(clock.advance('3000000d'), /duration: .* (9999|not a duration)/)
@@ -123,7 +123,7 @@ describe('a test cluster', () => {
     )
     assert.equal(clock.now().getTime(), startMs)
     const answer = (): Promise<void> => assert.rejects(busy.clock.advance('1d'), /already/)
-    const busy = await recorded(t, { answer })
+    const busy = await startRecordingCluster(t, { answer })
     await busy.client.createTask({ taskId: 'a', delayMs: 1, webhook: app, ...oneAttempt })
     await busy.clock.advance(1)
     assert.equal((await busy.client.getTask('a')).state, 'COMPLETED')
@@ -141,7 +141,7 @@ describe('a test cluster', () => {
   it('closes in the middle of an advance that waits for a handler', async (t) => {
     const { promise: called, resolve } = Promise.withResolvers<Request>()
     const answer = (request: Request): Promise<void> => new Promise(() => resolve(request))
-    const { schedd, client, clock } = await recorded(t, { answer })
+    const { schedd, client, clock } = await startRecordingCluster(t, { answer })
     await client.createTask({ delayMs: 1, webhook: app })
     const advance = assert.rejects(clock.advance('1d'), /the test cluster is closed/)
     const aborted = once((await called).signal, 'abort')

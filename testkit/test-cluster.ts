@@ -1,21 +1,21 @@
 // The object that a test gets from `testCluster()`, with its client, clock, handlers and workers.
 
 import { systemClock } from '#base/clock'
-import { shown } from '#proto/read'
+import { quoteInput } from '#proto/read'
 import { type Application, type ApplicationLog, type Job, SchedulerClient } from '#sdk'
 import { type WorkArguments, Worker, type WorkerSettings } from '#sdk'
 import { HandlerServer } from './handler-server.ts'
 import { linkToNode, type NodeLink } from './node-thread.ts'
-import { settingsOf } from './settings.ts'
+import { resolveSettings } from './settings.ts'
 import type { Addresses } from './thread-messages.ts'
-import { durationOf, type Move, timeOf } from './time-input.ts'
+import { parseDuration, type Move, parseTime } from './time-input.ts'
 import type { TestClock, TestCluster, TestClusterOptions, WebhookHandler } from './types.ts'
 
 /** Starts an empty cluster in this process, on a clock of its own. Close it when the test ends. */
 export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   const dateMs = systemClock.wallMs()
-  const settings = settingsOf(options, dateMs)
-  warnOfFakeTurns()
+  const settings = resolveSettings(options, dateMs)
+  warnOfFakeTimers()
   const link = linkToNode()
   return new OpenCluster(link, await link({ type: 'open', settings, dateMs }), settings.time)
 }
@@ -24,7 +24,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
  * Warns if fake timers would make the client hang, since the test would otherwise time out without
  * a hint. It is not an error, because fake timers can be set to advance automatically.
  */
-function warnOfFakeTurns(): void {
+function warnOfFakeTimers(): void {
   // The fake timers of Jest and Vitest mark their functions with their clock.
   if (!('clock' in setImmediate || 'clock' in Reflect.get(process, 'nextTick'))) return
   console.warn(
@@ -62,15 +62,17 @@ class OpenCluster implements TestCluster {
     this.client = new SchedulerClient({ endpoints: [endpoint] })
     this.clock = {
       now: () => new Date(Number(Atomics.load(time, 0))),
-      advance: async (duration) => await this.move({ byMs: durationOf(duration, 'duration') }),
-      advanceTo: async (to) => await this.move({ toMs: timeOf(to, 'time') }),
+      advance: async (duration) => await this.move({ byMs: parseDuration(duration, 'duration') }),
+      advanceTo: async (to) => await this.move({ toMs: parseTime(to, 'time') }),
     }
   }
 
   async handle(url: string, handler: WebhookHandler): Promise<void> {
     this.assertOpen()
     if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
-      throw new RangeError(`url: ${shown(url)} is not a URL such as https://app.example.com/hooks`)
+      throw new RangeError(
+        `url: ${quoteInput(url)} is not a URL such as https://app.example.com/hooks`,
+      )
     }
     if (typeof handler !== 'function') throw new TypeError('handler: must be a function')
     const { origin, pathname } = new URL(url)

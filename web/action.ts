@@ -20,7 +20,7 @@ export interface ButtonLook {
   readonly isQuiet?: boolean
 }
 
-export function buttonLook(look: ButtonLook): object {
+export function buildButtonAttributes(look: ButtonLook): object {
   const { label, name = label, isMain = false, isDangerous = false, isQuiet = false } = look
   const classes = [isMain && 'main', isDangerous && 'dangerous', isQuiet && 'quiet']
   const named = name === label ? {} : { 'aria-label': name, title: name }
@@ -76,7 +76,11 @@ export function Action(props: ActionProps): ComponentChildren {
   )
   return [
     // A button with the `disabled` attribute would lose the keyboard focus, so use `aria-disabled`.
-    h('button', { ...buttonLook(props), 'aria-disabled': isBusy, onClick: press }, label),
+    h(
+      'button',
+      { ...buildButtonAttributes(props), 'aria-disabled': isBusy, onClick: press },
+      label,
+    ),
     asked && h(Dialog, { title: name, close, question: asked }, commandLine(command), footer),
   ]
 }

@@ -5,7 +5,7 @@ import { fetchSignedIn } from './browser-session.ts'
 import type { Message } from './messages.ts'
 import { warn } from './notices.ts'
 import { plainMessage } from './plain-message.ts'
-import { inTurn } from './read-slots.ts'
+import { withReadSlot } from './read-slots.ts'
 
 export interface Violation {
   /** A path in the request, such as `task.target.webhook.url`. */
@@ -40,7 +40,7 @@ export type Query = Readonly<Record<string, string | readonly string[]>>
  * The dashboard detects outages through these paths. They bypass the queue of reads, which an
  * outage may have filled with stalled requests.
  */
-const urgent = ['/v1/cluster/status', '/v1/caller']
+const unqueuedPaths = ['/v1/cluster/status', '/v1/caller']
 
 export async function get<Name extends keyof MessageOutputs>(
   at: string,
@@ -48,11 +48,11 @@ export async function get<Name extends keyof MessageOutputs>(
   signal?: AbortSignal,
 ): Promise<Message<Name>> {
   const init = signal === undefined ? {} : { signal }
-  const read = (): Promise<object> => call('GET', at + searchOf(query), init)
-  return (await (urgent.includes(at) ? read() : inTurn(read))) as Message<Name>
+  const read = (): Promise<object> => call('GET', at + formatQueryString(query), init)
+  return (await (unqueuedPaths.includes(at) ? read() : withReadSlot(read))) as Message<Name>
 }
 
-function searchOf(query: Query): string {
+function formatQueryString(query: Query): string {
   const fields = new URLSearchParams()
   for (const [name, value] of Object.entries(query)) {
     for (const one of [value].flat()) if (one !== '') fields.append(name, one)
@@ -73,7 +73,7 @@ export async function patch<Name extends keyof MessageOutputs>(
   request: object,
   query: Query = {},
 ): Promise<Message<Name>> {
-  return (await call('PATCH', at + searchOf(query), withJson(request))) as Message<Name>
+  return (await call('PATCH', at + formatQueryString(query), withJson(request))) as Message<Name>
 }
 
 function withJson(request: object): RequestInit {
@@ -87,7 +87,7 @@ export const invoke = (at: string, notice: string) => async (): Promise<string> 
 }
 
 export async function remove(at: string, query: Query = {}): Promise<void> {
-  await call('DELETE', at + searchOf(query), {})
+  await call('DELETE', at + formatQueryString(query), {})
 }
 
 async function call(method: string, at: string, init: RequestInit): Promise<object> {

@@ -24,7 +24,7 @@ export function page(
   actions: ComponentChildren,
   ...content: ComponentChildren[]
 ): ComponentChildren {
-  const { title, lead, back, copy } = withTitle(heading) as Heading
+  const { title, lead, back, copy } = normalizeHeading(heading) as Heading
   const header = h(
     'header',
     null,
@@ -40,7 +40,7 @@ export function page(
   return h('div', { class: 'page' }, header, ...content)
 }
 
-function withTitle(heading: unknown): { readonly title: unknown } {
+function normalizeHeading(heading: unknown): { readonly title: unknown } {
   const isObject = typeof heading === 'object' && heading !== null && !isValidElement(heading)
   return isObject && 'title' in heading ? heading : { title: heading }
 }
@@ -67,7 +67,7 @@ export function card(
   heading: ComponentChildren | CardHeading,
   ...content: ComponentChildren[]
 ): ComponentChildren {
-  const { title, note, actions, tone = '' } = withTitle(heading) as CardHeading
+  const { title, note, actions, tone = '' } = normalizeHeading(heading) as CardHeading
   const header = h(
     'header',
     null,

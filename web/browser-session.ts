@@ -28,12 +28,12 @@ export async function fetchSignedIn(at: string, init: RequestInit): Promise<Resp
 
 export async function signInWithKey(key: string): Promise<void> {
   const secret = newSecret()
-  await answerOf(await step('key', secret, { key }))
-  adopt(secret)
+  await parseAuthResponse(await postAuthStep('key', secret, { key }))
+  replaceSessionSecret(secret)
 }
 
 /** The state that a tab saves while it is redirected to the identity provider. */
-interface Visit {
+interface PendingSignIn {
   readonly secret: string
   readonly ticket: string
   /** The URL fragment of the page to return to after the sign-in. */
@@ -42,8 +42,8 @@ interface Visit {
 
 export async function leaveForProvider(): Promise<void> {
   const secret = newSecret()
-  const { url = '', ticket = '' } = await answerOf(await step('leave', secret))
-  const visit: Visit = { secret, ticket, hash: location.hash }
+  const { url = '', ticket = '' } = await parseAuthResponse(await postAuthStep('leave', secret))
+  const visit: PendingSignIn = { secret, ticket, hash: location.hash }
   sessionStorage.setItem(visitItem, JSON.stringify(visit))
   location.assign(url)
 }
@@ -52,14 +52,16 @@ export async function leaveForProvider(): Promise<void> {
 export async function returnFromProvider(): Promise<void> {
   const query = location.search
   if (!new URLSearchParams(query).has('state')) return
-  const visit = JSON.parse(sessionStorage.getItem(visitItem) ?? 'null') as Visit | null
+  const visit = JSON.parse(sessionStorage.getItem(visitItem) ?? 'null') as PendingSignIn | null
   sessionStorage.removeItem(visitItem)
   // Remove the authorization code from the URL and the browser's history.
   history.replaceState(null, '', location.pathname)
   if (visit === null) throw new Error('this sign-in was not begun in this tab')
   if (visit.hash !== '') location.replace(visit.hash)
-  await answerOf(await step('return', visit.secret, { ticket: visit.ticket, query }))
-  adopt(visit.secret)
+  await parseAuthResponse(
+    await postAuthStep('return', visit.secret, { ticket: visit.ticket, query }),
+  )
+  replaceSessionSecret(visit.secret)
 }
 
 /**
@@ -69,13 +71,13 @@ export async function returnFromProvider(): Promise<void> {
 export function signOut(): void {
   const secret = localStorage.getItem(secretItem)
   localStorage.removeItem(secretItem)
-  if (secret !== null) step('sign-out', secret).catch(() => {})
+  if (secret !== null) postAuthStep('sign-out', secret).catch(() => {})
 }
 
-function adopt(secret: string): void {
+function replaceSessionSecret(secret: string): void {
   const before = localStorage.getItem(secretItem)
   localStorage.setItem(secretItem, secret)
-  if (before !== null) step('sign-out', before).catch(() => {})
+  if (before !== null) postAuthStep('sign-out', before).catch(() => {})
 }
 
 let renewing: Promise<Response> | undefined
@@ -86,10 +88,12 @@ let renewing: Promise<Response> | undefined
  */
 function renew(secret: string): Promise<Response> {
   const once = async (): Promise<Response> => {
-    const response = await step('renew', secret)
+    const response = await postAuthStep('renew', secret)
     if (response.status === 401 && localStorage.getItem(secretItem) === secret) {
       signOut()
-      sessionEvents.dispatchEvent(new CustomEvent('end', { detail: await reasonIn(response) }))
+      sessionEvents.dispatchEvent(
+        new CustomEvent('end', { detail: await readErrorMessage(response) }),
+      )
     }
     return response
   }
@@ -99,18 +103,18 @@ function renew(secret: string): Promise<Response> {
   return renewing
 }
 
-function step(name: string, secret: string, fields: object = {}): Promise<Response> {
+function postAuthStep(name: string, secret: string, fields: object = {}): Promise<Response> {
   const headers = { 'content-type': 'application/json', [secretItem]: secret }
   const body = JSON.stringify({ ...fields, origin: location.origin })
   return fetch(`/auth/${name}`, { method: 'POST', headers, body })
 }
 
-async function answerOf(response: Response): Promise<Readonly<Record<string, string>>> {
-  if (!response.ok) throw new Error(await reasonIn(response))
+async function parseAuthResponse(response: Response): Promise<Readonly<Record<string, string>>> {
+  if (!response.ok) throw new Error(await readErrorMessage(response))
   return (await response.json()) as Record<string, string>
 }
 
-async function reasonIn(response: Response): Promise<string> {
+async function readErrorMessage(response: Response): Promise<string> {
   const body = (await response
     .clone()
     .json()

@@ -1,6 +1,6 @@
 // Computes the positions and labels of the ticks on chart axes.
 
-import { clockTime, dayOf } from './zone.ts'
+import { clockTime, formatDay } from './zone.ts'
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000]
 const roundDurationsMs = [1, 10, 100, 1_000, 10_000, minuteMs, 10 * minuteMs, hourMs, 6 * hourMs]
@@ -38,7 +38,7 @@ export function timeTicks(fromMs: number, untilMs: number, countMax: number): Ti
     const minutes = Number(time.slice(0, 2)) * 60 + Number(time.slice(3))
     if (every >= 15 && minutes % every !== 0) continue
     const isDay = minutes === 0
-    ticks.push({ atMs, text: isDay ? dayOf(atMs).slice(0, 3) : time, isDay })
+    ticks.push({ atMs, text: isDay ? formatDay(atMs).slice(0, 3) : time, isDay })
     // Skip most of the way to the next tick. The margin of 135 minutes ensures that no tick is
     // missed when daylight saving time moves the clocks forward.
     atMs += Math.max(0, every - 135) * minuteMs

@@ -4,9 +4,9 @@ import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import Plot from 'uplot'
 import { durationTicks, timeTicks } from './chart-ticks.ts'
-import { span } from './format.ts'
+import { formatSpan } from './format.ts'
 import { useAppearance } from './preferences.ts'
-import { clockTime, dayOf } from './zone.ts'
+import { clockTime, formatDay } from './zone.ts'
 
 export interface Line {
   readonly name: string
@@ -34,7 +34,7 @@ export interface ChartProps {
   readonly onRange?: (from: number, until: number) => void
 }
 
-type Newest = { readonly current: ChartProps }
+type LatestProps = { readonly current: ChartProps }
 type Colour = (name: string) => string
 
 const heightPx = 200
@@ -56,7 +56,11 @@ export function Chart(props: ChartProps): ComponentChildren {
     if (element === null) return
     const draw = (): void => {
       plot.current?.destroy()
-      plot.current = new Plot(optionsOf(newest, element), dataOf(newest.current), element)
+      plot.current = new Plot(
+        buildPlotOptions(newest, element),
+        buildPlotData(newest.current),
+        element,
+      )
     }
     const scheme = matchMedia('(prefers-color-scheme: dark)')
     const resized = new ResizeObserver(() => {
@@ -72,7 +76,7 @@ export function Chart(props: ChartProps): ComponentChildren {
       plot.current = null
     }
   }, [look])
-  useEffect(() => plot.current?.setData(dataOf(props)), [props])
+  useEffect(() => plot.current?.setData(buildPlotData(props)), [props])
   return h(
     'section',
     { class: 'card chart' },
@@ -82,7 +86,7 @@ export function Chart(props: ChartProps): ComponentChildren {
 }
 
 /** Converts the lines to uPlot's format. Each value is placed at the middle of its step. */
-function dataOf({ times, lines, unit, stepSeconds = 0 }: ChartProps): Plot.AlignedData {
+function buildPlotData({ times, lines, unit, stepSeconds = 0 }: ChartProps): Plot.AlignedData {
   const middles = times.map((time) => time + stepSeconds / 2)
   // To stack bars, each series is drawn as the sum of itself and all later series. The later series
   // then paint over its lower part.
@@ -94,7 +98,7 @@ function dataOf({ times, lines, unit, stepSeconds = 0 }: ChartProps): Plot.Align
   return [middles, ...series] as unknown as Plot.AlignedData
 }
 
-function optionsOf(newest: Newest, element: HTMLElement): Plot.Options {
+function buildPlotOptions(newest: LatestProps, element: HTMLElement): Plot.Options {
   const { unit, stepSeconds = 0, onRange } = newest.current
   // A canvas cannot use CSS variables, so each colour is resolved through the element.
   const colour: Colour = (name) => {
@@ -121,22 +125,22 @@ function optionsOf(newest: Newest, element: HTMLElement): Plot.Options {
           ? { distr: logarithmic, range: durationRange }
           : { range: (_, __, max) => [0, Math.max(max * 1.05, 1)] },
     },
-    axes: axesOf(newest.current, colour),
-    series: seriesOf(newest, colour),
+    axes: buildAxes(newest.current, colour),
+    series: buildSeries(newest, colour),
     hooks: {
-      drawClear: [(plot) => hatch(plot, newest.current, hatching)],
-      setSelect: [(plot) => choose(plot, newest.current)],
+      drawClear: [(plot) => drawHatching(plot, newest.current, hatching)],
+      setSelect: [(plot) => reportSelectedRange(plot, newest.current)],
     },
   }
 }
 
-function textOf({ unit }: ChartProps, value: number): string {
-  if (unit === 'duration') return span(value)
+function formatValue({ unit }: ChartProps, value: number): string {
+  if (unit === 'duration') return formatSpan(value)
   const notation = value < 10_000 ? 'standard' : 'compact'
   return value.toLocaleString('en', { notation, maximumFractionDigits: 2 })
 }
 
-function axesOf(props: ChartProps, colour: Colour): Plot.Axis[] {
+function buildAxes(props: ChartProps, colour: Colour): Plot.Axis[] {
   const axis = {
     stroke: colour('muted'),
     grid: { stroke: colour('line'), width: 1 },
@@ -145,7 +149,7 @@ function axesOf(props: ChartProps, colour: Colour): Plot.Axis[] {
   }
   const ticksOf = ({ width, scales: { x } }: Plot) =>
     timeTicks((x?.min ?? 0) * 1_000, (x?.max ?? 0) * 1_000, width / labelSpacePx - 1)
-  const values: Plot.Axis.Values = (_, ticks) => ticks.map((tick) => textOf(props, tick))
+  const values: Plot.Axis.Values = (_, ticks) => ticks.map((tick) => formatValue(props, tick))
   const byUnit: Record<ChartProps['unit'], Plot.Axis> = {
     rate: {},
     count: { incrs: [...Array(12).keys()].flatMap((at) => [1, 2, 5].map((one) => one * 10 ** at)) },
@@ -162,12 +166,12 @@ function axesOf(props: ChartProps, colour: Colour): Plot.Axis[] {
   ]
 }
 
-function seriesOf(newest: Newest, colour: Colour): Plot.Series[] {
+function buildSeries(newest: LatestProps, colour: Colour): Plot.Series[] {
   const { lines, unit, stepSeconds = 0 } = newest.current
   const timeText = (middle: number): string => {
     const atMs = (middle - stepSeconds / 2) * 1_000
     if (stepSeconds === 0) return clockTime(atMs, { hasSeconds: true })
-    return `${dayOf(atMs).slice(0, 3)} ${clockTime(atMs)}`
+    return `${formatDay(atMs).slice(0, 3)} ${clockTime(atMs)}`
   }
   const lookOf = (tone: string): Plot.Series => {
     // Draw points for durations, because a single value between two gaps would be invisible.
@@ -184,13 +188,17 @@ function seriesOf(newest: Newest, colour: Colour): Plot.Series[] {
       ...lookOf(tone),
       value: (_: Plot, __: number, ___: number, index: number | null) => {
         const value = newest.current.lines[at]?.values[index ?? -1] ?? undefined
-        return value === undefined ? '–' : textOf(newest.current, value)
+        return value === undefined ? '–' : formatValue(newest.current, value)
       },
     })),
   ]
 }
 
-function hatch(plot: Plot, { hatched = [], stepSeconds = 0 }: ChartProps, colour: string): void {
+function drawHatching(
+  plot: Plot,
+  { hatched = [], stepSeconds = 0 }: ChartProps,
+  colour: string,
+): void {
   const { ctx: canvas, bbox } = plot
   const xOf = (time: number): number => plot.valToPos(time, 'x', true)
   canvas.save()
@@ -210,7 +218,7 @@ function hatch(plot: Plot, { hatched = [], stepSeconds = 0 }: ChartProps, colour
   canvas.restore()
 }
 
-function choose(plot: Plot, { onRange }: ChartProps): void {
+function reportSelectedRange(plot: Plot, { onRange }: ChartProps): void {
   const { left, width } = plot.select
   plot.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false)
   if (width > 0) onRange?.(plot.posToVal(left, 'x'), plot.posToVal(left + width, 'x'))

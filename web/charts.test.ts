@@ -5,14 +5,14 @@ import test from 'node:test'
 import { durationTicks, timeTicks } from './chart-ticks.ts'
 import {
   comparedQueue,
-  heatOf,
-  laneOf,
-  rareFirst,
-  within,
-  zoomedTo,
+  computeHeat,
+  laneToForecast,
+  sortRareFirst,
+  sliceForecast,
+  computeZoomPeriod,
 } from './forecast/forecast-shape.ts'
-import { span } from './format.ts'
-import { countIn, rangeName, reachMs } from './history/history-data.ts'
+import { formatSpan } from './format.ts'
+import { readStepCount, rangeName, chooseLookbackMs } from './history/history-data.ts'
 import { showUtc } from './zone.ts'
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000]
@@ -20,7 +20,8 @@ const day = { fromMs: 0, untilMs: dayMs }
 const iso = (ms: number): string => new Date(ms).toISOString()
 
 test('an axis has round durations and round times', (t) => {
-  const labels = (minMs: number, maxMs: number) => durationTicks(minMs, maxMs).map(span).join()
+  const labels = (minMs: number, maxMs: number) =>
+    durationTicks(minMs, maxMs).map(formatSpan).join()
   assert.equal(labels(140, 1_000_000), '100 ms,1 s,10 s,1 min,10 min,1 h')
   assert.equal(labels(12, 12), '10 ms,100 ms,1 s')
   showUtc(true)
@@ -39,12 +40,14 @@ test('an axis has round durations and round times', (t) => {
 test('a gap is not zero, and a drag chooses whole steps', () => {
   const steps = [{}, { incomplete: true }, { incomplete: true, counts: { createdCount: '3' } }]
   assert.deepEqual(
-    steps.map((step) => countIn(step, 'createdCount')),
+    steps.map((step) => readStepCount(step, 'createdCount')),
     [0, null, 3],
   )
   const name = rangeName({ step: '600s' }, 25 * minuteMs, 11 * minuteMs)
   assert.equal(name, `${iso(10 * minuteMs)}..${iso(30 * minuteMs)}`)
-  const reaches = [iso(dayMs - hourMs - 5), iso(hourMs), ''].map((since) => reachMs(since, dayMs))
+  const reaches = [iso(dayMs - hourMs - 5), iso(hourMs), ''].map((since) =>
+    chooseLookbackMs(since, dayMs),
+  )
   assert.deepEqual(reaches, [hourMs, dayMs, 7 * dayMs])
 })
 
@@ -61,7 +64,7 @@ test('nightly schedules and single tasks come before hourly ones', () => {
     },
   ]
   assert.deepEqual(
-    rareFirst(sources, day).map(({ queue }) => queue),
+    sortRareFirst(sources, day).map(({ queue }) => queue),
     ['nightly', 'tasks', 'hourly'],
   )
 })
@@ -76,17 +79,20 @@ test('a what-if compares its own queue, unless the namespace is what is late', (
 })
 
 test('a zoomed lane has its own minutes and late periods, within the forecast', () => {
-  assert.deepEqual(zoomedTo(day, dayMs - 1, hourMs), { fromMs: 23 * hourMs, untilMs: dayMs })
+  assert.deepEqual(computeZoomPeriod(day, dayMs - 1, hourMs), {
+    fromMs: 23 * hourMs,
+    untilMs: dayMs,
+  })
   const latePeriods = [{ queue: 'mail' }, { queue: 'night' }]
   const whole = { startTime: iso(0), step: '60s', runCounts: [9, 9, 9], latePeriods }
-  const lane = laneOf(whole, { limit: { queue: 'night' }, runCounts: [1, 2, 3] })
-  const cut = within(lane, { fromMs: minuteMs, untilMs: 2 * minuteMs })
+  const lane = laneToForecast(whole, { limit: { queue: 'night' }, runCounts: [1, 2, 3] })
+  const cut = sliceForecast(lane, { fromMs: minuteMs, untilMs: 2 * minuteMs })
   assert.deepEqual([cut.runCounts, cut.latePeriods], [[2], [{ queue: 'night' }]])
 })
 
 test('the calendar is shaded from its quietest hour', () => {
   assert.deepEqual(
-    [840, 900, 1_080].map((count) => heatOf(count, 840, 1_080)),
+    [840, 900, 1_080].map((count) => computeHeat(count, 840, 1_080)),
     [0, 0.5, 1],
   )
 })

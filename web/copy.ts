@@ -4,7 +4,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { icon } from './icons.ts'
-import { shownCommand } from './secret-headers.ts'
+import { maskCommand } from './secret-headers.ts'
 
 /** Renders a button that copies `text`. `what` names the text in the label, as in "Copy id". */
 export function copyButton(text: string, what: string): ComponentChildren {
@@ -63,7 +63,7 @@ export function codeBlock(text: string, label: string, copied = text): Component
  */
 export function commandLine(command: string | undefined): ComponentChildren {
   if (command === undefined || command === '') return null
-  const words = shownCommand(command)
+  const words = maskCommand(command)
     .split(/(\s+)/)
     .map((word) => (word.startsWith('-') ? h('span', null, word) : word))
   return h(

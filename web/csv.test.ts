@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { csvOf } from './csv.ts'
+import { formatCsv } from './csv.ts'
 
 test('text stays text, and numbers stay numbers', () => {
   for (const [value, field] of [
@@ -18,6 +18,6 @@ test('text stays text, and numbers stay numbers', () => {
     [3, '3'],
     [undefined, ''],
   ] as const) {
-    assert.equal(csvOf([value], { a: (one) => one }), `\ufeff"a"\r\n${field}\r\n`)
+    assert.equal(formatCsv([value], { a: (one) => one }), `\ufeff"a"\r\n${field}\r\n`)
   }
 })

@@ -10,9 +10,9 @@ export type CsvColumns<Row> = Readonly<Record<string, (row: Row) => string | num
 /** Without a byte order mark, Excel reads the file in the system's code page instead of UTF-8. */
 const byteOrderMark = '\ufeff'
 
-export function csvOf<Row>(rows: readonly Row[], columns: CsvColumns<Row>): string {
+export function formatCsv<Row>(rows: readonly Row[], columns: CsvColumns<Row>): string {
   const cells = rows.map((row) => Object.values(columns).map((valueOf) => valueOf(row)))
-  const lines = [Object.keys(columns), ...cells].map((values) => values.map(fieldOf).join())
+  const lines = [Object.keys(columns), ...cells].map((values) => values.map(formatCell).join())
   return `${byteOrderMark}${lines.join('\r\n')}\r\n`
 }
 
@@ -27,7 +27,7 @@ const formulaStart = /(?<=^|[;\t\r\n])(?=[ "]{0,64}[=+\-@＝＋－＠])/g
  */
 const convertible = /^(?:[\d .,:/%$€-]+(?:e[+-]?\d+)?|true|false)$/i
 
-function fieldOf(value: string | number | undefined): string {
+function formatCell(value: string | number | undefined): string {
   if (typeof value !== 'string' || value === '') return String(value ?? '')
   const text = convertible.test(value) ? `'${value}` : value.replaceAll(formulaStart, "'")
   return `"${text.replaceAll('"', '""')}"`

@@ -4,7 +4,7 @@ import { type ComponentChildren, h } from 'preact'
 import type { MessageOutputs } from '#proto/messages'
 import { Action } from './action.ts'
 import { get, type Query } from './api.ts'
-import { type CsvColumns, csvOf } from './csv.ts'
+import { type CsvColumns, formatCsv } from './csv.ts'
 import type { Message } from './messages.ts'
 import { warn } from './notices.ts'
 import { plural } from './wording.ts'
@@ -44,7 +44,7 @@ export function downloadButton<Name extends keyof MessageOutputs, Item>(
       pageToken = (page as { readonly nextPageToken?: string }).nextPageToken ?? ''
       if (pageToken === '') break
     }
-    download(`${list.name}.csv`, csvOf(rows, list.columns), 'text/csv')
+    download(`${list.name}.csv`, formatCsv(rows, list.columns), 'text/csv')
     if (pageToken !== '')
       warn(['The file is not the whole list. Narrow the filter, or use schedctl.'])
     return `Downloaded ${plural(rows.length, 'row')}.`

@@ -37,7 +37,7 @@ export interface Field {
 /** Error messages by field name. The empty name holds errors of the form as a whole. */
 export type Errors = Readonly<Record<string, string>>
 
-export function errorsOf(error: unknown, fields: readonly Field[]): Errors {
+export function assignErrorsToFields(error: unknown, fields: readonly Field[]): Errors {
   if (error instanceof FieldError && fields.some(({ name }) => name === error.field)) {
     return { [error.field]: error.message }
   }
@@ -46,16 +46,16 @@ export function errorsOf(error: unknown, fields: readonly Field[]): Errors {
   }
   const errors: Record<string, string> = {}
   for (const { field, description } of error.violations) {
-    const own = fieldAt(field, fields)
+    const own = findFieldByPath(field, fields)
     const name = own?.name ?? ''
-    const text = `${own?.label ?? wordsOf(field)}: ${description}`
+    const text = `${own?.label ?? formatFieldPath(field)}: ${description}`
     errors[name] = name in errors ? `${errors[name]}\n${text}` : text
   }
   return errors
 }
 
 /** Finds the form field for a path in an API request. If several match, the longest match wins. */
-function fieldAt(path: string, fields: readonly Field[]): Field | undefined {
+function findFieldByPath(path: string, fields: readonly Field[]): Field | undefined {
   const plain = (text: string): string => `.${text.replace(/\[[^\]]*\]|_/g, '').toLowerCase()}.`
   const matches = fields.flatMap((field) =>
     [field.api ?? field.name]
@@ -70,7 +70,7 @@ function fieldAt(path: string, fields: readonly Field[]): Field | undefined {
  * Formats a path for display: `task.retry_policy.max_attempts` becomes "Retry policy, max
  * attempts".
  */
-function wordsOf(path: string): string {
+function formatFieldPath(path: string): string {
   const words = path.split('.').slice(-2).join(', ').replaceAll('_', ' ')
   return words.charAt(0).toUpperCase() + words.slice(1)
 }
@@ -89,13 +89,13 @@ export interface FieldState {
  * Renders the fields that have no section, followed by the sections. A section starts collapsed
  * unless it contains a restored draft value.
  */
-export function fieldsOf(fields: readonly Field[], state: FieldState): ComponentChildren {
+export function renderFields(fields: readonly Field[], state: FieldState): ComponentChildren {
   const sections = Map.groupBy(fields, ({ section = '' }) => section)
   const grid = (some: readonly Field[] = []): ComponentChildren =>
     h(
       'div',
       { class: 'form-fields' },
-      some.map((field) => fieldOf(field, state)),
+      some.map((field) => renderField(field, state)),
     )
   const folded = [...sections]
     .filter(([title]) => title !== '')
@@ -106,7 +106,7 @@ export function fieldsOf(fields: readonly Field[], state: FieldState): Component
   return [grid(sections.get('')), folded]
 }
 
-function fieldOf(field: Field, state: FieldState): ComponentChildren {
+function renderField(field: Field, state: FieldState): ComponentChildren {
   const { name, label, help, type, isHalf = false, suggestions } = field
   const id = `${state.formId}-${name}`
   const error = state.errors[name]
@@ -114,7 +114,7 @@ function fieldOf(field: Field, state: FieldState): ComponentChildren {
     'div',
     { key: name, class: `field ${isHalf ? 'half' : ''} ${type ?? ''}` },
     h('label', { for: id }, label),
-    controlOf(field, id, state),
+    renderControl(field, id, state),
     suggestions &&
       h(
         'datalist',
@@ -130,7 +130,7 @@ function fieldOf(field: Field, state: FieldState): ComponentChildren {
   )
 }
 
-function controlOf(
+function renderControl(
   field: Field,
   id: string,
   { values, errors, set }: FieldState,

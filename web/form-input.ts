@@ -1,8 +1,8 @@
 // Parses the text of form fields, and formats values as field text or as schedctl options.
 
 import { FieldError } from './field-error.ts'
-import { type CommandOptions, quoted, schedctl } from './schedctl.ts'
-import { instantOf } from './zone.ts'
+import { type CommandOptions, quoteForShell, schedctl } from './schedctl.ts'
+import { parseInstant } from './zone.ts'
 
 type Pairs = Readonly<Record<string, string | undefined>>
 
@@ -12,23 +12,26 @@ export const dueHint = '10s, 5m, 2h, or 2027-01-31 15:00'
  * Parses a due time, which is either a delay or a time in the display time zone. A delay is passed
  * on for the server to parse. Empty text means now.
  */
-export function dueOf(text = ''): { readonly delay?: string; readonly scheduleTime?: string } {
+export function parseDueTime(text = ''): {
+  readonly delay?: string
+  readonly scheduleTime?: string
+} {
   const written = text.trim()
   if (written === '') return {}
   if (/^(?:\d+(?:\.\d+)? *[a-z]+ *)+$/i.test(written)) return { delay: written }
-  const scheduleTime = instantOf(written)
+  const scheduleTime = parseInstant(written)
   if (scheduleTime !== undefined) return { scheduleTime }
   const message = `"${written}" is neither a duration nor a time. Write ${dueHint}.`
   throw new FieldError('at', message)
 }
 
 export function dueOptions(text = ''): CommandOptions {
-  const { delay, scheduleTime } = dueOf(text)
+  const { delay, scheduleTime } = parseDueTime(text)
   return { in: delay, at: scheduleTime }
 }
 
 /** Parses one pair per line: `name=value`, or `Name: value` if the separator is a colon. */
-export function pairsIn(field: string, text = '', separator = '='): Record<string, string> {
+export function parsePairLines(field: string, text = '', separator = '='): Record<string, string> {
   const lines = text.split('\n').filter((line) => line.trim() !== '')
   return Object.fromEntries(
     lines.map((line) => {
@@ -44,7 +47,7 @@ export function pairLines(pairs: Pairs = {}, separator = '='): string[] {
 }
 
 /** Parses a number. Returns undefined if the field is empty. */
-export function numberIn(field: string, text = ''): number | undefined {
+export function parseNumberField(field: string, text = ''): number | undefined {
   if (text.trim() === '') return undefined
   if (Number.isFinite(Number(text))) return Number(text)
   throw new FieldError(field, `"${text}" is not a number.`)
@@ -63,7 +66,7 @@ export function payloadText(base64 = ''): string | undefined {
 }
 
 /** Builds a schedctl command that passes `payload`, if there is one, with `--data`. */
-export function withPayload(
+export function buildCommandWithPayload(
   payload: string | undefined,
   ...[command, operands, options]: Parameters<typeof schedctl>
 ): string {
@@ -72,5 +75,5 @@ export function withPayload(
   if (payload === undefined || !/^(?:@|-?$)/.test(payload)) {
     return schedctl(command, operands, { ...options, data: payload })
   }
-  return `printf %s ${quoted(payload)} | ${schedctl(command, operands, { ...options, data: '-' })}`
+  return `printf %s ${quoteForShell(payload)} | ${schedctl(command, operands, { ...options, data: '-' })}`
 }

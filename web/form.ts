@@ -4,11 +4,17 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
-import { type ButtonLook, buttonLook } from './action.ts'
+import { type ButtonLook, buildButtonAttributes } from './action.ts'
 import { newRequestId } from './api.ts'
 import { commandLine } from './copy.ts'
 import { Dialog } from './dialog.ts'
-import { type Errors, errorsOf, type Field, fieldsOf, type Values } from './form-fields.ts'
+import {
+  type Errors,
+  assignErrorsToFields,
+  type Field,
+  renderFields,
+  type Values,
+} from './form-fields.ts'
 import { notify } from './notices.ts'
 
 export { type Field, FieldError, type Values } from './form-fields.ts'
@@ -70,10 +76,14 @@ export function Form(props: FormProps): ComponentChildren {
       h(
         'div',
         { class: 'form-body' },
-        h('div', { class: 'stack' }, fieldsOf(fields, { formId, values, restored, errors, set })),
+        h(
+          'div',
+          { class: 'stack' },
+          renderFields(fields, { formId, values, restored, errors, set }),
+        ),
         preview && h('div', { class: 'form-preview' }, preview(values)),
       ),
-      commandLine(commandOf(props, values)),
+      commandLine(tryBuildCommand(props, values)),
       errors[''] && h('p', { class: 'trouble', role: 'alert' }, errors['']),
       h(
         'footer',
@@ -132,7 +142,7 @@ function useSubmit({ fields, send, close }: FormProps, values: Values) {
       if (text !== '') notify(text)
       close()
     } catch (error) {
-      refuse(errorsOf(error, fields))
+      refuse(assignErrorsToFields(error, fields))
     }
   }
   const submit = (event: Event): void => {
@@ -154,7 +164,7 @@ function showFirstError(form: HTMLFormElement | null): void {
   form?.querySelector('[role=alert]')?.scrollIntoView({ block: 'center' })
 }
 
-function commandOf({ command }: FormProps, values: Values): string | undefined {
+function tryBuildCommand({ command }: FormProps, values: Values): string | undefined {
   try {
     return command(values)
   } catch {
@@ -169,7 +179,7 @@ export function FormButton(
 ): ComponentChildren {
   const [isOpen, setOpen] = useState(false)
   return [
-    h('button', { ...buttonLook(props), onClick: () => setOpen(true) }, props.label),
+    h('button', { ...buildButtonAttributes(props), onClick: () => setOpen(true) }, props.label),
     isOpen && h(Form, { ...props.form, close: () => setOpen(false) }),
   ]
 }

@@ -8,7 +8,9 @@ import { specText, targetText } from './format.ts'
 import { linkTo, parseRoute } from './route.ts'
 
 test('spans have at most two units and are never longer than they are', () => {
-  const told = [0, 999, 1_500, 10_999, 61_000, 3_600_000, 3_661_000, 90_061_000].map(format.span)
+  const told = [0, 999, 1_500, 10_999, 61_000, 3_600_000, 3_661_000, 90_061_000].map(
+    format.formatSpan,
+  )
   const expected = ['0 ms', '999 ms', '1.5 s', '10 s', '1 min 1 s', '1 h', '1 h 1 min', '1 d 1 h']
   assert.deepEqual(told, expected)
   const now = Date.parse('2027-01-01T00:00:00Z')
@@ -28,8 +30,8 @@ test('payloads come back as they were written, whatever they are', () => {
 })
 
 test('words, counts and sizes', () => {
-  assert.equal(format.word('END_REASON_MAX_ATTEMPTS', 'END_REASON'), 'max attempts')
-  assert.equal(format.word('END_REASON_UNSPECIFIED', 'END_REASON'), '')
+  assert.equal(format.formatEnum('END_REASON_MAX_ATTEMPTS', 'END_REASON'), 'max attempts')
+  assert.equal(format.formatEnum('END_REASON_UNSPECIFIED', 'END_REASON'), '')
   assert.deepEqual(['9999', '12345', '2500000'].map(format.shortCount), ['9,999', '12.3K', '2.5M'])
   assert.deepEqual([512, 1_536, 20 << 20].map(format.bytes), ['512 B', '1.5 KiB', '20 MiB'])
 })

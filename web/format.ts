@@ -8,18 +8,18 @@ const hourMs = 60 * minuteMs
 const dayMs = 24 * hourMs
 
 /** Formats a duration with at most two units, rounded down, such as `3 h 20 min`. */
-export function span(ms: number): string {
+export function formatSpan(ms: number): string {
   if (ms < secondMs) return `${Math.round(ms)} ms`
   if (ms < 10 * secondMs) return `${(ms / secondMs).toFixed(1).replace('.0', '')} s`
   if (ms < minuteMs) return `${Math.floor(ms / secondMs)} s`
-  if (ms < hourMs) return twoUnits(ms, [minuteMs, 'min'], [secondMs, 's'])
-  if (ms < dayMs) return twoUnits(ms, [hourMs, 'h'], [minuteMs, 'min'])
-  return twoUnits(ms, [dayMs, 'd'], [hourMs, 'h'])
+  if (ms < hourMs) return formatTwoUnits(ms, [minuteMs, 'min'], [secondMs, 's'])
+  if (ms < dayMs) return formatTwoUnits(ms, [hourMs, 'h'], [minuteMs, 'min'])
+  return formatTwoUnits(ms, [dayMs, 'd'], [hourMs, 'h'])
 }
 
 type Unit = readonly [ms: number, name: string]
 
-function twoUnits(ms: number, [large, largeName]: Unit, [small, smallName]: Unit): string {
+function formatTwoUnits(ms: number, [large, largeName]: Unit, [small, smallName]: Unit): string {
   const rest = Math.floor((ms % large) / small)
   const whole = `${Math.floor(ms / large)} ${largeName}`
   return rest === 0 ? whole : `${whole} ${rest} ${smallName}`
@@ -33,7 +33,7 @@ export function fromNow(time: string, nowMs: number): string {
   const ms = Date.parse(time) - nowMs
   if (Math.abs(ms) < secondMs) return 'now'
   const unitMs = Math.abs(ms) < 2 * minuteMs ? secondMs : minuteMs
-  const text = span(Math.floor(Math.abs(ms) / unitMs) * unitMs)
+  const text = formatSpan(Math.floor(Math.abs(ms) / unitMs) * unitMs)
   return ms > 0 ? `in ${text}` : `${text} ago`
 }
 
@@ -66,7 +66,7 @@ export function bytes(value: string | number | undefined): string {
  * Formats an enum value without its prefix, so that `TASK_STATE_READY` becomes `ready`. Returns ''
  * for an unset value.
  */
-export function word(value: string | undefined, prefix: string): string {
+export function formatEnum(value: string | undefined, prefix: string): string {
   if (value === undefined || value.endsWith('_UNSPECIFIED')) return ''
   return value.replace(`${prefix}_`, '').toLowerCase().replaceAll('_', ' ')
 }
@@ -109,7 +109,7 @@ const skipTexts: Readonly<Record<string, string>> = {
 }
 
 export function skipText(reason: Task['skipReason']): string {
-  const name = word(reason, 'SKIP_REASON')
+  const name = formatEnum(reason, 'SKIP_REASON')
   return skipTexts[name] ?? name
 }
 
@@ -117,7 +117,7 @@ export function specText(spec: Message<'ScheduleSpec'> | undefined): string {
   const { cron = [], intervals = [], rrules = [], times = [], timeZone = '' } = spec ?? {}
   const parts = [
     ...cron,
-    ...intervals.map(({ every }) => `every ${span(durationMs(every))}`),
+    ...intervals.map(({ every }) => `every ${formatSpan(durationMs(every))}`),
     ...rrules,
     ...(times.length === 0 ? [] : [`${times.length} times`]),
   ]

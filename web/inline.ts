@@ -41,13 +41,13 @@ export function pill(state: string, tone = tones[state] ?? ''): ComponentChildre
 }
 
 /** A relative time, with the exact one as its tooltip. */
-export function when(time: string | undefined): ComponentChildren {
+export function relativeTime(time: string | undefined): ComponentChildren {
   if (time === undefined) return '–'
   const title = `${dateTime(time)} ${zoneName()}`
   return h('time', { dateTime: time, title }, fromNow(time, Date.now()))
 }
 
-export function exactly(time: string | undefined): ComponentChildren {
+export function absoluteTime(time: string | undefined): ComponentChildren {
   if (time === undefined) return '–'
   return h('time', { dateTime: time, title: time }, dateTime(time))
 }
@@ -60,8 +60,8 @@ export function pauseText(pause: Message<'PauseInfo'> | undefined): ComponentChi
     reason || 'no reason given',
     ' (',
     pausedBy === '' ? '' : `${pausedBy}, `,
-    when(pauseTime),
-    until === undefined ? '' : [', until ', when(until)],
+    relativeTime(pauseTime),
+    until === undefined ? '' : [', until ', relativeTime(until)],
     ')',
   ]
 }

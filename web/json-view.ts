@@ -3,7 +3,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { codeBlock, commandLine, Dialog } from './controls.ts'
-import { shownJson } from './secret-headers.ts'
+import { formatMaskedJson } from './secret-headers.ts'
 
 export function JsonButton(props: {
   /** The dialog's title, such as `Task order-1`. */
@@ -21,7 +21,7 @@ export function JsonButton(props: {
       h(
         Dialog,
         { title, close, isWide: true },
-        codeBlock(shownJson(shown), 'JSON', JSON.stringify(shown, null, 2)),
+        codeBlock(formatMaskedJson(shown), 'JSON', JSON.stringify(shown, null, 2)),
         commandLine(command),
         h('footer', null, h('button', { type: 'button', onClick: close }, 'Close')),
       ),

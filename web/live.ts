@@ -17,7 +17,7 @@ export interface Live<T> {
 const cachedMax = 60
 const cache = new Map<string, unknown>()
 
-function remember(key: string, value: unknown): void {
+function addToCache(key: string, value: unknown): void {
   cache.delete(key)
   cache.set(key, value)
   const [oldest = ''] = cache.keys()
@@ -68,7 +68,7 @@ export function useLive<T>(
           (error: unknown) => ({ error: asApiError(error) }),
         )
         if (stop.signal.aborted) return
-        if (result.error === undefined) remember(key, result.value)
+        if (result.error === undefined) addToCache(key, result.value)
         // The last value stays on screen while the node is unreachable.
         setState((before) => ({
           of: key,

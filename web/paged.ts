@@ -74,10 +74,15 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
   })
   const { items, next = '' } = value ?? {}
   const isOnlyPage = (query['page'] ?? '') === '' && next === ''
-  return { items, error, reload, pager: isOnlyPage ? null : pagerOf(route, items?.length, next) }
+  return {
+    items,
+    error,
+    reload,
+    pager: isOnlyPage ? null : renderPager(route, items?.length, next),
+  }
 }
 
-function pagerOf(route: Route, rowCount: number | undefined, next: string): ComponentChildren {
+function renderPager(route: Route, rowCount: number | undefined, next: string): ComponentChildren {
   const { id, query } = route
   const { page: token = '', row = '1', rows = '100' } = query
   const first = Number(row) || 1

@@ -8,10 +8,10 @@ export function plainMessage(message: string): string {
   if (role !== undefined) return `This needs ${role}.`
   return message
     .replace(/^(\w+)_id(?=: )/, (_, noun: string) => `${capitalized(noun)} id`)
-    .replace(/(\d) (?:characters )?of \[(A-Z)?a-z0-9([^\]]*)\]/, characterWords)
+    .replace(/(\d) (?:characters )?of \[(A-Z)?a-z0-9([^\]]*)\]/, describeCharacterClass)
 }
 
-function characterWords(
+function describeCharacterClass(
   _: string,
   digit: string,
   upper: string | undefined,

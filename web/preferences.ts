@@ -12,7 +12,7 @@ const changes = new EventTarget()
 /** Returns a preference, or '' if the user has not set it. */
 export const preference = (name: Name): string => localStorage.getItem(`schedd-${name}`) ?? ''
 
-export function prefer(name: Name, value: string): void {
+export function setPreference(name: Name, value: string): void {
   localStorage.setItem(`schedd-${name}`, value)
   apply()
 }

@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks'
 import { FieldError, Form, type Values } from './form.ts'
 import { firstPage } from './paged.ts'
 import { go, type Route } from './route.ts'
-import { clockTime, dayOf, editableTime, instantOf, zoneName } from './zone.ts'
+import { clockTime, formatDay, editableTime, parseInstant, zoneName } from './zone.ts'
 
 export interface Range {
   /** The value of the URL's `range` parameter. */
@@ -22,16 +22,16 @@ export interface Range {
 const hourMs = 3_600_000
 
 const presets: readonly Range[] = [
-  last('15m', 'Last 15 minutes', hourMs / 4),
-  last('1h', 'Last hour', hourMs),
-  last('6h', 'Last 6 hours', 6 * hourMs),
-  last('24h', 'Last 24 hours', 24 * hourMs),
-  last('7d', 'Last 7 days', 7 * 24 * hourMs),
-  last('30d', 'Last 30 days', 30 * 24 * hourMs),
+  createRecentRange('15m', 'Last 15 minutes', hourMs / 4),
+  createRecentRange('1h', 'Last hour', hourMs),
+  createRecentRange('6h', 'Last 6 hours', 6 * hourMs),
+  createRecentRange('24h', 'Last 24 hours', 24 * hourMs),
+  createRecentRange('7d', 'Last 7 days', 7 * 24 * hourMs),
+  createRecentRange('30d', 'Last 30 days', 30 * 24 * hourMs),
 ]
 const always: Range = { name: 'all', label: 'Any time', bounds: () => ({ since: '', until: '' }) }
 
-function last(name: string, label: string, ms: number): Range {
+function createRecentRange(name: string, label: string, ms: number): Range {
   return {
     name,
     label,
@@ -39,14 +39,14 @@ function last(name: string, label: string, ms: number): Range {
   }
 }
 
-export function rangeOf(route: Route, fallback = 'all'): Range {
-  return named(route.query['range'] ?? '') ?? named(fallback) ?? always
+export function readRange(route: Route, fallback = 'all'): Range {
+  return parseRange(route.query['range'] ?? '') ?? parseRange(fallback) ?? always
 }
 
-function named(name: string): Range | undefined {
-  const [since, until] = name.split('..').map(instantOf)
+function parseRange(name: string): Range | undefined {
+  const [since, until] = name.split('..').map(parseInstant)
   if (since === undefined) return [...presets, always].find((range) => range.name === name)
-  const text = (time: string): string => `${dayOf(time)} ${clockTime(time)}`
+  const text = (time: string): string => `${formatDay(time)} ${clockTime(time)}`
   const label = until === undefined ? `Since ${text(since)}` : `${text(since)} to ${text(until)}`
   return { name, label, bounds: () => ({ since, until: until ?? '' }) }
 }
@@ -57,7 +57,7 @@ export function RangePicker(props: {
 }): ComponentChildren {
   const { route, fallback } = props
   const [isCustom, setCustom] = useState(false)
-  const range = rangeOf(route, fallback)
+  const range = readRange(route, fallback)
   const show = (name: string): void =>
     go(route, { id: route.id, query: { ...route.query, ...firstPage, range: name } })
   const choose = (event: Event): void => {
@@ -83,7 +83,7 @@ function customForm(range: Range, show: (name: string) => void, close: () => voi
   const { since, until } = range.bounds()
   const read = (values: Values, name: string): string => {
     const text = values[name]?.trim() ?? ''
-    const time = text === '' ? '' : instantOf(text)
+    const time = text === '' ? '' : parseInstant(text)
     if (time === undefined) throw new FieldError(name, 'Write a time such as 2027-01-31 15:00.')
     return time
   }

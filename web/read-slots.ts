@@ -7,7 +7,7 @@ const slotCount = 4
 let usedCount = 0
 const waiting: (() => void)[] = []
 
-export async function inTurn<T>(read: () => Promise<T>): Promise<T> {
+export async function withReadSlot<T>(read: () => Promise<T>): Promise<T> {
   if (usedCount < slotCount) usedCount += 1
   else await new Promise<void>((resolve) => waiting.push(resolve))
   try {

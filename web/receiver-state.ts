@@ -1,6 +1,6 @@
 // Derives the state that the dashboard shows for a receiver, which is a webhook host or a broker.
 
-import { word } from './format.ts'
+import { formatEnum } from './format.ts'
 import type { Message } from './messages.ts'
 
 /**
@@ -11,7 +11,7 @@ const flakyShareMin = 0.1
 const flakyFailuresMin = 3
 
 export function receiverState({ state, attemptCount, failureCount }: Message<'Receiver'>): string {
-  const name = word(state, 'RECEIVER_STATE')
+  const name = formatEnum(state, 'RECEIVER_STATE')
   const failuresMin = Math.max(flakyFailuresMin, flakyShareMin * Number(attemptCount ?? 0))
   return name === 'ok' && Number(failureCount ?? 0) >= failuresMin ? 'flaky' : name
 }

@@ -14,7 +14,7 @@ const home: Route = { namespace: 'default', page: 'overview', id: '', query: {} 
 
 export function parseRoute(hash: string): Route {
   const [where = '', search = ''] = hash.replace(/^#\//, '').split('?')
-  const [namespace, page, id] = where.split('/').map(decoded)
+  const [namespace, page, id] = where.split('/').map(decodeSegment)
   return {
     namespace: namespace || home.namespace,
     page: page || home.page,
@@ -24,7 +24,7 @@ export function parseRoute(hash: string): Route {
 }
 
 /** Decodes a URL segment. A malformed escape, such as a bare `%`, leaves the text as it is. */
-function decoded(text: string): string {
+function decodeSegment(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {

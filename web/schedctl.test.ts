@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { installed, orSkip } from '#test-tools'
-import { quoted, schedctl } from './schedctl.ts'
+import { quoteForShell, schedctl } from './schedctl.ts'
 
 test('bash reads every word back as it was', async (t) => {
   const bash = await orSkip(t, installed('bash'))
@@ -16,7 +16,7 @@ test('bash reads every word back as it was', async (t) => {
     fc.string({ maxLength: 1 }),
   )
   const words = fc.sample(fc.string({ unit }), { seed: 29, numRuns: 2_000 })
-  const script = `printf '%s\\0' ${words.map(quoted).join(' ')}`
+  const script = `printf '%s\\0' ${words.map(quoteForShell).join(' ')}`
   assert.doesNotMatch(script, /(?!\n)[\p{Cc}\p{Bidi_Control}]/u)
   const output = execFileSync(bash, ['--norc'], { input: script, encoding: 'utf8' })
   assert.deepEqual(output.split('\0').slice(0, -1), words)

@@ -24,7 +24,7 @@ export function schedctl(
   const words = operands.some((operand) => operand.startsWith('-'))
     ? [...flags, '--', ...operands]
     : [...operands, ...flags]
-  return ['schedctl', command, ...words.map(quoted)].join(' ')
+  return ['schedctl', command, ...words.map(quoteForShell)].join(' ')
 }
 
 function optionWords(name: string, value: OptionValue): string[] {
@@ -44,7 +44,7 @@ const invisible = /(?!\n)[\p{Cc}\p{Bidi_Control}]/gu
  * Quotes one argument. The result works in any POSIX shell, unless the argument contains invisible
  * characters, whose escapes need bash or zsh.
  */
-export function quoted(word: string): string {
+export function quoteForShell(word: string): string {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word
   if (word.search(invisible) === -1) return `'${word.replaceAll("'", String.raw`'\''`)}'`
   return `$'${word.replace(/['\\]/g, '\\$&').replace(invisible, hexBytes)}'`

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { schedctl } from './schedctl.ts'
-import { shownCommand, shownJson } from './secret-headers.ts'
+import { maskCommand, formatMaskedJson } from './secret-headers.ts'
 
 test('a command shows all but the values of secret headers', () => {
   const commandOf = (value: string): string =>
     schedctl('task create', [], { header: [`Authorization=${value}`, 'X-A=b c'], data: 'key=1' })
   for (const value of ['abc', 'Bearer abc', "it's so", 'a\tb']) {
-    assert.equal(shownCommand(commandOf(value)), commandOf('•••'), value)
+    assert.equal(maskCommand(commandOf(value)), commandOf('•••'), value)
   }
 })
 
@@ -18,5 +18,5 @@ test('JSON hides them wherever a target is', () => {
     callbacks: [{ target: { webhook: { headers: { 'X-Token': token, 'X-A': 'b' } } } }],
     labels: { headers: 'key' },
   })
-  assert.deepEqual(JSON.parse(shownJson(of('abc'))), of('•••'))
+  assert.deepEqual(JSON.parse(formatMaskedJson(of('abc'))), of('•••'))
 })

@@ -6,7 +6,7 @@ const hidden = '•••'
 
 type Headers = Readonly<Record<string, string | undefined>>
 
-export function shownHeaders(headers: Headers): Headers {
+export function maskHeaders(headers: Headers): Headers {
   const all = Object.entries(headers)
   return Object.fromEntries(
     all.map(([name, value]) => [name, secretName.test(name) ? hidden : value]),
@@ -14,16 +14,16 @@ export function shownHeaders(headers: Headers): Headers {
 }
 
 /** Formats a message as JSON, with secret headers masked. */
-export function shownJson(message: object): string {
+export function formatMaskedJson(message: object): string {
   const replace = (name: string, value: unknown): unknown =>
-    name === 'headers' && typeof value === 'object' ? shownHeaders(value as Headers) : value
+    name === 'headers' && typeof value === 'object' ? maskHeaders(value as Headers) : value
   return JSON.stringify(message, replace, 2)
 }
 
 /** Matches one argument of a command, in any of the forms that `quoted` produces. */
 const shellWord = /(?:\$'(?:[^'\\]|\\.)*'|'[^']*'|\\'|[^\s'])+/g
 
-export function shownCommand(command: string): string {
+export function maskCommand(command: string): string {
   let before = ''
   return command.replaceAll(shellWord, (word) => {
     const name = before === '--header' ? /^\$?'?([^:=]*[:=] ?)/.exec(word)?.[1] : undefined

@@ -32,7 +32,7 @@ interface MethodRule {
   readonly of: 'namespace' | 'cluster'
 }
 
-const ladder: readonly Role[] = ['VIEWER', 'EDITOR', 'ADMIN', 'OPERATOR']
+const rolesByRank: readonly Role[] = ['VIEWER', 'EDITOR', 'ADMIN', 'OPERATOR']
 
 export class Session {
   readonly actor: string
@@ -63,14 +63,14 @@ export class Session {
       if (grant.namespace !== undefined && grant.namespace !== namespace) return false
       const own = (grant.role ?? '').replace('ROLE_', '') as Role
       // The worker role neither includes nor is included in any other.
-      if (!ladder.includes(role)) return own === role
-      return ladder.indexOf(own) >= ladder.indexOf(role)
+      if (!rolesByRank.includes(role)) return own === role
+      return rolesByRank.indexOf(own) >= rolesByRank.indexOf(role)
     })
   }
 
   /** The highest role in a namespace, in lower case. */
   roleIn(namespace: string): string | undefined {
-    return ladder.findLast((role) => this.may(role, namespace))?.toLowerCase()
+    return rolesByRank.findLast((role) => this.may(role, namespace))?.toLowerCase()
   }
 
   sees(namespace: string): boolean {

@@ -41,11 +41,12 @@ export function SignedIn(props: {
     reopen()
   }
   if (state.type === 'unknown') return h('main', { class: 'alone' }, loading())
-  if (state.type === 'unreachable') return alone('No connection', alert(state.problem))
+  if (state.type === 'unreachable')
+    return renderStandalonePage('No connection', alert(state.problem))
   if (state.type === 'out') {
     return h(SignInPage, { provider: state.provider, problem, setProblem, done: reopen })
   }
-  if (!state.session.seesAnything) return withoutRole(state.session, leave)
+  if (!state.session.seesAnything) return renderNoRolePage(state.session, leave)
   return props.frame(state.session, hasSession() ? leave : undefined)
 }
 
@@ -54,7 +55,7 @@ function useSessionState() {
   const [problem, setProblem] = useState('')
   const newest = useRef<Promise<State>>(undefined)
   const ask = useCallback(async (): Promise<void> => {
-    const own = (newest.current = stateNow())
+    const own = (newest.current = fetchSessionState())
     const next = await own
     // Discard this response if a newer request has started, for example after a sign-in or
     // sign-out.
@@ -71,7 +72,7 @@ function useSessionState() {
   }, [ask])
   useEffect(() => {
     void returnFromProvider()
-      .catch((error: unknown) => setProblem(sentenceOf(error)))
+      .catch((error: unknown) => setProblem(formatError(error)))
       .then(ask)
   }, [ask])
   const isIn = state.type === 'in'
@@ -95,7 +96,7 @@ function useSessionState() {
   return { state, problem, setProblem, reopen }
 }
 
-async function stateNow(): Promise<State> {
+async function fetchSessionState(): Promise<State> {
   try {
     const options = await signInOptions()
     return await openSession(options).then(
@@ -106,7 +107,7 @@ async function stateNow(): Promise<State> {
       },
     )
   } catch (error) {
-    return { type: 'unreachable', problem: `${sentenceOf(error)} Trying again …` }
+    return { type: 'unreachable', problem: `${formatError(error)} Trying again …` }
   }
 }
 
@@ -119,7 +120,7 @@ function enterOwnNamespace(session: Session): void {
   location.replace(linkTo(home, { namespace: own }))
 }
 
-function sentenceOf(error: unknown): string {
+function formatError(error: unknown): string {
   // `fetch` reports a network failure as a TypeError.
   if (error instanceof TypeError) return 'This node is unreachable.'
   const { message } = error as Error
@@ -129,15 +130,15 @@ function sentenceOf(error: unknown): string {
 const alert = (text: string): ComponentChildren =>
   text !== '' && h('p', { class: 'trouble', role: 'alert' }, text)
 
-function alone(title: string, ...content: ComponentChildren[]): ComponentChildren {
+function renderStandalonePage(title: string, ...content: ComponentChildren[]): ComponentChildren {
   const logo = h('img', { src: '/ui/icon.svg', alt: '' })
   return h('main', { class: 'alone sign-in' }, logo, h('h1', null, title), ...content)
 }
 
-function withoutRole({ actor }: Session, leave: () => void): ComponentChildren {
+function renderNoRolePage({ actor }: Session, leave: () => void): ComponentChildren {
   const [, kind, name = ''] = /^(\w+)\/(.*)$/s.exec(actor) ?? []
   const grant = { grant: 'default=viewer' }
-  return alone(
+  return renderStandalonePage(
     'No role yet',
     h('p', null, 'You are signed in as ', h('strong', null, name), ', who may not view anything.'),
     h('p', null, 'An admin can give you a role in Settings, or with this command:'),
@@ -155,7 +156,7 @@ function SignInPage(props: {
   const { provider, problem, setProblem, done } = props
   const [key, setKey] = useState('')
   useEffect(() => void (document.title = 'Sign in · schedd'), [])
-  const fail = (error: unknown): void => setProblem(sentenceOf(error))
+  const fail = (error: unknown): void => setProblem(formatError(error))
   const onSubmit = (event: Event): void => {
     event.preventDefault()
     if (key.trim() === '') setProblem('Enter an API key.')
@@ -170,7 +171,7 @@ function SignInPage(props: {
     autofocus: provider === undefined,
     onInput: ({ currentTarget }) => setKey(currentTarget.value),
   })
-  return alone(
+  return renderStandalonePage(
     'Sign in to schedd',
     alert(problem),
     provider !== undefined && [

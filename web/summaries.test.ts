@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { groupSubject, groupTitle, runnableCount, waitText } from './failures/group-words.ts'
 import type { Task } from './messages.ts'
-import { progressText, stateOf } from './operations/operation-words.ts'
+import { progressText, describeOperationState } from './operations/operation-words.ts'
 import { plainMessage } from './plain-message.ts'
 import { receiverState } from './receiver-state.ts'
 import { failuresText, runDurationMs, skippedText } from './schedules/run-figures.ts'
@@ -41,9 +41,12 @@ test('tasks that wait for their receiver are not offered to be run now', () => {
 test('a retry claims no success of its tasks, and a stopped operation is stopping first', () => {
   const counts = { totalCount: '23', succeededCount: '23' }
   const redrive = { kind: 'OPERATION_KIND_REDRIVE', state: 'OPERATION_STATE_SUCCEEDED' } as const
-  assert.deepEqual(stateOf(redrive), ['finished', ''])
+  assert.deepEqual(describeOperationState(redrive), ['finished', ''])
   assert.equal(progressText({ ...redrive, ...counts }), '23 of 23 queued again')
-  assert.equal(stateOf({ state: 'OPERATION_STATE_RUNNING', stopping: true })[0], 'stopping')
+  assert.equal(
+    describeOperationState({ state: 'OPERATION_STATE_RUNNING', stopping: true })[0],
+    'stopping',
+  )
 })
 
 test("a schedule's figures agree with its runs", () => {

@@ -4,7 +4,7 @@
 import { type ComponentChildren, h, isValidElement } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Selection } from './selection.ts'
-import { leaveTrail } from './trail.ts'
+import { recordTrail } from './trail.ts'
 
 export interface Column<Row> {
   readonly title: string
@@ -53,7 +53,7 @@ export function table<Row>(
   const content =
     rows.length > wholeRowsMax
       ? h(LongTable<Row>, props)
-      : h('table', null, headOf(props), h('tbody', null, rowsOf(props, 0, rows.length)))
+      : h('table', null, renderHead(props), h('tbody', null, renderRows(props, 0, rows.length)))
   const onClick = (event: MouseEvent): void =>
     openRow(event, () => rows.map((row) => String(options.keyOf(row))))
   return h('div', { class: `scroll ${size}`, onClick }, content)
@@ -72,31 +72,35 @@ function openRow(event: MouseEvent, keys: () => readonly string[]): void {
   if (!link) return
   const control = event.target.closest('a, button, td details, td form, dialog, .tick, .buttons')
   const isPlain = !event.ctrlKey && !event.metaKey && getSelection()?.isCollapsed !== false
-  if (control === link) leaveTrail(link.hash, keys())
+  if (control === link) recordTrail(link.hash, keys())
   else if (control === null && isPlain) link.click()
 }
 
 /** Users choose names, so a column that is usually short may have to wrap. */
 function isLongName(content: ComponentChildren): boolean {
   const isName = typeof content === 'string' || isValidElement(content)
-  return isName && textOf(content).length > unwrappedCharsMax
+  return isName && extractText(content).length > unwrappedCharsMax
 }
 
-function textOf(content: ComponentChildren): string {
-  if (Array.isArray(content)) return content.map(textOf).join('')
-  if (isValidElement(content)) return textOf(content.props.children)
+function extractText(content: ComponentChildren): string {
+  if (Array.isArray(content)) return content.map(extractText).join('')
+  if (isValidElement(content)) return extractText(content.props.children)
   return typeof content === 'string' ? content : ''
 }
 
-function classOf<Row>({ isNumber, isLong, isActions }: Column<Row>): string {
+function buildColumnClass<Row>({ isNumber, isLong, isActions }: Column<Row>): string {
   return [isNumber && 'number', isLong && 'long', isActions && 'buttons'].filter(Boolean).join(' ')
 }
 
-function headOf<Row>({ rows, columns, keyOf, selection }: TableProps<Row>): ComponentChildren {
+function renderHead<Row>({ rows, columns, keyOf, selection }: TableProps<Row>): ComponentChildren {
   const titles = columns.map((column) => {
     const { title, isActions = false } = column
     const unseen = h('span', { class: 'unseen' }, title || (isActions ? 'Actions' : 'Details'))
-    return h('th', { scope: 'col', class: classOf(column) }, isActions || !title ? unseen : title)
+    return h(
+      'th',
+      { scope: 'col', class: buildColumnClass(column) },
+      isActions || !title ? unseen : title,
+    )
   })
   const all =
     selection &&
@@ -114,14 +118,14 @@ function headOf<Row>({ rows, columns, keyOf, selection }: TableProps<Row>): Comp
   return h('thead', null, h('tr', null, all && h('td', { class: 'tick' }, all), titles))
 }
 
-function rowsOf<Row>(props: TableProps<Row>, from: number, until: number): ComponentChildren {
+function renderRows<Row>(props: TableProps<Row>, from: number, until: number): ComponentChildren {
   const { rows, columns, keyOf, selection } = props
   return rows.slice(from, until).map((row, i) => {
     const key = String(keyOf(row))
     const cells = columns.map((column, at) => {
       const content = column.cell(row)
       const isLong = column.isLong === true || isLongName(content)
-      const look = `${classOf({ ...column, isLong })} ${at === 0 ? 'first' : ''}`
+      const look = `${buildColumnClass({ ...column, isLong })} ${at === 0 ? 'first' : ''}`
       return h('td', { class: look, 'data-title': column.title }, content)
     })
     const tick =
@@ -152,10 +156,10 @@ function LongTable<Row>(props: TableProps<Row>): ComponentChildren {
   const blocks = Array.from({ length: Math.ceil(rows.length / blockRowCount) }, (_, i) => {
     const from = i * blockRowCount
     const until = Math.min(rows.length, from + blockRowCount)
-    const draw = (): ComponentChildren => rowsOf(props, from, until)
+    const draw = (): ComponentChildren => renderRows(props, from, until)
     return h(Block, { key: i, isFirst: i === 0, rowCount: until - from, draw })
   })
-  return h('table', { ref: element, 'aria-rowcount': rows.length + 1 }, headOf(props), blocks)
+  return h('table', { ref: element, 'aria-rowcount': rows.length + 1 }, renderHead(props), blocks)
 }
 
 /**

@@ -3,6 +3,6 @@
 import type { TaskState } from './messages.ts'
 
 /** For example, `READY` becomes `TASK_STATE_READY`. */
-export function stateNamed(name: string): TaskState {
+export function toTaskState(name: string): TaskState {
   return `TASK_STATE_${name}` as TaskState
 }

@@ -17,7 +17,7 @@ let trail:
   | undefined
 
 /** Records the current list and its row ids when the user follows the link `href` from it. */
-export function leaveTrail(href: string, ids: readonly string[]): void {
+export function recordTrail(href: string, ids: readonly string[]): void {
   // Take the list's name from the document's title, without the leading problem count.
   const [label = ''] = document.title.replace(/^\(\S+\) /, '').split(' · ')
   trail = { list: { href: location.hash, label }, opened: parseRoute(href), ids }

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 
 process.env['TZ'] = 'Europe/Zurich'
-const { editableTime, instantOf, showUtc } = await import('./zone.ts')
+const { editableTime, parseInstant: instantOf, showUtc } = await import('./zone.ts')
 
 test('a time is read in the display zone, unless it has an offset', () => {
   showUtc(false)

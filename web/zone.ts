@@ -37,7 +37,7 @@ export function clockTime(time: Time, { hasSeconds = false } = {}): string {
 }
 
 /** Formats a date like `Sun 31 Jan`. */
-export function dayOf(time: Time): string {
+export function formatDay(time: Time): string {
   return format(time, { weekday: 'short', day: 'numeric', month: 'short' }).replace(',', '')
 }
 
@@ -47,21 +47,23 @@ export function dateTime(time: Time): string {
 }
 
 /**
- * Formats a time for an input field, like `2027-01-31 14:05:00`, so that `instantOf` can parse it.
+ * Formats a time for an input field, like `2027-01-31 14:05:00`, so that `parseInstant` can parse
+ * it.
  */
 export function editableTime(time: Time): string {
   const date = format(time, { year: 'numeric', month: '2-digit', day: '2-digit' })
   return `${date.split('/').toReversed().join('-')} ${clockTime(time, { hasSeconds: true })}`
 }
 
-const written = /^(\d{4}-\d\d-\d\d)(?:[T ]+(\d?\d:\d\d)(:\d\d(?:\.\d+)?)?)? *(Z|[+-]\d\d:?\d\d)?$/i
+const timePattern =
+  /^(\d{4}-\d\d-\d\d)(?:[T ]+(\d?\d:\d\d)(:\d\d(?:\.\d+)?)?)? *(Z|[+-]\d\d:?\d\d)?$/i
 
 /**
  * Parses text such as `2027-01-31 15:00` into an ISO time. The text is in the display zone unless
  * it has an offset. Returns undefined if the text is invalid or the day does not exist.
  */
-export function instantOf(text: string): string | undefined {
-  const [, date, minutes = '00:00', seconds = ':00', offset] = written.exec(text.trim()) ?? []
+export function parseInstant(text: string): string | undefined {
+  const [, date, minutes = '00:00', seconds = ':00', offset] = timePattern.exec(text.trim()) ?? []
   // Reject dates such as 30 February, which browsers would roll over into March.
   if (date === undefined || new Date(date).toJSON()?.slice(0, 10) !== date) return undefined
   const suffix = offset?.toUpperCase() ?? (zone === 'UTC' ? 'Z' : '')

@@ -7,7 +7,7 @@ interface Heap {
   readonly externalMemory: number
 }
 
-const bytesOf = ({ usedHeapSize, externalMemory }: Heap): number => usedHeapSize + externalMemory
+const totalBytes = ({ usedHeapSize, externalMemory }: Heap): number => usedHeapSize + externalMemory
 
 /**
  * Returns the bytes that `act` allocates on and off the heap, by adding back what each collection
@@ -32,7 +32,8 @@ export function startCounting(): () => number {
     const grown = used() - before
     const { statistics } = profiler.stop()
     const freed = statistics.map(
-      ({ beforeGC, afterGC }) => bytesOf(beforeGC.heapStatistics) - bytesOf(afterGC.heapStatistics),
+      ({ beforeGC, afterGC }) =>
+        totalBytes(beforeGC.heapStatistics) - totalBytes(afterGC.heapStatistics),
     )
     return freed.reduce((sum, bytes) => sum + bytes, grown)
   }

@@ -26,7 +26,7 @@ export interface Shape {
   readonly shards: number
 }
 
-const usual: Shape = { nodes: 3, shards: 16 }
+const defaultShape: Shape = { nodes: 3, shards: 16 }
 
 /** The nodes use the product's default timing, and their disks are as fast as a local SSD. */
 const settings: Settings = {
@@ -42,7 +42,7 @@ export class CountedCluster {
   private readonly cluster: VirtualCluster
   private turn = 0
 
-  constructor({ nodes, shards } = usual) {
+  constructor({ nodes, shards } = defaultShape) {
     const executor: MachineContext['executor'] = {
       receivers: this.receivers,
       trueMs: () => this.queue.nowMs,

@@ -4,13 +4,13 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { shown } from '../report.ts'
+import { formatNumber } from '../report.ts'
 import { burst, idle, type Share, type Surroundings } from './loads.ts'
-import { type Panel, plotOf } from './plot.ts'
+import { type Panel, drawPlot } from './plot.ts'
 
 const picture = join(import.meta.dirname, '../../dist/cost-curves.svg')
 const perNode = 1_000 / 3
-const nodesOf = (nodes: number): Surroundings => ({
+const scaleToNodes = (nodes: number): Surroundings => ({
   shape: { nodes, shards: Math.round((nodes * 16) / 3) },
 })
 
@@ -30,7 +30,7 @@ const curves: readonly Curve[] = [
     title: 'nodes',
     steps: [3, 6, 12, 30],
     tasks: (nodes) => nodes * perNode,
-    around: nodesOf,
+    around: scaleToNodes,
   },
   {
     title: 'shards, on 3 nodes',
@@ -55,8 +55,8 @@ const names: readonly (keyof Share)[] = [
 ]
 
 function print(title: string, step: number, share: Share): void {
-  const cells = names.map((name) => shown(share[name]).padStart(9))
-  console.log(`${title.padEnd(20)}${shown(step).padStart(8)}${cells.join('')}`)
+  const cells = names.map((name) => formatNumber(share[name]).padStart(9))
+  console.log(`${title.padEnd(20)}${formatNumber(step).padStart(8)}${cells.join('')}`)
 }
 
 console.log(`${' '.repeat(28)}${names.map((name) => name.padStart(9)).join('')}`)
@@ -72,6 +72,6 @@ for (const { title, steps, tasks = () => 1_000, around } of curves) {
   panels.push({ title, steps, lines })
 }
 for (const nodes of [3, 6, 12, 30])
-  print('idle, nodes', nodes, await idle(20, nodesOf(nodes).shape))
+  print('idle, nodes', nodes, await idle(20, scaleToNodes(nodes).shape))
 mkdirSync(dirname(picture), { recursive: true })
-writeFileSync(picture, plotOf(panels))
+writeFileSync(picture, drawPlot(panels))

@@ -14,7 +14,7 @@ const target = { webhook: { url: 'http://receiver/hook' } }
 const perBatch = 100
 const dayMs = 86_400_000
 
-async function costOf(cluster: CountedCluster, per: number, act: () => Promise<void>) {
+async function measureCost(cluster: CountedCluster, per: number, act: () => Promise<void>) {
   const before = cluster.counts()
   await act()
   const now = cluster.counts()
@@ -29,7 +29,7 @@ async function costOf(cluster: CountedCluster, per: number, act: () => Promise<v
   } satisfies Share
 }
 
-async function started(shape?: Shape): Promise<CountedCluster> {
+async function startCluster(shape?: Shape): Promise<CountedCluster> {
   const cluster = new CountedCluster(shape)
   await cluster.start()
   return cluster
@@ -39,22 +39,30 @@ async function started(shape?: Shape): Promise<CountedCluster> {
  * Sends a request through its wire encoding, so that omitted fields get their defaults as with a
  * real client.
  */
-async function ask(cluster: CountedCluster, method: string, request: object): Promise<object> {
+async function sendRequest(
+  cluster: CountedCluster,
+  method: string,
+  request: object,
+): Promise<object> {
   const codec = apiCodec(`${method.slice(method.indexOf('/') + 1)}Request` as MessageName)
   return await cluster.call(method, codec.decode(codec.encode(request as never)))
 }
 
 /** Sends all requests at once, and advances virtual time until all have been answered. */
-async function askAll(cluster: CountedCluster, method: string, requests: readonly object[]) {
+async function sendAllRequests(
+  cluster: CountedCluster,
+  method: string,
+  requests: readonly object[],
+) {
   let open = requests.length
   const answers = requests.map((request) =>
-    ask(cluster, method, request).finally(() => (open -= 1)),
+    sendRequest(cluster, method, request).finally(() => (open -= 1)),
   )
   await cluster.until(() => open === 0)
   await Promise.all(answers)
 }
 
-async function ended(cluster: CountedCluster, runs: number): Promise<void> {
+async function awaitDeliveries(cluster: CountedCluster, runs: number): Promise<void> {
   const { arrivals } = cluster.receivers
   await cluster.until(() => arrivals.length >= runs && cluster.isAtRest)
   if (arrivals.length > runs) throw new Error(`${arrivals.length} deliveries instead of ${runs}`)
@@ -75,10 +83,10 @@ export interface Surroundings {
  */
 export async function burst(count: number, around: Surroundings = {}): Promise<Share> {
   const { shape, pending = 0, tenants = 1 } = around
-  const cluster = await started(shape)
+  const cluster = await startCluster(shape)
   const names = Array.from({ length: tenants }, (_, i) => `tenant-${i}`)
   const namespaces = names.map((namespace) => ({ namespace: { namespace } }))
-  await askAll(cluster, 'NamespaceService/CreateNamespace', namespaces)
+  await sendAllRequests(cluster, 'NamespaceService/CreateNamespace', namespaces)
   const create = async (prefix: string, total: number, inMs: number): Promise<void> => {
     const scheduleTime = timestamp(Math.ceil(cluster.queue.nowMs) + inMs)
     const batches = Array.from({ length: total / perBatch }, (_, batch) => ({
@@ -89,13 +97,13 @@ export async function burst(count: number, around: Surroundings = {}): Promise<S
         return { namespace, taskId: `${prefix}-${number}`, scheduleTime, target, payload }
       }),
     }))
-    await askAll(cluster, 'TaskService/BatchCreateTasks', batches)
+    await sendAllRequests(cluster, 'TaskService/BatchCreateTasks', batches)
   }
   await create('pending', pending, dayMs)
   await cluster.until(() => cluster.isAtRest)
-  return await costOf(cluster, count, async () => {
+  return await measureCost(cluster, count, async () => {
     await create('task', count, 5_000)
-    await ended(cluster, count)
+    await awaitDeliveries(cluster, count)
   })
 }
 
@@ -104,21 +112,21 @@ export async function burst(count: number, around: Surroundings = {}): Promise<S
  * rounds.
  */
 export async function trickle(count: number, everyMs: number): Promise<Share> {
-  const cluster = await started()
-  return await costOf(cluster, count, async () => {
+  const cluster = await startCluster()
+  return await measureCost(cluster, count, async () => {
     for (let i = 0; i < count; i += 1) {
       const scheduleTime = timestamp(Math.ceil(cluster.queue.nowMs) + 2_000)
       const task = { taskId: `task-${i}`, scheduleTime, target, payload }
-      void ask(cluster, 'TaskService/CreateTask', { task, requestId: `r-${i}` })
+      void sendRequest(cluster, 'TaskService/CreateTask', { task, requestId: `r-${i}` })
       await cluster.pass(everyMs)
     }
-    await ended(cluster, count)
+    await awaitDeliveries(cluster, count)
   })
 }
 
 /** Measures the cost per run of schedules that all fire every minute. */
 export async function cron(schedules: number, minutes: number): Promise<Share> {
-  const cluster = await started()
+  const cluster = await startCluster()
   const minuteMs = 60_000
   const firstMs = (Math.floor(cluster.queue.nowMs / minuteMs) + 2) * minuteMs
   const requests = Array.from({ length: schedules }, (_, i) => ({
@@ -135,9 +143,11 @@ export async function cron(schedules: number, minutes: number): Promise<Share> {
       retention: { maxAge: duration(86_400_000) },
     },
   }))
-  await askAll(cluster, 'ScheduleService/CreateSchedule', requests)
+  await sendAllRequests(cluster, 'ScheduleService/CreateSchedule', requests)
   await cluster.until(() => cluster.isAtRest)
-  return await costOf(cluster, schedules * minutes, () => ended(cluster, schedules * minutes))
+  return await measureCost(cluster, schedules * minutes, () =>
+    awaitDeliveries(cluster, schedules * minutes),
+  )
 }
 
 /**
@@ -146,7 +156,7 @@ export async function cron(schedules: number, minutes: number): Promise<Share> {
  */
 export async function midnight(count: number, kind: 'tasks' | 'schedules'): Promise<Share> {
   // Use one shard, so that it has more records than it caches or flushes at a time.
-  const cluster = await started({ nodes: 3, shards: 1 })
+  const cluster = await startCluster({ nodes: 3, shards: 1 })
   const dueMs = (Math.floor(cluster.queue.nowMs / 60_000) + 4) * 60_000
   const due = new Date(dueMs)
   const spec = { cron: [`${due.getUTCMinutes()} ${due.getUTCHours()} * * *`] }
@@ -156,10 +166,10 @@ export async function midnight(count: number, kind: 'tasks' | 'schedules'): Prom
       : { schedule: { scheduleId: `schedule-${i}`, spec, taskTemplate: { target, payload } } },
   )
   const method = kind === 'tasks' ? 'TaskService/CreateTask' : 'ScheduleService/CreateSchedule'
-  await askAll(cluster, method, requests)
+  await sendAllRequests(cluster, method, requests)
   await cluster.pass(dueMs - 1_000 - cluster.queue.nowMs)
-  return await costOf(cluster, count, async () => {
-    await ended(cluster, count)
+  return await measureCost(cluster, count, async () => {
+    await awaitDeliveries(cluster, count)
     // Include the flush that was postponed until after the peak.
     await cluster.pass(5_000)
   })
@@ -170,13 +180,13 @@ export async function midnight(count: number, kind: 'tasks' | 'schedules'): Prom
  * do.
  */
 export async function scheduleCreations(batches: number, size: number): Promise<Share> {
-  const cluster = await started({ nodes: 3, shards: 1 })
+  const cluster = await startCluster({ nodes: 3, shards: 1 })
   const definition = { spec: { cron: ['0 0 1 6 *'] }, taskTemplate: { target, payload } }
-  return await costOf(cluster, batches * size, async () => {
+  return await measureCost(cluster, batches * size, async () => {
     for (let batch = 0; batch < batches; batch += 1) {
       const schedules = Array.from({ length: size }, () => definition)
       const request = { schedules, requestId: `batch-${batch}`, returnSchedules: true }
-      await askAll(cluster, 'ScheduleService/BatchCreateSchedules', [request])
+      await sendAllRequests(cluster, 'ScheduleService/BatchCreateSchedules', [request])
     }
     await cluster.until(() => cluster.isAtRest)
   })
@@ -184,6 +194,6 @@ export async function scheduleCreations(batches: number, size: number): Promise<
 
 /** Measures the cost per second of a cluster without any load. */
 export async function idle(seconds: number, shape?: Shape): Promise<Share> {
-  const cluster = await started(shape)
-  return await costOf(cluster, seconds, () => cluster.pass(seconds * 1_000))
+  const cluster = await startCluster(shape)
+  return await measureCost(cluster, seconds, () => cluster.pass(seconds * 1_000))
 }

@@ -18,14 +18,14 @@ const least = 0.5
 const colours = ['#0072b2', '#e69f00', '#009e73', '#d55e00', '#cc79a7', '#56b4e9']
 
 /** `logSyncs` is shown as `log syncs`. */
-const wordsOf = (name: string): string =>
+const splitCamelCase = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
 
 const text = (x: number, y: number, content: string, more = ''): string =>
   `<text x="${x.toFixed(1)}" y="${y.toFixed(1)}" ${more}>${content}</text>`
 
 /** Returns the position of a value between two others on a logarithmic scale, from 0 to 1. */
-const share = (value: number, from: number, to: number): number =>
+const logPosition = (value: number, from: number, to: number): number =>
   Math.log(value / from) / Math.log(to / from)
 
 function drawPanel({ title, steps, lines }: Panel, left: number): string {
@@ -35,9 +35,10 @@ function drawPanel({ title, steps, lines }: Panel, left: number): string {
     height: height - margin.top - margin.bottom,
   }
   const x = (step: number): number =>
-    left + margin.left + share(step, first, steps.at(-1) ?? first) * inner.width
+    left + margin.left + logPosition(step, first, steps.at(-1) ?? first) * inner.width
   const y = (ratio: number): number =>
-    margin.top + (1 - share(Math.min(most, Math.max(least, ratio)), least, most)) * inner.height
+    margin.top +
+    (1 - logPosition(Math.min(most, Math.max(least, ratio)), least, most)) * inner.height
   const grid = [0.5, 1, 2, 4].map((ratio) => {
     const at = y(ratio)
     const [from, to] = [left + margin.left, left + margin.left + inner.width]
@@ -63,8 +64,8 @@ function drawPanel({ title, steps, lines }: Panel, left: number): string {
   return [heading, ...grid, ...marks, ...drawn].join('\n')
 }
 
-export function plotOf(panels: readonly Panel[]): string {
-  const names = panels[0]?.lines.map(({ name }) => wordsOf(name)) ?? []
+export function drawPlot(panels: readonly Panel[]): string {
+  const names = panels[0]?.lines.map(({ name }) => splitCamelCase(name)) ?? []
   const legend = names.map((name, i) =>
     text(margin.left + i * 90, height + 16, name, `fill="${colours[i]}" font-weight="bold"`),
   )

@@ -11,7 +11,7 @@ import * as records from '#engine/shard/codec/record-codec'
 import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
 import type { CreateTask } from '#machine'
 import { apiCodec } from '#proto'
-import { creation, keyOf } from '../sample-tasks.ts'
+import { buildCreateTask, buildTaskKey } from '../sample-tasks.ts'
 import { Shard, startMs } from './task-cycle.ts'
 
 const dueMs = startMs + 7_200_000
@@ -26,7 +26,7 @@ export function storedSchedules(count: number): () => void {
     return row && records.decodeSchedule(row)
   })
   const { machine } = shard
-  shard.entry(Array.from({ length: count }, (_, i) => definitionOf(i)))
+  shard.entry(Array.from({ length: count }, (_, i) => buildCreateCommand(i)))
   const { changes } = machine.takeChanges()
   for (const { type, key, record } of changes) {
     if (type === 'schedule' && record) rows.set(key, new Uint8Array(records.encodeSchedule(record)))
@@ -56,13 +56,13 @@ export function storedSchedules(count: number): () => void {
   }
 }
 
-function definitionOf(i: number) {
+function buildCreateCommand(i: number) {
   const codec = apiCodec('Schedule')
   const given = { spec: { cron: ['0 * * * *'] }, labels: { customer: String(i) } }
   const jitter = { maxMs: 0, isRandom: false }
   const message = codec.decode(codec.encode(given))
   const spec = encodeSchedule({ message, anchorMs: startMs + i, jitter })
-  const template = (creation(i, 0) as CreateTask).definition
-  const fields = { key: keyOf(i), spec, template, nextNominalMs: dueMs, requestHash: i + 1 }
+  const template = (buildCreateTask(i, 0) as CreateTask).definition
+  const fields = { key: buildTaskKey(i), spec, template, nextNominalMs: dueMs, requestHash: i + 1 }
   return { ...createPlainSchedule(fields), settledMs: dueMs - 3_600_000 }
 }

@@ -9,7 +9,7 @@ import {
   type Machine,
   type RecordReader,
 } from '#machine'
-import { creation, keyOf } from '../sample-tasks.ts'
+import { buildCreateTask, buildTaskKey } from '../sample-tasks.ts'
 
 const perEntry = 250
 export const startMs = 1_800_000_000_000
@@ -45,7 +45,9 @@ export class Shard {
   /** Grants the tasks, and reports their success. */
   complete(keys: readonly string[]): void {
     const token = this.entry([{ type: 'GrantLeases', sessionId, start: true, keys }])
-    const results = this.machine.leasesOf(sessionId).map((lease) => resultOf(lease.number, token))
+    const results = this.machine
+      .leasesOf(sessionId)
+      .map((lease) => buildSuccessResult(lease.number, token))
     this.entry([{ type: 'CompleteAttempts', sessionId, results }])
   }
 }
@@ -54,27 +56,27 @@ export class Shard {
 export function cycle(count: number): void {
   const shard = new Shard()
   shard.openAt(startMs)
-  for (const positions of groups(count)) {
-    shard.entry(positions.map((i) => creation(i, startMs + 1_000)))
+  for (const positions of splitIntoEntries(count)) {
+    shard.entry(positions.map((i) => buildCreateTask(i, startMs + 1_000)))
   }
   shard.machine.takeChanges()
   shard.entry([{ type: 'AdvanceClock', clockMs: startMs + 1_000, sparesSessions: false }])
   shard.machine.collectDue(count)
-  for (const positions of groups(count)) {
+  for (const positions of splitIntoEntries(count)) {
     shard.machine.takeReady(positions.length)
-    shard.complete(positions.map(keyOf))
+    shard.complete(positions.map(buildTaskKey))
   }
   if (shard.machine.leaseCount !== 0) throw new Error('a lease is left')
   if (shard.machine.readyCount !== 0) throw new Error('a task was not granted')
 }
 
-function resultOf(task: number, token: number) {
+function buildSuccessResult(task: number, token: number) {
   const response = new Uint8Array(0)
   const times = { startedAtMs: startMs, endedAtMs: startMs + 3, retryAfterMs: 0, jitter: 1 }
   return { task, token, outcome: 'SUCCEEDED', status: 200, error: '', response, ...times } as const
 }
 
-function groups(count: number): number[][] {
+function splitIntoEntries(count: number): number[][] {
   return Array.from({ length: count / perEntry }, (_, group) =>
     Array.from({ length: perEntry }, (_, i) => group * perEntry + i),
   )

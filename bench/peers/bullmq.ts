@@ -92,10 +92,10 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
   }
   return {
     addMany: async (tasks) => {
-      await kept(queue.addBulk(tasks.map((task) => ({ name: 'call', ...jobOf(task) }))))
+      await kept(queue.addBulk(tasks.map((task) => ({ name: 'call', ...toJob(task) }))))
     },
     add: async (task) => {
-      const { data, opts } = jobOf(task)
+      const { data, opts } = toJob(task)
       await kept(queue.add('call', data, opts))
       return task.taskId
     },
@@ -104,7 +104,7 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
       // child.
       const timestamp = Date.now()
       const nodeOf = (task: DueTask, delay: number): object => {
-        const { data, opts } = jobOf(task)
+        const { data, opts } = toJob(task)
         return { name: 'call', queueName, data, opts: { ...opts, delay, timestamp } }
       }
       const members = children.map((task) => nodeOf(task, Math.max(0, task.at - timestamp)))
@@ -112,7 +112,7 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
     },
     addDaily: (schedule) => {
       const { taskId, at } = schedule
-      const { data } = jobOf({ ...schedule, taskId: taskId + runSuffix(at) })
+      const { data } = toJob({ ...schedule, taskId: taskId + runSuffix(at) })
       const template = { name: 'call', data, opts: { removeOnComplete: true } }
       return kept(queue.upsertJobScheduler(taskId, { pattern: dailyAt(at), tz: 'UTC' }, template))
     },
@@ -136,7 +136,7 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
  * Converts a task to a job. BullMQ takes a delay instead of a due time. Finished jobs are removed
  * at once, which is its cheapest setting.
  */
-function jobOf(task: DueTask): { data: JobData; opts: JobOptions } {
+function toJob(task: DueTask): { data: JobData; opts: JobOptions } {
   return {
     data: { ...task, payload: payload.toString() },
     opts: {

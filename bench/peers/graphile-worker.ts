@@ -64,13 +64,13 @@ async function connect(port: number): Promise<PeerClient> {
     addMany: async (tasks) => {
       const specs = tasks.map((task) => ({
         identifier: taskName,
-        payload: jobOf(task),
+        payload: toJob(task),
         runAt: new Date(task.at),
       }))
       await utils.addJobs(specs)
     },
     add: async (task) => {
-      const { id } = await utils.addJob(taskName, jobOf(task), { runAt: new Date(task.at) })
+      const { id } = await utils.addJob(taskName, toJob(task), { runAt: new Date(task.at) })
       return id
     },
     cancel: async (id) => void (await utils.completeJobs([id])),
@@ -93,7 +93,7 @@ async function connect(port: number): Promise<PeerClient> {
   }
 }
 
-function jobOf({ taskId, at }: DueTask): Job {
+function toJob({ taskId, at }: DueTask): Job {
   return { taskId, at, payload: payload.toString() }
 }
 

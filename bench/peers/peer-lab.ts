@@ -10,7 +10,7 @@ import type { ServerProcess } from '../../test-cluster/servers/server-process.ts
 import { CostMeter } from '../cost-meter.ts'
 import { type Exactness, IdBitmap } from '../id-bitmap.ts'
 import { pause } from '../lab.ts'
-import { childrenOf, pssBytes } from '../process-usage.ts'
+import { listChildProcesses, pssBytes } from '../process-usage.ts'
 import { Sink } from '../sink.ts'
 import type { DueTask, Refusal, Subject } from '../subject.ts'
 import type { Peer, PeerClient } from './peer.ts'
@@ -112,7 +112,7 @@ export class PeerLab implements Subject {
 
   pss(): number[] {
     const server = this.servers[0].pid ?? 0
-    return [...this.pids, ...childrenOf(server)].map(pssBytes)
+    return [...this.pids, ...listChildProcesses(server)].map(pssBytes)
   }
 
   async close(): Promise<void> {

@@ -62,11 +62,11 @@ async function connect(port: number): Promise<PeerClient> {
   const isOpen = `name = '${queueName}' AND state < 'completed'`
   return {
     addMany: async (tasks) => {
-      const jobs = tasks.map((task) => ({ data: jobOf(task), startAfter: new Date(task.at) }))
+      const jobs = tasks.map((task) => ({ data: toJob(task), startAfter: new Date(task.at) }))
       await boss.insert(queueName, jobs)
     },
     add: async (task) => {
-      const id = await boss.send(queueName, jobOf(task), { startAfter: new Date(task.at) })
+      const id = await boss.send(queueName, toJob(task), { startAfter: new Date(task.at) })
       if (id === null) throw new Error(`pg-boss did not take ${task.taskId}`)
       return id
     },
@@ -90,7 +90,7 @@ async function connect(port: number): Promise<PeerClient> {
   }
 }
 
-function jobOf({ taskId, at }: DueTask): Job {
+function toJob({ taskId, at }: DueTask): Job {
   return { taskId, at, payload: payload.toString() }
 }
 

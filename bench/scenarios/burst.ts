@@ -1,7 +1,7 @@
 // Measures how fast tasks are delivered when all are due in the same millisecond, and whether API
 // calls stay fast in the meantime.
 
-import { delivered } from '../delivered.ts'
+import { checkDeliveries } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
 import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
@@ -49,7 +49,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const leadership = await watchLeadership(subject)
   const meter = await subject.startMeter()
   const probing = probe.run()
-  await subject.sink.arrived(count, drainMsFor(count))
+  await subject.sink.waitForArrivals(count, drainMsFor(count))
   const costs = await meter.lap()
   probe.stop()
   await probing
@@ -57,7 +57,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const costsAtRest = await meter.lap()
   meter.stop()
   await options.barrier.wait()
-  const { stats, exactness, faults } = await delivered(subject.sink, { prefix, count })
+  const { stats, exactness, faults } = await checkDeliveries(subject.sink, { prefix, count })
   const ofLeaders = await leadership()
   if (subject instanceof Lab) {
     const value = subject.peakMemoryBytes() / 2 ** 20
@@ -96,7 +96,7 @@ async function smallBurst(subject: Subject, prefix: string): Promise<number> {
     count: warmUpTasks,
     dueMs: () => dueMs,
   })
-  await subject.sink.arrived(warmUpTasks, drainMsFor(warmUpTasks))
+  await subject.sink.waitForArrivals(warmUpTasks, drainMsFor(warmUpTasks))
   return warmUpTasks / elapsedMs
 }
 
@@ -127,7 +127,7 @@ async function registerAhead(
     })
     const readyMs = await options.barrier.agreeOnMax(Date.now())
     if (dueMs - readyMs >= spareMs) return { prefix, dueMs, errors }
-    await subject.sink.arrived(plan.count, drainMsFor(plan.count))
+    await subject.sink.waitForArrivals(plan.count, drainMsFor(plan.count))
   }
   throw new Error(`the burst could not be registered before it was due, in ${triesMax} tries`)
 }

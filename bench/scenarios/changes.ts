@@ -6,7 +6,12 @@ import { latencyFigures } from '../distribution.ts'
 import { IdBitmap } from '../id-bitmap.ts'
 import type { Lab } from '../lab.ts'
 import { register } from '../registration.ts'
-import { faultsOf, type Scenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import {
+  describeFaults,
+  type Scenario,
+  type ScenarioOptions,
+  type ScenarioResult,
+} from '../scenario.ts'
 
 const tasksDefault = 50_000
 const callers = 256
@@ -76,7 +81,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     costsAtRest,
     exactness,
     faults: [
-      ...faultsOf(exactness),
+      ...describeFaults(exactness),
       ...errors,
       ...(wrong > 0 ? [`${wrong} tasks are not as they were told to be`] : []),
     ],

@@ -1,6 +1,6 @@
 // Measures many schedules that all fire at the start of each minute, for two minutes.
 
-import { delivered } from '../delivered.ts'
+import { checkDeliveries } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
 import { type Lab, pause } from '../lab.ts'
 import { payload } from '../registration.ts'
@@ -47,16 +47,16 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   await pause(fromMs - 1_000 - Date.now())
   await lab.sink.clear()
   const meter = await lab.startMeter()
-  await lab.sink.arrived(count, drainTimeoutMs)
+  await lab.sink.waitForArrivals(count, drainTimeoutMs)
   const first = await lab.sink.stats()
-  await lab.sink.arrived(2 * count, minuteMs + drainTimeoutMs)
+  await lab.sink.waitForArrivals(2 * count, minuteMs + drainTimeoutMs)
   const costs = await meter.lap()
   await lab.quiet()
   const costsAtRest = await meter.lap()
   meter.stop()
   await options.barrier.wait()
   const ids = { prefix, count, suffixes: [fromMs, fromMs + minuteMs].map(runSuffix) }
-  const { stats, exactness, faults } = await delivered(lab.sink, ids)
+  const { stats, exactness, faults } = await checkDeliveries(lab.sink, ids)
   const { p50, p99, max } = stats.dispatchDelayMs
   return {
     figures: [

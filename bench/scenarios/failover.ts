@@ -1,8 +1,8 @@
 // Kills one node after another under a steady load. It measures how late tasks are delivered during
 // each failover, checks that none are lost, and counts the duplicates.
 
-import { delivered } from '../delivered.ts'
-import { type Figure, percentilesOf } from '../distribution.ts'
+import { checkDeliveries } from '../delivered.ts'
+import { type Figure, computePercentiles } from '../distribution.ts'
 import type { Exactness } from '../id-bitmap.ts'
 import { type Lab, pause } from '../lab.ts'
 import { openLoop } from '../open-loop.ts'
@@ -31,7 +31,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   // Measure costs only before the first kill, because a dead process's usage cannot be read.
   const meter = await lab.startMeter()
   await openLoop(lab, { prefix: 'warm-', count: 2_000, perSecond })
-  await sink.arrived(2_000, drainTimeoutMs)
+  await sink.waitForArrivals(2_000, drainTimeoutMs)
   const costs = await meter.lap()
   meter.stop()
 
@@ -39,14 +39,14 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   for (let death = 0; death < deaths; death += 1) {
     await sink.clear()
     const id = (death % cluster.nodes.length) + 1
-    rounds.push(await oneDeath(lab, { id, prefix: `failover-${options.run}-${death}-` }))
+    rounds.push(await runKillRound(lab, { id, prefix: `failover-${options.run}-${death}-` }))
   }
   return {
-    figures: figuresOf(rounds),
+    figures: summarizeRounds(rounds),
     tasks: 0,
     costs,
     costsAtRest: costs,
-    exactness: sumOf(rounds.map(({ exactness }) => exactness)),
+    exactness: sumExactness(rounds.map(({ exactness }) => exactness)),
     faults: rounds.flatMap(({ faults }) => faults),
   }
 }
@@ -68,7 +68,7 @@ interface Round {
   readonly faults: readonly string[]
 }
 
-async function oneDeath(
+async function runKillRound(
   lab: Lab,
   { id, prefix }: { readonly id: number; readonly prefix: string },
 ): Promise<Round> {
@@ -80,11 +80,11 @@ async function oneDeath(
   await pause(deadMs)
   await cluster.restart(id)
   const { refused, ackMs } = await load
-  await sink.arrived(perDeath, drainTimeoutMs)
+  await sink.waitForArrivals(perDeath, drainTimeoutMs)
   await waitForOpenTasks(lab)
-  const found = await delivered(sink, { prefix, count: perDeath, refused })
+  const found = await checkDeliveries(sink, { prefix, count: perDeath, refused })
   const { stats, exactness, faults } = found
-  const gapMs = await sink.latest(killedMs)
+  const gapMs = await sink.fetchMaxDelay(killedMs)
   const inHandMs = stats.dispatchDelayMs.max
   return { gapMs, inHandMs, refused: refused.length, ackMs, exactness, faults }
 }
@@ -104,8 +104,8 @@ async function waitForOpenTasks({ client }: Lab): Promise<void> {
   }
 }
 
-function figuresOf(rounds: readonly Round[]): Figure[] {
-  const gaps = percentilesOf(rounds.map(({ gapMs }) => gapMs))
+function summarizeRounds(rounds: readonly Round[]): Figure[] {
+  const gaps = computePercentiles(rounds.map(({ gapMs }) => gapMs))
   const unconfirmed = rounds.reduce((sum, { refused }) => sum + refused, 0)
   // A round has only one kill, so each duplicate in it belongs to a different task.
   const repeats = rounds.map(({ exactness }) => exactness.duplicates)
@@ -130,7 +130,7 @@ function figuresOf(rounds: readonly Round[]): Figure[] {
   ]
 }
 
-function sumOf(all: readonly Exactness[]): Exactness {
+function sumExactness(all: readonly Exactness[]): Exactness {
   const total = (of: (each: Exactness) => number): number =>
     all.reduce((sum, each) => sum + of(each), 0)
   return {

@@ -6,7 +6,7 @@ import { pause } from '../lab.ts'
 import { register } from '../registration.ts'
 import {
   type ComparedScenario,
-  faultsOf,
+  describeFaults,
   type ScenarioOptions,
   type ScenarioResult,
 } from '../scenario.ts'
@@ -72,7 +72,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     strangers: 0,
     firstLost: [],
   }
-  const faults = faultsOf(exactness)
+  const faults = describeFaults(exactness)
   if (turns.some((one) => one.early > 0)) faults.push('deliveries were early')
   if (turns.some((one) => one.registerMs > leadMs)) faults.push('the registration ended too late')
   const figures = [
@@ -105,7 +105,7 @@ async function drain(subject: Subject, turn: Turn): Promise<Drained> {
     await register({ addMany: (tasks) => subject.addMany(tasks), prefix, count, dueMs: () => at })
   const registerMs = Date.now() - startedMs
   await pause(Math.max(0, at - Date.now()))
-  await subject.sink.arrived(count, 180_000 + count)
+  await subject.sink.waitForArrivals(count, 180_000 + count)
   const drainMs = Date.now() - at
   await subject.quiet()
   const { distinctKeys, duplicates, early } = await subject.sink.stats()

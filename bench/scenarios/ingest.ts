@@ -4,7 +4,7 @@ import { latencyFigures } from '../distribution.ts'
 import { register } from '../registration.ts'
 import {
   type ComparedScenario,
-  faultsOf,
+  describeFaults,
   type ScenarioOptions,
   type ScenarioResult,
 } from '../scenario.ts'
@@ -54,6 +54,6 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     costs,
     costsAtRest,
     exactness,
-    faults: [...faultsOf(exactness), ...done.errors],
+    faults: [...describeFaults(exactness), ...done.errors],
   }
 }

@@ -4,10 +4,15 @@
 
 import { z } from 'zod'
 import { application, job, Worker } from '#sdk'
-import { type Figure, spreadOf } from '../distribution.ts'
+import { type Figure, computeSpread } from '../distribution.ts'
 import { IdBitmap } from '../id-bitmap.ts'
 import type { Lab } from '../lab.ts'
-import { faultsOf, type Scenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import {
+  describeFaults,
+  type Scenario,
+  type ScenarioOptions,
+  type ScenarioResult,
+} from '../scenario.ts'
 import { warmUp } from '../warm-up.ts'
 
 const tasksDefault = 160_000
@@ -24,17 +29,17 @@ interface Stoppable {
   stop(): Promise<void>
 }
 
-interface Way {
+interface Variant {
   readonly enqueue: (input: Input) => Promise<unknown>
   readonly start: () => Promise<Stoppable>
 }
 
-type WayOf = (lab: Lab, handle: (input: Input) => object) => Way
+type CreateVariant = (lab: Lab, handle: (input: Input) => object) => Variant
 
 /** The rates of enqueueing and running, in tasks per second. */
 type Rates = Readonly<Record<'enqueue' | 'run', number>>
 
-const plain: WayOf = ({ client }, handle) => ({
+const plain: CreateVariant = ({ client }, handle) => ({
   enqueue: (payload) =>
     client.submitTask({ taskId: payload.id, worker: { handler: 'a' }, payload }),
   async start() {
@@ -45,7 +50,7 @@ const plain: WayOf = ({ client }, handle) => ({
   },
 })
 
-const layered: WayOf = ({ client }, run) => {
+const layered: CreateVariant = ({ client }, run) => {
   const one = job('b', { input, run })
   const app = application({ name: 'bench', jobs: [one], client })
   return {
@@ -63,7 +68,7 @@ export const jobs: Scenario = {
 async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
   const perTurn = Math.ceil((options.tasks ?? tasksDefault) / (2 * pairCount))
   await warmUp(async (turn) => {
-    const ids = idsOf(`warm-${options.run}-${turn}-`, 0, warmUpTasks)
+    const ids = generateIds(`warm-${options.run}-${turn}-`, 0, warmUpTasks)
     await takeTurn(lab, turn % 2 === 0 ? layered : plain, ids, () => {})
   })
   const [prefix, tasks] = [`job-${options.run}-`, 2 * pairCount * perTurn]
@@ -73,23 +78,25 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   for (let turn = 0; turn < 2 * pairCount; turn += 1) {
     // Use the order A B B A, so that neither variant always runs second.
     const isPlain = turn % 4 === 0 || turn % 4 === 3
-    const ids = idsOf(prefix, turn * perTurn, perTurn)
+    const ids = generateIds(prefix, turn * perTurn, perTurn)
     const rates = await takeTurn(lab, isPlain ? plain : layered, ids, (id) => seen.mark(id))
     ;(isPlain ? ofPlain : ofJobs).push(rates)
   }
   const costs = await meter.lap()
   meter.stop()
-  const figures = (['run', 'enqueue'] as const).flatMap((step) => figuresOf(step, ofPlain, ofJobs))
+  const figures = (['run', 'enqueue'] as const).flatMap((step) =>
+    compareRates(step, ofPlain, ofJobs),
+  )
   const exactness = seen.exactness()
-  return { figures, tasks, costs, costsAtRest: costs, exactness, faults: faultsOf(exactness) }
+  return { figures, tasks, costs, costsAtRest: costs, exactness, faults: describeFaults(exactness) }
 }
 
-const idsOf = (prefix: string, first: number, length: number): string[] =>
+const generateIds = (prefix: string, first: number, length: number): string[] =>
   Array.from({ length }, (_, at) => `${prefix}${first + at}`)
 
-function figuresOf(step: keyof Rates, ofPlain: Rates[], ofJobs: Rates[]): Figure[] {
-  const rateOf = (all: Rates[]): number => spreadOf(all.map((rates) => rates[step])).median
-  const ratios = spreadOf(ofJobs.map((rates, at) => rates[step] / (ofPlain[at]?.[step] ?? 0)))
+function compareRates(step: keyof Rates, ofPlain: Rates[], ofJobs: Rates[]): Figure[] {
+  const rateOf = (all: Rates[]): number => computeSpread(all.map((rates) => rates[step])).median
+  const ratios = computeSpread(ofJobs.map((rates, at) => rates[step] / (ofPlain[at]?.[step] ?? 0)))
   return [
     { name: `${step}, plain`, value: rateOf(ofPlain), unit: 'tasks/s' },
     { name: `${step}, jobs`, value: rateOf(ofJobs), unit: 'tasks/s' },
@@ -102,7 +109,7 @@ function figuresOf(step: keyof Rates, ofPlain: Rates[], ofJobs: Rates[]): Figure
 /** Enqueues all tasks and then runs them, and returns the rate of each phase. */
 async function takeTurn(
   lab: Lab,
-  wayOf: WayOf,
+  wayOf: CreateVariant,
   ids: readonly string[],
   mark: (id: string) => void,
 ): Promise<Rates> {

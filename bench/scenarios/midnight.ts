@@ -4,8 +4,8 @@
 
 import { bucketCalls } from '../call-timeline.ts'
 import type { CostMeter, Costs } from '../cost-meter.ts'
-import { delivered } from '../delivered.ts'
-import { type Figure, latencyFigures, percentilesOf } from '../distribution.ts'
+import { checkDeliveries } from '../delivered.ts'
+import { type Figure, latencyFigures, computePercentiles } from '../distribution.ts'
 import type { Exactness } from '../id-bitmap.ts'
 import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
@@ -14,7 +14,7 @@ import { listLatencies, Probe, restCaller } from '../probe.ts'
 import { register } from '../registration.ts'
 import {
   type ComparedScenario,
-  faultsOf,
+  describeFaults,
   type ScenarioOptions,
   type ScenarioResult,
 } from '../scenario.ts'
@@ -50,7 +50,7 @@ export const midnight: ComparedScenario = {
   run,
 }
 
-interface Scene {
+interface MidnightSetup {
   readonly prefix: string
   /** The total number of tasks and schedules. */
   readonly count: number
@@ -71,7 +71,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   let costs: Costs
   try {
     if (options.kill && subject instanceof Lab) costs = await drainWithKill(subject, scene, meter)
-    else costs = await subject.sink.arrived(scene.count, timeoutMs).then(() => meter.lap())
+    else costs = await subject.sink.waitForArrivals(scene.count, timeoutMs).then(() => meter.lap())
     await awaitPostponedWork(subject, probe, timeoutMs)
   } finally {
     probe.stop()
@@ -81,7 +81,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const costsAtRest = options.kill ? costs : await meter.lap()
   meter.stop()
   await options.barrier.wait()
-  const { stats, exactness } = await arrivalsOf(subject, scene)
+  const { stats, exactness } = await checkArrivals(subject, scene)
   const { p50, p99, max } = stats.dispatchDelayMs
   const peak = { fromMs: scene.dueMs, untilMs: stats.firstWallMs + stats.spanMs }
   const figures: Figure[] = [
@@ -101,16 +101,16 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     figures.push({ name: 'peak memory of a node', value, unit: 'MiB' })
   }
   const early = stats.early > 0 ? [`${stats.early} deliveries were early`] : []
-  const faults = [...faultsOf(exactness), ...early, ...probe.errors]
+  const faults = [...describeFaults(exactness), ...early, ...probe.errors]
   const timeline = bucketCalls([...probe.creations, ...probe.cancellations], peak)
   const tasks = options.kill ? 0 : scene.count
   return { figures, timeline, tasks, costs, costsAtRest, exactness, faults }
 }
 
 /** Returns the costs until the kill, since those of a dead process can no longer be read. */
-async function drainWithKill(lab: Lab, scene: Scene, meter: CostMeter): Promise<Costs> {
+async function drainWithKill(lab: Lab, scene: MidnightSetup, meter: CostMeter): Promise<Costs> {
   const untilMs = Date.now() + drainMsFor(scene.count)
-  await lab.sink.arrived(Math.ceil(scene.count / 2), untilMs - Date.now())
+  await lab.sink.waitForArrivals(Math.ceil(scene.count / 2), untilMs - Date.now())
   const costs = await meter.lap()
   meter.stop()
   await lab.cluster.process(1).kill()
@@ -118,8 +118,8 @@ async function drainWithKill(lab: Lab, scene: Scene, meter: CostMeter): Promise<
   // whether every task has come.
   let awaited = scene.count
   for (;;) {
-    await lab.sink.arrived(awaited, untilMs - Date.now())
-    const { stats, exactness } = await arrivalsOf(lab, scene)
+    await lab.sink.waitForArrivals(awaited, untilMs - Date.now())
+    const { stats, exactness } = await checkArrivals(lab, scene)
     if (exactness.lost === 0 || Date.now() >= untilMs) return costs
     awaited = stats.count + exactness.lost
   }
@@ -132,11 +132,11 @@ function summariseCalls({ creations, cancellations }: Probe, lastDeliveryMs: num
     const after = listLatencies(calls.filter(({ atMs }) => atMs > lastDeliveryMs))
     return [
       ...latencyFigures(kind, listLatencies(calls)),
-      { name: `${kind} p99 during the peak`, value: percentilesOf(during).p99, unit: 'ms' },
-      { name: `${kind} p99 after the peak`, value: percentilesOf(after).p99, unit: 'ms' },
+      { name: `${kind} p99 during the peak`, value: computePercentiles(during).p99, unit: 'ms' },
+      { name: `${kind} p99 after the peak`, value: computePercentiles(after).p99, unit: 'ms' },
     ]
   })
-  const { p99, max } = percentilesOf(listLatencies([...creations, ...cancellations]))
+  const { p99, max } = computePercentiles(listLatencies([...creations, ...cancellations]))
   return [
     ...figures,
     { name: 'all calls p99', value: p99, unit: 'ms' },
@@ -149,10 +149,10 @@ function createProbe(subject: Subject, prefix: string, { kill }: ScenarioOptions
   return new Probe(caller, prefix, probePace)
 }
 
-async function prepare(subject: Subject, options: ScenarioOptions): Promise<Scene> {
+async function prepare(subject: Subject, options: ScenarioOptions): Promise<MidnightSetup> {
   const { barrier, tasks: count = countDefault } = options
   const urls = await subject.sink.slowHosts(hostCount, answerMs)
-  const planScene = async (inMs: number, prefix: string, share: number): Promise<Scene> => {
+  const planScene = async (inMs: number, prefix: string, share: number): Promise<MidnightSetup> => {
     const dueMs = await barrier.agreeOnMax(Math.ceil((Date.now() + inMs) / 1_000) * 1_000)
     return { prefix, count: Math.ceil(count * share), dueMs, urls }
   }
@@ -171,7 +171,7 @@ async function prepare(subject: Subject, options: ScenarioOptions): Promise<Scen
     const probing = probe.run()
     try {
       await registerScene(subject, warmUp)
-      await subject.sink.arrived(warmUp.count, scene.dueMs - Date.now())
+      await subject.sink.waitForArrivals(warmUp.count, scene.dueMs - Date.now())
     } finally {
       probe.stop()
       await probing
@@ -184,7 +184,7 @@ async function prepare(subject: Subject, options: ScenarioOptions): Promise<Scen
   return scene
 }
 
-function partsOf({ prefix, count }: Scene) {
+function splitScene({ prefix, count }: MidnightSetup) {
   const schedules = Math.round(count * scheduleShare)
   return {
     schedules: { prefix: `${prefix}daily-`, count: schedules },
@@ -193,11 +193,11 @@ function partsOf({ prefix, count }: Scene) {
 }
 
 /** Creates a scene's schedules and tasks, and returns the elapsed milliseconds. */
-async function registerScene(subject: Subject, scene: Scene): Promise<number> {
+async function registerScene(subject: Subject, scene: MidnightSetup): Promise<number> {
   const spread = (tasks: readonly DueTask[], from: number): DueTask[] =>
     tasks.map((task, i) => ({ ...task, url: scene.urls[(from + i) % hostCount] }))
   const dueMs = (): number => scene.dueMs
-  const parts = partsOf(scene)
+  const parts = splitScene(scene)
   const schedules = await register({
     ...parts.schedules,
     dueMs,
@@ -216,11 +216,11 @@ async function registerScene(subject: Subject, scene: Scene): Promise<number> {
   return schedules.elapsedMs + tasks.elapsedMs
 }
 
-async function arrivalsOf({ sink }: Subject, scene: Scene) {
-  const parts = partsOf(scene)
+async function checkArrivals({ sink }: Subject, scene: MidnightSetup) {
+  const parts = splitScene(scene)
   const suffixes = [runSuffix(scene.dueMs)]
-  const { stats, exactness: tasks } = await delivered(sink, parts.tasks)
-  const { exactness: runs } = await delivered(sink, { ...parts.schedules, suffixes })
+  const { stats, exactness: tasks } = await checkDeliveries(sink, parts.tasks)
+  const { exactness: runs } = await checkDeliveries(sink, { ...parts.schedules, suffixes })
   const exactness: Exactness = {
     expected: scene.count,
     lost: tasks.lost + runs.lost,

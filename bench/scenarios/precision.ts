@@ -1,7 +1,7 @@
 // Measures how late deliveries are under a moderate, steady load.
 
-import { delivered } from '../delivered.ts'
-import { percentilesOf } from '../distribution.ts'
+import { checkDeliveries } from '../delivered.ts'
+import { computePercentiles } from '../distribution.ts'
 import { watchLeadership } from '../leadership.ts'
 import { openLoop, type OpenLoopOptions, type OpenLoopResult } from '../open-loop.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
@@ -43,7 +43,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   meter.stop()
   const ofLeaders = await leadership()
   const ids = { prefix, count, refused }
-  const { stats, exactness, faults } = await delivered(subject.sink, ids)
+  const { stats, exactness, faults } = await checkDeliveries(subject.sink, ids)
   const { p50, p99, p999, max } = stats.dispatchDelayMs
   return {
     figures: [
@@ -52,7 +52,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
       { name: 'dispatch delay p99.9', value: p999, unit: 'ms' },
       { name: 'dispatch delay max', value: max, unit: 'ms' },
       { name: 'early', value: stats.early, unit: '', bar: { atMost: 0 } },
-      { name: 'ack of a batch p99', value: percentilesOf(ackMs).p99, unit: 'ms' },
+      { name: 'ack of a batch p99', value: computePercentiles(ackMs).p99, unit: 'ms' },
       ...ofLeaders,
     ],
     tasks: count,
@@ -65,6 +65,6 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
 
 async function deliver(subject: Subject, load: OpenLoopOptions): Promise<OpenLoopResult> {
   const result = await openLoop(subject, load)
-  await subject.sink.arrived(load.count, drainTimeoutMs)
+  await subject.sink.waitForArrivals(load.count, drainTimeoutMs)
   return result
 }

@@ -2,11 +2,16 @@
 // number of tasks that it does not match. The performance target is stated for `--tasks 10000000`.
 
 import { startReceiver } from '../../test-cluster/receiver/receiver.ts'
-import { type Figure, percentilesOf } from '../distribution.ts'
+import { type Figure, computePercentiles } from '../distribution.ts'
 import { IdBitmap } from '../id-bitmap.ts'
 import type { Lab } from '../lab.ts'
 import { register } from '../registration.ts'
-import { faultsOf, type Scenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import {
+  describeFaults,
+  type Scenario,
+  type ScenarioOptions,
+  type ScenarioResult,
+} from '../scenario.ts'
 
 const tasksDefault = 200_000
 /** The number of tasks per customer, which fills exactly one page. */
@@ -59,7 +64,7 @@ interface Simulation extends Hosts {
   readonly fromMs: number
 }
 
-interface Question {
+interface BenchQuery {
   readonly name: string
   /**
    * Runs the query, and returns the number of tasks found and the number expected, if that is
@@ -110,7 +115,7 @@ async function fillAndAsk(
   for (const memory of memories) memory.part = 'while asking'
   const meter = await lab.startMeter()
   const figures: Figure[] = []
-  const [own = [], others] = sides.map(questionsOf)
+  const [own = [], others] = sides.map(buildQueries)
   for (const [at, question] of own.entries()) {
     figures.push(...(await measure(question, others?.[at], faults)))
   }
@@ -126,7 +131,7 @@ async function fillAndAsk(
     costs,
     costsAtRest: costs,
     exactness,
-    faults: [...faultsOf(exactness), ...faults.slice(0, 10)],
+    faults: [...describeFaults(exactness), ...faults.slice(0, 10)],
   }
 }
 
@@ -135,27 +140,33 @@ async function fillAndAsk(
  * that a slow moment of the machine affects both.
  */
 async function measure(
-  own: Question,
-  earlier: Question | undefined,
+  own: BenchQuery,
+  earlier: BenchQuery | undefined,
   faults: string[],
 ): Promise<Figure[]> {
   const [ownMs, earlierMs] = [[], []] as [number[], number[]]
   for (let turn = 0; turn < asks; turn += 1) {
-    if (earlier !== undefined && turn % 2 === 1) earlierMs.push(await timeOf(earlier, turn, faults))
-    ownMs.push(await timeOf(own, turn, faults))
-    if (earlier !== undefined && turn % 2 === 0) earlierMs.push(await timeOf(earlier, turn, faults))
+    if (earlier !== undefined && turn % 2 === 1)
+      earlierMs.push(await timeQuery(earlier, turn, faults))
+    ownMs.push(await timeQuery(own, turn, faults))
+    if (earlier !== undefined && turn % 2 === 0)
+      earlierMs.push(await timeQuery(earlier, turn, faults))
   }
-  const { p50, max } = percentilesOf(ownMs)
+  const { p50, max } = computePercentiles(ownMs)
   const figures = [
     { name: `${own.name}, p50`, value: p50, unit: 'ms' },
     { name: `${own.name}, max`, value: max, unit: 'ms' },
   ]
   if (earlier === undefined) return figures
-  const value = p50 / percentilesOf(earlierMs).p50
+  const value = p50 / computePercentiles(earlierMs).p50
   return [...figures, { name: `${own.name}, p50 / earlier`, value, unit: '×' }]
 }
 
-async function timeOf({ name, ask }: Question, turn: number, faults: string[]): Promise<number> {
+async function timeQuery(
+  { name, ask }: BenchQuery,
+  turn: number,
+  faults: string[],
+): Promise<number> {
   const sentMs = performance.now()
   const { found, expected = found } = await ask(turn)
   if (found !== expected) faults.push(`${name}: ${found} instead of ${expected}`)
@@ -195,7 +206,7 @@ async function fill(sim: Simulation, memory: MemoryWatch): Promise<string[]> {
   return [...pending.errors, ...done.errors, ...dead.errors]
 }
 
-function questionsOf(sim: Simulation): Question[] {
+function buildQueries(sim: Simulation): BenchQuery[] {
   const { lab, count, customers, prefix, fromMs } = sim
   const { client } = lab
   const rare = Math.floor(count / rareEvery)

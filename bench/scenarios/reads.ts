@@ -4,7 +4,12 @@ import { latencyFigures } from '../distribution.ts'
 import { IdBitmap } from '../id-bitmap.ts'
 import type { Lab } from '../lab.ts'
 import { register } from '../registration.ts'
-import { faultsOf, type Scenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import {
+  describeFaults,
+  type Scenario,
+  type ScenarioOptions,
+  type ScenarioResult,
+} from '../scenario.ts'
 
 const tasksDefault = 20_000
 const warmUpReads = 5_000
@@ -66,6 +71,6 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     costs,
     costsAtRest: costs,
     exactness,
-    faults: [...faultsOf(exactness), ...faults],
+    faults: [...describeFaults(exactness), ...faults],
   }
 }

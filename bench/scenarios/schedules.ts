@@ -5,7 +5,7 @@ import { statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ScheduleInput } from '#sdk'
-import { delivered } from '../delivered.ts'
+import { checkDeliveries } from '../delivered.ts'
 import type { Lab } from '../lab.ts'
 import { payload, register } from '../registration.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
@@ -50,9 +50,9 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const ids = { prefix: `beside-${options.run}-`, count: Math.min(count, besideMax) }
   const dueMs = Math.ceil((Date.now() + besideInMs) / 1_000) * 1_000
   const beside = await create(lab, ids.prefix, ids.count, () => dueMs)
-  await lab.sink.arrived(ids.count, drainTimeoutMs)
+  await lab.sink.waitForArrivals(ids.count, drainTimeoutMs)
   const runs = { ...ids, suffixes: [runSuffix(dueMs)] }
-  const { stats, exactness, faults } = await delivered(lab.sink, runs)
+  const { stats, exactness, faults } = await checkDeliveries(lab.sink, runs)
 
   // The first count or search builds an index in the leaders' memory.
   const countedMs = performance.now()

@@ -4,7 +4,7 @@
 import { latencyFigures } from '../distribution.ts'
 import {
   type ComparedScenario,
-  faultsOf,
+  describeFaults,
   type ScenarioOptions,
   type ScenarioResult,
 } from '../scenario.ts'
@@ -72,6 +72,6 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     costs,
     costsAtRest,
     exactness,
-    faults: [...faultsOf(exactness), ...errors],
+    faults: [...describeFaults(exactness), ...errors],
   }
 }

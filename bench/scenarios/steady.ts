@@ -1,7 +1,7 @@
 // Finds the highest sustainable rate of webhooks, by raising the load in steps until deliveries
 // become late.
 
-import { delivered } from '../delivered.ts'
+import { checkDeliveries } from '../delivered.ts'
 import type { Figure } from '../distribution.ts'
 import { pause } from '../lab.ts'
 import { openLoop } from '../open-loop.ts'
@@ -31,11 +31,11 @@ interface Step {
 /** `--tasks` limits the number of tasks in each step. */
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   await openLoop(subject, { prefix: 'warm-', count: warmUpTasks, perSecond: 1_000 })
-  await subject.sink.arrived(warmUpTasks, drainTimeoutMs)
+  await subject.sink.waitForArrivals(warmUpTasks, drainTimeoutMs)
   let kept: Step | undefined
   for (const perSecond of ladder) {
     const count = Math.min(perSecond * stepSeconds, options.tasks ?? Number.POSITIVE_INFINITY)
-    const step = await climb(subject, {
+    const step = await measureRate(subject, {
       prefix: `steady-${options.run}-${perSecond}-`,
       count,
       perSecond,
@@ -48,7 +48,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   return withLimit(kept, kept)
 }
 
-async function climb(
+async function measureRate(
   subject: Subject,
   load: { readonly prefix: string; readonly count: number; readonly perSecond: number },
 ): Promise<Step> {
@@ -56,13 +56,13 @@ async function climb(
   await subject.sink.clear()
   const meter = await subject.startMeter()
   const { refused, errors } = await openLoop(subject, load)
-  await subject.sink.arrived(count, drainTimeoutMs)
+  await subject.sink.waitForArrivals(count, drainTimeoutMs)
   const costs = await meter.lap()
   await subject.quiet(drainTimeoutMs)
   const costsAtRest = await meter.lap()
   meter.stop()
   const ids = { prefix, count, refused }
-  const { stats, exactness, faults } = await delivered(subject.sink, ids)
+  const { stats, exactness, faults } = await checkDeliveries(subject.sink, ids)
   const { dispatchDelayMs } = stats
   const isKept = dispatchDelayMs.p99 < dispatchDelayMsMax
   const result: ScenarioResult = {

@@ -5,7 +5,12 @@ import { Worker } from '#sdk'
 import { IdBitmap } from '../id-bitmap.ts'
 import type { Lab } from '../lab.ts'
 import { register } from '../registration.ts'
-import { faultsOf, type Scenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import {
+  describeFaults,
+  type Scenario,
+  type ScenarioOptions,
+  type ScenarioResult,
+} from '../scenario.ts'
 import { warmUp } from '../warm-up.ts'
 
 const tasksDefault = 50_000
@@ -32,7 +37,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     costs,
     costsAtRest,
     exactness,
-    faults: [...faultsOf(exactness), ...errors],
+    faults: [...describeFaults(exactness), ...errors],
   }
 }
 

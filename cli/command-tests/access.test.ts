@@ -6,9 +6,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { schedctlOfFile } from '../testing/schedctl-process.ts'
+import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { home, node, run } = schedctlOfFile()
+const { home, node, run } = setUpSchedctl()
 
 test('a new key has the roles that were written, and is printed once', async () => {
   node.answers = { CreateApiKey: { apiKey: { apiKeyId: 'abc' }, key: 'schedd_abc_x' } }

@@ -7,9 +7,9 @@ import { Worker } from 'node:worker_threads'
 import type { Command } from 'commander'
 import { compileCache } from '../testing/compile-cache.ts'
 import { createProgram } from '../program.ts'
-import { schedctlOfFile } from '../testing/schedctl-process.ts'
+import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { home, node } = schedctlOfFile()
+const { home, node } = setUpSchedctl()
 
 /** The commands that use their arguments locally and do not send them to a node. */
 const local: ReadonlySet<string> = new Set([

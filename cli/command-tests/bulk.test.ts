@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { given, lines, schedctlOfFile, task } from '../testing/schedctl-process.ts'
+import { omitDefaults, lines, setUpSchedctl, task } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 const operation = { operationId: 'op-1', state: 'OPERATION_STATE_PENDING', detail: 'works' }
 const methods = (): string[] => node.calls.map(({ method }) => method)
 
@@ -24,7 +24,7 @@ test('the number of matches is printed before the operation begins', async () =>
   node.answers = { CountSchedules: { count: 1 }, BulkDeleteSchedules: { operation } }
   const deleted = await run(['schedule', 'delete', '--filter', 'queue=mail'])
   assert.equal(deleted.stderr, 'this deletes 1 schedule\n')
-  assert.deepEqual(given(node.calls.at(-2)?.request), {
+  assert.deepEqual(omitDefaults(node.calls.at(-2)?.request), {
     namespace: 'default',
     filter: { queues: ['mail'] },
   })
@@ -101,7 +101,9 @@ test('filters of schedules are joined by AND, and none of them is empty', async 
   node.answers = { BulkDeleteSchedules: { operation } }
   const labels = ['--filter', 'labels=team=a', '--filter', 'labels=env=dev']
   await run(['schedule', 'delete', ...labels, '--dry-run'])
-  assert.deepEqual(given(node.calls[0]?.request['filter']), { labelSelector: 'team=a,env=dev' })
+  assert.deepEqual(omitDefaults(node.calls[0]?.request['filter']), {
+    labelSelector: 'team=a,env=dev',
+  })
   node.calls.length = 0
   const wrong = ['queue=', 'id= ', 'labels=', 'state=,', 'target=']
   for (const filter of wrong) {

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { given, schedctlOfFile, task } from '../testing/schedctl-process.ts'
+import { omitDefaults, setUpSchedctl, task } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 const pathsOf = (at: number): unknown =>
   (node.calls[at]?.request['updateMask'] as { paths?: unknown } | undefined)?.paths
@@ -19,7 +19,7 @@ test('an update of a part names the part: of a target, of labels, of headers', a
   await run(['task', 'update', 'a', ...curl, '--label', 'env-', '--credential', ''])
   const headers = ['Authorization', 'x-old'].map((name) => `target.webhook.headers.${name}`)
   assert.deepEqual(pathsOf(1), [...headers, 'target.webhook.credential', 'labels.env'])
-  assert.partialDeepStrictEqual(given(node.calls[1]?.request['task']), {
+  assert.partialDeepStrictEqual(omitDefaults(node.calls[1]?.request['task']), {
     target: { webhook: { headers: { Authorization: 'Basic dXNlcjpwdw==' } } },
   })
   await run(['queue', 'update', 'q', '--label', 'a=1', '--label', 'b-'])

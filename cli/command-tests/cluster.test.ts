@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { given, lines, schedctlOfFile } from '../testing/schedctl-process.ts'
+import { omitDefaults, lines, setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 const lastOf = (method: string): unknown =>
-  given(node.calls.findLast((call) => call.method === method)?.request)
+  omitDefaults(node.calls.findLast((call) => call.method === method)?.request)
 
 const shard = (shardId: number, more: object = {}): object => ({
   shardId,

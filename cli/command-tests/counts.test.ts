@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { schedctlOfFile } from '../testing/schedctl-process.ts'
+import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 const said = async (words: string): Promise<string> => (await run(words.split(' '))).stderr
 const methods = (): string[] => node.calls.map(({ method }) => method)
 const operation = { operationId: 'op-1', state: 'OPERATION_STATE_SUCCEEDED', succeededCount: 31 }

@@ -6,9 +6,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { given, schedctlOfFile, task } from '../testing/schedctl-process.ts'
+import { omitDefaults, setUpSchedctl, task } from '../testing/schedctl-process.ts'
 
-const { home, node, run } = schedctlOfFile()
+const { home, node, run } = setUpSchedctl()
 const create = ['task', 'create', '--url', 'http://127.0.0.1:9/']
 
 test('a fractional count is refused, not truncated', async () => {
@@ -44,7 +44,7 @@ test('a payload is sent as its reader expects it, or a word says why not', async
     writeFileSync(file, bytes)
     const ran = await run([...create, '--data', `@${file}`])
     assert.match(ran.stderr, told)
-    const sent = given(node.calls.at(-1)?.request['task']) as Record<string, unknown>
+    const sent = omitDefaults(node.calls.at(-1)?.request['task']) as Record<string, unknown>
     assert.deepEqual([sent['payload'] ?? '', sent['contentType'] ?? ''], [payload, contentType])
   }
 })
@@ -55,7 +55,7 @@ test('a time may be in a zone, in every command that takes one', async () => {
   await run([...create, ...when])
   await run(['task', 'reschedule', 'a', ...when])
   const due = { seconds: String(Date.UTC(2027, 0, 31, 9) / 1_000) }
-  const [made, moved] = node.calls.map(({ request }) => given(request))
+  const [made, moved] = node.calls.map(({ request }) => omitDefaults(request))
   assert.partialDeepStrictEqual(made, { task: { scheduleTime: due } })
   assert.partialDeepStrictEqual(moved, { scheduleTime: due })
 })

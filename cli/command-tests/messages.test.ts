@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { schedctlOfFile } from '../testing/schedctl-process.ts'
+import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 interface Asked {
   readonly task: { readonly target: { readonly queue: Readonly<Record<string, unknown>> } }

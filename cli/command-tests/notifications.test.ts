@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { given, schedctlOfFile } from '../testing/schedctl-process.ts'
+import { omitDefaults, setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 const lastRequest = (): Record<string, unknown> => node.calls.at(-1)?.request ?? {}
 
 test('a channel reads its secret from stdin, and refuses options of another kind', async () => {
@@ -14,7 +14,7 @@ test('a channel reads its secret from stdin, and refuses options of another kind
   assert.equal((await run(create, { input: ' http://127.0.0.1:9/a\n' })).code, 0)
   const slack = { url: 'http://127.0.0.1:9/a' }
   const channel = { namespace: 'default', channelId: 'c', kind: 'slack', slack }
-  assert.deepEqual(given(lastRequest()['channel']), channel)
+  assert.deepEqual(omitDefaults(lastRequest()['channel']), channel)
   const { stderr } = await run([...create, '--events-url', 'http://127.0.0.1:9/'])
   assert.match(stderr, /--events-url is an option of pagerduty channels/)
 })

@@ -8,9 +8,9 @@ import { test } from 'node:test'
 import { internalRoot } from '#proto'
 import { eventTypes } from '../commands/events.ts'
 import { exitCodes } from '../process/exit-codes.ts'
-import { schedctlOfFile } from '../testing/schedctl-process.ts'
+import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 const late = { namespace: 'default', problemId: 'late/q', severity: 'ALERT_SEVERITY_WARNING' }
 

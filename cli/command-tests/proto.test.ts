@@ -6,9 +6,9 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { schedctlOfFile } from '../testing/schedctl-process.ts'
+import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const schedctl = schedctlOfFile()
+const schedctl = setUpSchedctl()
 const root = join(import.meta.dirname, '..', '..')
 
 const exportTo = (directory: string, ...options: string[]) =>

@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MessageOutputs } from '#proto'
 import { exitCodes } from '../process/exit-codes.ts'
-import { lines, schedctlOfFile } from '../testing/schedctl-process.ts'
+import { lines, setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 test('an update names the paths of its options, and no others', async () => {
   node.answers = { UpdateQueue: { queue: { queueId: 'mail' } } }

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import type { MessageOutputs } from '#proto'
 import { exitCodes } from '../process/exit-codes.ts'
-import { dueMs, given, lines, schedctlOfFile, task } from '../testing/schedctl-process.ts'
+import { dueMs, omitDefaults, lines, setUpSchedctl, task } from '../testing/schedctl-process.ts'
 
-const { home, node, run } = schedctlOfFile()
+const { home, node, run } = setUpSchedctl()
 
 describe('output', () => {
   const two = [task('a'), task('b', { state: 'TASK_STATE_FAILED', attemptCount: 3, priority: 9 })]
@@ -155,7 +155,7 @@ describe('writes', () => {
     })
     const { request } = node.calls[0] ?? assert.fail('nothing was sent')
     assert.equal(request['requestId'], 'r-1')
-    const sent = given(request['task'])
+    const sent = omitDefaults(request['task'])
     assert.deepEqual(sent, {
       namespace: 'ns',
       taskId: 'mine',
@@ -187,7 +187,7 @@ describe('writes', () => {
     node.answers = { CreateTask: { task: task('mine') } }
     const args = ['task', 'create', '--url', 'http://127.0.0.1:9/x', '--data', '-', '--in', '1m30s']
     await run(args, { input: '{"b":2}' })
-    const sent = given(node.calls[0]?.request['task']) as Record<string, unknown>
+    const sent = omitDefaults(node.calls[0]?.request['task']) as Record<string, unknown>
     assert.equal(sent['payload'], '{"b":2}')
     assert.equal(sent['contentType'], 'application/json')
     assert.deepEqual(sent['delay'], { seconds: '90' })
@@ -203,7 +203,7 @@ describe('writes', () => {
     const ran = await run(['task', 'update', 'mine', '--priority', '9', '--etag', 'v1'])
     const { request } = node.calls[0] ?? assert.fail('nothing was sent')
     assert.deepEqual(request['updateMask'], { paths: ['priority'] })
-    assert.equal((given(request['task']) as Record<string, unknown>)['etag'], 'v1')
+    assert.equal((omitDefaults(request['task']) as Record<string, unknown>)['etag'], 'v1')
     assert.equal(ran.stdout, 'task/mine changed: priority\n')
     assert.match(ran.stderr, /attempt 2 is in flight on node-1/)
   })
@@ -276,7 +276,7 @@ describe('writes', () => {
     assert.match(moved.stderr, /attempt 3 is in flight/)
     await run(['task', 'retry', 'a', '--at', '2027-01-31T09:00:00Z'])
     await run(['task', 'delete', 'a', '--force', '--allow-missing'])
-    const sent = node.calls.map(({ request }) => given(request) as Record<string, unknown>)
+    const sent = node.calls.map(({ request }) => omitDefaults(request) as Record<string, unknown>)
     const common = { namespace: 'default', taskId: 'a' }
     assert.deepEqual(sent[0], { ...common, etag: 'v2', requestId: 'r' })
     assert.deepEqual(sent[1]?.['delay'], { seconds: '10' })
@@ -307,7 +307,7 @@ describe('writes', () => {
     const counted = await run(['task', 'count', '--queue', 'mail,other', '--state', 'ready'])
     assert.deepEqual(lines(counted.stdout), ['STATE  TASKS', 'READY  3', 'ALL    3'])
     assert.match(counted.stderr, /lower bounds/)
-    const filter = given(node.calls[0]?.request['filter']) as Record<string, unknown>
+    const filter = omitDefaults(node.calls[0]?.request['filter']) as Record<string, unknown>
     assert.deepEqual(filter['queues'], ['mail', 'other'])
     assert.deepEqual(filter['states'], ['TASK_STATE_READY'])
     const explained = await run(['task', 'explain', 'a', '--columns', 'code,why', '--no-headers'])
@@ -331,11 +331,11 @@ describe('writes', () => {
     ])
     assert.equal((await run(['dlq', 'list', '-o', 'name'])).stdout, 'task/a\n')
     await run(['dlq', 'redrive', 'a', '--data', '{"b":2}', '--to-queue', 'other'])
-    const overrides = given(node.calls[2]?.request['overrides']) as Record<string, unknown>
+    const overrides = omitDefaults(node.calls[2]?.request['overrides']) as Record<string, unknown>
     assert.deepEqual(overrides, { payload: '{"b":2}', overridePayload: true, queue: 'other' })
     assert.equal((await run(['dlq', 'redrive'])).code, exitCodes.usage)
     await run(['dlq', 'purge', '--queue', 'mail', '--dry-run', '--max', '5'])
-    const asked = given(node.calls[3]?.request) as Record<string, Record<string, unknown>>
+    const asked = omitDefaults(node.calls[3]?.request) as Record<string, Record<string, unknown>>
     assert.equal(asked['queueId'], 'mail')
     assert.deepEqual([asked['options']?.['dryRun'], asked['options']?.['maxAffected']], [true, '5'])
   })
@@ -352,7 +352,7 @@ describe('writes', () => {
       ...['task', 'cancel', '--queue', 'mail,other', '--status', '429,5xx', '--failure', 'timeout'],
       ...['--due-until', '2027-01-31T09:00:00Z', '--overdue', '90s', '--max', '5', '--dry-run'],
     ])
-    const asked = given(node.calls[0]?.request) as Record<string, Record<string, unknown>>
+    const asked = omitDefaults(node.calls[0]?.request) as Record<string, Record<string, unknown>>
     assert.deepEqual(asked['filter'], {
       queues: ['mail', 'other'],
       scheduleTime: { until: { seconds: String(Date.UTC(2027, 0, 31, 9) / 1_000) } },
@@ -367,7 +367,7 @@ describe('writes', () => {
     const set = ['--set', 'team=a', '--remove', 'old']
     const ran = await run(['task', 'label', '--all', ...set])
     assert.match(ran.stdout, /op-1 started/)
-    const labels = given(node.calls.at(-1)?.request) as Record<string, unknown>
+    const labels = omitDefaults(node.calls.at(-1)?.request) as Record<string, unknown>
     assert.deepEqual([labels['setLabels'], labels['removeLabels']], [{ team: 'a' }, ['old']])
   })
 

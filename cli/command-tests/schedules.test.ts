@@ -4,13 +4,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { dueMs, given, lines, schedctlOfFile } from '../testing/schedctl-process.ts'
+import { dueMs, omitDefaults, lines, setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 type Fields = Record<string, unknown>
 
-const sent = (at = 0): Fields => given(node.calls.at(at)?.request) as Fields
+const sent = (at = 0): Fields => omitDefaults(node.calls.at(at)?.request) as Fields
 const dueAt = { seconds: String(dueMs / 1_000) }
 const due = '2027-01-31T09:00:00Z'
 
@@ -334,7 +334,7 @@ describe('driving', () => {
     assert.equal(dry.stdout, 'operation/op-1 succeeded (4 of 4 would be changed)\n')
     await run(['schedule', 'delete', '--filter', 'state=completed', '--cancel-tasks'])
     const bulk = node.calls.filter(({ method }) => method.startsWith('Bulk'))
-    const [pause, resume, remove] = bulk.map(({ request }) => given(request) as Fields)
+    const [pause, resume, remove] = bulk.map(({ request }) => omitDefaults(request) as Fields)
     assert.ok(pause && resume && remove)
     assert.deepEqual([pause['filter'], pause['until']], [{ queues: ['mail'] }, dueAt])
     assert.equal((pause['options'] as Fields)['maxPerSecond'], 5)

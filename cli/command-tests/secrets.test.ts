@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { schedctlOfFile } from '../testing/schedctl-process.ts'
+import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 const webhookSecret = { secretId: 'default', fingerprint: 'abcd1234' }
 
 test('a new secret is printed once; a script gets it as a field', async () => {

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
-import { given, lines, schedctlOfFile } from '../testing/schedctl-process.ts'
+import { omitDefaults, lines, setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 test('a task for workers names its handler, or none', async () => {
   node.answers = { CreateTask: { task: { taskId: 'a', target: { worker: { handler: 'send' } } } } }
@@ -15,8 +15,11 @@ test('a task for workers names its handler, or none', async () => {
   const any = await run(['task', 'create', '--id', 'b', '--worker'])
   assert.equal(any.code, exitCodes.ok, any.stderr)
   const asked = node.calls.map(({ request }) => request as { task: { target: object } })
-  assert.deepEqual(given(asked[0]?.task.target), { worker: { handler: 'send' }, kind: 'worker' })
-  assert.deepEqual(given(asked[1]?.task.target), { kind: 'worker' })
+  assert.deepEqual(omitDefaults(asked[0]?.task.target), {
+    worker: { handler: 'send' },
+    kind: 'worker',
+  })
+  assert.deepEqual(omitDefaults(asked[1]?.task.target), { kind: 'worker' })
 })
 
 test('two targets are refused, and so is none', async () => {
@@ -42,5 +45,8 @@ test('workers are listed with what they take and have', async () => {
   assert.equal(ran.code, exitCodes.ok, ran.stderr)
   assert.match(lines(ran.stdout)[0] ?? '', /^ID +QUEUES +HANDLERS +IN FLIGHT +CAPACITY/)
   assert.match(lines(ran.stdout)[1] ?? '', /^w-1 +mail,sms +all +3 +8/)
-  assert.deepEqual(given(node.calls.at(-1)?.request), { namespace: 'default', queues: ['mail'] })
+  assert.deepEqual(omitDefaults(node.calls.at(-1)?.request), {
+    namespace: 'default',
+    queues: ['mail'],
+  })
 })

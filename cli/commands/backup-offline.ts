@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { exitCodes } from '../process/exit-codes.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
-import { jsonListOf, type MessageKind, type Output } from '../output/output.ts'
+import { toProtoJsonList, type MessageKind, type Output } from '../output/output.ts'
 
 export interface SourceOptions {
   readonly location?: string
@@ -14,7 +14,7 @@ export interface SourceOptions {
 }
 
 export function listOffline(out: Output, kind: MessageKind, options: SourceOptions): Promise<void> {
-  return failingAs('the backups were not listed', async () => {
+  return runAndReportFailure('the backups were not listed', async () => {
     const { tools, source } = await openSource(options)
     const backups: object[] = []
     for (const id of await tools.listBackups(source)) {
@@ -22,7 +22,7 @@ export function listOffline(out: Output, kind: MessageKind, options: SourceOptio
       if (backup !== undefined) backups.push(backup)
       else out.note(`backup/${id} is left out: it is empty, damaged or can not be read`)
     }
-    await out.list(kind, [await jsonListOf(kind.message, backups)])
+    await out.list(kind, [await toProtoJsonList(kind.message, backups)])
   })
 }
 
@@ -31,10 +31,13 @@ export function verifyOffline(
   backupId: string | undefined,
   options: SourceOptions & { readonly scratch?: string },
 ): Promise<void> {
-  return failingAs('the backup was not verified', async () => {
+  return runAndReportFailure('the backup was not verified', async () => {
     const opened = await openSource(options)
     const { tools, source, s3, identities, config } = opened
-    const manifest = await tools.wholeBackup(source, backupId ?? (await newestId(opened)))
+    const manifest = await tools.readCompleteManifest(
+      source,
+      backupId ?? (await findNewestBackupId(opened)),
+    )
     const { backupId: id, clusterName, shards } = manifest
     const contents = await withScratch(options.scratch ?? tmpdir(), (scratch) => {
       out.note(`restoring backup/${id} into a scratch node in ${scratch}`)
@@ -50,7 +53,7 @@ export function verifyOffline(
       const keys = contents.uncheckedKeys.join(' and ')
       out.note(`its secrets need the key ${keys}; give --config to check that you have it`)
     }
-    if (await out.document({ backupId: id, clusterName, shards, ...contents })) return
+    if (await out.printDocument({ backupId: id, clusterName, shards, ...contents })) return
     if (out.format === 'name') return out.line(`backup/${id}`)
     const states = Object.entries(contents.tasksByState).map(([state, n]) => `${n} ${state}`)
     out.line(`backup/${id} of cluster ${clusterName} restores whole`)
@@ -88,7 +91,7 @@ export async function openSource(options: SourceOptions) {
  * Finds the newest complete backup. If a configuration was given, only the backups of its cluster
  * count. A damaged manifest causes an error instead of being skipped.
  */
-async function newestId(opened: Awaited<ReturnType<typeof openSource>>): Promise<string> {
+async function findNewestBackupId(opened: Awaited<ReturnType<typeof openSource>>): Promise<string> {
   const { tools, source, config } = opened
   const clusterName = config?.cluster.name
   for (const id of await tools.listBackups(source)) {
@@ -123,7 +126,7 @@ export async function withScratch<T>(
   }
 }
 
-export async function failingAs(what: string, act: () => Promise<void>): Promise<void> {
+export async function runAndReportFailure(what: string, act: () => Promise<void>): Promise<void> {
   const { ConfigError } = await import('#engine')
   try {
     await act()

@@ -7,10 +7,15 @@ import type { Command } from 'commander'
 import type { restoreBackup } from '#engine'
 import { readTime } from '#proto/read'
 import { UsageError } from '../process/failure.ts'
-import { failingAs, openSource, type SourceOptions, withScratch } from './backup-offline.ts'
+import {
+  runAndReportFailure,
+  openSource,
+  type SourceOptions,
+  withScratch,
+} from './backup-offline.ts'
 
 type Restored = Awaited<ReturnType<typeof restoreBackup>>
-type Outlook = Pick<Restored, 'point' | 'groups' | 'tasks' | 'lackedKeys'>
+type RestoreImpact = Pick<Restored, 'point' | 'groups' | 'tasks' | 'lackedKeys'>
 
 interface RestoreOptions extends SourceOptions {
   readonly config: string
@@ -57,11 +62,11 @@ export function registerRestore(backup: Command): void {
 
 function restore(backupId: string | undefined, options: RestoreOptions): Promise<void> {
   const times = {
-    toMs: sameTime('--to', options.to),
-    stoppedMs: sameTime('--stopped-at', options.stoppedAt),
-    expireUntilMs: sameTime('--expire-overdue', options.expireOverdue),
+    toMs: parseAbsoluteTime('--to', options.to),
+    stoppedMs: parseAbsoluteTime('--stopped-at', options.stoppedAt),
+    expireUntilMs: parseAbsoluteTime('--expire-overdue', options.expireOverdue),
   }
-  return failingAs('the backup was not restored', async () => {
+  return runAndReportFailure('the backup was not restored', async () => {
     const { backupTools: tools, loadConfig, restoreBackup } = await import('#engine')
     const config = loadConfig(options.config, process.env)
     const { dataDirectory } = config.node
@@ -79,8 +84,8 @@ function restore(backupId: string | undefined, options: RestoreOptions): Promise
       allowsLackedKeys: options.withoutSecrets,
       actor: localUser(),
       onPoint: printPoint,
-      onOutlook: async (outlook: Outlook) => {
-        printOutlook(outlook, options)
+      onOutlook: async (outlook: RestoreImpact) => {
+        printImpact(outlook, options)
         if (options.confirm && !options.dryRun) await confirm()
       },
       say: (message: string) => void process.stderr.write(`${message}\n`),
@@ -99,26 +104,26 @@ function restore(backupId: string | undefined, options: RestoreOptions): Promise
 }
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
-const timeText = (ms: number): string => new Date(ms).toISOString()
+const formatIsoTime = (ms: number): string => new Date(ms).toISOString()
 
 function printPoint(point: Restored['point']): void {
   const { manifest, archive, completeMs, endMs, passedOver } = point
   const what = archive === undefined ? 'without an archive' : 'and its archive'
   print(`backup/${manifest.backupId} of cluster ${manifest.clusterName}, ${what}`)
-  print(`  kept:       all that was acknowledged before ${timeText(completeMs)}`)
+  print(`  kept:       all that was acknowledged before ${formatIsoTime(completeMs)}`)
   const partly = endMs > completeMs ? ', and perhaps some before' : ''
-  print(`  lost:       all after ${timeText(endMs)}${partly}`)
+  print(`  lost:       all after ${formatIsoTime(endMs)}${partly}`)
   for (const problem of archive?.problems ?? []) print(`  warning:    ${problem}`)
   if (passedOver === undefined) return
   print(
     `  warning:    the archive of backup ${passedOver.manifest.backupId} is not used: it reaches ` +
-      `${timeText(passedOver.endMs)}, but is complete only until ` +
-      `${timeText(passedOver.completeMs)}; to restore it instead, give that id`,
+      `${formatIsoTime(passedOver.endMs)}, but is complete only until ` +
+      `${formatIsoTime(passedOver.completeMs)}; to restore it instead, give that id`,
   )
   for (const problem of passedOver.archive?.problems ?? []) print(`  warning:    ${problem}`)
 }
 
-function printOutlook(outlook: Outlook, { expireOverdue }: RestoreOptions): void {
+function printImpact(outlook: RestoreImpact, { expireOverdue }: RestoreOptions): void {
   const { point, groups, tasks, lackedKeys } = outlook
   const { shards } = point.manifest
   const own = groups.length - 1
@@ -168,10 +173,10 @@ function localUser(): string {
  * Parses an absolute time. A relative time such as "now" is refused, because every node runs its
  * own restore and all of them must use the same time.
  */
-function sameTime(flag: string, text: string | undefined): number | undefined {
+function parseAbsoluteTime(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   const reading = readTime(text)
   if (reading.ok) return reading.value
   const why = 'every node of the new cluster needs the same time'
-  throw new UsageError(`${flag}: ${reading.wrong}`, why, reading.mend)
+  throw new UsageError(`${flag}: ${reading.wrong}`, why, reading.howToFix)
 }

@@ -1,13 +1,13 @@
 // `schedctl backup …`. The parts that work without a running cluster are in backup-offline.ts and
 // backup-restore.ts.
 
-import { bytes } from '../views/cluster-kinds.ts'
+import { formatBytes } from '../views/cluster-kinds.ts'
 import { command } from '../session/command.ts'
 import { flags } from '../options/request-options.ts'
 import { text } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
 import type { MessageKind } from '../output/output.ts'
-import { numberOf } from '../input/values.ts'
+import { parseOptionalNumber } from '../input/values.ts'
 import { listOffline, verifyOffline } from './backup-offline.ts'
 import { registerRestore } from './backup-restore.ts'
 
@@ -28,7 +28,7 @@ const backupKind: MessageKind = {
     { header: 'BACKUP', cell: (backup) => text(backup['backupId']) },
     { header: 'BEGUN', cell: (backup, show) => show.time(backup['createTime']) },
     { header: 'COMPLETED', cell: (one, show) => show.time(one['completeTime']) || 'incomplete' },
-    { header: 'SIZE', cell: (backup) => bytes(backup['sizeBytes']) },
+    { header: 'SIZE', cell: (backup) => formatBytes(backup['sizeBytes']) },
     { header: 'VERIFIED', cell: (backup, show) => show.time(backup['verifyTime']) },
     { header: 'SCHEDULED', wide: true, cell: (one) => (one['scheduled'] ? 'yes' : 'no') },
     { header: 'ENCRYPTED', wide: true, cell: (one) => (one['encrypted'] ? 'yes' : 'no') },
@@ -50,7 +50,7 @@ export const backupCommands = [
     examples: ['backup create --wait', 'backup create -d /mnt/backups/schedd --wait'],
     async run(session, options) {
       const { location = '' } = options
-      const maxBytesPerSecond = String(numberOf(options.rate, '--rate') ?? 0)
+      const maxBytesPerSecond = String(parseOptionalNumber(options.rate, '--rate') ?? 0)
       const response = await session.write('CreateBackup', { location, maxBytesPerSecond })
       const { backup } = response
       if (backup) session.out.note(`backup/${backup.backupId} at ${backup.location}`)

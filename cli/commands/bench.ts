@@ -6,9 +6,9 @@ import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
 import type { LoadResult } from '../tools/load-test.ts'
 import type { Json, Kind } from '../output/output.ts'
-import { clientSecurity, openClient, type Session } from '../session/session.ts'
-import { durationOf } from '../input/times.ts'
-import { numberOf } from '../input/values.ts'
+import { readClientSecurity, openClient, type Session } from '../session/session.ts'
+import { parseOptionalDuration } from '../input/times.ts'
+import { parseOptionalNumber } from '../input/values.ts'
 
 /** The limit is low because the cluster may be in use. For a stress test, use `npm run bench`. */
 const perSecondMax = 5_000
@@ -30,9 +30,17 @@ export const benchCommand = command({
 })
 
 async function bench(session: Session, options: Options<typeof benchOptions>): Promise<void> {
-  const perSecond = bounded(numberOf(options.rate, '--rate'), '--rate', perSecondMax)
-  const forMs = bounded(durationOf(options.for, '--for'), '--for', forMsMax)
-  const payloadBytes = bounded(numberOf(options.size, '--size'), '--size', payloadBytesMax)
+  const perSecond = requireInRange(
+    parseOptionalNumber(options.rate, '--rate'),
+    '--rate',
+    perSecondMax,
+  )
+  const forMs = requireInRange(parseOptionalDuration(options.for, '--for'), '--for', forMsMax)
+  const payloadBytes = requireInRange(
+    parseOptionalNumber(options.size, '--size'),
+    '--size',
+    payloadBytesMax,
+  )
   const { endpoints } = session.settings
   const { LoadTest } = await import('../tools/load-test.ts')
   const namespace = `bench-${randomUUID().slice(0, 8)}`
@@ -42,7 +50,7 @@ async function bench(session: Session, options: Options<typeof benchOptions>): P
       'deleted afterwards. Ctrl-C ends it and cleans up.',
   )
   // Ctrl-C aborts the session's calls, so the test needs its own client to clean up afterwards.
-  const security = clientSecurity(session.settings)
+  const security = readClientSecurity(session.settings)
   const client = await openClient({ ...session.settings, namespace })
   let isInterrupted = false
   const pause = async (ms: number): Promise<boolean> => {
@@ -52,7 +60,7 @@ async function bench(session: Session, options: Options<typeof benchOptions>): P
   try {
     const load = { endpoints, namespace, perSecond, forMs, payloadBytes, security }
     const result = await new LoadTest(client, load).run(pause)
-    await session.out.one(benchKind, summaryOf(namespace, result))
+    await session.out.printOne(benchKind, summarizeResult(namespace, result))
     for (const error of result.errors) session.out.note(`warning: ${error}`)
     if (isInterrupted) process.exitCode = exitCodes.interrupted
     else if (result.lost > 0) process.exitCode = exitCodes.failed
@@ -61,21 +69,21 @@ async function bench(session: Session, options: Options<typeof benchOptions>): P
   }
 }
 
-function bounded(value: number | undefined, option: string, max: number): number {
+function requireInRange(value: number | undefined, option: string, max: number): number {
   if (value !== undefined && value >= 1 && value <= max) return value
   throw new UsageError(`${option} is out of range`, `it must be 1 to ${max}`, 'give another value')
 }
 
-function summaryOf(namespace: string, result: LoadResult): Json {
+function summarizeResult(namespace: string, result: LoadResult): Json {
   const { created, lost, doubled, ackMs, dispatchDelayMs, readMs } = result
   return {
     namespace,
     created,
     lost,
     doubled,
-    latenessMs: percentilesOf(dispatchDelayMs), // released name
-    ackMs: percentilesOf(ackMs),
-    readMs: percentilesOf(readMs),
+    latenessMs: computePercentiles(dispatchDelayMs), // released name
+    ackMs: computePercentiles(ackMs),
+    readMs: computePercentiles(readMs),
   }
 }
 
@@ -85,7 +93,7 @@ interface Percentiles {
   readonly max: number
 }
 
-function percentilesOf(values: readonly number[]): Percentiles | undefined {
+function computePercentiles(values: readonly number[]): Percentiles | undefined {
   if (values.length === 0) return undefined
   const sorted = Float64Array.from(values).sort()
   const at = (share: number): number =>
@@ -93,7 +101,7 @@ function percentilesOf(values: readonly number[]): Percentiles | undefined {
   return { p50: at(0.5), p99: at(0.99), max: at(1) }
 }
 
-const spanOf = (value: unknown): string => {
+const formatPercentiles = (value: unknown): string => {
   if (value === undefined) return 'none'
   const { p50, p99, max } = value as Percentiles
   return `p50 ${p50} ms, p99 ${p99} ms, max ${max} ms`
@@ -107,16 +115,16 @@ const benchKind: Kind = {
     { header: 'CREATED', cell: (item) => String(item['created']) },
     { header: 'LOST', cell: (item) => String(item['lost']) },
     { header: 'DOUBLED', cell: (item) => String(item['doubled']) },
-    { header: 'LATENESS', cell: (item) => spanOf(item['latenessMs']) }, // released name
-    { header: 'ACK', cell: (item) => spanOf(item['ackMs']) },
-    { header: 'READ', cell: (item) => spanOf(item['readMs']) },
+    { header: 'LATENESS', cell: (item) => formatPercentiles(item['latenessMs']) }, // released name
+    { header: 'ACK', cell: (item) => formatPercentiles(item['ackMs']) },
+    { header: 'READ', cell: (item) => formatPercentiles(item['readMs']) },
   ],
   details: (item) => [
     ['Tasks', String(item['created'])],
     ['Lost', String(item['lost'])],
     ['Run twice', String(item['doubled'])],
-    ['Dispatch delay', spanOf(item['latenessMs'])], // released name
-    ['Created in', spanOf(item['ackMs'])],
-    ['Read in', spanOf(item['readMs'])],
+    ['Dispatch delay', formatPercentiles(item['latenessMs'])], // released name
+    ['Created in', formatPercentiles(item['ackMs'])],
+    ['Read in', formatPercentiles(item['readMs'])],
   ],
 }

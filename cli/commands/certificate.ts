@@ -21,7 +21,7 @@ export const certificateCommands = [
     summary: 'create the CA; keep its key off the nodes',
     options: { ...clusterOption, ...fileOptions('3650') },
     async run({ out }, { directory, cluster, days }) {
-      const subject = { cluster: clusterOf(cluster), days: daysOf(days) }
+      const subject = { cluster: parseClusterName(cluster), days: parseDays(days) }
       const { makeCa } = await import('#engine')
       issue(out, () => makeCa(directory, subject))
       out.note('this key can impersonate every node and every client: keep it off the nodes')
@@ -36,8 +36,13 @@ export const certificateCommands = [
       ...fileOptions('365'),
     },
     async run({ out }, { directory, cluster, days, host }, id) {
-      const hosts = host.map(hostOf)
-      const subject = { node: nodeOf(id), hosts, cluster: clusterOf(cluster), days: daysOf(days) }
+      const hosts = host.map(parseHost)
+      const subject = {
+        node: parseNodeId(id),
+        hosts,
+        cluster: parseClusterName(cluster),
+        days: parseDays(days),
+      }
       const { makeNodeCertificate } = await import('#engine')
       issue(out, () => makeNodeCertificate(directory, subject))
       if (hosts.length > 0) return
@@ -52,7 +57,7 @@ export const certificateCommands = [
       if (!/^[A-Za-z0-9][A-Za-z0-9._@-]{0,62}$/.test(name)) {
         throw invalid(`"${name}" is not a valid name`, 'names have 1 to 63 of [A-Za-z0-9._@-]')
       }
-      const subject = { name, days: daysOf(days) }
+      const subject = { name, days: parseDays(days) }
       const { makeClientCertificate } = await import('#engine')
       issue(out, () => makeClientCertificate(directory, subject))
     },
@@ -71,18 +76,18 @@ function issue(out: Output, create: () => { certificateFile: string; keyFile: st
 
 const invalid = (what: string, rule: string): UsageError => new UsageError(what, rule, 'correct it')
 
-function nodeOf(id: string): number {
+function parseNodeId(id: string): number {
   const node = Number(id)
   if (Number.isInteger(node) && node >= 1 && node <= nodeIdMax) return node
   throw new UsageError(`"${id}" is not a node id`, `ids are 1 to ${nodeIdMax}`, 'see node.id')
 }
 
-function hostOf(host: string): string {
+function parseHost(host: string): string {
   if (isIP(host) !== 0 || /^[A-Za-z0-9*.-]{1,253}$/.test(host)) return host
   throw invalid(`--host: "${host}" is not a host`, 'a host has no port and no scheme')
 }
 
-function clusterOf(cluster: string): string {
+function parseClusterName(cluster: string): string {
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(cluster)) return cluster
   throw new UsageError(
     `--cluster: "${cluster}" is not a cluster name`,
@@ -91,7 +96,7 @@ function clusterOf(cluster: string): string {
   )
 }
 
-function daysOf(days: string): number {
+function parseDays(days: string): number {
   const count = Number(days)
   if (Number.isInteger(count) && count >= 1 && count <= daysMax) return count
   throw invalid(`--days: "${days}" is not a number of days`, `it must be 1 to ${daysMax}`)

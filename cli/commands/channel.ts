@@ -1,7 +1,7 @@
 // `schedctl channel …` manages channels, which are the destinations of notifications.
 
 import { findChoosablePart, offeredFields } from '#proto/fields'
-import { msOf } from '../input/times.ts'
+import { spanToMs } from '../input/times.ts'
 import { parseName, snakeCase } from '../input/values.ts'
 import {
   type Definition,
@@ -60,7 +60,7 @@ export const channelCommands = [
 export async function testChannel({ call, out, namespace }: Session, channelId: string) {
   const { error, duration } = await call('TestNotificationChannel', { namespace, channelId })
   if (error === null) {
-    out.line(`channel/${channelId} accepted a sample (${Math.round(msOf(duration))} ms)`)
+    out.line(`channel/${channelId} accepted a sample (${Math.round(spanToMs(duration))} ms)`)
     return
   }
   out.line(`channel/${channelId} fails: ${error.message}`)

@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { MessageOutputs } from '#proto'
 import { command } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
-import { jsonOf } from '../output/output.ts'
+import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { durationOf, formatDuration, msOf } from '../input/times.ts'
+import { parseOptionalDuration, formatDuration, spanToMs } from '../input/times.ts'
 import { noteProblems } from './problems.ts'
 
 /**
@@ -53,7 +53,7 @@ export const healthCommand = command({
 
 async function health(session: Session, options: { readonly wait?: string }): Promise<void> {
   const { out } = session
-  const untilMs = performance.now() + (durationOf(options.wait, '--wait') ?? 0)
+  const untilMs = performance.now() + (parseOptionalDuration(options.wait, '--wait') ?? 0)
   const reported = new Set<string>()
   for (;;) {
     const isLast = performance.now() >= untilMs
@@ -61,7 +61,7 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
       if (isLast) throw error
       return undefined
     })
-    const checks = status === undefined ? [] : checksOf(status)
+    const checks = status === undefined ? [] : runChecks(status)
     const isHealthy = status !== undefined && checks.every(({ problems }) => problems.length === 0)
     if (status === undefined || (!isHealthy && !isLast)) {
       // Report each failing check once, which explains a long wait without filling the screen.
@@ -71,10 +71,10 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
       await sleep(pollMs)
       continue
     }
-    const json = await jsonOf('GetClusterStatusResponse', status)
-    if (!(await out.document(json))) for (const line of linesOf(checks)) out.line(line)
+    const json = await toProtoJson('GetClusterStatusResponse', status)
+    if (!(await out.printDocument(json))) for (const line of formatChecks(checks)) out.line(line)
     if (!isHealthy) process.exitCode = isServed(status) ? exitCodes.failed : exitCodes.unavailable
-    else if (out.isTable && options.wait === undefined) await noteTasks(session)
+    else if (out.isTable && options.wait === undefined) await noteTaskProblems(session)
     return
   }
 }
@@ -83,13 +83,13 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
  * Prints a note if a namespace has problems, since tasks can fail in a healthy cluster too. The
  * note does not affect the exit code.
  */
-async function noteTasks(session: Session): Promise<void> {
+async function noteTaskProblems(session: Session): Promise<void> {
   const request = { namespace: '-', pageSize: 1 }
   const answer = await session.call('ListProblems', request).catch(() => undefined)
   noteProblems(session, answer?.summaries ?? [])
 }
 
-function linesOf(checks: readonly Check[]): readonly string[] {
+function formatChecks(checks: readonly Check[]): readonly string[] {
   return checks.flatMap(({ about, problems, summary, warnings = [], unknown = [] }) => {
     const lines = [
       ...problems.map((problem) => `!!  ${about.padEnd(9)} ${problem}`),
@@ -97,52 +97,59 @@ function linesOf(checks: readonly Check[]): readonly string[] {
     ]
     if (lines.length > 0) return lines
     if (unknown.length === 0) return [`ok  ${about.padEnd(9)} ${summary}`]
-    return [`?   ${about.padEnd(9)} unknown for node ${idsOf(unknown)}; on the others, ${summary}`]
+    return [
+      `?   ${about.padEnd(9)} unknown for node ${formatNodeIds(unknown)}; on the others, ${summary}`,
+    ]
   })
 }
 
-const groupsOf = ({ directory, shards }: Status) => [
+const listRaftGroups = ({ directory, shards }: Status) => [
   ...(directory === null ? [] : [directory]),
   ...shards,
 ]
 
-const isServed = (status: Status): boolean => groupsOf(status).every(({ available }) => available)
+const isServed = (status: Status): boolean =>
+  listRaftGroups(status).every(({ available }) => available)
 
-function checksOf(status: Status): readonly Check[] {
+function runChecks(status: Status): readonly Check[] {
   const { nodes } = status
   const down = nodes.filter(({ alive }) => !alive)
   return [
-    majorities(status),
+    checkMajorities(status),
     checkReplicas(status),
     {
       about: 'nodes',
       summary: `all ${nodes.length} are up`,
       problems: [
-        ...down.map((node) => `${nameOf(node)} is down${lackOf(status, node.nodeId)}`),
-        ...nodes.flatMap((node) => node.warnings.map((warning) => `${nameOf(node)}: ${warning}`)),
+        ...down.map(
+          (node) => `${formatNode(node)} is down${describeMissingReplicas(status, node.nodeId)}`,
+        ),
+        ...nodes.flatMap((node) =>
+          node.warnings.map((warning) => `${formatNode(node)}: ${warning}`),
+        ),
       ],
     },
-    versions(status),
-    clocks(status),
+    checkVersions(status),
+    checkClocks(status),
     // These are only warnings, because --wait has to pass between the restarts that roll out access
     // control.
-    ...warned('access', status.accessWarnings),
+    ...buildWarningCheck('access', status.accessWarnings),
     // These are only warnings, because a cluster on too few machines can still be upgraded node by
     // node.
-    ...warned('machines', status.placementWarnings),
+    ...buildWarningCheck('machines', status.placementWarnings),
     // These are only warnings, because fixing the backups may itself require a rolling restart.
-    ...warned('backups', status.backupWarnings),
+    ...buildWarningCheck('backups', status.backupWarnings),
     // A pause does not fail the check, because --wait has to pass between the restarts of a paused
     // cluster.
-    ...(status.paused ? [{ about: 'dispatch', summary: pauseText(status), problems: [] }] : []),
-    disks(status),
+    ...(status.paused ? [{ about: 'dispatch', summary: describePause(status), problems: [] }] : []),
+    checkDisks(status),
   ]
 }
 
-const warned = (about: string, warnings: readonly string[]): Check[] =>
+const buildWarningCheck = (about: string, warnings: readonly string[]): Check[] =>
   warnings.length > 0 ? [{ about, summary: '', problems: [], warnings }] : []
 
-function disks({ nodes, warnings }: Status): Check {
+function checkDisks({ nodes, warnings }: Status): Check {
   const isMeasured = ({ alive, diskUsedBytes }: Node): boolean => alive && Number(diskUsedBytes) > 0
   // A replica that is being rebuilt needs space next to the old one.
   const isLow = ({ diskFreeBytes: free, diskUsedBytes: used }: Node): boolean =>
@@ -154,7 +161,7 @@ function disks({ nodes, warnings }: Status): Check {
       .filter((node) => isMeasured(node) && isLow(node))
       .map((node) => {
         const mebibytes = Math.floor(Number(node.diskFreeBytes) / 2 ** 20)
-        return `${nameOf(node)} has ${mebibytes} MiB left: free some, or it will stop`
+        return `${formatNode(node)} has ${mebibytes} MiB left: free some, or it will stop`
       }),
     warnings: warnings.filter((warning) => warning.includes(' has quarantined ')),
     unknown: nodes.filter((node) => !isMeasured(node)),
@@ -165,20 +172,21 @@ function disks({ nodes, warnings }: Status): Check {
  * Checks the nodes' versions. Mixed versions pass, because a rolling upgrade runs --wait after each
  * node.
  */
-function versions({ nodes, clusterVersion: inForce }: Status): Check {
+function checkVersions({ nodes, clusterVersion: inForce }: Status): Check {
   const about = 'versions'
   const running = nodes.filter(({ alive }) => alive)
-  const all = versionsOf(running)
+  const all = listNodeVersions(running)
   const unknown = nodes.filter(({ alive }) => !alive)
   // Include the nodes that are down: the cluster refuses a node that is too old, so it looks down.
   const problems = nodes
     .filter(({ version }) => version !== '' && compareVersions(version, inForce) < 0)
     .map(
-      (node) => `${nameOf(node)} runs ${node.version}, but the cluster uses ${inForce}: upgrade it`,
+      (node) =>
+        `${formatNode(node)} runs ${node.version}, but the cluster uses ${inForce}: upgrade it`,
     )
   if (all.length > 1) {
     const where = all.map((version) => {
-      return `${version} on node ${idsOf(running.filter((node) => node.version === version))}`
+      return `${version} on node ${formatNodeIds(running.filter((node) => node.version === version))}`
     })
     return { about, summary: `an upgrade is under way: ${where.join('; ')}`, problems, unknown }
   }
@@ -193,24 +201,24 @@ const compareVersions = (a: string, b: string): number =>
   a.localeCompare(b, 'en', { numeric: true })
 
 /** The distinct versions of the nodes, oldest first. */
-export function versionsOf(nodes: Status['nodes']): readonly string[] {
+export function listNodeVersions(nodes: Status['nodes']): readonly string[] {
   const known = nodes.map(({ version }) => version).filter((version) => version !== '')
   return [...new Set(known)].sort(compareVersions)
 }
 
-function lackOf({ shards }: Status, node: number): string {
+function describeMissingReplicas({ shards }: Status, node: number): string {
   const lacking = shards.filter(({ replicas: all }) => all.some(({ nodeId }) => nodeId === node))
   if (lacking.length === 0) return ''
-  return `: ${shardsNamed(lacking)} ${lacking.length === 1 ? 'lacks' : 'lack'} a replica`
+  return `: ${formatShardList(lacking)} ${lacking.length === 1 ? 'lacks' : 'lack'} a replica`
 }
 
-function pauseText({ pause }: Status): string {
+function describePause({ pause }: Status): string {
   const why = pause === null || pause.reason === '' ? '' : ` (${pause.reason})`
   return `is paused${why}: nothing starts until "schedctl cluster resume" or the pause expires`
 }
 
-function majorities(status: Status): Check {
-  const lost = groupsOf(status).filter(({ available }) => !available)
+function checkMajorities(status: Status): Check {
+  const lost = listRaftGroups(status).filter(({ available }) => !available)
   const down = status.nodes.filter(({ alive }) => !alive)
   // Most such outages are temporary, so do not suggest a forced recovery, which can lose data.
   const remedy = (group: (typeof lost)[number]): string => {
@@ -220,13 +228,13 @@ function majorities(status: Status): Check {
       return 'no leader is elected yet; if that lasts, read the logs of the nodes'
     }
     const log = `the log of node ${status.answeringNodeId}`
-    return `start node ${idsOf(down)}, or see in ${log} why it gets no answer`
+    return `start node ${formatNodeIds(down)}, or see in ${log} why it gets no answer`
   }
   return {
     about: 'majority',
     summary: `the metadata group and all ${status.shards.length} shards have one, and a leader`,
-    problems: together(lost, remedy).map(
-      ({ shards, what }) => `${shardsNamed(shards)} ${haveOf(shards)} none: ${what}`,
+    problems: groupByMessage(lost, remedy).map(
+      ({ shards, what }) => `${formatShardList(shards)} ${chooseHasOrHave(shards)} none: ${what}`,
     ),
   }
 }
@@ -235,29 +243,33 @@ function checkReplicas(status: Status): Check {
   const wanted = status.nodes.length === 1 ? 1 : status.replicationFactor
   // A node that is down is reported once, under "nodes", and not for each of its replicas.
   const down = new Set(status.nodes.filter(({ alive }) => !alive).map(({ nodeId }) => nodeId))
-  const groups = groupsOf(status)
+  const groups = listRaftGroups(status)
   // Shard 0 is the metadata group. It is on every node, as a voter or a learner, so the replication
   // factor does not apply to it.
   const few = groups.filter(({ shardId, replicas: all }) => shardId !== 0 && all.length < wanted)
   const found = groups.flatMap(({ shardId, replicas: all }) =>
     all
       .filter(({ nodeId }) => !down.has(nodeId))
-      .map((replica) => ({ shardId, what: problemOf(shardId, replica), on: replica.nodeId })),
+      .map((replica) => ({
+        shardId,
+        what: describeReplicaProblem(shardId, replica),
+        on: replica.nodeId,
+      })),
   )
   return {
     about: 'replicas',
     summary: `${down.size === 0 ? 'all' : 'all others'} are present and caught up`,
     problems: [
-      ...together(few, ({ replicas: all }) => String(all.length)).map(
+      ...groupByMessage(few, ({ replicas: all }) => String(all.length)).map(
         ({ shards, what }) =>
-          `${shardsNamed(shards)} ${haveOf(shards)} ${what} of ${wanted} replicas`,
+          `${formatShardList(shards)} ${chooseHasOrHave(shards)} ${what} of ${wanted} replicas`,
       ),
-      ...together(
+      ...groupByMessage(
         found.filter(({ what }) => what !== ''),
         ({ what, on }) => `on node ${on} is ${what}`,
       ).map(({ shards, what }) => {
         const state = shards.length === 1 ? what : what.replace(' is ', ' are ')
-        return `${shardsNamed(shards)} ${state}`
+        return `${formatShardList(shards)} ${state}`
       }),
     ],
   }
@@ -266,7 +278,7 @@ function checkReplicas(status: Status): Check {
 type Replica = Status['shards'][number]['replicas'][number]
 
 /** Describes what is wrong with a replica, or returns an empty string if it is healthy. */
-function problemOf(shardId: number, replica: Replica): string {
+function describeReplicaProblem(shardId: number, replica: Replica): string {
   const { alive, role, lagEntries, installingSnapshot } = replica
   if (!alive) return 'not answering'
   if (installingSnapshot) return 'being rebuilt'
@@ -275,35 +287,35 @@ function problemOf(shardId: number, replica: Replica): string {
 }
 
 /** Groups shards with the same problem, so that they share a line. */
-function together<Item extends { readonly shardId: number }>(
+function groupByMessage<Item extends { readonly shardId: number }>(
   items: readonly Item[],
   say: (item: Item) => string,
 ): readonly { readonly what: string; readonly shards: readonly Item[] }[] {
   return [...Map.groupBy(items, say)].map(([what, shards]) => ({ what, shards }))
 }
 
-const haveOf = ({ length }: readonly unknown[]): string => (length === 1 ? 'has' : 'have')
+const chooseHasOrHave = ({ length }: readonly unknown[]): string => (length === 1 ? 'has' : 'have')
 
-function shardsNamed(shards: readonly { readonly shardId: number }[]): string {
+function formatShardList(shards: readonly { readonly shardId: number }[]): string {
   const { length } = shards.filter(({ shardId }) => shardId !== 0)
   if (length <= shardsNamedMax)
     return shards.map(({ shardId }) => raftGroupName(shardId)).join(', ')
   return `${length < shards.length ? 'the metadata group and ' : ''}${length} shards`
 }
 
-function clocks({ nodes, shards }: Status): Check {
+function checkClocks({ nodes, shards }: Status): Check {
   const off = nodes.flatMap((node) => {
-    const ms = msOf(node.clockOffset)
+    const ms = spanToMs(node.clockOffset)
     if (!node.alive || Math.abs(ms) <= clockOffsetMsMax) return []
-    return [`${nameOf(node)} is ${Math.round(ms)} ms off: check its time synchronization`]
+    return [`${formatNode(node)} is ${Math.round(ms)} ms off: check its time synchronization`]
   })
   const late = shards.filter(
-    ({ available, clockLag }) => available && msOf(clockLag) > shardLateMsMax,
+    ({ available, clockLag }) => available && spanToMs(clockLag) > shardLateMsMax,
   )
-  const latestMs = Math.max(...late.map(({ clockLag }) => msOf(clockLag)))
+  const latestMs = Math.max(...late.map(({ clockLag }) => spanToMs(clockLag)))
   const delay = formatDuration(latestMs)
   const one = late.length === 1 ? `is ${delay} late` : `are late, by ${delay} at most`
-  const problems = late.length === 0 ? off : [...off, `${shardsNamed(late)} ${one}`]
+  const problems = late.length === 0 ? off : [...off, `${formatShardList(late)} ${one}`]
   return {
     about: 'clocks',
     summary: 'they agree',
@@ -315,7 +327,8 @@ function clocks({ nodes, shards }: Status): Check {
 export const raftGroupName = (shardId: number): string =>
   shardId === 0 ? 'the metadata group' : `shard ${shardId}`
 
-const idsOf = (nodes: readonly Node[]): string => nodes.map(({ nodeId }) => nodeId).join(', ')
+const formatNodeIds = (nodes: readonly Node[]): string =>
+  nodes.map(({ nodeId }) => nodeId).join(', ')
 
-const nameOf = ({ nodeId, zone }: Node): string =>
+const formatNode = ({ nodeId, zone }: Node): string =>
   zone === '' ? `node ${nodeId}` : `node ${nodeId} (${zone})`

@@ -3,13 +3,13 @@
 import type { MessageOutputs } from '#proto'
 import { command, type Options, required } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { flags, pauseEndOf } from '../options/request-options.ts'
+import { flags, parsePauseEnd } from '../options/request-options.ts'
 import { list, nodeColumns, shardColumns, state } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
-import { jsonOf } from '../output/output.ts'
+import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { raftGroupName, healthCommand, versionsOf } from './cluster-health.ts'
-import { nodeIdOf } from './node.ts'
+import { raftGroupName, healthCommand, listNodeVersions } from './cluster-health.ts'
+import { parseNodeId } from './node.ts'
 
 const moveOptions = {
   '--dry-run': 'show the planned moves without making them',
@@ -34,9 +34,9 @@ export const clusterCommands = [
     options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
     examples: ['cluster pause --reason "the database is down" --for 30m', 'cluster resume'],
     async run({ write, out }, options) {
-      const { until, suffix } = pauseEndOf(options)
+      const { until, suffix } = parsePauseEnd(options)
       const response = await write('PauseCluster', { reason: options.reason ?? '', until })
-      if (await out.document(await jsonOf('PauseClusterResponse', response))) return
+      if (await out.printDocument(await toProtoJson('PauseClusterResponse', response))) return
       out.line(`cluster paused${suffix}; attempts in flight continue`)
       if (response.unheardNodeIds.length === 0) return
       out.note(
@@ -51,7 +51,7 @@ export const clusterCommands = [
     options: flags.requestId,
     async run({ write, out }) {
       await write('ResumeCluster', {})
-      if (await out.document({})) return
+      if (await out.printDocument({})) return
       out.line('cluster resumed; waiting tasks start over the next few seconds')
     },
   }),
@@ -66,9 +66,10 @@ export const clusterCommands = [
     async run({ call, write, out }, { to }) {
       // Always send a version. Given none, a node that runs 0.1.0 would finalize the oldest version
       // in the cluster instead of refusing.
-      const version = to ?? versionsOf((await call('GetClusterStatus', {})).nodes).at(-1) ?? ''
+      const version =
+        to ?? listNodeVersions((await call('GetClusterStatus', {})).nodes).at(-1) ?? ''
       const response = await write('FinalizeUpgrade', { version })
-      if (await out.document(await jsonOf('FinalizeUpgradeResponse', response))) return
+      if (await out.printDocument(await toProtoJson('FinalizeUpgradeResponse', response))) return
       out.line(`the cluster now uses the features of schedd ${response.clusterVersion}`)
     },
   }),
@@ -86,8 +87,8 @@ export const clusterCommands = [
     options: moveOptions,
     examples: ['cluster replicas 5 --dry-run'],
     async run(session, { dryRun = false, ...options }, count) {
-      const maxParallel = positive(options.maxParallel)
-      const request = { replicationFactor: positive(count), dryRun, maxParallel }
+      const maxParallel = parsePositiveCount(options.maxParallel)
+      const request = { replicationFactor: parsePositiveCount(count), dryRun, maxParallel }
       await followMoves(session, await session.write('ChangeReplicationFactor', request), options)
     },
   }),
@@ -96,13 +97,13 @@ export const clusterCommands = [
     summary: 'spread replicas over zones and nodes, and leaders over nodes',
     options: { ...moveOptions, '--leaders-only': 'move leaders but no replicas' },
     async run(session, { leadersOnly = false, dryRun = false, ...options }) {
-      const request = { leadersOnly, dryRun, maxParallel: positive(options.maxParallel) }
+      const request = { leadersOnly, dryRun, maxParallel: parsePositiveCount(options.maxParallel) }
       await followMoves(session, await session.write('RebalanceCluster', request), options)
     },
   }),
 ]
 
-function positive(text: string): number {
+function parsePositiveCount(text: string): number {
   const count = Number(text)
   if (Number.isInteger(count) && count >= 1) return count
   throw new UsageError(`"${text}" is not a count`, 'it must be 1 or more', 'see --help')
@@ -118,12 +119,17 @@ async function followMoves(
   const { out } = session
   if (out.isTable) {
     if (plan.moves.length === 0) out.line('the cluster is already balanced')
-    for (const one of plan.moves) out.line(`shard ${one.shardId}: ${moveText(one)} (${one.reason})`)
+    for (const one of plan.moves)
+      out.line(`shard ${one.shardId}: ${describeMove(one)} (${one.reason})`)
   }
   if (plan.operation !== null) await followOperation(session, plan, options)
 }
 
-function moveText({ fromNodeId: from, toNodeId: to, leadership }: Plan['moves'][number]): string {
+function describeMove({
+  fromNodeId: from,
+  toNodeId: to,
+  leadership,
+}: Plan['moves'][number]): string {
   if (from === 0) return `add a replica on node ${to}`
   if (to === 0) return `remove the replica on node ${from}`
   return `${leadership ? 'leadership' : 'replica'} from node ${from} to node ${to}`
@@ -131,8 +137,8 @@ function moveText({ fromNodeId: from, toNodeId: to, leadership }: Plan['moves'][
 
 async function status({ call, out }: Session): Promise<void> {
   const response = await call('GetClusterStatus', {})
-  const json = await jsonOf('GetClusterStatusResponse', response)
-  if (await out.document(json)) return
+  const json = await toProtoJson('GetClusterStatusResponse', response)
+  if (await out.printDocument(json)) return
   const { clusterId, nodes, shardCount, replicationFactor, warnings } = response
   if (out.format === 'name') {
     for (const { nodeId } of nodes) out.line(`node/${nodeId}`)
@@ -161,9 +167,9 @@ async function recover(
       'review it with --dry-run, then pass --accept-loss',
     )
   }
-  const lostNodeIds = lost.split(',').map(nodeIdOf)
+  const lostNodeIds = lost.split(',').map(parseNodeId)
   const response = await write('RecoverCluster', { lostNodeIds, dryRun, acceptLoss })
-  if (await out.document(await jsonOf('RecoverClusterResponse', response))) return
+  if (await out.printDocument(await toProtoJson('RecoverClusterResponse', response))) return
   for (const { shardId, nodeId, empty, rebuiltNodeIds: others, loss } of response.groups) {
     const rebuilt = others.length === 0 ? '' : `, rebuilt on node ${others.join(', ')}`
     const how = empty ? `starts empty on node ${nodeId}` : `continues from node ${nodeId}${rebuilt}`

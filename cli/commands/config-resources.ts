@@ -6,9 +6,9 @@ import { announce } from '../options/bulk.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { flags } from '../options/request-options.ts'
-import { jsonListOf, type Kind } from '../output/output.ts'
+import { toProtoJsonList, type Kind } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { countOf, kebabCase, parseName } from '../input/values.ts'
+import { parseOptionalInteger, kebabCase, parseName } from '../input/values.ts'
 
 export const resourceKinds = [
   'QUEUE',
@@ -56,8 +56,8 @@ export const resourceFileCommands = [
     summary: 'show what "apply" would change; exit code 1 if there are changes',
     options: fileOptions,
     async run(session, options) {
-      const changes = await applied(session, { ...options, dryRun: true })
-      await show(session, changes)
+      const changes = await applyFiles(session, { ...options, dryRun: true })
+      await printChanges(session, changes)
       if (changes.some(isChange)) process.exitCode = exitCodes.failed
     },
   }),
@@ -80,14 +80,14 @@ async function exportAll(session: Session, options: Options<typeof exportOptions
   const { joinKeySlices } = await import('#sdk')
   const resources: Resource__Output[] = []
   for await (const resource of joinKeySlices(exported())) resources.push(resource)
-  const { textOfResources } = await import('../resource-files/resource-text.ts')
+  const { formatResources: textOfResources } = await import('../resource-files/resource-text.ts')
   const format = output === 'json' || output === 'jsonl' ? output : 'yaml'
   session.out.line(await textOfResources(resources, format))
 }
 
 async function apply(session: Session, options: ApplyOptions): Promise<void> {
-  const changes = await applied(session, options)
-  await show(session, changes)
+  const changes = await applyFiles(session, options)
+  await printChanges(session, changes)
   const failed = changes.filter(({ error }) => error !== null)
   if (failed.length > 0) process.exitCode = exitCodes.failed
   const count = changes.filter(isChange).length - failed.length
@@ -96,7 +96,7 @@ async function apply(session: Session, options: ApplyOptions): Promise<void> {
   session.out.note(`${count} of ${changes.length} resources ${verb}${failures}`)
 }
 
-async function applied(
+async function applyFiles(
   session: Session,
   { file, dryRun = false, prune = '', maxDeletions, requestId }: ApplyOptions,
 ): Promise<readonly ResourceChange__Output[]> {
@@ -108,7 +108,7 @@ async function applied(
     resources: given.map(({ resource }) => resource),
     dryRun,
     prune,
-    maxDeletions: countOf(maxDeletions, '--max-deletions') ?? 0,
+    maxDeletions: parseOptionalInteger(maxDeletions, '--max-deletions') ?? 0,
   }
   if (prune !== '' && !dryRun) {
     await announce(session, { verb: 'deletes', noun: 'resource' }, async () => {
@@ -134,16 +134,20 @@ async function applied(
 
 const isChange = ({ action }: ResourceChange__Output): boolean => action !== 'CHANGE_ACTION_NONE'
 
-async function show(session: Session, changes: readonly ResourceChange__Output[]): Promise<void> {
+async function printChanges(
+  session: Session,
+  changes: readonly ResourceChange__Output[],
+): Promise<void> {
   const { out } = session
   for (const { kind, resourceId, warnings } of changes) {
-    for (const warning of warnings) out.note(`${nameOf(kind)}/${resourceId} ${warning}`)
+    for (const warning of warnings) out.note(`${formatKind(kind)}/${resourceId} ${warning}`)
   }
-  if (!out.isTable) return await out.list(changeKind, [await jsonListOf('ResourceChange', changes)])
+  if (!out.isTable)
+    return await out.list(changeKind, [await toProtoJsonList('ResourceChange', changes)])
   for (const change of changes.filter(isChange)) {
     const action = change.action.replace('CHANGE_ACTION_', '').toLowerCase()
     const failed = change.error === null ? '' : ` FAILED: ${change.error.message}`
-    out.line(`${action} ${nameOf(change.kind)}/${change.resourceId}${failed}`)
+    out.line(`${action} ${formatKind(change.kind)}/${change.resourceId}${failed}`)
     for (const { path, oldValue, newValue } of change.fields) {
       if (oldValue !== '') out.line(`  - ${path}: ${oldValue}`)
       if (newValue !== '') out.line(`  + ${path}: ${newValue}`)
@@ -151,7 +155,7 @@ async function show(session: Session, changes: readonly ResourceChange__Output[]
   }
 }
 
-const nameOf = (kind: ResourceChange__Output['kind']): string =>
+const formatKind = (kind: ResourceChange__Output['kind']): string =>
   kind.replace('RESOURCE_KIND_', '').toLowerCase()
 
 const changeKind: Kind = { name: 'change', plural: 'changes', idField: 'resourceId', columns: [] }

@@ -1,6 +1,6 @@
 // `schedctl connection …`: create, update, get, list, delete, test.
 
-import { msOf } from '../input/times.ts'
+import { spanToMs } from '../input/times.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { command } from '../session/command.ts'
 import { connectionKind } from '../views/resource-kinds.ts'
@@ -27,7 +27,7 @@ export const connectionCommands = [
         return
       }
       const version = serverVersion === '' ? '' : `, version ${serverVersion}`
-      out.line(`connection/${connectionId} works (${Math.round(msOf(duration))} ms${version})`)
+      out.line(`connection/${connectionId} works (${Math.round(spanToMs(duration))} ms${version})`)
     },
   }),
   standard.delete({ summary: 'delete an unused connection' }),

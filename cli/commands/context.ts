@@ -8,7 +8,7 @@ import { UsageError } from '../process/failure.ts'
 import { text } from '../views/task-kinds.ts'
 import type { Json, Kind } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { contextNamed, type GlobalFlags } from '../settings/settings.ts'
+import { requireContext, type GlobalFlags } from '../settings/settings.ts'
 import { formatPairs } from '../output/table.ts'
 import { withoutUndefined } from '../input/values.ts'
 
@@ -55,7 +55,7 @@ async function list({ out }: Session): Promise<void> {
 
 async function use({ out }: Session, _: object, name: string): Promise<void> {
   const configuration = await readConfiguration()
-  contextNamed(name, configuration)
+  requireContext(name, configuration)
   await writeConfiguration({ ...configuration, currentContext: name })
   out.line(`context/${name} is the current one`)
 }
@@ -76,10 +76,10 @@ async function set(session: Session, _: object, name: string): Promise<void> {
     namespace: flags.namespace,
     output: flags.output,
     timeout: flags.timeout,
-    authority: pathOf(flags.authority),
-    certificate: pathOf(flags.certificate),
-    certificateKey: pathOf(flags.certificateKey),
-    apiKeyFile: pathOf(flags.apiKeyFile),
+    authority: toAbsolutePath(flags.authority),
+    certificate: toAbsolutePath(flags.certificate),
+    certificateKey: toAbsolutePath(flags.certificateKey),
+    apiKeyFile: toAbsolutePath(flags.apiKeyFile),
   })
   if (Object.keys(given).length === 0) {
     throw new UsageError(
@@ -101,13 +101,13 @@ async function set(session: Session, _: object, name: string): Promise<void> {
  * Makes a path absolute, because a context can be used from any working directory. The special
  * value "system" is kept as it is.
  */
-function pathOf(file: string | undefined): string | undefined {
+function toAbsolutePath(file: string | undefined): string | undefined {
   return file === undefined || file === 'system' ? file : resolve(file)
 }
 
 async function remove({ out }: Session, _: object, name: string): Promise<void> {
   const configuration = await readConfiguration()
-  contextNamed(name, configuration)
+  requireContext(name, configuration)
   const { [name]: _deleted, ...contexts } = configuration.contexts
   const { currentContext } = configuration
   const current = currentContext === undefined || currentContext === name ? {} : { currentContext }
@@ -117,7 +117,8 @@ async function remove({ out }: Session, _: object, name: string): Promise<void> 
 
 async function view({ out, settings }: Session, { showOrigin = false }): Promise<void> {
   const { origins, contextName } = settings
-  if (await out.document({ file: configPath(), context: contextName, settings: origins })) return
+  if (await out.printDocument({ file: configPath(), context: contextName, settings: origins }))
+    return
   const pairs = Object.entries(origins).map(([name, { value, origin }]): [string, string] => [
     name,
     showOrigin && value !== '' ? `${value}  (${origin})` : value,

@@ -1,13 +1,13 @@
 // `schedctl dlq …`: list, get, redrive, purge dead letters, the FAILED tasks of a queue.
 
-import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../options/bulk.ts'
+import { announceTasks, parseBulkOptions, bulkOptions, isByFilter } from '../options/bulk.ts'
 import { command, type Options } from '../session/command.ts'
-import { dueTimestampOf, flags, overridesOf } from '../options/request-options.ts'
+import { parseDueTimestamp, flags, parseOverrides } from '../options/request-options.ts'
 import { deadLetterKind, taskKind } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
 import type { Session } from '../session/session.ts'
-import { destinationOf } from '../options/table-options.ts'
-import { failureFilterOptions, taskFilterOf } from '../options/task-filter.ts'
+import { parseDestination } from '../options/table-options.ts'
+import { failureFilterOptions, parseTaskFilter } from '../options/task-filter.ts'
 
 const { '--queue <queues>': _, ...otherFilters } = failureFilterOptions
 const filters = { '--queue <queue>': 'filter by queue', ...otherFilters }
@@ -34,7 +34,7 @@ export const deadLetterCommands = [
     options: { ...filters, ...flags.limit('500') },
     examples: ['dlq list --queue mail --error refused'],
     async run({ list, namespace }, options) {
-      const request = { namespace, ...(await filterOf(options)) }
+      const request = { namespace, ...(await parseDeadLetterFilter(options)) }
       await list(deadLetterKind, 'ListDeadLetters', 'deadLetters', request)
     },
   }),
@@ -59,7 +59,7 @@ export const deadLetterCommands = [
     async run(session, options, ids) {
       const { call, write, done, namespace } = session
       const isBulk = isByFilter(ids, options, selection)
-      const overrides = await redriveOverridesOf(options)
+      const overrides = await parseRedriveOverrides(options)
       if (isBulk) {
         const onDifference =
           `ON_DIFFERENCE_${options.overwrite ? 'OVERWRITE' : 'UNSPECIFIED'}` as const
@@ -67,7 +67,11 @@ export const deadLetterCommands = [
         const request = { ...selected, overrides, onDifference }
         return await followOperation(session, await call('RedriveDeadLetters', request), options)
       }
-      const change = { etag: options.etag ?? '', overrides, scheduleTime: dueTimestampOf(options) }
+      const change = {
+        etag: options.etag ?? '',
+        overrides,
+        scheduleTime: parseDueTimestamp(options),
+      }
       for (const taskId of ids) {
         if (options.dryRun) {
           const { deadLetter } = await call('GetDeadLetter', { namespace, taskId })
@@ -93,21 +97,21 @@ export const deadLetterCommands = [
   }),
 ]
 
-async function filterOf({ queue = '', ...others }: Options<typeof filters>) {
-  return { queueId: queue, filter: await taskFilterOf(others) }
+async function parseDeadLetterFilter({ queue = '', ...others }: Options<typeof filters>) {
+  return { queueId: queue, filter: await parseTaskFilter(others) }
 }
 
-async function redriveOverridesOf(options: Options<typeof redriveOptions>) {
+async function parseRedriveOverrides(options: Options<typeof redriveOptions>) {
   const { data, contentType, url, host, message, toQueue, label } = options
   if ((data ?? contentType ?? url ?? host ?? message ?? toQueue ?? label) === undefined) return null
-  const broker = message === undefined ? {} : { target: { queue: destinationOf(message) } }
-  return { ...(await overridesOf(options)), ...broker, host: host ?? '', queue: toQueue ?? '' }
+  const broker = message === undefined ? {} : { target: { queue: parseDestination(message) } }
+  return { ...(await parseOverrides(options)), ...broker, host: host ?? '', queue: toQueue ?? '' }
 }
 
 /** Prints the number of matches and returns the request. */
 async function prepareBulk(session: Session, options: Options<typeof selectOptions>, verb: string) {
-  const { queueId, filter } = await filterOf(options)
+  const { queueId, filter } = await parseDeadLetterFilter(options)
   const counted = { ...filter, queues: queueId === '' ? [] : [queueId] }
   await announceTasks(session, counted, { verb, noun: selection.noun, states: ['FAILED'] })
-  return { namespace: session.namespace, queueId, filter, options: bulkOf(options) }
+  return { namespace: session.namespace, queueId, filter, options: parseBulkOptions(options) }
 }

@@ -33,7 +33,7 @@ export async function startDevBroker(options: {
   readonly client: SchedulerClient
   readonly onMessage: (message: DevMessage) => void
 }): Promise<DevBroker | undefined> {
-  const port = await freePort()
+  const port = await findFreePort()
   const args = ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no']
   const server = spawn('redis-server', args, { stdio: 'ignore' })
   // Ctrl-C in a terminal also reaches Redis, which may then exit before `stop` is called.
@@ -42,7 +42,7 @@ export async function startDevBroker(options: {
   if (!isSpawned) return undefined
   let isConnected = false
   try {
-    isConnected = await connected(options.client, port)
+    isConnected = await registerConnection(options.client, port)
   } finally {
     if (!isConnected) server.kill()
   }
@@ -60,7 +60,7 @@ export async function startDevBroker(options: {
 }
 
 /** Registers the connection, and waits until a node reaches the broker. */
-async function connected(client: SchedulerClient, port: number): Promise<boolean> {
+async function registerConnection(client: SchedulerClient, port: number): Promise<boolean> {
   const addresses = [`127.0.0.1:${port}`]
   try {
     await client.connections.create({ connectionId, kind: 'REDIS', addresses })
@@ -97,7 +97,7 @@ function readMessages(
     })
     reading.once('error', () => {})
     reading.once('close', () => {
-      const found = entryOf(text)
+      const found = parseStreamEntry(text)
       if (found === undefined) return
       last = found.id
       onMessage(found.message)
@@ -114,7 +114,9 @@ function readMessages(
 }
 
 /** Parses a reply to XREAD, such as `{"demo": [["1-0", ["idempotency-key", "…", …]]]}`. */
-function entryOf(text: string): { readonly id: string; readonly message: DevMessage } | undefined {
+function parseStreamEntry(
+  text: string,
+): { readonly id: string; readonly message: DevMessage } | undefined {
   if (text === '') return undefined
   const streams = JSON.parse(text) as Record<string, readonly [string, readonly string[]][]>
   const [id, fields = []] = streams[stream]?.[0] ?? []
@@ -130,7 +132,7 @@ function entryOf(text: string): { readonly id: string; readonly message: DevMess
   }
 }
 
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const probe = createServer().listen(0, '127.0.0.1')
   await once(probe, 'listening')
   const { port } = probe.address() as AddressInfo

@@ -4,13 +4,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
-import { tableOf } from './dev-demo.ts'
+import { createDeliveryPrinter } from './dev-demo.ts'
 
 test('deliveries fit a terminal, and the address of the dashboard stays in sight', () => {
   const said: string[] = []
   let nowMs = Date.parse('2026-12-23T08:00:00Z')
   const dashboard = 'http://127.0.0.1:7402/'
-  const show = tableOf(
+  const show = createDeliveryPrinter(
     { say: (text) => said.push(stripVTControlCharacters(text)), dashboard },
     () => nowMs,
   )

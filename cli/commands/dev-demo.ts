@@ -38,8 +38,8 @@ export interface DemoOptions {
 export async function runDemo(options: DemoOptions, started: AsyncDisposableStack): Promise<void> {
   const { say, receiverPort, endpoints } = options
   const url = `http://127.0.0.1:${receiverPort}/hook`
-  const show = tableOf(options)
-  const server = await listen(receiverPort, (request) => show(webhookOf(request)))
+  const show = createDeliveryPrinter(options)
+  const server = await listen(receiverPort, (request) => show(parseWebhookDelivery(request)))
   started.defer(() => server.close().closeAllConnections())
   const client = started.adopt(new SchedulerClient({ endpoints }), (own) => own.close())
   const worker = new Worker({
@@ -76,7 +76,7 @@ export async function runDemo(options: DemoOptions, started: AsyncDisposableStac
       : `created the schedule "${scheduleId}"`,
   )
   say('')
-  for (const step of nextSteps(url, groupId, options)) say(step)
+  for (const step of suggestNextSteps(url, groupId, options)) say(step)
 }
 
 async function createTasks(
@@ -136,7 +136,7 @@ async function createSchedule(client: SchedulerClient, url: string): Promise<boo
   }
 }
 
-function nextSteps(
+function suggestNextSteps(
   url: string,
   groupId: string,
   { pid, endpoints, dashboard }: DemoOptions,
@@ -165,11 +165,11 @@ function schedctlCommand(): string {
 /** The widths of the table's columns. They leave nine of 80 characters for the dispatch delay. */
 const widths = [14, 9, 37, 9, 0] as const
 
-function row(cells: readonly string[]): string {
+function formatRow(cells: readonly string[]): string {
   return `  ${cells.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('')}`
 }
 
-function webhookOf(request: IncomingMessage): Delivered {
+function parseWebhookDelivery(request: IncomingMessage): Delivered {
   const header = (name: string): string => String(request.headers[name] ?? '')
   return {
     by: 'webhook',
@@ -187,7 +187,7 @@ export interface Delivered {
 }
 
 /** Returns a function that prints a delivery; `nowMs` is for tests. */
-export function tableOf(
+export function createDeliveryPrinter(
   { say, dashboard }: Pick<DemoOptions, 'say' | 'dashboard'>,
   nowMs: () => number = Date.now,
 ): (delivered: Delivered) => void {
@@ -197,23 +197,23 @@ export function tableOf(
     if (rows % rowsPerHead === 0) {
       say('')
       say(`  dashboard: ${dashboard}`)
-      say(styleText('bold', row(['arrived', 'at', 'task', 'attempt', 'late'])))
+      say(styleText('bold', formatRow(['arrived', 'at', 'task', 'attempt', 'late'])))
     }
     rows += 1
-    say(line(delivered, { startedMs, nowMs: nowMs() }))
+    say(formatDelivery(delivered, { startedMs, nowMs: nowMs() }))
   }
 }
 
-function line(
+function formatDelivery(
   { by, taskId, attempt, dueMs }: Delivered,
   { startedMs, nowMs }: { readonly startedMs: number; readonly nowMs: number },
 ): string {
   const arrived = new Date(nowMs).toISOString().slice(11, 23)
   // The delay of a task from an earlier run measures the downtime, not the cluster.
-  if (dueMs < startedMs) return row([arrived, by, taskId, 'due while stopped'])
+  if (dueMs < startedMs) return formatRow([arrived, by, taskId, 'due while stopped'])
   const lateMs = nowMs - dueMs
   const colour = lateMs < 0 || lateMs > 1_000 ? 'red' : lateMs > 100 ? 'yellow' : 'green'
-  return row([arrived, by, taskId, `${attempt}`, styleText(colour, `${lateMs} ms`)])
+  return formatRow([arrived, by, taskId, `${attempt}`, styleText(colour, `${lateMs} ms`)])
 }
 
 function listen(port: number, onDelivery: (request: IncomingMessage) => void): Promise<Server> {

@@ -35,9 +35,10 @@ export function registerDev(program: Command): void {
 async function dev(options: DevOptions): Promise<number> {
   const nodes = Number(options.nodes)
   const port = Number(options.port)
-  if (![1, 3, 5].includes(nodes)) return usage(`--nodes must be 1, 3 or 5, not ${options.nodes}`)
+  if (![1, 3, 5].includes(nodes))
+    return reportUsageError(`--nodes must be 1, 3 or 5, not ${options.nodes}`)
   if (!Number.isInteger(port) || port < 1024 || port > 65_000) {
-    return usage(`--port must be 1024 to 65000, not ${options.port}`)
+    return reportUsageError(`--port must be 1024 to 65000, not ${options.port}`)
   }
   const { ProcessCluster } = await import('../local-cluster/index.ts')
   const directory = resolve(options.directory)
@@ -78,7 +79,9 @@ async function dev(options: DevOptions): Promise<number> {
     stopped.value = true
     await demo.disposeAsync()
     await cluster.close()
-    process.stderr.write(`the demo did not start: ${whyOf(error, port + demoPortOffset)}\n`)
+    process.stderr.write(
+      `the demo did not start: ${explainDemoError(error, port + demoPortOffset)}\n`,
+    )
     return 1
   }
   say('')
@@ -129,12 +132,12 @@ function untilInterrupted(): Promise<void> {
   })
 }
 
-function usage(message: string): number {
+function reportUsageError(message: string): number {
   process.stderr.write(`${message}\nsee "schedctl dev --help"\n`)
   return 2
 }
 
-function whyOf(error: unknown, receiverPort: number): string {
+function explainDemoError(error: unknown, receiverPort: number): string {
   const { code } = error as { readonly code?: string }
   if (code !== 'EADDRINUSE') return errorMessage(error)
   return (

@@ -6,7 +6,7 @@ import { flags } from '../options/request-options.ts'
 import type { Json } from '../output/output.ts'
 import { auditKind, eventKind } from '../views/resource-kinds.ts'
 import type { Session } from '../session/session.ts'
-import { countOf, withoutUndefined } from '../input/values.ts'
+import { parseOptionalInteger, withoutUndefined } from '../input/values.ts'
 
 const eventOptions = {
   '--type <types>': 'filter by types, for example task_failed,schedule_paused',
@@ -31,7 +31,9 @@ export const eventCommands = [
       if (options.watch) return await watch(session, options)
       await session.list(eventKind, 'ListEvents', 'events', {
         namespace: options.allNamespaces ? '-' : session.namespace,
-        types: typesOf(options).map((type) => `EVENT_TYPE_${type}` as 'EVENT_TYPE_UNSPECIFIED'),
+        types: parseEventTypes(options).map(
+          (type) => `EVENT_TYPE_${type}` as 'EVENT_TYPE_UNSPECIFIED',
+        ),
         taskId: options.task ?? '',
         scheduleId: options.schedule ?? '',
       })
@@ -86,7 +88,7 @@ export const eventTypes: readonly string[] = [
   .concat(['leader_changed', 'node_up', 'node_down', 'clock_skew'])
   .concat(['cluster_paused', 'cluster_resumed'])
 
-function typesOf({ type = '' }: EventOptions): string[] {
+function parseEventTypes({ type = '' }: EventOptions): string[] {
   const names = type
     .split(',')
     .map((one) => one.trim().toLowerCase().replace('event_type_', ''))
@@ -113,10 +115,11 @@ async function watch(session: Session, options: EventOptions): Promise<void> {
 
 async function printStream(session: Session, options: EventOptions): Promise<void> {
   const isLimited = session.parsed.getOptionValueSource('limit') !== 'default'
-  const max = (isLimited && countOf(options.limit, '--limit')) || Number.POSITIVE_INFINITY
+  const max =
+    (isLimited && parseOptionalInteger(options.limit, '--limit')) || Number.POSITIVE_INFINITY
   const watched = (await session.connect()).watchEvents({
     namespace: options.allNamespaces ? '-' : session.namespace,
-    types: typesOf(options),
+    types: parseEventTypes(options),
     signal: session.signal,
     ...withoutUndefined({ resumeToken: options.resume }),
   })
@@ -137,7 +140,7 @@ async function printStream(session: Session, options: EventOptions): Promise<voi
         resumeToken,
       }),
     )
-    widths = await session.out.more(eventKind, items, widths)
+    widths = await session.out.printStreamPart(eventKind, items, widths)
     count += items.length
     if (count >= max) return
   }

@@ -2,10 +2,10 @@
 
 import { command, type Options, repeatable } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { comparisonLines, forecastLines, suggestionOf } from '../views/forecast-text.ts'
-import { jsonOf } from '../output/output.ts'
+import { formatComparison, formatForecast, suggestWhatIf } from '../views/forecast-text.ts'
+import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { optionalSpan, timestampOf, zoneOf } from '../input/times.ts'
+import { parseOptionalSpan, parseOptionalTimestamp, resolveTimeZone } from '../input/times.ts'
 
 /** The width of the chart when the output is not a terminal. */
 const columnsDefault = 100
@@ -13,7 +13,7 @@ const columnsDefault = 100
  * The maximum number of calls for one forecast. While the cluster is still counting tasks, it
  * answers each call after two seconds with a partial result.
  */
-const asksMax = 15
+const callsMax = 15
 
 const forecastOptions = {
   '--horizon <duration>': 'how far ahead, at most 7d (default: 24h)',
@@ -47,43 +47,43 @@ export const forecastCommand = command({
 })
 
 async function forecast({ call, out, namespace }: Session, options: ForecastOptions) {
-  const timeZone = zoneOf(options.timeZone)
-  const whatIf = whatIfOf(options)
+  const timeZone = resolveTimeZone(options.timeZone)
+  const whatIf = parseWhatIf(options)
   const request = {
     namespace: options.allNamespaces === true ? '-' : namespace,
     queue: options.queue ?? '',
-    horizon: optionalSpan(options.horizon, '--horizon'),
-    step: optionalSpan(options.step, '--step'),
-    lateAfter: optionalSpan(options.lateAfter, '--late-after'),
-    peakTime: timestampOf(options.at, '--at'),
+    horizon: parseOptionalSpan(options.horizon, '--horizon'),
+    step: parseOptionalSpan(options.step, '--step'),
+    lateAfter: parseOptionalSpan(options.lateAfter, '--late-after'),
+    peakTime: parseOptionalTimestamp(options.at, '--at'),
   }
   const ask = async (tried: typeof whatIf) => {
     for (let count = 1; ; count += 1) {
       const { forecast: found } = await call('GetForecast', { ...request, whatIf: tried })
-      if (found?.lowerBound !== true || count === asksMax) return found
+      if (found?.lowerBound !== true || count === callsMax) return found
       if (count === 1) out.note('the cluster is still counting; waiting for it')
     }
   }
   const shown = await ask(whatIf)
-  if (shown === null || (await out.document(await jsonOf('Forecast', shown)))) return
+  if (shown === null || (await out.printDocument(await toProtoJson('Forecast', shown)))) return
   if (whatIf !== null) {
     const unchanged = await ask(null)
-    for (const line of [...comparisonLines(unchanged ?? shown, shown), '']) out.line(line)
+    for (const line of [...formatComparison(unchanged ?? shown, shown), '']) out.line(line)
     if (shown.changedScheduleCount === '0') out.note('no schedule matches the what-if')
   }
   const columns = process.stdout.isTTY ? process.stdout.columns : columnsDefault
   const isAllNamespaces = options.allNamespaces === true
   const colour: typeof out.show.colour = (style, text) => out.show.colour(style, text)
   const screen = { columns, timeZone, isAllNamespaces, colour }
-  for (const line of forecastLines(shown, screen)) out.line(line)
-  const suggestion = whatIf === null && !isAllNamespaces ? suggestionOf(shown) : undefined
+  for (const line of formatForecast(shown, screen)) out.line(line)
+  const suggestion = whatIf === null && !isAllNamespaces ? suggestWhatIf(shown) : undefined
   if (suggestion === undefined) return
   const scope = namespace === 'default' ? '' : ` --namespace ${namespace}`
   const ahead = options.horizon === undefined ? '' : ` --horizon ${options.horizon}`
   out.line(`\nTry: schedctl forecast${scope}${ahead} ${suggestion}`)
 }
 
-function whatIfOf({ jitter, cron, schedule = [], times, queue }: ForecastOptions) {
+function parseWhatIf({ jitter, cron, schedule = [], times, queue }: ForecastOptions) {
   if (jitter === undefined && cron === undefined) {
     if (schedule.length === 0 && times === undefined) return null
     throw new UsageError(
@@ -92,7 +92,7 @@ function whatIfOf({ jitter, cron, schedule = [], times, queue }: ForecastOptions
       'add --jitter or --cron',
     )
   }
-  const max = optionalSpan(jitter, '--jitter')
+  const max = parseOptionalSpan(jitter, '--jitter')
   const chosen = { scheduleIds: schedule, times: times ?? '', queue: queue ?? '' }
   return { ...chosen, cron: cron ?? '', jitter: max && { max } }
 }

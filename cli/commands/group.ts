@@ -7,13 +7,13 @@ import { command, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { flags } from '../options/request-options.ts'
 import { childKind, enumName, groupKind, taskKind } from '../views/task-kinds.ts'
-import { jsonListOf } from '../output/output.ts'
+import { toProtoJsonList } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import type { Addition } from '../task-file/children.ts'
-import { liveStates, wireStatesOf } from '../options/task-filter.ts'
-import { assertTarget, memberOptions, taskOf } from '../options/task-options.ts'
-import { durationOf, spanOf } from '../input/times.ts'
-import { countOf, listOf } from '../input/values.ts'
+import { liveStates, parseWireStates } from '../options/task-filter.ts'
+import { assertTarget, memberOptions, parseTaskOptions } from '../options/task-options.ts'
+import { parseOptionalDuration, msToSpan } from '../input/times.ts'
+import { parseOptionalInteger, parseCommaList } from '../input/values.ts'
 import { assertNoColumns, fileOptions } from './task.ts'
 
 const policyOptions = {
@@ -44,8 +44,8 @@ export const groupCommands = [
     examples: ['group create billing --worker report --tolerate 10 --if-exists keep'],
     async run({ write, done, out, namespace }, options, taskId) {
       assertTarget('a group', options)
-      const own = { ...(await taskOf(options, { isNew: true })).task, namespace, taskId }
-      const request = { task: own, policy: policyOf(options), leaveOpen: true }
+      const own = { ...(await parseTaskOptions(options, { isNew: true })).task, namespace, taskId }
+      const request = { task: own, policy: parseGroupPolicy(options), leaveOpen: true }
       const { task, existing } = await write('CreateGroup', request)
       if (task === null) {
         const remedy = 'to create it again, use another --request-id'
@@ -83,20 +83,21 @@ export const groupCommands = [
   }),
 ]
 
-function policyOf({ tolerate, waitTimeout }: Options<typeof policyOptions>) {
+function parseGroupPolicy({ tolerate, waitTimeout }: Options<typeof policyOptions>) {
   if ((tolerate ?? waitTimeout) === undefined) return null
-  const timeoutMs = durationOf(waitTimeout, '--wait-timeout')
+  const timeoutMs = parseOptionalDuration(waitTimeout, '--wait-timeout')
   const bounds = { min: -1, max: 2 ** 31 - 1 }
   return {
-    toleratedFailures: tolerate === 'all' ? -1 : (countOf(tolerate, '--tolerate', bounds) ?? 0),
-    timeout: timeoutMs === undefined ? null : spanOf(timeoutMs),
+    toleratedFailures:
+      tolerate === 'all' ? -1 : (parseOptionalInteger(tolerate, '--tolerate', bounds) ?? 0),
+    timeout: timeoutMs === undefined ? null : msToSpan(timeoutMs),
   }
 }
 
-function additionOf(options: Options<typeof addOptions>, taskId: string): Addition {
+function parseAddition(options: Options<typeof addOptions>, taskId: string): Addition {
   const { group = false, seal = false, runIfFailed = false } = options
-  const policy = policyOf(options)
-  const leaseToken = countOf(options.leaseToken, '--lease-token', { min: 1 }) ?? 0
+  const policy = parseGroupPolicy(options)
+  const leaseToken = parseOptionalInteger(options.leaseToken, '--lease-token', { min: 1 }) ?? 0
   if (policy !== null && !group && leaseToken === 0) {
     const what = '--tolerate and --wait-timeout need --group or --lease-token'
     throw new UsageError(what, 'a group keeps its first policy', 'give them to "group create"')
@@ -105,7 +106,7 @@ function additionOf(options: Options<typeof addOptions>, taskId: string): Additi
     const why = 'the success of an attempt seals its group'
     throw new UsageError('--seal does not go with --lease-token', why, 'drop --seal')
   }
-  const after = options.after === undefined ? [] : listOf(options.after, '--after')
+  const after = options.after === undefined ? [] : parseCommaList(options.after, '--after')
   return {
     parent: { taskId, leaseToken, policy: group ? null : policy },
     child: { after, runIfFailed, group: group ? (policy ?? {}) : null },
@@ -120,7 +121,7 @@ async function addChildren(
 ): Promise<void> {
   const { call, out, namespace } = session
   const { name, file } = options
-  const addition = additionOf(options, taskId)
+  const addition = parseAddition(options, taskId)
   if (file !== undefined) {
     if (name !== undefined) {
       const remedy = 'add a column "name"'
@@ -138,7 +139,7 @@ async function addChildren(
     )
   }
   assertTarget('a child', options)
-  const { task } = await taskOf(options, { isNew: true })
+  const { task } = await parseTaskOptions(options, { isNew: true })
   const { parent, child, seal } = addition
   const request = { ...parent, namespace, children: [{ ...child, name, task }], seal }
   const { childIds, addedCount } = await call('AddChildren', request)
@@ -161,10 +162,10 @@ async function showGroup({ call, show, out, namespace }: Session, taskId: string
   for (const states of ['failed', 'expired,cancelled', liveStates.join(), 'completed']) {
     const pageSize = shownMax - children.length
     if (pageSize === 0) break
-    const filter = { parentId: taskId, states: wireStatesOf(states) }
+    const filter = { parentId: taskId, states: parseWireStates(states) }
     children.push(...(await call('ListTasks', { namespace, filter, pageSize })).tasks)
   }
   out.line('')
-  await out.list(childKind, [await jsonListOf('Task', children)], 'no children are stored')
+  await out.list(childKind, [await toProtoJsonList('Task', children)], 'no children are stored')
   if (children.length === shownMax) out.note(`for all: schedctl task list --parent ${taskId}`)
 }

@@ -1,10 +1,10 @@
 // `schedctl history`: what happened in the last hours and days, by queue and by receiver.
 
 import { command, type Options } from '../session/command.ts'
-import { historyLines } from '../views/history-text.ts'
-import { jsonOf } from '../output/output.ts'
+import { formatHistory } from '../views/history-text.ts'
+import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { optionalSpan, timestampOf, zoneOf } from '../input/times.ts'
+import { parseOptionalSpan, parseOptionalTimestamp, resolveTimeZone } from '../input/times.ts'
 
 /** The width of the chart when the output is not a terminal. */
 const columnsDefault = 100
@@ -32,17 +32,17 @@ export const historyCommand = command({
 })
 
 async function history({ call, out, namespace }: Session, options: Options<typeof historyOptions>) {
-  const timeZone = zoneOf(options.timeZone)
+  const timeZone = resolveTimeZone(options.timeZone)
   const { queue = '', receiver = '' } = options
   const found = await call('GetHistory', {
     namespace,
-    startTime: timestampOf(options.from, '--from'),
-    endTime: timestampOf(options.until, '--until'),
-    step: optionalSpan(options.step, '--step'),
+    startTime: parseOptionalTimestamp(options.from, '--from'),
+    endTime: parseOptionalTimestamp(options.until, '--until'),
+    step: parseOptionalSpan(options.step, '--step'),
     queue,
     receiver,
   })
-  if (await out.document(await jsonOf('GetHistoryResponse', found))) return
+  if (await out.printDocument(await toProtoJson('GetHistoryResponse', found))) return
   const columns = process.stdout.isTTY ? process.stdout.columns : columnsDefault
-  for (const line of historyLines(found, { columns, timeZone, queue, receiver })) out.line(line)
+  for (const line of formatHistory(found, { columns, timeZone, queue, receiver })) out.line(line)
 }

@@ -16,7 +16,7 @@ const notes =
   'Prints paused schedules for "diff" and "apply", and changes nothing. The file - is stdin.\n' +
   'Exit code 1: some entries were not imported.'
 
-const importing =
+const createImportAction =
   (source: SourceName) =>
   async (
     { out }: Session,
@@ -43,7 +43,7 @@ export const importCommands = group(
       },
       examples: ['import crontab jobs.cron > schedules.yaml'],
       notes,
-      run: importing('crontab'),
+      run: createImportAction('crontab'),
     }),
     command({
       usage: 'kubernetes <file>',
@@ -51,7 +51,7 @@ export const importCommands = group(
       options: { ...queue, ...zone },
       examples: ['import kubernetes cronjobs.yaml'],
       notes,
-      run: importing('kubernetes'),
+      run: createImportAction('kubernetes'),
     }),
     command({
       usage: 'eventbridge <file>',
@@ -59,7 +59,7 @@ export const importCommands = group(
       options: { ...queue, ...cloud, '--credential <name>': 'credential for SQS (default: aws)' },
       examples: ['import eventbridge schedules.json --to-workers'],
       notes,
-      run: importing('eventbridge'),
+      run: createImportAction('eventbridge'),
     }),
     command({
       usage: 'cloud-scheduler <file>',
@@ -71,7 +71,7 @@ export const importCommands = group(
       },
       examples: ['import cloud-scheduler jobs.json'],
       notes,
-      run: importing('cloud-scheduler'),
+      run: createImportAction('cloud-scheduler'),
     }),
     command({
       usage: 'bullmq <file>',
@@ -79,7 +79,7 @@ export const importCommands = group(
       options: { ...queue, ...zone },
       examples: ['import bullmq schedulers.json --queue mail'],
       notes,
-      run: importing('bullmq'),
+      run: createImportAction('bullmq'),
     }),
     command({
       usage: 'quartz <file>',
@@ -87,7 +87,7 @@ export const importCommands = group(
       options: { ...queue, ...zone },
       examples: ['import quartz quartz_data.xml --time-zone Europe/Berlin'],
       notes,
-      run: importing('quartz'),
+      run: createImportAction('quartz'),
     }),
     command({
       usage: 'celery <file>',
@@ -98,7 +98,7 @@ export const importCommands = group(
       },
       examples: ['import celery beat.json'],
       notes,
-      run: importing('celery'),
+      run: createImportAction('celery'),
     }),
     command({
       usage: 'celery-script',
@@ -119,7 +119,7 @@ export const importCommands = group(
       },
       examples: ['import vercel vercel.json --url https://shop.example.com'],
       notes,
-      run: importing('vercel'),
+      run: createImportAction('vercel'),
     }),
     command({
       usage: 'github-actions <path>',
@@ -135,7 +135,7 @@ export const importCommands = group(
       notes: notes.replace(' The file - is stdin.', ''),
       run(session, options, path) {
         if (/^[\w-]+\/[\w.-]+(?<!\.git)$/.test(options.repository)) {
-          return importing('github-actions')(session, options, path)
+          return createImportAction('github-actions')(session, options, path)
         }
         const what = `--repository: "${options.repository}" is not owner/name`
         throw new UsageError(what, 'it is part of the URL to call', 'write for example acme/shop')

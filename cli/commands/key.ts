@@ -1,11 +1,11 @@
 // `schedctl key …`, `subject …` and `whoami`: access control.
 
-import { apiKeyKind, callerKind, grantOf, subjectKind } from '../views/access-kinds.ts'
+import { apiKeyKind, callerKind, parseGrant, subjectKind } from '../views/access-kinds.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { assertChanges, flags, pathsOf } from '../options/request-options.ts'
-import { jsonOf } from '../output/output.ts'
-import { durationOf } from '../input/times.ts'
+import { assertChanges, flags, listMaskPaths } from '../options/request-options.ts'
+import { toProtoJson } from '../output/output.ts'
+import { parseOptionalDuration } from '../input/times.ts'
 import { withoutUndefined } from '../input/values.ts'
 
 const grantHelp = 'namespace=role, or a role for all namespaces'
@@ -26,9 +26,9 @@ export const keyCommands = [
       if (options.grant.length === 0) {
         throw new UsageError('--grant is needed', 'a key without a role can do nothing', grantHelp)
       }
-      const { apiKey, key } = await write('CreateApiKey', { apiKey: keyFieldsOf(options) })
+      const { apiKey, key } = await write('CreateApiKey', { apiKey: parseKeyFields(options) })
       const summary = `key/${apiKey?.apiKeyId} created; it is shown only now:`
-      await out.reveal(apiKeyKind, { ...(await jsonOf('ApiKey', apiKey)), key }, summary, key)
+      await out.reveal(apiKeyKind, { ...(await toProtoJson('ApiKey', apiKey)), key }, summary, key)
     },
   }),
   command({
@@ -36,8 +36,8 @@ export const keyCommands = [
     summary: 'change the given fields of a key; --grant replaces all its roles',
     options: keyOptions,
     async run({ call, done }, options, apiKeyId) {
-      const changes = keyFieldsOf(options)
-      assertChanges(pathsOf(changes), '--grant viewer')
+      const changes = parseKeyFields(options)
+      assertChanges(listMaskPaths(changes), '--grant viewer')
       const { apiKey } = await call('UpdateApiKey', { apiKey: { apiKeyId, ...changes } })
       await done(apiKeyKind, apiKey, `key/${apiKeyId} updated`)
     },
@@ -73,7 +73,7 @@ export const subjectCommands = [
     summary: "replace the roles of a certificate's subject; without --grant it has none",
     options: grantOption,
     async run({ call, out }, { grant }, subject) {
-      await call('SetSubjectGrants', { subject, grants: grant.map(grantOf) })
+      await call('SetSubjectGrants', { subject, grants: grant.map(parseGrant) })
       out.line(`subject/${subject} ${grant.length === 0 ? 'has no roles' : 'updated'}`)
     },
   }),
@@ -90,10 +90,10 @@ export const whoamiCommand = command({
   run: async ({ call, show }) => await show(callerKind, await call('GetCaller', {})),
 })
 
-function keyFieldsOf({ grant, description, expiresIn }: Options<typeof keyOptions>) {
-  const ms = durationOf(expiresIn, '--expires-in')
+function parseKeyFields({ grant, description, expiresIn }: Options<typeof keyOptions>) {
+  const ms = parseOptionalDuration(expiresIn, '--expires-in')
   return withoutUndefined({
-    grants: grant.length === 0 ? undefined : grant.map(grantOf),
+    grants: grant.length === 0 ? undefined : grant.map(parseGrant),
     description,
     expireTime: ms === undefined ? undefined : { seconds: Math.ceil((Date.now() + ms) / 1_000) },
   })

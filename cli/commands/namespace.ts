@@ -1,6 +1,6 @@
 // `schedctl ns …`: create, get, list, usage, update, delete.
 
-import { jsonOf } from '../output/output.ts'
+import { toProtoJson } from '../output/output.ts'
 import { command } from '../session/command.ts'
 import { namespaceKind, usageKind } from '../views/resource-kinds.ts'
 import { StandardCommands } from './standard-commands.ts'
@@ -17,8 +17,8 @@ export const namespaceCommands = [
     summary: 'show how much of its quotas a namespace uses',
     async run(session, _, namespace = session.namespace) {
       const response = await session.call('GetNamespaceUsage', { namespace })
-      const usage = await jsonOf('GetNamespaceUsageResponse', response)
-      await session.out.one(usageKind, { namespace, ...usage })
+      const usage = await toProtoJson('GetNamespaceUsageResponse', response)
+      await session.out.printOne(usageKind, { namespace, ...usage })
     },
   }),
   standard.delete({ summary: 'delete an empty namespace', hasEtag: true }),

@@ -3,9 +3,9 @@
 import { nodeKind, shardKind } from '../views/cluster-kinds.ts'
 import { command, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { assertChanges, flags, pathsOf } from '../options/request-options.ts'
+import { assertChanges, flags, listMaskPaths } from '../options/request-options.ts'
 import { followOperation } from '../session/operation-wait.ts'
-import { jsonListOf, jsonOf } from '../output/output.ts'
+import { toProtoJsonList, toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import { withoutUndefined } from '../input/values.ts'
 
@@ -18,7 +18,7 @@ const nodeOptions = {
   '--admin <host:port>': 'address for operators',
 }
 
-const ofMachine = { '--host <host>': 'all nodes of this machine, in place of an id' }
+const hostOption = { '--host <host>': 'all nodes of this machine, in place of an id' }
 
 export const nodeCommands = [
   command({
@@ -30,7 +30,7 @@ export const nodeCommands = [
     ],
     notes: 'Prints the settings for its first start. "cluster rebalance" moves replicas to it.',
     async run({ call, out }, options) {
-      const request = { node: { ...nodeFieldsOf(options), nodeId: nodeIdOf(options.id) } }
+      const request = { node: { ...buildNodeFields(options), nodeId: parseNodeId(options.id) } }
       const { node, joinToken } = await call('AddNode', request)
       const id = node?.nodeId ?? 0
       const lines = [
@@ -40,7 +40,11 @@ export const nodeCommands = [
         `    joinToken: ${joinToken}`,
         'and list it and at least one other node in cluster.nodes.',
       ]
-      await out.done(nodeKind, { ...(await jsonOf('Node', node)), joinToken }, lines.join('\n'))
+      await out.done(
+        nodeKind,
+        { ...(await toProtoJson('Node', node)), joinToken },
+        lines.join('\n'),
+      )
     },
   }),
   command({
@@ -48,9 +52,9 @@ export const nodeCommands = [
     summary: 'change the name, zone or addresses of a node',
     options: nodeOptions,
     async run({ call, done }, options, id) {
-      const changes = nodeFieldsOf(options)
-      assertChanges(pathsOf(changes), '--zone b')
-      const { node } = await call('UpdateNode', { node: { ...changes, nodeId: nodeIdOf(id) } })
+      const changes = buildNodeFields(options)
+      assertChanges(listMaskPaths(changes), '--zone b')
+      const { node } = await call('UpdateNode', { node: { ...changes, nodeId: parseNodeId(id) } })
       await done(nodeKind, node, `node/${id} changed`)
     },
   }),
@@ -64,7 +68,7 @@ export const nodeCommands = [
     },
     examples: ['node remove 2 --wait   # then stop its process'],
     async run(session, options, id) {
-      const request = { nodeId: nodeIdOf(id), force: options.force === true }
+      const request = { nodeId: parseNodeId(id), force: options.force === true }
       await followOperation(session, await session.write('RemoveNode', request), options)
     },
   }),
@@ -77,17 +81,17 @@ export const nodeCommands = [
     usage: 'get <id>',
     summary: 'show a node; -o wide adds its replicas',
     async run({ call, show, out }, _, id) {
-      const { node, shards } = await call('GetNode', { nodeId: nodeIdOf(id) })
+      const { node, shards } = await call('GetNode', { nodeId: parseNodeId(id) })
       await show(nodeKind, node)
       if (out.format !== 'wide') return
       out.line('')
-      out.table(shardKind, await jsonListOf('Shard', shards))
+      out.table(shardKind, await toProtoJsonList('Shard', shards))
     },
   }),
   command({
     usage: 'drain [id]',
     summary: 'move all leadership off a node before maintenance; its replicas stay',
-    options: { ...ofMachine, ...flags.reason, ...flags.wait, ...flags.requestId },
+    options: { ...hostOption, ...flags.reason, ...flags.wait, ...flags.requestId },
     examples: [
       'node drain 2 --reason "new disk" --wait && ssh node2 reboot',
       'node drain --host db-2 --wait',
@@ -95,7 +99,7 @@ export const nodeCommands = [
     async run(session, options, id) {
       const { host, reason = '', requestId: given } = options
       const started = []
-      for (const nodeId of await nodesMeant(session, { id, host })) {
+      for (const nodeId of await resolveNodeIds(session, { id, host })) {
         const requestId = given === undefined || host === undefined ? given : `${given}-${nodeId}`
         started.push(await session.call('DrainNode', { nodeId, reason }, { requestId }))
       }
@@ -105,10 +109,10 @@ export const nodeCommands = [
   command({
     usage: 'undrain [id]',
     summary: 'let a drained node lead again',
-    options: ofMachine,
+    options: hostOption,
     examples: ['node undrain 2', 'node undrain --host db-2'],
     async run(session, { host }, id) {
-      for (const nodeId of await nodesMeant(session, { id, host })) {
+      for (const nodeId of await resolveNodeIds(session, { id, host })) {
         const { node } = await session.call('UndrainNode', { nodeId })
         await session.done(nodeKind, node, `node/${nodeId} may lead again`)
       }
@@ -117,7 +121,7 @@ export const nodeCommands = [
 ]
 
 /** Returns the given node id, or the ids of all nodes on `host` that are not being removed. */
-async function nodesMeant(
+async function resolveNodeIds(
   { call }: Session,
   { id, host }: Readonly<Record<'id' | 'host', string | undefined>>,
 ): Promise<number[]> {
@@ -125,7 +129,7 @@ async function nodesMeant(
     const why = id === undefined ? 'neither is given' : 'both are given'
     throw new UsageError('this needs the id of a node or --host', why, 'give one of them')
   }
-  if (host === undefined) return [nodeIdOf(id)]
+  if (host === undefined) return [parseNodeId(id)]
   const { nodes } = await call('GetClusterStatus', { omitShards: true })
   const staying = nodes.filter(({ state }) => state !== 'NODE_STATE_LEAVING')
   const ids = staying.filter((node) => node.host === host).map(({ nodeId }) => nodeId)
@@ -138,13 +142,13 @@ async function nodesMeant(
   )
 }
 
-function nodeFieldsOf({ name, zone, host, client, peer, admin }: Options<typeof nodeOptions>) {
+function buildNodeFields({ name, zone, host, client, peer, admin }: Options<typeof nodeOptions>) {
   const addresses = { clientAddress: client, peerAddress: peer, adminAddress: admin }
   return withoutUndefined({ name, zone, host, ...addresses })
 }
 
 /** Parses a node id. An omitted id becomes 0, which the API reads as "not specified". */
-export function nodeIdOf(text: string | undefined): number {
+export function parseNodeId(text: string | undefined): number {
   if (text === undefined) return 0
   const id = Number(text)
   if (Number.isInteger(id) && id > 0) return id

@@ -2,7 +2,7 @@
 
 import { command } from '../session/command.ts'
 import { flags } from '../options/request-options.ts'
-import { followOperation, stopText } from '../session/operation-wait.ts'
+import { followOperation, describeCancellation } from '../session/operation-wait.ts'
 import { operationKind } from '../views/resource-kinds.ts'
 
 export const operationCommands = [
@@ -36,7 +36,11 @@ export const operationCommands = [
     summary: 'stop an operation; its changes so far are not undone',
     async run({ call, done }, _, operationId) {
       const { operation } = await call('CancelOperation', { operationId })
-      await done(operationKind, operation, `operation/${operationId} ${stopText(operation)}`)
+      await done(
+        operationKind,
+        operation,
+        `operation/${operationId} ${describeCancellation(operation)}`,
+      )
     },
   }),
 ]

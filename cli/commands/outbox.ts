@@ -3,7 +3,7 @@
 import { command, group } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { parseDuration } from '../input/times.ts'
-import { countOf } from '../input/values.ts'
+import { parseOptionalInteger } from '../input/values.ts'
 
 const table = { '--table <name>': { help: 'the table, or schema.table', default: 'schedd_outbox' } }
 
@@ -15,7 +15,7 @@ export const outboxCommands = group(
       summary: 'print the SQL that creates the table',
       options: table,
       examples: ['outbox schema > outbox.sql'],
-      run: async ({ out }, options) => out.line((await schemaOf(options.table)).trimEnd()),
+      run: async ({ out }, options) => out.line((await buildSchemaSql(options.table)).trimEnd()),
     }),
     command({
       usage: 'relay',
@@ -32,13 +32,14 @@ export const outboxCommands = group(
         'Give the password in PGPASSWORD, DATABASE_URL or --database-file. Several relays may\n' +
         'share a table. SIGTERM or Ctrl-C stops a relay after the rows that it is forwarding.',
       async run(session, options) {
-        await schemaOf(options.table)
+        await buildSchemaSql(options.table)
         const pollMs = parseDuration(options.poll, '--poll')
         if (pollMs < 1 || pollMs > 3_600_000) {
           const why = 'the interval is 1ms to 1h'
           throw new UsageError(`--poll: ${options.poll} is out of range`, why, 'use --poll 1s')
         }
-        const rowsMax = countOf(options.batchSize, '--batch-size', { min: 1, max: 10_000 }) ?? 0
+        const rowsMax =
+          parseOptionalInteger(options.batchSize, '--batch-size', { min: 1, max: 10_000 }) ?? 0
         const { runRelay } = await import('../tools/outbox-relay.ts')
         await runRelay(session, { ...options, pollMs, rowsMax })
       },
@@ -47,7 +48,7 @@ export const outboxCommands = group(
 )
 
 /** Returns the SQL that creates the outbox table. Throws if the name is not safe to use in SQL. */
-async function schemaOf(name: string): Promise<string> {
+async function buildSchemaSql(name: string): Promise<string> {
   const { outboxSchema } = await import('#sdk')
   try {
     return outboxSchema(name)

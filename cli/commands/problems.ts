@@ -4,11 +4,16 @@
 import type { MessageOutputs } from '#proto'
 import { command, type Options } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
-import { flags, pauseEndOf } from '../options/request-options.ts'
+import { flags, parsePauseEnd } from '../options/request-options.ts'
 import { enumName, object, text } from '../views/task-kinds.ts'
-import { type Json, jsonListOf, type MessageKind, type Show } from '../output/output.ts'
+import {
+  type Json,
+  toProtoJsonList,
+  type MessageKind,
+  type CellFormatter,
+} from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { nameOf } from '../input/values.ts'
+import { parseOptionalName } from '../input/values.ts'
 
 type Problem = MessageOutputs['Problem']
 type Summary = MessageOutputs['ProblemSummary']
@@ -68,11 +73,15 @@ export const problemCommands = [
         namespace,
         problemId,
         note: options.note ?? '',
-        until: pauseEndOf(options).until,
+        until: parsePauseEnd(options).until,
       }
       const { problem } = await write('AcknowledgeProblem', request)
-      const [json = {}] = await jsonListOf('Problem', [problem ?? {}])
-      await done(problemKind, problem, `${problemId} acknowledged; ${endOf(json, out.show)}`)
+      const [json = {}] = await toProtoJsonList('Problem', [problem ?? {}])
+      await done(
+        problemKind,
+        problem,
+        `${problemId} acknowledged; ${describeAcknowledgementEnd(json, out.show)}`,
+      )
     },
   }),
   command({
@@ -90,7 +99,7 @@ export const problemCommands = [
 async function listProblems(session: Session, options: Options<typeof listOptions>): Promise<void> {
   const { out, settings } = session
   const least = problemSeverities.indexOf(
-    nameOf(options.failOn, '--fail-on', problemSeverities) ?? 'WARNING',
+    parseOptionalName(options.failOn, '--fail-on', problemSeverities) ?? 'WARNING',
   )
   const namespace = options.allNamespaces ? '-' : session.namespace
   const problems: Problem[] = []
@@ -100,11 +109,12 @@ async function listProblems(session: Session, options: Options<typeof listOption
     page = await session.call('ListProblems', { namespace, pageToken, pageSize: 1_000 })
     problems.push(...page.problems)
   } while (page.nextPageToken !== '')
-  const items = await jsonListOf('Problem', problems)
+  const items = await toProtoJsonList('Problem', problems)
   const open = problems.filter(({ acknowledgement }) => acknowledgement === null)
-  const verdict = verdictOf(namespace, open.length, problems.length - open.length)
+  const verdict = formatVerdict(namespace, open.length, problems.length - open.length)
   if (out.format === 'table' && settings.columns.length === 0) {
-    for (const line of items.flatMap((item) => linesOf(item, namespace, out.show))) out.line(line)
+    for (const line of items.flatMap((item) => formatProblem(item, namespace, out.show)))
+      out.line(line)
     out.line(verdict)
   } else await out.list(problemKind, [items], verdict)
   if (namespace !== '-')
@@ -118,13 +128,13 @@ async function listProblems(session: Session, options: Options<typeof listOption
     process.exitCode = exitCodes.unavailable
 }
 
-const counted = (count: number): string => `${count} problem${count === 1 ? '' : 's'}`
+const formatProblemCount = (count: number): string => `${count} problem${count === 1 ? '' : 's'}`
 
-function verdictOf(namespace: string, openCount: number, acknowledgedCount: number): string {
+function formatVerdict(namespace: string, openCount: number, acknowledgedCount: number): string {
   const where = namespace === '-' ? '' : ` in namespace ${namespace}`
   if (openCount + acknowledgedCount === 0) return `Everything${where} is fine.`
   const known = acknowledgedCount === 0 ? '' : `, and ${acknowledgedCount} acknowledged`
-  return `${openCount === 0 ? 'No new problems' : counted(openCount)}${where}${known}.`
+  return `${openCount === 0 ? 'No new problems' : formatProblemCount(openCount)}${where}${known}.`
 }
 
 /**
@@ -140,10 +150,10 @@ export function noteProblems({ out }: Session, summaries: readonly Summary[]): v
   const count = troubled.reduce((sum, { problemCount }) => sum + problemCount, 0)
   const where =
     troubled.length === 1 ? `namespace ${first.namespace}` : `${troubled.length} namespaces`
-  out.note(`${counted(count)} in ${where}: see "schedctl problems -A"`)
+  out.note(`${formatProblemCount(count)} in ${where}: see "schedctl problems -A"`)
 }
 
-function linesOf(item: Json, asked: string, show: Show): string[] {
+function formatProblem(item: Json, asked: string, show: CellFormatter): string[] {
   const given = item['acknowledgement'] === undefined ? undefined : object(item['acknowledgement'])
   const label = (given ? 'KNOWN' : severityOf(item)).padEnd(9)
   const style = given ? 'dim' : severityOf(item) === 'WARNING' ? 'yellow' : 'red'
@@ -154,7 +164,7 @@ function linesOf(item: Json, asked: string, show: Show): string[] {
     text(item['detail']),
     item['error'] ? `Error: ${text(item['error'])}` : '',
     given
-      ? `Acknowledged by ${text(given['actor'])}${note}; ${endOf(item, show)}`
+      ? `Acknowledged by ${text(given['actor'])}${note}; ${describeAcknowledgementEnd(item, show)}`
       : `${text(item['remedy'])} $ ${text(item['command'])}`,
   ]
   const id = `[${text(item['problemId'])}${since}]`
@@ -164,7 +174,7 @@ function linesOf(item: Json, asked: string, show: Show): string[] {
   ]
 }
 
-function endOf(problem: Json, show: Show): string {
+function describeAcknowledgementEnd(problem: Json, show: CellFormatter): string {
   const { until, endCount } = object(problem['acknowledgement'])
   return `it returns ${show.time(until)}${endCount ? `, or at a count of ${text(endCount)}` : ''}`
 }

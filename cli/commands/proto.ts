@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { command, group } from '../session/command.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
-import { apiFolder, heading, type ProtoFile, protoFiles } from '../tools/proto-files.ts'
+import { apiFolder, heading, type ProtoFile, buildProtoFiles } from '../tools/proto-files.ts'
 
 const dottedName = /^[A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*$/
 
@@ -28,12 +28,12 @@ const exportCommand = command({
     check('--go-module', goModule)
     check('--java-package', javaPackage)
     check('--csharp-namespace', csharpNamespace)
-    const files = protoFiles({ goModule, javaPackage, csharpNamespace })
+    const files = buildProtoFiles({ goModule, javaPackage, csharpNamespace })
     const written = files.filter((file) => tryWrite(file, directory))
     for (const { path } of files.filter((file) => !written.includes(file))) {
       out.note(`kept your own ${join(directory, path)}`)
     }
-    if (await out.document({ directory, files: written.map(({ path }) => path) })) return
+    if (await out.printDocument({ directory, files: written.map(({ path }) => path) })) return
     out.line(`wrote ${written.length} files; the API is in ${join(directory, apiFolder)}`)
   },
 })

@@ -2,9 +2,9 @@
 
 import { command, group } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { flags, pauseEndOf, rateLimitOf } from '../options/request-options.ts'
+import { flags, parsePauseEnd, parseRateLimit } from '../options/request-options.ts'
 import { keyKind } from '../views/resource-kinds.ts'
-import { countOf } from '../input/values.ts'
+import { parseOptionalInteger } from '../input/values.ts'
 
 export const queueKeyCommands = [
   command({
@@ -20,7 +20,7 @@ export const queueKeyCommands = [
       summary: 'stop starting tasks with this key; new tasks are accepted and wait',
       options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
       async run({ write, done, namespace }, { reason = '', ...options }, queueId, key) {
-        const { until, suffix } = pauseEndOf(options)
+        const { until, suffix } = parsePauseEnd(options)
         const response = await write('PauseKey', { namespace, queueId, key, reason, until })
         await done(keyKind, response.key, `key ${key} of queue/${queueId} paused${suffix}`)
       },
@@ -44,7 +44,7 @@ export const queueKeyCommands = [
         ...flags.requestId,
       },
       async run({ write, done, namespace }, { clear = false, ...options }, queueId, key) {
-        const limit = rateLimitOf(options)
+        const limit = parseRateLimit(options)
         if (clear === (limit !== null || options.weight !== undefined)) {
           throw new UsageError(
             clear ? '--clear cannot be combined with a limit or weight' : 'nothing to set',
@@ -52,7 +52,7 @@ export const queueKeyCommands = [
             'give --rate, --burst, --concurrency or --weight, or --clear',
           )
         }
-        const weight = countOf(options.weight, '--weight') ?? 0
+        const weight = parseOptionalInteger(options.weight, '--weight') ?? 0
         const response = await write('SetKeyLimit', { namespace, queueId, key, limit, weight })
         await done(keyKind, response.key, `key ${key} of queue/${queueId} changed`)
       },

@@ -1,10 +1,10 @@
 // `schedctl queue …`: create, update, get, list, stats, pause, resume, purge, drain, delete.
 
 import { parseDuration } from '../input/times.ts'
-import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../options/bulk.ts'
-import { flags, pauseEndOf } from '../options/request-options.ts'
+import { announceTasks, bulkLimitOptions, parseBulkOptions, countTasks } from '../options/bulk.ts'
+import { flags, parsePauseEnd } from '../options/request-options.ts'
 import { liveStates } from '../options/task-filter.ts'
-import { jsonOf } from '../output/output.ts'
+import { toProtoJson } from '../output/output.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { command } from '../session/command.ts'
 import { followOperation } from '../session/operation-wait.ts'
@@ -58,9 +58,9 @@ export const queueCommands = [
       let widths: number[] = []
       do {
         const { stats } = await call('GetQueueStats', { namespace, queueId })
-        const row = { queueId, ...(await jsonOf('QueueStats', stats)) }
-        if (!watch) return await out.one(queueStatsKind, row)
-        widths = await out.more(queueStatsKind, [row], widths)
+        const row = { queueId, ...(await toProtoJson('QueueStats', stats)) }
+        if (!watch) return await out.printOne(queueStatsKind, row)
+        widths = await out.printStreamPart(queueStatsKind, [row], widths)
       } while (!(await interrupted(intervalMs)))
     },
   }),
@@ -70,7 +70,7 @@ export const queueCommands = [
     options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
     examples: ['queue pause mail --reason "down" --for 10m'],
     async run({ write, done, namespace }, { reason = '', ...options }, queueId) {
-      const { until, suffix } = pauseEndOf(options)
+      const { until, suffix } = parsePauseEnd(options)
       const { queue } = await write('PauseQueue', { namespace, queueId, reason, until })
       await done(queueKind, queue, `queue/${queueId} paused${suffix}; attempts in flight continue`)
     },
@@ -89,7 +89,7 @@ export const queueCommands = [
     summary: 'cancel every task that waits in a queue',
     options: bulkLimitOptions,
     async run(session, options, queueId) {
-      const request = { namespace: session.namespace, queueId, options: bulkOf(options) }
+      const request = { namespace: session.namespace, queueId, options: parseBulkOptions(options) }
       await announceCancellation(session, queueId)
       await followOperation(session, await session.call('PurgeQueue', request), options)
     },
@@ -106,7 +106,7 @@ export const queueCommands = [
         const remedy = 'pause or change them, or it will never be empty'
         out.note(`schedules still send their runs to it: ${scheduleIds.join(', ')}; ${remedy}`)
       }
-      if (wait) await untilEmpty(session, queueId)
+      if (wait) await waitUntilEmpty(session, queueId)
       const state = wait ? 'is empty' : 'is draining'
       await done(queueKind, queue, `queue/${queueId} ${state} and takes no new tasks`)
     },
@@ -174,7 +174,7 @@ async function previewDeletion(
   await report('would be deleted, unless a schedule uses it')
 }
 
-async function untilEmpty(session: Session, queueId: string): Promise<void> {
+async function waitUntilEmpty(session: Session, queueId: string): Promise<void> {
   const { call, out, namespace } = session
   let reported = -1
   for (;;) {

@@ -2,7 +2,7 @@
 
 import type { MessageInputs } from '#proto'
 import { listChoosableParts } from '#proto/fields'
-import { camelCase, kebabCase, namesOf, snakeCase } from '../input/values.ts'
+import { camelCase, kebabCase, parseOptionalNames, snakeCase } from '../input/values.ts'
 import { type Definition, type GivenOptions, readDefinition } from '../options/resource-options.ts'
 import { UsageError } from '../process/failure.ts'
 import { command, type Options } from '../session/command.ts'
@@ -72,7 +72,7 @@ export const ruleCommands = [
 async function readRule(options: Options<typeof onOption>, current?: Rule): Promise<Definition> {
   const isNew = current === undefined
   const { message: rule, paths } = await readDefinition('NotificationRule', options, { isNew })
-  const on = namesOf(options.on, '--on', conditionNames)
+  const on = parseOptionalNames(options.on, '--on', conditionNames)
   for (const name of conditionNames) {
     const property = camelCase(name)
     const wasOn = Boolean(current?.[property as keyof Rule])

@@ -2,21 +2,27 @@
 
 import type { OverlapPolicy } from '#proto'
 import { fieldAt } from '#proto/fields'
-import { announce, bulkOf, bulkOptions } from '../options/bulk.ts'
+import { announce, parseBulkOptions, bulkOptions } from '../options/bulk.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
-import { flags, overridesOf, pauseEndOf } from '../options/request-options.ts'
+import { flags, parseOverrides, parsePauseEnd } from '../options/request-options.ts'
 import { enumName, taskKind } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
-import { mapOf } from '../input/name-value-pairs.ts'
+import { parsePairs } from '../input/name-value-pairs.ts'
 import { announceBackfill, announceCancelledTasks } from '../options/schedule-counts.ts'
-import { filterHelp, type ScheduleFilter, scheduleFilterOf } from '../options/schedule-filter.ts'
+import { filterHelp, type ScheduleFilter, parseScheduleFilter } from '../options/schedule-filter.ts'
 import { scheduleKind } from '../views/schedule-kinds.ts'
 import type { Session } from '../session/session.ts'
-import { timestampOf } from '../input/times.ts'
-import { countOf, kebabCase, nameOf, numberOf, withoutUndefined } from '../input/values.ts'
-import { nextRunText } from './schedule.ts'
+import { parseOptionalTimestamp } from '../input/times.ts'
+import {
+  parseOptionalInteger,
+  kebabCase,
+  parseOptionalName,
+  parseOptionalNumber,
+  withoutUndefined,
+} from '../input/values.ts'
+import { describeNextRun } from './schedule.ts'
 import { noteInFlight } from './task.ts'
 
 const selectOptions = {
@@ -53,8 +59,8 @@ export const scheduleControlCommands = [
     notes: filterHelp,
     async run(session, options, ids) {
       const { call, write, done, namespace } = session
-      const filter = selectionOf(ids, options)
-      const { until, suffix } = pauseEndOf(options)
+      const filter = parseSelection(ids, options)
+      const { until, suffix } = parsePauseEnd(options)
       if (filter !== undefined) {
         const request = { ...(await prepareBulk(session, filter, options, 'pauses')), until }
         return await followOperation(session, await call('BulkPauseSchedules', request), options)
@@ -80,7 +86,7 @@ export const scheduleControlCommands = [
     notes: filterHelp,
     async run(session, options, ids) {
       const { call, write, done, out, namespace } = session
-      const filter = selectionOf(ids, options)
+      const filter = parseSelection(ids, options)
       const { catchUp = false, etag = '', dryRun = false } = options
       if (filter !== undefined) {
         const request = { ...(await prepareBulk(session, filter, options, 'resumes')), catchUp }
@@ -92,7 +98,7 @@ export const scheduleControlCommands = [
         const released = releasedCount === 1 ? 'one occurrence' : `${releasedCount} occurrences`
         const outcome = dryRun
           ? `would be resumed (dry run); ${released} would run`
-          : `resumed${nextRunText(out, schedule)}; ${released} will run`
+          : `resumed${describeNextRun(out, schedule)}; ${released} will run`
         await done(scheduleKind, schedule, `schedule/${scheduleId} ${outcome} as a result`)
         out.note(catchUp ? skippedByPolicy : skippedByPause)
       }
@@ -106,7 +112,7 @@ export const scheduleControlCommands = [
     notes: filterHelp,
     async run(session, options, ids) {
       const { call, write, out, namespace } = session
-      const filter = selectionOf(ids, options)
+      const filter = parseSelection(ids, options)
       const { cancelTasks = false, ifExists: allowMissing = false, etag = '' } = options
       if (filter !== undefined) {
         const request = { ...(await prepareBulk(session, filter, options, 'deletes')), cancelTasks }
@@ -131,8 +137,8 @@ export const scheduleControlCommands = [
     examples: [`schedule trigger report --data '{"again":true}'`],
     notes: 'Exit code 1 if the overlap policy skips the run.',
     async run({ write, done, namespace }, options, scheduleId) {
-      const nominalTime = timestampOf(options.nominalTime, '--nominal-time')
-      const request = { namespace, scheduleId, nominalTime, ...(await runFieldsOf(options)) }
+      const nominalTime = parseOptionalTimestamp(options.nominalTime, '--nominal-time')
+      const request = { namespace, scheduleId, nominalTime, ...(await parseRunFields(options)) }
       const { task } = await write('TriggerSchedule', request)
       const state = enumName('TASK_STATE_', task?.state)
       const reason = state === 'SKIPPED' ? ` (${enumName('SKIP_REASON_', task?.skipReason)})` : ''
@@ -166,11 +172,11 @@ export const scheduleControlCommands = [
       const request = {
         namespace: session.namespace,
         scheduleId,
-        startTime: timestampOf(from, '--from'),
-        endTime: timestampOf(until, '--until'),
-        ...(await runFieldsOf(options)),
-        maxPerSecond: numberOf(options.rate, '--rate') ?? 0,
-        maxAffected: countOf(options.max, '--max') ?? 0,
+        startTime: parseOptionalTimestamp(from, '--from'),
+        endTime: parseOptionalTimestamp(until, '--until'),
+        ...(await parseRunFields(options)),
+        maxPerSecond: parseOptionalNumber(options.rate, '--rate') ?? 0,
+        maxAffected: parseOptionalInteger(options.max, '--max') ?? 0,
         dryRun: options.dryRun === true,
         newestFirst: options.newestFirst === true,
       }
@@ -184,8 +190,11 @@ const skippedByPause = 'occurrences of the pause are skipped; "schedule backfill
 const skippedByPolicy = 'any other occurrences of the pause are skipped by its catch-up policy'
 
 /** The filter, or undefined if ids were given. */
-function selectionOf(ids: readonly string[], options: SelectOptions): ScheduleFilter | undefined {
-  const filter = scheduleFilterOf(options) ?? (options.all ? {} : undefined)
+function parseSelection(
+  ids: readonly string[],
+  options: SelectOptions,
+): ScheduleFilter | undefined {
+  const filter = parseScheduleFilter(options) ?? (options.all ? {} : undefined)
   if (ids.length > 0 === (filter !== undefined)) {
     throw new UsageError(
       'select schedules either by id or by filter',
@@ -218,7 +227,7 @@ async function prepareBulk(
 ) {
   const request = { namespace: session.namespace, filter }
   await announce(session, { verb, noun: 'schedule' }, () => session.call('CountSchedules', request))
-  return { ...request, options: bulkOf(options) }
+  return { ...request, options: parseBulkOptions(options) }
 }
 
 /** A dry run with ids shows the schedules that they name. */
@@ -230,16 +239,16 @@ async function preview(session: Session, ids: readonly string[], verb: string): 
   }
 }
 
-async function runFieldsOf(options: Options<typeof runOptions>) {
+async function parseRunFields(options: Options<typeof runOptions>) {
   const { data, contentType, url, queue, label } = options
-  const overlap = nameOf(options.overlap, '--overlap', overlapNames) ?? 'UNSPECIFIED'
+  const overlap = parseOptionalName(options.overlap, '--overlap', overlapNames) ?? 'UNSPECIFIED'
   const overlapPolicy = `OVERLAP_POLICY_${overlap}` as OverlapPolicy
-  const priority = countOf(options.priority, '--priority', { min: 0, max: 9 })
-  const metadata = mapOf(options.metadata, '--metadata')
+  const priority = parseOptionalInteger(options.priority, '--priority', { min: 0, max: 9 })
+  const metadata = parsePairs(options.metadata, '--metadata')
   const hasOverrides =
     (data ?? contentType ?? url ?? queue ?? label ?? metadata ?? priority) !== undefined
   const overrides = hasOverrides
-    ? { ...(await overridesOf(options)), ...withoutUndefined({ metadata, queue, priority }) }
+    ? { ...(await parseOverrides(options)), ...withoutUndefined({ metadata, queue, priority }) }
     : null
   return { overlapPolicy, overrides }
 }

@@ -4,13 +4,18 @@ import { command, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { flags } from '../options/request-options.ts'
 import { explanationKind, list } from '../views/task-kinds.ts'
-import { type Json, jsonListOf, jsonOf, type Kind, Output } from '../output/output.ts'
+import { type Json, toProtoJsonList, toProtoJson, type Kind, Output } from '../output/output.ts'
 import { matchingTimeKind, occurrenceKind } from '../views/schedule-kinds.ts'
-import { blameOptions, hasTimes, timesOf, timesOptions } from '../options/schedule-options.ts'
+import {
+  rethrowWithOptionNames,
+  hasTimes,
+  parseScheduleSpec,
+  timesOptions,
+} from '../options/schedule-options.ts'
 import type { Session } from '../session/session.ts'
-import { wireStatesOf } from '../options/task-filter.ts'
-import { durationOf, spanOf, timestampOf } from '../input/times.ts'
-import { countOf, nameOf } from '../input/values.ts'
+import { parseWireStates } from '../options/task-filter.ts'
+import { parseOptionalDuration, msToSpan, parseOptionalTimestamp } from '../input/times.ts'
+import { parseOptionalInteger, parseOptionalName } from '../input/values.ts'
 
 const countOption = { '--count <count>': { help: 'number of times to show', default: '10' } }
 
@@ -30,7 +35,7 @@ export const scheduleReadCommands = [
     summary: 'show the next times of a schedule, or of an unsaved definition',
     options: previewOptions,
     examples: ['schedule times --cron "30 2 * * *" --tz Europe/Berlin --from 2027-03-26T00:00:00Z'],
-    run: times,
+    run: printTimes,
   }),
   command({
     usage: 'occurrences <id>',
@@ -47,8 +52,11 @@ export const scheduleReadCommands = [
       list(occurrenceKind, 'ListOccurrences', 'tasks', {
         namespace,
         scheduleId,
-        states: wireStatesOf(state),
-        nominalTime: { from: timestampOf(from, '--from'), until: timestampOf(until, '--until') },
+        states: parseWireStates(state),
+        nominalTime: {
+          from: parseOptionalTimestamp(from, '--from'),
+          until: parseOptionalTimestamp(until, '--until'),
+        },
         view: full ? 'VIEW_FULL' : 'VIEW_BASIC',
       }),
   }),
@@ -63,18 +71,18 @@ export const scheduleReadCommands = [
     },
     examples: ['schedule explain report --at 2027-03-28T01:30:00Z'],
     async run({ call, out, namespace }, options, id) {
-      const spec = unsavedOf(id, options, 'explain')
-      const horizonMs = durationOf(options.horizon, '--horizon')
+      const spec = parseUnsavedSpec(id, options, 'explain')
+      const horizonMs = parseOptionalDuration(options.horizon, '--horizon')
       const response = await call('ExplainSchedule', {
         namespace,
         ...(spec === undefined
           ? { scheduleId: id ?? '' }
           : { schedule: { namespace, scheduleId: options.id ?? '', spec } }),
-        atTime: timestampOf(options.at, '--at'),
-        horizon: horizonMs === undefined ? null : spanOf(horizonMs),
-      }).catch(blameOptions)
-      const json = await jsonOf('ExplainScheduleResponse', response)
-      if (!out.isTable) return await out.one({ ...explanationKind, idField: 'summary' }, json)
+        atTime: parseOptionalTimestamp(options.at, '--at'),
+        horizon: horizonMs === undefined ? null : msToSpan(horizonMs),
+      }).catch(rethrowWithOptionNames)
+      const json = await toProtoJson('ExplainScheduleResponse', response)
+      if (!out.isTable) return await out.printOne({ ...explanationKind, idField: 'summary' }, json)
       out.line(response.summary)
       printSection(out, explanationKind, list(json['explanations']))
       printSection(out, matchingTimeKind, list(json['nextTimes']))
@@ -89,7 +97,7 @@ export const nextCommand = command({
   examples: ["next '30 2 * * *' --tz Europe/Berlin --count 3"],
   run(session, options, cron) {
     const withCron = { ...options, cron: [cron] }
-    return times(session, withCron, undefined)
+    return printTimes(session, withCron, undefined)
   },
 })
 
@@ -103,8 +111,8 @@ function printSection(out: Output, kind: Kind, items: readonly Json[]): void {
  * Returns the times that options such as --cron define, or undefined if the id of a stored schedule
  * was given instead.
  */
-function unsavedOf(id: string | undefined, options: object, what: string) {
-  const given = timesOf(options)
+function parseUnsavedSpec(id: string | undefined, options: object, what: string) {
+  const given = parseScheduleSpec(options)
   if (id !== undefined && Object.keys(given).length > 0) {
     throw new UsageError(
       'give the id of a schedule, or times',
@@ -123,25 +131,28 @@ function unsavedOf(id: string | undefined, options: object, what: string) {
   return given
 }
 
-async function times(
+async function printTimes(
   { call, out, namespace }: Session,
   options: Options<typeof previewOptions>,
   id: string | undefined,
 ): Promise<void> {
-  const spec = unsavedOf(id, options, 'times')
-  const jitterMs = durationOf(options.jitter, '--jitter')
-  const mode = nameOf(options.jitterMode, '--jitter-mode', ['STABLE', 'RANDOM']) ?? 'STABLE'
+  const spec = parseUnsavedSpec(id, options, 'times')
+  const jitterMs = parseOptionalDuration(options.jitter, '--jitter')
+  const mode =
+    parseOptionalName(options.jitterMode, '--jitter-mode', ['STABLE', 'RANDOM']) ?? 'STABLE'
   const jitter =
-    jitterMs === undefined ? null : { max: spanOf(jitterMs), mode: `JITTER_MODE_${mode}` as const }
+    jitterMs === undefined
+      ? null
+      : { max: msToSpan(jitterMs), mode: `JITTER_MODE_${mode}` as const }
   const request = {
     namespace,
     ...(spec === undefined ? { scheduleId: id ?? '' } : { spec }),
-    count: countOf(options.count, '--count') ?? 0,
-    startTime: timestampOf(options.from, '--from'),
-    endTime: timestampOf(options.until, '--until'),
+    count: parseOptionalInteger(options.count, '--count') ?? 0,
+    startTime: parseOptionalTimestamp(options.from, '--from'),
+    endTime: parseOptionalTimestamp(options.until, '--until'),
     jitter,
   }
-  const response = await call('ListScheduleMatchingTimes', request).catch(blameOptions)
-  await out.list(matchingTimeKind, [await jsonListOf('MatchingTime', response.times)])
+  const response = await call('ListScheduleMatchingTimes', request).catch(rethrowWithOptionNames)
+  await out.list(matchingTimeKind, [await toProtoJsonList('MatchingTime', response.times)])
   if (response.endReached) out.note('there are no later ones')
 }

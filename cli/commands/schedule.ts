@@ -1,26 +1,30 @@
 // `schedctl schedule create|update|get|list|count`.
 
 import type { MessageOutputs } from '#proto'
-import { clearOption, withCleared } from '../options/clear-option.ts'
+import { clearOption, addClearedPaths } from '../options/clear-option.ts'
 import { command, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { assertChanges, flags } from '../options/request-options.ts'
-import { newIdsOf } from '../options/new-id.ts'
+import { chooseNewIds } from '../options/new-id.ts'
 import { Output } from '../output/output.ts'
 import { announceUpdatedTasks } from '../options/schedule-counts.ts'
-import { filterHelp, scheduleFilterOf, scheduleFilterOptions } from '../options/schedule-filter.ts'
+import {
+  filterHelp,
+  parseScheduleFilter,
+  scheduleFilterOptions,
+} from '../options/schedule-filter.ts'
 import { scheduleCountKind, scheduleKind } from '../views/schedule-kinds.ts'
 import {
-  blameOptions,
+  rethrowWithOptionNames,
   pathsOfOptions,
   hasTimes,
-  scheduleOf,
+  parseScheduleOptions,
   scheduleOptions,
 } from '../options/schedule-options.ts'
 import type { Session } from '../session/session.ts'
 import { assertTarget } from '../options/task-options.ts'
-import { msOf } from '../input/times.ts'
-import { nameOf } from '../input/values.ts'
+import { spanToMs } from '../input/times.ts'
+import { parseOptionalName } from '../input/values.ts'
 import { noteInFlight } from './task.ts'
 
 const writeOptions = {
@@ -87,8 +91,8 @@ export const scheduleCommands = [
     run: ({ list, namespace }, options) =>
       list(scheduleKind, 'ListSchedules', 'schedules', {
         namespace: options.allNamespaces ? '-' : namespace,
-        filter: scheduleFilterOf(options) ?? null,
-        orderBy: orderOf(options.orderBy),
+        filter: parseScheduleFilter(options) ?? null,
+        orderBy: parseOrderBy(options.orderBy),
         view: options.full ? 'VIEW_FULL' : 'VIEW_BASIC',
       }),
   }),
@@ -98,7 +102,7 @@ export const scheduleCommands = [
     options: scheduleFilterOptions,
     notes: filterHelp,
     async run({ call, out, checkNamespace, namespace }, options) {
-      const request = { namespace, filter: scheduleFilterOf(options) ?? null }
+      const request = { namespace, filter: parseScheduleFilter(options) ?? null }
       const { count, activeCount, pausedCount } = await call('CountSchedules', request)
       if (count === '0') await checkNamespace()
       const completed = Number(count) - Number(activeCount) - Number(pausedCount)
@@ -115,7 +119,7 @@ export const scheduleCommands = [
 
 async function create(session: Session, options: Options<typeof createOptions>): Promise<void> {
   const { call, show, done, out, namespace } = session
-  const { schedule: given } = await scheduleOf(options, { isNew: true })
+  const { schedule: given } = await parseScheduleOptions(options, { isNew: true })
   if (!hasTimes(given.spec)) {
     throw new UsageError(
       'a schedule needs times',
@@ -124,7 +128,7 @@ async function create(session: Session, options: Options<typeof createOptions>):
     )
   }
   assertTarget('a schedule', options)
-  const { requestId, id: newId } = await newIdsOf(options.requestId)
+  const { requestId, id: newId } = await chooseNewIds(options.requestId)
   const scheduleId = options.id ?? newId
   const { dryRun = false, allowExisting = false, paused: initialPauseReason = '' } = options
   // Omit a jitter whose maximum is zero or missing, so that the queue's jitter applies.
@@ -133,13 +137,13 @@ async function create(session: Session, options: Options<typeof createOptions>):
   const wire = { ...given, namespace, scheduleId, initialPauseReason }
   const request = { schedule: wire, validateOnly: dryRun, allowExisting }
   const created = call('CreateSchedule', request, { requestId })
-  const { schedule, existing } = await created.catch(blameOptions)
+  const { schedule, existing } = await created.catch(rethrowWithOptionNames)
   const id = scheduleId || schedule?.scheduleId
   if (dryRun) {
     out.note(`schedule ${id} would be created (dry run)`)
     return await show(scheduleKind, schedule)
   }
-  const outcome = `${existing ? 'already exists' : 'created'}${nextRunText(out, schedule)}`
+  const outcome = `${existing ? 'already exists' : 'created'}${describeNextRun(out, schedule)}`
   await done(scheduleKind, schedule, `schedule/${id} ${outcome}`)
 }
 
@@ -149,8 +153,8 @@ async function update(
   scheduleId: string,
 ): Promise<void> {
   const { write, show, done, out, namespace } = session
-  const { schedule: changes, paths: set } = await scheduleOf(options)
-  const paths = withCleared(set, options.clear, { of: 'a schedule', paths: pathsOfOptions })
+  const { schedule: changes, paths: set } = await parseScheduleOptions(options)
+  const paths = addClearedPaths(set, options.clear, { of: 'a schedule', paths: pathsOfOptions })
   assertChanges(paths, '--every 10m or --clear end')
   const request = {
     schedule: { ...changes, namespace, scheduleId, etag: options.etag ?? '' },
@@ -160,23 +164,23 @@ async function update(
     allowMissing: options.allowMissing === true,
   }
   if (request.updatePendingTasks) await announceUpdatedTasks(session, scheduleId)
-  const response = await write('UpdateSchedule', request).catch(blameOptions)
+  const response = await write('UpdateSchedule', request).catch(rethrowWithOptionNames)
   const { schedule } = response
   if (request.validateOnly) {
     out.note(`schedule ${scheduleId} would be changed (dry run)`)
     return await show(scheduleKind, schedule)
   }
-  const summary = `schedule/${scheduleId} changed: ${paths.join(', ')}${nextRunText(out, schedule)}`
+  const summary = `schedule/${scheduleId} changed: ${paths.join(', ')}${describeNextRun(out, schedule)}`
   await done(scheduleKind, schedule, summary)
   noteInFlight(out, response, 'continues with the old definition')
 }
 
-export function nextRunText(out: Output, schedule: MessageOutputs['Schedule'] | null): string {
+export function describeNextRun(out: Output, schedule: MessageOutputs['Schedule'] | null): string {
   if (schedule?.state === 'SCHEDULE_STATE_PAUSED') return ', paused'
   if (schedule?.state === 'SCHEDULE_STATE_COMPLETED') return ', which has ended'
   if (!schedule?.nextRunTime) return ', with no next run yet'
-  if (msOf(schedule.nextRunTime) <= Date.now()) return ', due now'
-  return `, runs ${out.show.time(new Date(msOf(schedule.nextRunTime)).toISOString())}`
+  if (spanToMs(schedule.nextRunTime) <= Date.now()) return ', due now'
+  return `, runs ${out.show.time(new Date(spanToMs(schedule.nextRunTime)).toISOString())}`
 }
 
 const orderNames: Readonly<Record<string, string>> = {
@@ -187,9 +191,15 @@ const orderNames: Readonly<Record<string, string>> = {
   FAILING: 'failing_first',
 }
 
-function orderOf(text: string | undefined): string {
+function parseOrderBy(text: string | undefined): string {
   if (text === undefined) return ''
   const [field, ...direction] = text.trim().split(/\s+/)
-  const name = nameOf(field, '--order-by', ['ID', 'CREATED', 'UPDATED', 'NEXT_RUN', 'FAILING'])
+  const name = parseOptionalName(field, '--order-by', [
+    'ID',
+    'CREATED',
+    'UPDATED',
+    'NEXT_RUN',
+    'FAILING',
+  ])
   return [orderNames[name ?? ''], ...direction].join(' ')
 }

@@ -4,7 +4,7 @@ import type { MessageOutputs } from '#proto'
 import { offeredFields } from '#proto/fields'
 import { readDefinition } from '../options/resource-options.ts'
 import { tableOptions } from '../options/table-options.ts'
-import { jsonOf, type Output } from '../output/output.ts'
+import { toProtoJson, type Output } from '../output/output.ts'
 import { command } from '../session/command.ts'
 import { secretKind } from '../views/secret-kinds.ts'
 import { StandardCommands } from './standard-commands.ts'
@@ -56,6 +56,6 @@ async function reveal(
   outcome: string,
 ): Promise<void> {
   const summary = `${outcome}; the receiver verifies with this, which is shown only now:`
-  const json = { ...(await jsonOf('WebhookSecret', webhookSecret)), secret }
+  const json = { ...(await toProtoJson('WebhookSecret', webhookSecret)), secret }
   await out.reveal(secretKind, json, summary, secret)
 }

@@ -5,7 +5,7 @@
 import type { Command } from 'commander'
 import { errorMessage } from '../process/failure.ts'
 import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
-import { stopRequests } from '../process/stop-requests.ts'
+import { createStopListener } from '../process/stop-requests.ts'
 
 interface ServeOptions {
   readonly config?: string
@@ -63,7 +63,7 @@ async function serve(path: string): Promise<number> {
   }
   try {
     let running: Awaited<ReturnType<typeof startNode>> | undefined
-    const requestStop = stopRequests({
+    const requestStop = createStopListener({
       first: () => {
         setTimeout(() => process.exit(1), stopMaxMs).unref()
         running?.stop()
@@ -90,7 +90,8 @@ async function serve(path: string): Promise<number> {
     let code = restartExit
     while (code === restartExit) {
       running = await startNode(config, {
-        onFullDisk: (error) => reportRefusal(error, 'It starts by itself when there is room.\n'),
+        onFullDisk: (error) =>
+          reportStartFailure(error, 'It starts by itself when there is room.\n'),
       })
       if (isReloadDue) running.reload(read)
       isReloadDue = false
@@ -101,19 +102,19 @@ async function serve(path: string): Promise<number> {
     // Handles left open by a fatal error must not keep the process alive.
     process.exit(code)
   } catch (error) {
-    reportRefusal(error)
+    reportStartFailure(error)
     // Exit explicitly: a watched stdin would keep the process alive.
     process.exit(exitCodeOf(error))
   }
 }
 
-function reportRefusal(error: unknown, outlook = ''): void {
-  process.stderr.write(`${refusal(error)}${outlook}`)
+function reportStartFailure(error: unknown, outlook = ''): void {
+  process.stderr.write(`${formatStartFailure(error)}${outlook}`)
   process.stdout.write(`${JSON.stringify({ event: 'refused', error: errorMessage(error) })}\n`)
 }
 
 /** Formats the reason why the node cannot start, with advice if a port is in use. */
-function refusal(error: unknown): string {
+function formatStartFailure(error: unknown): string {
   const message = errorMessage(error)
   const code = (error as { code?: string }).code ?? ''
   const taken = code === 'EADDRINUSE' || message.includes('EADDRINUSE')

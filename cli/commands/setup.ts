@@ -4,7 +4,8 @@
 import { command } from '../session/command.ts'
 import { directoryOption, initOptions, machineOptions } from '../setup/options.ts'
 
-const again = 'It can be run again at any time: it finishes what is missing and replaces nothing.'
+const rerunNote =
+  'It can be run again at any time: it finishes what is missing and replaces nothing.'
 
 export const setupCommands = [
   command({
@@ -12,7 +13,7 @@ export const setupCommands = [
     summary: 'create a cluster on this machine, with TLS, access control and a secrets key',
     options: initOptions,
     examples: ['init --zone a --address 10.0.0.1'],
-    notes: again,
+    notes: rerunNote,
     async run({ out }, options) {
       const { init } = await import('../setup/init.ts')
       await init(out, options)
@@ -23,7 +24,7 @@ export const setupCommands = [
     summary: 'add this machine to a cluster; "-" reads the token from standard input',
     options: machineOptions,
     examples: ['join TOKEN --zone b'],
-    notes: again,
+    notes: rerunNote,
     async run({ out }, options, token) {
       const { join } = await import('../setup/join.ts')
       await join(out, options, token)

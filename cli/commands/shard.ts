@@ -7,8 +7,8 @@ import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
 import { flags } from '../options/request-options.ts'
 import { followOperation } from '../session/operation-wait.ts'
-import { jsonOf } from '../output/output.ts'
-import { nodeIdOf } from './node.ts'
+import { toProtoJson } from '../output/output.ts'
+import { parseNodeId } from './node.ts'
 
 const nodeOption = { '--node <id>': 'only on this node (default: every node with a replica)' }
 const operationOptions = { ...flags.wait, ...flags.requestId }
@@ -22,13 +22,16 @@ export const shardCommands = [
       '--unhealthy': 'only shards with a problem',
     },
     run: ({ list }, { node, unhealthy = false }) =>
-      list(shardKind, 'ListShards', 'shards', { nodeId: nodeIdOf(node), onlyUnhealthy: unhealthy }),
+      list(shardKind, 'ListShards', 'shards', {
+        nodeId: parseNodeId(node),
+        onlyUnhealthy: unhealthy,
+      }),
   }),
   command({
     usage: 'get <id>',
     summary: 'show a shard and its replicas',
     async run({ call, show }, _, id) {
-      const { shard } = await call('GetShard', { shardId: shardIdOf(id) })
+      const { shard } = await call('GetShard', { shardId: parseShardId(id) })
       await show(shardKind, shard)
     },
   }),
@@ -38,7 +41,7 @@ export const shardCommands = [
     options: { '--to <node>': 'new leader (default: preferred or best node)', ...flags.requestId },
     examples: ['shard transfer-leader 7 --to 2'],
     async run({ write, done }, { to }, id) {
-      const request = { shardId: shardIdOf(id), targetNodeId: nodeIdOf(to) }
+      const request = { shardId: parseShardId(id), targetNodeId: parseNodeId(to) }
       const { shard } = await write('TransferLeader', request)
       await done(shardKind, shard, `shard/${id} is led by node ${shard?.leaderNodeId ?? 0}`)
     },
@@ -53,7 +56,11 @@ export const shardCommands = [
     },
     examples: ['shard move 7 --from 1 --to 4 --wait'],
     async run(session, { from, to, ...options }, id) {
-      const request = { shardId: shardIdOf(id), fromNodeId: nodeIdOf(from), toNodeId: nodeIdOf(to) }
+      const request = {
+        shardId: parseShardId(id),
+        fromNodeId: parseNodeId(from),
+        toNodeId: parseNodeId(to),
+      }
       await followOperation(session, await session.write('MoveReplica', request), options)
     },
   }),
@@ -63,7 +70,7 @@ export const shardCommands = [
     options: { '--on <node>': required('node for the new replica'), ...operationOptions },
     examples: ['shard add-replica 7 --on 4 --wait'],
     async run(session, options, id) {
-      const request = { shardId: shardIdOf(id), nodeId: nodeIdOf(options.on) }
+      const request = { shardId: parseShardId(id), nodeId: parseNodeId(options.on) }
       await followOperation(session, await session.write('AddReplica', request), options)
     },
   }),
@@ -73,8 +80,8 @@ export const shardCommands = [
     options: { '--from <node>': required('node that has the replica'), ...flags.requestId },
     examples: ['shard remove-replica 7 --from 4'],
     async run({ write, done }, { from }, id) {
-      const nodeId = nodeIdOf(from)
-      const { shard } = await write('RemoveReplica', { shardId: shardIdOf(id), nodeId })
+      const nodeId = parseNodeId(from)
+      const { shard } = await write('RemoveReplica', { shardId: parseShardId(id), nodeId })
       const remains = shard?.replicas.some((replica) => replica.nodeId === nodeId)
       const state = remains ? 'is still leaving' : 'has left'
       await done(shardKind, shard, `shard/${id} ${state} node ${nodeId}`)
@@ -84,10 +91,10 @@ export const shardCommands = [
     usage: 'compare <id>',
     summary: "compare the state hashes of a shard's replicas; exit code 1 if they differ",
     async run({ call, out }, _, id) {
-      const shardId = shardIdOf(id)
+      const shardId = parseShardId(id)
       const { equal, index, replicas } = await call('CompareShardDigests', { shardId })
       if (!equal) process.exitCode = exitCodes.failed
-      if (await out.document(await jsonOf('Shard', { shardId, replicas }))) return
+      if (await out.printDocument(await toProtoJson('Shard', { shardId, replicas }))) return
       for (const one of replicas) out.line(`node ${one.nodeId}  ${one.digest || 'not comparable'}`)
       out.line(`${equal ? 'equal' : 'DIFFERENT'} at index ${index}`)
     },
@@ -98,8 +105,8 @@ export const shardCommands = [
     options: { ...nodeOption, ...flags.requestId },
     examples: ['shard compact 7 --node 2'],
     async run({ write, out }, { node }, id) {
-      const shardId = shardIdOf(id)
-      const { compactedIndex } = await write('CompactShard', { shardId, nodeId: nodeIdOf(node) })
+      const shardId = parseShardId(id)
+      const { compactedIndex } = await write('CompactShard', { shardId, nodeId: parseNodeId(node) })
       const summary = `the log of shard/${id} starts after entry ${compactedIndex}`
       await out.done(shardKind, { shardId, compactedIndex }, summary)
     },
@@ -110,13 +117,13 @@ export const shardCommands = [
     options: { ...nodeOption, ...operationOptions },
     examples: ['shard scrub 7 --wait   # exit code 1 if anything is damaged'],
     async run(session, options, id) {
-      const request = { shardId: shardIdOf(id), nodeId: nodeIdOf(options.node) }
+      const request = { shardId: parseShardId(id), nodeId: parseNodeId(options.node) }
       await followOperation(session, await session.write('ScrubShard', request), options)
     },
   }),
 ]
 
-function shardIdOf(text: string): number {
+function parseShardId(text: string): number {
   const id = Number(text)
   if (text.trim() !== '' && Number.isInteger(id) && id >= 0) return id
   throw new UsageError(

@@ -11,7 +11,7 @@ import {
   resources,
 } from '#proto/fields'
 import type { MethodName } from '#sdk'
-import { clearOption, withCleared } from '../options/clear-option.ts'
+import { clearOption, addClearedPaths } from '../options/clear-option.ts'
 import { assertChanges, flags } from '../options/request-options.ts'
 import {
   type Definition,
@@ -121,7 +121,7 @@ export class StandardCommands<Name extends ResourceName> {
         const given = await (spec.read?.(options as never, session, id) ??
           readDefinition(this.name, options))
         const clearable = { of: `a ${noun}`, paths: listClearablePaths(this.name) }
-        const paths = withCleared(given.paths, options.clear, clearable)
+        const paths = addClearedPaths(given.paths, options.clear, clearable)
         assertChanges(paths, spec.sampleOption)
         const resource = {
           ...given.message,

@@ -3,7 +3,7 @@
 import { command } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { receiverKind } from '../views/failure-kinds.ts'
-import { flags, rateLimitOf } from '../options/request-options.ts'
+import { flags, parseRateLimit } from '../options/request-options.ts'
 import { hostLimitKind, targetKind } from '../views/resource-kinds.ts'
 
 const targetOptions = { '--credential <name>': 'credential of its requests', ...flags.requestId }
@@ -57,8 +57,8 @@ export const targetCommands = [
       'target limit https://api.example.com --connections auto',
     ],
     async run({ write, done, namespace }, { clear = false, ...options }, host) {
-      const limit = rateLimitOf(options)
-      const connections = connectionLimitOf(options.connections)
+      const limit = parseRateLimit(options)
+      const connections = parseConnectionLimit(options.connections)
       if (clear === (limit !== null || connections !== null)) {
         throw new UsageError(
           clear ? '--clear cannot be combined with a limit' : 'nothing to set',
@@ -79,7 +79,7 @@ export const targetCommands = [
   }),
 ]
 
-function connectionLimitOf(given: string | undefined) {
+function parseConnectionLimit(given: string | undefined) {
   if (given === undefined) return null
   if (given === 'auto') return { adaptive: true, maxPerNode: 0 }
   const [, auto, count] = /^(auto:)?([1-9]\d{0,8})$/.exec(given) ?? []

@@ -4,7 +4,7 @@ import type { TaskState } from '#sdk'
 import {
   announce,
   announceTasks,
-  bulkOf,
+  parseBulkOptions,
   bulkOptions,
   countCancellable,
   isByFilter,
@@ -13,12 +13,12 @@ import { command, type Options, repeatable } from '../session/command.ts'
 import { assertChanges } from '../options/request-options.ts'
 import { enumName, taskKind } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
-import { mapOf } from '../input/name-value-pairs.ts'
+import { parsePairs } from '../input/name-value-pairs.ts'
 import type { Session } from '../session/session.ts'
 import {
   endedStates,
   liveStates,
-  taskFilterOf,
+  parseTaskFilter,
   taskFilterOptions,
   taskStates,
 } from '../options/task-filter.ts'
@@ -42,10 +42,10 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, done, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
-        const filter = await taskFilterOf(options)
+        const filter = await parseTaskFilter(options)
         const count = () => countCancellable(session, filter)
         await announce(session, { verb: 'cancels', noun: 'task' }, count)
-        const request = { namespace, filter, options: bulkOf(options) }
+        const request = { namespace, filter, options: parseBulkOptions(options) }
         return await followOperation(session, await call('BulkCancelTasks', request), options)
       }
       if (options.dryRun) return await preview(session, ids, 'cancelled', liveStates)
@@ -121,7 +121,7 @@ export const taskBulkCommands = [
     async run(session, { set = [], remove = [], ...options }) {
       isByFilter([], options, selection)
       assertChanges([...set, ...remove], '--set team=a or --remove old')
-      const setLabels = mapOf(set, '--set') ?? {}
+      const setLabels = parsePairs(set, '--set') ?? {}
       const bulk = await prepareBulk(session, options, 'changes labels of', liveStates)
       const request = { ...bulk, setLabels, removeLabels: remove }
       await followOperation(session, await session.call('BulkUpdateTaskLabels', request), options)
@@ -136,9 +136,9 @@ async function prepareBulk(
   verb: string,
   states: readonly TaskState[],
 ) {
-  const filter = await taskFilterOf(options)
+  const filter = await parseTaskFilter(options)
   await announceTasks(session, filter, { verb, states })
-  return { namespace: session.namespace, filter, options: bulkOf(options) }
+  return { namespace: session.namespace, filter, options: parseBulkOptions(options) }
 }
 
 /** A dry run with ids shows each task, and whether its state allows the change. */

@@ -3,10 +3,10 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { MessageOutputs } from '#proto'
 import { command } from '../session/command.ts'
-import { enumName, progressText } from '../views/task-kinds.ts'
-import { jsonListOf, type Kind, type Output } from '../output/output.ts'
+import { enumName, formatAttemptProgress } from '../views/task-kinds.ts'
+import { toProtoJsonList, type Kind, type Output } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { spanOf } from '../input/times.ts'
+import { msToSpan } from '../input/times.ts'
 
 type LogLine = MessageOutputs['LogLine']
 
@@ -26,13 +26,13 @@ export const taskLogsCommand = command({
     const { call, out, namespace } = session
     const { lines } = await call('GetTaskLog', { namespace, taskId })
     if (out.isTable && lines.length > 0) return printLines(out, lines, undefined)
-    const pages = [await jsonListOf('LogLine', lines)]
+    const pages = [await toProtoJsonList('LogLine', lines)]
     await out.list(lineKind, pages, `task ${taskId} has logged nothing`)
   },
 })
 
 async function followLog({ call, out, namespace, signal }: Session, taskId: string): Promise<void> {
-  const request = { namespace, taskId, cursor: '', wait: spanOf(pollMs) }
+  const request = { namespace, taskId, cursor: '', wait: msToSpan(pollMs) }
   let last: LogLine | undefined
   let shown = ''
   try {
@@ -40,11 +40,11 @@ async function followLog({ call, out, namespace, signal }: Session, taskId: stri
       const { lines, cursor, task, ended } = await call('GetTaskLog', request)
       request.cursor = cursor
       if (out.isTable) printLines(out, lines, last)
-      else await out.more(lineKind, await jsonListOf('LogLine', lines), [])
+      else await out.printStreamPart(lineKind, await toProtoJsonList('LogLine', lines), [])
       last = lines.at(-1) ?? last
-      const progress = progressText(task?.inFlightAttempt ?? {})
+      const progress = formatAttemptProgress(task?.inFlightAttempt ?? {})
       const status = enumName('TASK_STATE_', task?.state) + (progress && `: ${progress}`)
-      if (status !== shown) out.note(`task ${taskId} is ${printable(status)}`)
+      if (status !== shown) out.note(`task ${taskId} is ${stripControlCharacters(status)}`)
       shown = status
       if (ended) return
     }
@@ -65,7 +65,7 @@ function printLines(out: Output, lines: readonly LogLine[], last: LogLine | unde
     const name = enumName('LOG_LEVEL_', line.level)
     const colour = colours[name as keyof typeof colours]
     const level = colour === undefined ? name.padEnd(7) : out.show.colour(colour, name.padEnd(7))
-    const text = printable(message).replaceAll('\n', '\n    ')
+    const text = stripControlCharacters(message).replaceAll('\n', '\n    ')
     out.line(`${new Date(atMs).toISOString()}  #${attemptNumber}  ${level}  ${text}`)
   }
 }
@@ -74,6 +74,6 @@ function printLines(out: Output, lines: readonly LogLine[], last: LogLine | unde
  * Removes control characters. A handler may log untrusted input, which must not be able to send
  * escape sequences to the user's terminal.
  */
-function printable(text: string): string {
+function stripControlCharacters(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/[^\P{Cc}\t\n]/gu, '')
 }

@@ -14,15 +14,15 @@ import {
   resultKind,
   taskKind,
 } from '../views/task-kinds.ts'
-import { jsonListOf } from '../output/output.ts'
+import { toProtoJsonList } from '../output/output.ts'
 import {
   failureFilterOptions,
-  taskFilterOf,
+  parseTaskFilter,
   taskFilterOptions,
-  wireStatesOf,
+  parseWireStates,
 } from '../options/task-filter.ts'
-import { parseDuration, spanOf } from '../input/times.ts'
-import { nameOf } from '../input/values.ts'
+import { parseDuration, msToSpan } from '../input/times.ts'
+import { parseOptionalName } from '../input/values.ts'
 
 /** The duration of one long poll, which is well below the default timeout of a call. */
 const pollMs = 3_000
@@ -53,9 +53,9 @@ export const taskReadCommands = [
       'task list -l team=a --due-until "in 1h" -o wide',
     ],
     async run({ list, namespace }, options) {
-      const filter = await taskFilterOf(options)
+      const filter = await parseTaskFilter(options)
       const view = options.full ? 'VIEW_FULL' : 'VIEW_BASIC'
-      const order = nameOf(options.order, '--order', ['NEWEST', 'NEXT'] as const)
+      const order = parseOptionalName(options.order, '--order', ['NEWEST', 'NEXT'] as const)
       const orderBy = order === undefined ? '' : orders[order]
       const kind = options.parent === undefined ? taskKind : childKind
       await list(kind, 'ListTasks', 'tasks', { namespace, filter, view, orderBy })
@@ -67,10 +67,10 @@ export const taskReadCommands = [
     options: taskFilterOptions,
     examples: ['task count --queue mail --state ready,retrying'],
     async run({ call, out, checkNamespace, namespace }, options) {
-      const filter = await taskFilterOf(options)
+      const filter = await parseTaskFilter(options)
       const { count, byState, lowerBound } = await call('CountTasks', { namespace, filter })
       if (count === '0') await checkNamespace()
-      const rows = [...(await jsonListOf('TaskStateCount', byState)), { state: 'ALL', count }]
+      const rows = [...(await toProtoJsonList('TaskStateCount', byState)), { state: 'ALL', count }]
       await out.list(countKind, [rows])
       if (lowerBound) out.note('these are lower bounds: counting stopped at a limit')
     },
@@ -82,14 +82,14 @@ export const taskReadCommands = [
     examples: ['task failures --ended-from "1h ago"'],
     notes: 'To retry the tasks of a row, give its CAUSE to "dlq redrive --cause".',
     async run({ call, out, checkNamespace, namespace }, options) {
-      const filter = await taskFilterOf(options)
+      const filter = await parseTaskFilter(options)
       const { groups, lowerBound } = await call('CountFailures', {
         namespace,
         filter,
         byCause: true,
       })
       if (groups.length === 0) await checkNamespace()
-      await out.list(failureGroupKind, [await jsonListOf('FailureGroup', groups)])
+      await out.list(failureGroupKind, [await toProtoJsonList('FailureGroup', groups)])
       if (lowerBound) out.note('these are lower bounds: counting stopped at a limit')
     },
   }),
@@ -109,10 +109,10 @@ export const taskReadCommands = [
     examples: ['task wait order-1 --for 2m'],
     async run({ call, show, out, namespace }, options, taskId) {
       const untilMs = Date.now() + parseDuration(options.for, '--for')
-      const states = wireStatesOf(options.state)
+      const states = parseWireStates(options.state)
       let response: MessageOutputs['WaitTaskResponse']
       do {
-        const timeout = spanOf(Math.max(0, Math.min(untilMs - Date.now(), pollMs)))
+        const timeout = msToSpan(Math.max(0, Math.min(untilMs - Date.now(), pollMs)))
         response = await call('WaitTask', { namespace, taskId, timeout, states })
       } while (response.timedOut && Date.now() < untilMs)
       await show(taskKind, response.task)
@@ -132,7 +132,7 @@ export const taskReadCommands = [
     examples: ['task explain order-1'],
     async run({ call, out, namespace }, _, taskId) {
       const { explanations } = await call('ExplainTask', { namespace, taskId })
-      await out.list(explanationKind, [await jsonListOf('Explanation', explanations)])
+      await out.list(explanationKind, [await toProtoJsonList('Explanation', explanations)])
     },
   }),
   command({

@@ -3,15 +3,20 @@
 import type { MessageOutputs } from '#proto'
 import { command, mayBeEmpty, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { needsOption } from '../options/field-options.ts'
-import { assertChanges, dueOf, dueTimestampOf, flags } from '../options/request-options.ts'
-import { taskKind, waitText } from '../views/task-kinds.ts'
-import { newIdsOf } from '../options/new-id.ts'
-import { jsonOf, Output } from '../output/output.ts'
+import { missingOptionError } from '../options/field-options.ts'
+import { assertChanges, parseDue, parseDueTimestamp, flags } from '../options/request-options.ts'
+import { taskKind, describeWait } from '../views/task-kinds.ts'
+import { chooseNewIds } from '../options/new-id.ts'
+import { toProtoJson, Output } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { assertTarget, newTaskOptions, taskOf, taskOptions } from '../options/task-options.ts'
-import { durationOf, spanOf } from '../input/times.ts'
-import { inputBytes, payloadOf } from '../input/values.ts'
+import {
+  assertTarget,
+  newTaskOptions,
+  parseTaskOptions,
+  taskOptions,
+} from '../options/task-options.ts'
+import { parseOptionalDuration, msToSpan } from '../input/times.ts'
+import { readInputBytes, readPayload } from '../input/values.ts'
 
 const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
 
@@ -48,8 +53,8 @@ export const taskCommands = [
       }
       assertNoColumns(options)
       assertTarget('a task', options)
-      const { task } = await taskOf(options, { isNew: true })
-      const { requestId, id } = await newIdsOf(options.requestId)
+      const { task } = await parseTaskOptions(options, { isNew: true })
+      const { requestId, id } = await chooseNewIds(options.requestId)
       const { dedupe, orderingKey } = task
       // With a dedupe or ordering key the server picks the id, so that the task is stored on the
       // key's shard.
@@ -80,7 +85,7 @@ export const taskCommands = [
     summary: 'change the given fields of a task',
     options: { ...definitionOptions, ...flags.etag },
     async run({ write, done, out, namespace }, options, taskId) {
-      const { task: changes, paths } = await taskOf(options)
+      const { task: changes, paths } = await parseTaskOptions(options)
       assertChanges(paths, '--in 10m or --priority 9')
       const { dryRun: validateOnly = false, etag = '' } = options
       const task = { ...changes, namespace, taskId, etag }
@@ -96,7 +101,7 @@ export const taskCommands = [
     options: { ...flags.due, ...flags.etag, ...flags.requestId },
     examples: ['task reschedule order-1 --in 2h'],
     async run({ write, out, namespace }, { etag = '', ...options }, taskId) {
-      const due = dueOf(options)
+      const due = parseDue(options)
       if (due === undefined) {
         throw new UsageError(
           'no time was given',
@@ -105,7 +110,9 @@ export const taskCommands = [
         )
       }
       const when =
-        'at' in due ? { scheduleTime: spanOf(due.at.getTime()) } : { delay: spanOf(due.delayMs) }
+        'at' in due
+          ? { scheduleTime: msToSpan(due.at.getTime()) }
+          : { delay: msToSpan(due.delayMs) }
       const response = await write('RescheduleTask', { namespace, taskId, etag, ...when })
       await reportDue(out, response.task, `task/${taskId} moved`)
       noteInFlight(out, response, 'continues')
@@ -117,7 +124,7 @@ export const taskCommands = [
     options: { ...flags.due, ...flags.etag, ...flags.requestId },
     examples: ['task retry order-1 --in 10m'],
     async run({ write, done, namespace }, { etag = '', ...options }, taskId) {
-      const scheduleTime = dueTimestampOf(options)
+      const scheduleTime = parseDueTimestamp(options)
       const { task } = await write('RetryTask', { namespace, taskId, etag, scheduleTime })
       await done(taskKind, task, `task/${taskId} requeued`)
     },
@@ -132,13 +139,13 @@ export const taskCommands = [
 ]
 
 export function assertNoColumns(options: Options<typeof fileOptions>): void {
-  if (options.payloadColumns) throw needsOption('--payload-columns', '--file', 'tasks.csv')
-  if (options.otherColumns) throw needsOption('--other-columns', '--file', 'tasks.csv')
+  if (options.payloadColumns) throw missingOptionError('--payload-columns', '--file', 'tasks.csv')
+  if (options.otherColumns) throw missingOptionError('--other-columns', '--file', 'tasks.csv')
 }
 
 async function reportDue(out: Output, task: object | null, summary: string): Promise<void> {
-  const json = await jsonOf('Task', task)
-  const due = waitText(json) || `due ${out.show.time(json['scheduleTime'])}`
+  const json = await toProtoJson('Task', task)
+  const due = describeWait(json) || `due ${out.show.time(json['scheduleTime'])}`
   await out.done(taskKind, json, `${summary}, ${due}`)
 }
 
@@ -166,13 +173,13 @@ async function reportAttempt(
     )
   }
   const report = {
-    reportToken: token === '-' ? (await inputBytes('-', 'the token')).toString().trim() : token,
+    reportToken: token === '-' ? (await readInputBytes('-', 'the token')).toString().trim() : token,
   }
   if (fail !== undefined) {
     await call('FailTask', { report, failed: { message: fail, permanent } })
     out.line('reported: failed')
   } else if (isRunning) {
-    const ms = durationOf(within, '--within')
+    const ms = parseOptionalDuration(within, '--within')
     const { cancelRequested } = await call('HeartbeatTask', {
       report,
       leaseTtl: ms === undefined ? null : { seconds: Math.ceil(ms / 1_000) },
@@ -183,7 +190,7 @@ async function reportAttempt(
   } else {
     await call('CompleteTask', {
       report,
-      completed: { data: await payloadOf(result ?? '', '--result') },
+      completed: { data: await readPayload(result ?? '', '--result') },
     })
     out.line('reported: done')
   }

@@ -16,7 +16,7 @@ export const versionCommand = command({
   async run({ call, out }, { client }) {
     const status = client ? undefined : await call('GetClusterStatus', { omitShards: true })
     const nodes = status?.nodes.map((node) => ({ nodeId: node.nodeId, version: node.version }))
-    if (await out.document(withoutUndefined({ client: version, nodes }))) return
+    if (await out.printDocument(withoutUndefined({ client: version, nodes }))) return
     out.line(`schedctl ${version}`)
     for (const node of nodes ?? []) out.line(`node ${node.nodeId} ${node.version || 'unknown'}`)
   },

@@ -3,8 +3,8 @@
 import { command, repeatable } from '../session/command.ts'
 import { list, map, text } from '../views/task-kinds.ts'
 import type { MessageKind } from '../output/output.ts'
-import { durationOf } from '../input/times.ts'
-import { countOf } from '../input/values.ts'
+import { parseOptionalDuration } from '../input/times.ts'
+import { parseOptionalInteger } from '../input/values.ts'
 
 export const workerCommands = [
   command({
@@ -42,11 +42,13 @@ export const workerCommands = [
       'them at any time and read their output, but cannot run anything else.',
     async run(session, options) {
       const { runExecWorker } = await import('../exec/exec-worker.ts')
-      const stopTimeoutMs = durationOf(options.stopTimeout, '--stop-timeout') ?? 30_000
+      const stopTimeoutMs = parseOptionalDuration(options.stopTimeout, '--stop-timeout') ?? 30_000
       await runExecWorker(session, {
         ...options,
         queues: options.queue ?? [options.crontab === undefined ? 'default' : 'crontab'],
-        concurrency: countOf(options.concurrency, '--concurrency', { min: 1, max: 10_000 }) ?? 100,
+        concurrency:
+          parseOptionalInteger(options.concurrency, '--concurrency', { min: 1, max: 10_000 }) ??
+          100,
         // Cap the timeout at a day. No attempt lasts longer, and a timer of many days would
         // overflow and fire at once.
         stopTimeoutMs: Math.min(stopTimeoutMs, 86_400_000),
@@ -55,7 +57,7 @@ export const workerCommands = [
   }),
 ]
 
-const words = (value: unknown): string => list(value).map(text).join(',')
+const joinWithCommas = (value: unknown): string => list(value).map(text).join(',')
 
 const workerKind: MessageKind = {
   message: 'Worker',
@@ -64,8 +66,8 @@ const workerKind: MessageKind = {
   idField: 'workerId',
   columns: [
     { header: 'ID', cell: (worker) => text(worker['workerId']) },
-    { header: 'QUEUES', cell: (worker) => words(worker['queues']) },
-    { header: 'HANDLERS', cell: (worker) => words(worker['handlers']) || 'all' },
+    { header: 'QUEUES', cell: (worker) => joinWithCommas(worker['queues']) },
+    { header: 'HANDLERS', cell: (worker) => joinWithCommas(worker['handlers']) || 'all' },
     { header: 'IN FLIGHT', cell: (worker) => text(worker['inFlightCount'] ?? 0) },
     {
       header: 'CAPACITY',

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
 import { FakeNode } from '#sdk/fake-node'
 import { createProgram } from '../program.ts'
-import { given, task } from '../testing/schedctl-process.ts'
-import { type Candidates, candidatesOf } from './candidates.ts'
+import { omitDefaults, task } from '../testing/schedctl-process.ts'
+import { type Candidates, findCandidates } from './candidates.ts'
 
 // Ignore the developer's own configuration, which may point at a real cluster.
 process.env['SCHEDCTL_CONFIG'] = '/nowhere/config.yaml'
@@ -22,7 +22,7 @@ beforeEach(() => {
 
 /** Returns the candidates for the word after the last space of the line. */
 const offered = async (line: string): Promise<Candidates> =>
-  await candidatesOf(createProgram(), line.split(' '))
+  await findCandidates(createProgram(), line.split(' '))
 
 async function texts(line: string): Promise<string[]> {
   const found = await offered(line)
@@ -66,7 +66,7 @@ test('values by their option, joined by "=" or not, and each of a list', async (
 test('ids that the command can take, by what is written of them', async () => {
   node.answers = { ListTasks: { tasks: [task('mail-1'), task('mail-2')] } }
   assert.deepEqual(await ids('task cancel mail-1 ma'), ['mail-2'])
-  const { filter, namespace } = given(node.calls[0]?.request) as Record<string, unknown>
+  const { filter, namespace } = omitDefaults(node.calls[0]?.request) as Record<string, unknown>
   assert.equal(namespace, 'shop')
   assert.deepEqual(filter, {
     taskIdPrefix: 'ma',

@@ -6,11 +6,17 @@ import type { Argument, Command, Option } from 'commander'
 import type { TaskState } from '#sdk'
 import { isRepeatable } from '../input/argument-guards.ts'
 import { readConfiguration } from '../settings/config-file.ts'
-import { type GlobalFlags, type Settings, settingsOf } from '../settings/settings.ts'
+import { type GlobalFlags, type Settings, resolveSettings } from '../settings/settings.ts'
 import { liveStates } from '../options/task-filter.ts'
-import { ancestryOf, type Cursor, cursorOf } from './cursor.ts'
-import { wordsOf } from './known-words.ts'
-import { type Candidate, isLiveKind, liveIds, type LiveKind, type Wanted } from './live-ids.ts'
+import { listCommandChain, type Cursor, locateCursor } from './cursor.ts'
+import { findKnownWords } from './known-words.ts'
+import {
+  type Candidate,
+  isLiveKind,
+  fetchLiveIds,
+  type LiveKind,
+  type IdQuery,
+} from './live-ids.ts'
 
 /** The value 'files' asks the shell to complete file names itself. */
 export type Candidates = 'files' | readonly Candidate[]
@@ -19,25 +25,28 @@ export type Candidates = 'files' | readonly Candidate[]
  * Matches the words that are safe to offer. Bash inserts a word without quoting it, and expands a
  * leading "~" to a home directory.
  */
-const harmless = /^[\w.:@%+,/-][\w.:~@%+,=/-]*$/
+const shellSafeWord = /^[\w.:@%+,/-][\w.:~@%+,=/-]*$/
 const aboutLengthMax = 80
 
 /** `words` follow the program name; the last one, possibly empty, is being typed. */
-export async function candidatesOf(
+export async function findCandidates(
   program: Command,
   words: readonly string[],
 ): Promise<Candidates> {
-  const cursor = asList(cursorOf(program, words))
+  const cursor = narrowToLastListItem(locateCursor(program, words))
   const { option, prefix, typed } = cursor
-  const found = option === undefined ? await nextWords(cursor) : await valuesOf(cursor, option)
+  const found =
+    option === undefined
+      ? await completeNextWord(cursor)
+      : await completeOptionValue(cursor, option)
   if (found === 'files') return found
   return found
-    .filter(({ text }) => text.startsWith(typed) && harmless.test(text))
-    .map(({ text, about }) => ({ text: prefix + text, about: inOneLine(about) }))
+    .filter(({ text }) => text.startsWith(typed) && shellSafeWord.test(text))
+    .map(({ text, about }) => ({ text: prefix + text, about: toSingleLine(about) }))
 }
 
 /** Descriptions are untrusted: a line break would start another candidate. */
-const inOneLine = (about: string): string =>
+const toSingleLine = (about: string): string =>
   about
     .replace(/[\s\p{C}]+/gu, ' ')
     .trim()
@@ -47,27 +56,27 @@ const inOneLine = (about: string): string =>
  * Adjusts the cursor for options that take a list. In `--state failed,re`, only the part after the
  * last comma is completed.
  */
-function asList(cursor: Cursor): Cursor {
+function narrowToLastListItem(cursor: Cursor): Cursor {
   const { option, prefix, typed } = cursor
   if (option === undefined || !option.flags.endsWith('s>')) return cursor
   const from = typed.lastIndexOf(',') + 1
   return { ...cursor, prefix: prefix + typed.slice(0, from), typed: typed.slice(from) }
 }
 
-async function nextWords(cursor: Cursor): Promise<readonly Candidate[]> {
+async function completeNextWord(cursor: Cursor): Promise<readonly Candidate[]> {
   const { command, operands, isPastOptions, typed } = cursor
-  if (!isPastOptions && typed.startsWith('-')) return optionsOf(cursor)
+  if (!isPastOptions && typed.startsWith('-')) return completeOptions(cursor)
   const below = operands.length > 0 ? [] : command.createHelp().visibleCommands(command)
   const commands = below.map((one) => ({ text: one.name(), about: one.description() }))
-  const operand = operandOf(cursor)
-  const found = operand === undefined ? [] : await operandsOf(cursor, operand)
+  const operand = findCurrentOperand(cursor)
+  const found = operand === undefined ? [] : await completeOperand(cursor, operand)
   if (commands.length > 0 || operand !== undefined || isPastOptions) return [...commands, ...found]
-  return optionsOf(cursor)
+  return completeOptions(cursor)
 }
 
-function optionsOf({ command, given }: Cursor): readonly Candidate[] {
+function completeOptions({ command, given }: Cursor): readonly Candidate[] {
   const help = command.createHelp()
-  return ancestryOf(command)
+  return listCommandChain(command)
     .toReversed()
     .flatMap((one) => help.visibleOptions(one))
     .filter((option) => !given.has(option) || isRepeatable(option))
@@ -75,7 +84,7 @@ function optionsOf({ command, given }: Cursor): readonly Candidate[] {
     .filter(({ text }, index, all) => all.findIndex((other) => other.text === text) === index)
 }
 
-function operandOf({ command, operands }: Cursor): Argument | undefined {
+function findCurrentOperand({ command, operands }: Cursor): Argument | undefined {
   const all = command.registeredArguments
   const last = all.at(-1)
   return all[operands.length] ?? (last?.variadic === true ? last : undefined)
@@ -99,15 +108,15 @@ const kindsOfOptions: Readonly<Record<string, LiveKind | 'context'>> = {
   '--context <name>': 'context',
 }
 
-async function valuesOf(cursor: Cursor, { flags }: Option): Promise<Candidates> {
+async function completeOptionValue(cursor: Cursor, { flags }: Option): Promise<Candidates> {
   if (/<(?:file|paths?|directory)(?:\.{3})?>$/.test(flags)) return 'files'
   const kind = kindsOfOptions[flags] ?? kindsOfOptions[flags.replace(/^.* /, '')]
   if (kind === 'context') return await contexts()
   if (kind !== undefined) return await lookUp(cursor, kind, [])
-  return wordsOf(cursor.path, flags).map(plain)
+  return findKnownWords(cursor.path, flags).map(toCandidate)
 }
 
-const plain = (text: string): Candidate => ({ text, about: '' })
+const toCandidate = (text: string): Candidate => ({ text, about: '' })
 
 /** The task states that a command applies to; other commands accept any. */
 const statesOfCommands: Readonly<Record<string, readonly TaskState[]>> = {
@@ -119,13 +128,14 @@ const statesOfCommands: Readonly<Record<string, readonly TaskState[]>> = {
   retry: ['FAILED'],
 }
 
-async function operandsOf(cursor: Cursor, operand: Argument): Promise<readonly Candidate[]> {
-  if (operand.argChoices !== undefined) return operand.argChoices.map(plain)
+async function completeOperand(cursor: Cursor, operand: Argument): Promise<readonly Candidate[]> {
+  if (operand.argChoices !== undefined) return operand.argChoices.map(toCandidate)
   const [group = ''] = cursor.path
   const verb = cursor.path.at(-1) ?? ''
   if (group === 'context') return await contexts()
   const isId = ['id', 'ids', 'queue'].includes(operand.name()) && verb !== 'create'
-  if (isId && group === 'group') return await operandsOf({ ...cursor, path: ['task'] }, operand)
+  if (isId && group === 'group')
+    return await completeOperand({ ...cursor, path: ['task'] }, operand)
   if (!isId || !isLiveKind(group)) return []
   const states = (statesOfCommands[verb] ?? []).map((state) => `TASK_STATE_${state}` as const)
   const found = await lookUp(cursor, group, states)
@@ -138,21 +148,21 @@ async function operandsOf(cursor: Cursor, operand: Argument): Promise<readonly C
 async function lookUp(
   cursor: Cursor,
   kind: LiveKind,
-  states: Wanted['states'],
+  states: IdQuery['states'],
 ): Promise<readonly Candidate[]> {
-  const settings = await settingsAt(cursor)
+  const settings = await resolveSettingsAtCursor(cursor)
   return settings === undefined
     ? []
-    : await liveIds(settings, kind, { typed: cursor.typed, states })
+    : await fetchLiveIds(settings, kind, { typed: cursor.typed, states })
 }
 
 /** The settings that the command would run with; undefined if they are invalid. */
-async function settingsAt({ given }: Cursor): Promise<Settings | undefined> {
+async function resolveSettingsAtCursor({ given }: Cursor): Promise<Settings | undefined> {
   const flags = Object.fromEntries(
     [...given].map(([option, value]) => [option.attributeName(), value]),
   )
   const ofCommand = { headers: true, ...flags } satisfies GlobalFlags
-  return await settingsOf({ optsWithGlobals: () => ofCommand }).catch(() => undefined)
+  return await resolveSettings({ optsWithGlobals: () => ofCommand }).catch(() => undefined)
 }
 
 async function contexts(): Promise<readonly Candidate[]> {

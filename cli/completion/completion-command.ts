@@ -26,7 +26,7 @@ export function registerCompletion(program: Command): void {
     .command('__complete', { hidden: true })
     .argument('[words...]')
     .action(async (words: readonly string[]) => {
-      const { candidatesOf } = await import('./candidates.ts')
+      const { findCandidates: candidatesOf } = await import('./candidates.ts')
       const found = await candidatesOf(program, words)
       const lines =
         found === 'files' ? [':files'] : found.map(({ text, about }) => `${text}\t${about}`)

@@ -20,7 +20,7 @@ export interface Cursor {
 }
 
 /** `words` follow the program name; the last one, possibly empty, is being typed. */
-export function cursorOf(program: Command, words: readonly string[]): Cursor {
+export function locateCursor(program: Command, words: readonly string[]): Cursor {
   let command = program
   let open: Option | undefined
   let isPastOptions = false
@@ -34,31 +34,31 @@ export function cursorOf(program: Command, words: readonly string[]): Cursor {
     } else if (word === '--') isPastOptions = true
     else if (isOption) open = takeOption(command, word, given)
     else {
-      const below = operands.length === 0 ? commandOf(command, word) : undefined
+      const below = operands.length === 0 ? findSubcommand(command, word) : undefined
       if (below !== undefined) command = below
       else if (!isHelp(command, word)) operands.push(word)
     }
   }
-  const path = ancestryOf(command).map((one) => one.name())
+  const path = listCommandChain(command).map((one) => one.name())
   const cursor = { command, path: path.slice(1), given, operands, isPastOptions }
-  return { ...cursor, ...writtenOf(cursor, open, words.at(-1) ?? '') }
+  return { ...cursor, ...parseCurrentWord(cursor, open, words.at(-1) ?? '') }
 }
 
 type Before = Pick<Cursor, 'command' | 'isPastOptions'>
-type Written = Pick<Cursor, 'option' | 'prefix' | 'typed'>
+type CurrentWord = Pick<Cursor, 'option' | 'prefix' | 'typed'>
 
-function writtenOf(
+function parseCurrentWord(
   { command, isPastOptions }: Before,
   open: Option | undefined,
   word: string,
-): Written {
+): CurrentWord {
   const equals = word.indexOf('=')
   const isOption = !isPastOptions && word.startsWith('-')
   if (open !== undefined && !(open.optional && isOption)) {
     return { option: open, prefix: '', typed: word }
   }
   if (isOption && equals > 0) {
-    const option = optionOf(command, word.slice(0, equals))
+    const option = findOption(command, word.slice(0, equals))
     return { option, prefix: word.slice(0, equals + 1), typed: word.slice(equals + 1) }
   }
   return { option: undefined, prefix: '', typed: word }
@@ -71,7 +71,7 @@ function takeOption(
   given: Map<Option, string | true>,
 ): Option | undefined {
   const [name = '', ...value] = word.split('=')
-  const option = optionOf(command, name)
+  const option = findOption(command, name)
   if (option === undefined) return undefined
   given.set(option, value.length === 0 ? true : value.join('='))
   const takesNext = (option.required || option.optional) && value.length === 0
@@ -79,17 +79,17 @@ function takeOption(
 }
 
 /** Returns the chain of commands from the program down to this command. */
-export function ancestryOf(command: Command): readonly Command[] {
-  return command.parent === null ? [command] : [...ancestryOf(command.parent), command]
+export function listCommandChain(command: Command): readonly Command[] {
+  return command.parent === null ? [command] : [...listCommandChain(command.parent), command]
 }
 
-function optionOf(command: Command, name: string): Option | undefined {
-  return ancestryOf(command)
+function findOption(command: Command, name: string): Option | undefined {
+  return listCommandChain(command)
     .flatMap(({ options }) => options)
     .findLast(({ short, long }) => name === short || name === long)
 }
 
-function commandOf({ commands }: Command, word: string): Command | undefined {
+function findSubcommand({ commands }: Command, word: string): Command | undefined {
   return commands.find((one) => one.name() === word || one.aliases().includes(word))
 }
 

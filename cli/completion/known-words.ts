@@ -22,13 +22,13 @@ import { failureKinds, taskStates, triggerSources } from '../options/task-filter
 import { timeFormats } from '../input/times.ts'
 import { kebabCase } from '../input/values.ts'
 
-const written = (names: readonly string[]): string[] => names.map(kebabCase)
+const toKebabCaseAll = (names: readonly string[]): string[] => names.map(kebabCase)
 
 type Entry = [key: string, words: string[]]
 
 function listEnumWords(message: DefinedMessage, prefix = ''): Entry[] {
   return offeredFields(message).flatMap<Entry>(({ flag, values, sets }) =>
-    values && !sets ? [[prefix + flag, written(values)]] : [],
+    values && !sets ? [[prefix + flag, toKebabCaseAll(values)]] : [],
   )
 }
 
@@ -49,27 +49,27 @@ const resourceWords = Object.entries<ResourceNames>(resources).flatMap(
 export const knownWords: Readonly<Record<string, readonly string[]>> = {
   '--output <format>': outputFormats,
   '--time-format <format>': timeFormats,
-  '--state <states>': written(taskStates),
-  'schedule --state <states>': written(scheduleStates),
-  'schedule occurrences --state <states>': written(taskStates),
-  '--failure <kinds>': written(failureKinds),
-  '--source <sources>': written(triggerSources),
+  '--state <states>': toKebabCaseAll(taskStates),
+  'schedule --state <states>': toKebabCaseAll(scheduleStates),
+  'schedule occurrences --state <states>': toKebabCaseAll(taskStates),
+  '--failure <kinds>': toKebabCaseAll(failureKinds),
+  '--source <sources>': toKebabCaseAll(triggerSources),
   ...Object.fromEntries([...enumWords, ...resourceWords]),
   '--method <method>': fieldAt('WebhookTarget', 'method').values ?? [],
   'schedule --clear <options>': Object.keys(pathsOfOptions),
   '--type <types>': eventTypes,
   '--weekday <name>': weekdayNames,
   'channel --kind <kind>': channelKinds,
-  'rule --on <conditions>': written(conditionNames),
-  '--fail-on <severity>': written(problemSeverities),
-  'export --kind <kind>': written(resourceKinds),
+  'rule --on <conditions>': toKebabCaseAll(conditionNames),
+  '--fail-on <severity>': toKebabCaseAll(problemSeverities),
+  'export --kind <kind>': toKebabCaseAll(resourceKinds),
 }
 
 /**
  * Returns the values of an option. The most specific entry wins: that of the command, then that of
  * its command group, then the global one.
  */
-export function wordsOf(path: readonly string[], flags: string): readonly string[] {
+export function findKnownWords(path: readonly string[], flags: string): readonly string[] {
   const long = flags.replace(/^-\w, /, '')
   const scopes = [...path.map((_, index) => path.slice(0, path.length - index)), []]
   const key = scopes.map((scope) => [...scope, long].join(' ')).find((one) => one in knownWords)

@@ -14,7 +14,7 @@ export interface Candidate {
   readonly about: string
 }
 
-export interface Wanted {
+export interface IdQuery {
   readonly typed: string
   /** Task states to include; empty for all. */
   readonly states: States
@@ -30,7 +30,7 @@ const timeoutDefault = '700ms'
 const timeoutVariable = 'SCHEDCTL_COMPLETION_TIMEOUT'
 const idsMax = 200
 
-interface Lookup extends Wanted {
+interface Lookup extends IdQuery {
   readonly client: SchedulerClient
   readonly namespace: string
 }
@@ -41,7 +41,7 @@ const few = { pageSize: idsMax } as const
 /** A stale read is good enough, and needs no leader. */
 const stale = { ...few, consistency: 'READ_CONSISTENCY_STALE' } as const
 
-const short = (prefix: string, name: string): string =>
+const formatEnumName = (prefix: string, name: string): string =>
   name.replace(prefix, '').toLowerCase().replaceAll('_', ' ')
 
 /** For each command group, the function that lists the ids of its resources. */
@@ -49,28 +49,31 @@ const lists = {
   async task({ client, namespace, typed: taskIdPrefix, states }) {
     const filter = { taskIdPrefix, states }
     const { tasks } = await client.call('ListTasks', { namespace, filter, ...stale })
-    return tasks.map(({ taskId, state }) => [taskId, short('TASK_STATE_', state)])
+    return tasks.map(({ taskId, state }) => [taskId, formatEnumName('TASK_STATE_', state)])
   },
   async dlq({ client, namespace, typed: taskIdPrefix }) {
     const request = { namespace, filter: { taskIdPrefix }, ...stale }
     const { deadLetters } = await client.call('ListDeadLetters', request)
     return deadLetters.map(({ task }) => [
       task?.taskId ?? '',
-      short('FAILURE_KIND_', task?.lastError?.kind ?? ''),
+      formatEnumName('FAILURE_KIND_', task?.lastError?.kind ?? ''),
     ])
   },
   async schedule({ client, namespace, typed: scheduleIdPrefix }) {
     const request = { namespace, filter: { scheduleIdPrefix }, ...stale }
     const { schedules } = await client.call('ListSchedules', request)
-    return schedules.map(({ scheduleId, state }) => [scheduleId, short('SCHEDULE_STATE_', state)])
+    return schedules.map(({ scheduleId, state }) => [
+      scheduleId,
+      formatEnumName('SCHEDULE_STATE_', state),
+    ])
   },
   async queue({ client, namespace, typed: queueIdPrefix }) {
     const request = { namespace, filter: { queueIdPrefix }, ...stale }
     const { queues } = await client.call('ListQueues', request)
-    return queues.map(({ queueId, state }) => [queueId, short('QUEUE_STATE_', state)])
+    return queues.map(({ queueId, state }) => [queueId, formatEnumName('QUEUE_STATE_', state)])
   },
   calendar: listResources('Calendar', ({ description }) => description),
-  connection: listResources('Connection', ({ kind }) => short('CONNECTION_KIND_', kind)),
+  connection: listResources('Connection', ({ kind }) => formatEnumName('CONNECTION_KIND_', kind)),
   channel: listResources('NotificationChannel', ({ kind }) => kind ?? ''),
   rule: listResources('NotificationRule', ({ description }) => description),
   secret: listResources('WebhookSecret', () => ''),
@@ -78,7 +81,10 @@ const lists = {
   ns: listResources('Namespace', ({ description }) => description),
   async op({ client, namespace }) {
     const { operations } = await client.call('ListOperations', { namespace, ...few })
-    return operations.map(({ operationId, kind }) => [operationId, short('OPERATION_KIND_', kind)])
+    return operations.map(({ operationId, kind }) => [
+      operationId,
+      formatEnumName('OPERATION_KIND_', kind),
+    ])
   },
   async key({ client }) {
     const { apiKeys } = await client.call('ListApiKeys', few)
@@ -99,10 +105,10 @@ export type LiveKind = keyof typeof lists
 export const isLiveKind = (name: string): name is LiveKind => Object.hasOwn(lists, name)
 
 /** Fetches ids from the cluster. Returns none if the call fails or times out. */
-export async function liveIds(
+export async function fetchLiveIds(
   settings: Settings,
   kind: LiveKind,
-  wanted: Wanted,
+  wanted: IdQuery,
 ): Promise<readonly Candidate[]> {
   let client: SchedulerClient | undefined
   try {

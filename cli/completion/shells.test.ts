@@ -10,9 +10,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { debianPackages, findInstalled, installed, orSkip } from '#test-tools'
 import { compileCache } from '../testing/compile-cache.ts'
-import { lines, type Ran, schedctlOfFile, task } from '../testing/schedctl-process.ts'
+import { lines, type Ran, setUpSchedctl, task } from '../testing/schedctl-process.ts'
 
-const { home, node, run } = schedctlOfFile()
+const { home, node, run } = setUpSchedctl()
 const bin = join(home, 'bin')
 const main = join(import.meta.dirname, '../main.ts')
 mkdirSync(bin)

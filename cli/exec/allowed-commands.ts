@@ -8,7 +8,7 @@ import { namePatterns } from '#proto'
 import { readText } from '#proto/read'
 import { UsageError } from '../process/failure.ts'
 import { type CrontabJob, isSystemPath, readCrontab } from '../import/crontab-lines.ts'
-import { fileBytes } from '../input/values.ts'
+import { readFileBytes } from '../input/values.ts'
 import type { ShellCommand } from './run-command.ts'
 
 export interface Allowed {
@@ -18,12 +18,12 @@ export interface Allowed {
   readonly command?: readonly string[]
 }
 
-export function allowedCommands(
+export function loadAllowedCommands(
   given: Allowed,
   note: (text: string) => void,
 ): Map<string, ShellCommand> {
   const { crontab, command = [] } = given
-  const commands = new Map(crontab === undefined ? [] : crontabCommands(crontab, given, note))
+  const commands = new Map(crontab === undefined ? [] : loadCrontabCommands(crontab, given, note))
   const environment = inheritedEnvironment()
   for (const pair of command) {
     const [, name = '', text = ''] = /^([^=]*)=(.*\S.*)$/s.exec(pair) ?? []
@@ -56,13 +56,13 @@ function inheritedEnvironment(): ShellCommand['environment'] {
   return Object.fromEntries(inherited)
 }
 
-function crontabCommands(
+function loadCrontabCommands(
   file: string,
   { system, container: isContainer }: Allowed,
   note: (text: string) => void,
 ): [string, ShellCommand][] {
-  const text = readText(fileBytes(file, '--crontab'))
-  if (!text.ok) throw new UsageError(`${file} cannot be read`, text.wrong, text.mend)
+  const text = readText(readFileBytes(file, '--crontab'))
+  if (!text.ok) throw new UsageError(`${file} cannot be read`, text.wrong, text.howToFix)
   const stats = statSync(file)
   if (stats.isFile() && (stats.mode & 0o002) !== 0) {
     const why = 'whoever changes it chooses what this worker runs'
@@ -86,16 +86,16 @@ function crontabCommands(
           `line ${job.line} runs "${job.possibleUser}" as a program; if it is a user, add --system`,
         )
       }
-      const setting = isContainer ? containerSetting(job) : cronSetting(job)
+      const setting = isContainer ? buildContainerContext(job) : buildCronContext(job)
       return [[job.name, { ...setting, text: job.command, input: job.input ?? '' }]]
     },
   )
 }
 
-type Setting = Pick<ShellCommand, 'shell' | 'directory' | 'environment'>
+type ExecutionContext = Pick<ShellCommand, 'shell' | 'directory' | 'environment'>
 
 /** Builds the environment that cron would give the job. Nothing is inherited from the worker. */
-function cronSetting(job: CrontabJob): Setting {
+function buildCronContext(job: CrontabJob): ExecutionContext {
   const { username, homedir } = userInfo()
   const environment = {
     SHELL: '/bin/sh',
@@ -112,7 +112,7 @@ function cronSetting(job: CrontabJob): Setting {
  * Builds the environment for --container, which inherits the worker's. It does not look up the
  * user, who may have no name in a container.
  */
-function containerSetting({ environment }: CrontabJob): Setting {
+function buildContainerContext({ environment }: CrontabJob): ExecutionContext {
   return {
     shell: environment.get('SHELL') ?? '/bin/sh',
     directory: process.cwd(),

@@ -79,9 +79,9 @@ interface ProcessIds {
  * own process group gets signalled.
  */
 function listProcesses(): ProcessIds[] {
-  const pids = unlessGone(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []
+  const pids = tryRead(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []
   return pids.flatMap((pid) => {
-    const stat = unlessGone(() => readFileSync(`/proc/${pid}/stat`, 'latin1')) ?? ''
+    const stat = tryRead(() => readFileSync(`/proc/${pid}/stat`, 'latin1')) ?? ''
     // These fields follow the program's name, which is in parentheses and may contain any
     // character.
     const [, parent, group, session] = stat
@@ -96,7 +96,7 @@ function listProcesses(): ProcessIds[] {
   })
 }
 
-function unlessGone<T>(read: () => T): T | undefined {
+function tryRead<T>(read: () => T): T | undefined {
   try {
     return read()
   } catch {

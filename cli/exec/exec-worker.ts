@@ -7,8 +7,13 @@ import { apiLimits } from '#proto'
 import { AttemptAborted, Worker, type WorkerContext, type WorkerTask } from '#sdk'
 import { errorMessage } from '../process/failure.ts'
 import type { Session } from '../session/session.ts'
-import { type Allowed, allowedCommands } from './allowed-commands.ts'
-import { killRunningCommands, type Ran, runShellCommand, type ShellCommand } from './run-command.ts'
+import { type Allowed, loadAllowedCommands } from './allowed-commands.ts'
+import {
+  killRunningCommands,
+  type CommandResult,
+  runShellCommand,
+  type ShellCommand,
+} from './run-command.ts'
 
 export interface ExecOptions extends Allowed {
   readonly queues: readonly string[]
@@ -24,7 +29,7 @@ const failureOutputCharsMax = apiLimits.errorMessageCharsMax - 200
 
 export async function runExecWorker(session: Session, options: ExecOptions): Promise<void> {
   const note = (text: string): void => session.out.note(text)
-  const commands = allowedCommands(options, note)
+  const commands = loadAllowedCommands(options, note)
   const handlers = [...commands].map(([name, command]) => {
     const handler = async (task: WorkerTask, context: WorkerContext): Promise<object> => {
       try {
@@ -106,13 +111,17 @@ async function runTask(
   ).finally(() => clearInterval(progress))
   const { exitCode, output, outputBytes, wasStopped } = ran
   if (wasStopped && signal.reason === timeout.reason) {
-    const error = failure('Timeout', `stopped at the timeout of ${timeoutMs / 1_000}s`, ran)
+    const error = buildCommandError(
+      'Timeout',
+      `stopped at the timeout of ${timeoutMs / 1_000}s`,
+      ran,
+    )
     // This cause makes the SDK report the attempt as TIMED_OUT, like any other timeout.
     throw Object.assign(error, { cause: new AttemptAborted('TIMED_OUT') })
   }
-  if (wasStopped) throw failure('Stopped', `stopped: ${errorMessage(signal.reason)}`, ran)
-  if (exitCode === null) throw failure('Signal', `ended by ${ran.signal}`, ran)
-  if (exitCode !== 0) throw failure(`ExitCode${exitCode}`, `exit code ${exitCode}`, ran)
+  if (wasStopped) throw buildCommandError('Stopped', `stopped: ${errorMessage(signal.reason)}`, ran)
+  if (exitCode === null) throw buildCommandError('Signal', `ended by ${ran.signal}`, ran)
+  if (exitCode !== 0) throw buildCommandError(`ExitCode${exitCode}`, `exit code ${exitCode}`, ran)
   return { exitCode, output, outputBytes }
 }
 
@@ -120,7 +129,7 @@ async function runTask(
  * Builds the error for a failed command. `name` is the error type that retry rules match. The stack
  * is removed, because it describes the worker and not the command.
  */
-function failure(name: string, summary: string, { output }: Ran): Error {
+function buildCommandError(name: string, summary: string, { output }: CommandResult): Error {
   const message = `${summary}\n${output.slice(-failureOutputCharsMax).toWellFormed()}`.trimEnd()
   return Object.assign(new Error(message), { name, stack: '' })
 }

@@ -25,7 +25,7 @@ export interface RunOptions {
   readonly onOutput?: (output: string) => void
 }
 
-export interface Ran {
+export interface CommandResult {
   readonly exitCode: number | null
   readonly signal: string | null
   readonly wasStopped: boolean
@@ -56,7 +56,10 @@ export function killRunningCommands(): void {
 }
 
 /** Rejects if the shell cannot be started. */
-export async function runShellCommand(command: ShellCommand, options: RunOptions): Promise<Ran> {
+export async function runShellCommand(
+  command: ShellCommand,
+  options: RunOptions,
+): Promise<CommandResult> {
   const { signal, graceMs } = options
   signal.throwIfAborted()
   const { child, output } = await start(command)
@@ -106,7 +109,7 @@ async function start(command: ShellCommand): Promise<{ child: ChildProcess; outp
     stdio: ['pipe', 'pipe', 'ignore'],
   })
   try {
-    await untilCopying(relay)
+    await waitForRelay(relay)
     const stdio: StdioOptions = ['pipe', relay.stdin, relay.stdin]
     const child = spawn(shell, ['-c', text], { cwd, env, detached: true, stdio })
     await once(child, 'spawn')
@@ -124,7 +127,7 @@ async function start(command: ShellCommand): Promise<{ child: ChildProcess; outp
  * Waits until the relay has echoed a newline, which proves that it is running. On a busy machine, a
  * short command could otherwise finish long before its output is read.
  */
-function untilCopying(relay: ChildProcess): Promise<void> {
+function waitForRelay(relay: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     relay.on('error', reject).once('exit', () => reject(new Error('"cat" cannot be run')))
     relay.stdin?.on('error', () => {}).write('\n')

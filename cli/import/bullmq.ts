@@ -3,11 +3,25 @@
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import type { Json } from '../output/output.ts'
-import { count, itemsOf, originOf, payloadOf, shaped, timeOf } from './documents.ts'
-import { assumedZone, bounded, digestOf, type Draft, entryOf, idOf } from './draft.ts'
+import {
+  count,
+  parseEntries,
+  labelEntry,
+  buildPayloadFields,
+  validateShape,
+  parseTimeOrRefuse,
+} from './documents.ts'
+import {
+  chooseFallbackZone,
+  clampDuration,
+  computeShortHash,
+  type Draft,
+  translateEntry,
+  toValidId,
+} from './draft.ts'
 import { type Imported, type ImportOptions, intervalTiming, longestAttempt } from './draft.ts'
 import { longestWindow, refuse, type Timing } from './draft.ts'
-import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
 
 const backoff = z.object({
   type: z.string(),
@@ -43,9 +57,9 @@ type Scheduler = z.infer<typeof scheduler>
 
 export function importBullmq(text: string, options: ImportOptions): Imported {
   const tool = 'JSON.stringify(await queue.getJobSchedulers())'
-  const entries = itemsOf(text, []).map((item, at) =>
-    entryOf(originOf(item, ['key'], at), (notes) =>
-      draftOf(shaped(scheduler, item, tool), options, notes),
+  const entries = parseEntries(text, []).map((item, at) =>
+    translateEntry(labelEntry(item, ['key'], at), (notes) =>
+      translateScheduler(validateShape(scheduler, item, tool), options, notes),
     ),
   )
   const notes = [
@@ -57,13 +71,13 @@ export function importBullmq(text: string, options: ImportOptions): Imported {
   return { notes, entries }
 }
 
-function draftOf(given: Scheduler, options: ImportOptions, notes: string[]): Draft {
+function translateScheduler(given: Scheduler, options: ImportOptions, notes: string[]): Draft {
   const { key, template, limit } = given
   const name = given.name || key
   // BullMQ generates the key of a repeatable job from its options, as a hash or as a list with
   // colons. Such a key would not make a readable id.
   const isGenerated = /^[0-9a-f]{32}$|^([^:]*:){4}/.test(key)
-  const handler = idOf(name)
+  const handler = toValidId(name)
   if (handler !== name) notes.push(`Its handler is ${handler}: the job's name is not a valid one.`)
   if (template === undefined) {
     notes.push(
@@ -78,8 +92,8 @@ function draftOf(given: Scheduler, options: ImportOptions, notes: string[]): Dra
   if (maxRuns !== undefined && maxRuns < 1) refuse('it has reached its limit', 'leave it out')
   if (maxRuns !== undefined) notes.push(`${maxRuns} of its ${limit} runs were left in this file.`)
   return {
-    id: idOf(`${options.queue}.${isGenerated ? `${name}-${digestOf(key)}` : key}`),
-    timing: timingOf(given, options, notes),
+    id: toValidId(`${options.queue}.${isGenerated ? `${name}-${computeShortHash(key)}` : key}`),
+    timing: translateTiming(given, options, notes),
     schedule: {
       overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',
       catchup: { mode: 'CATCHUP_MODE_ONCE', window: longestWindow },
@@ -87,18 +101,18 @@ function draftOf(given: Scheduler, options: ImportOptions, notes: string[]): Dra
     },
     template: {
       target: { worker: { handler } },
-      ...payloadOf(Buffer.from(JSON.stringify(template?.data ?? {}))),
-      retryPolicy: retryPolicyOf(template?.opts ?? {}, notes),
+      ...buildPayloadFields(Buffer.from(JSON.stringify(template?.data ?? {}))),
+      retryPolicy: translateRetryPolicy(template?.opts ?? {}, notes),
       attemptTimeout: longestAttempt,
     },
   }
 }
 
-function timingOf(given: Scheduler, options: ImportOptions, notes: string[]): Timing {
+function translateTiming(given: Scheduler, options: ImportOptions, notes: string[]): Timing {
   const msOf = (value: z.infer<typeof date>): number | undefined =>
-    typeof value === 'string' ? timeOf(value) : value || undefined
+    typeof value === 'string' ? parseTimeOrRefuse(value) : value || undefined
   const startMs = msOf(given.startDate)
-  const nextMs = nextOf(given)
+  const nextMs = computeNextRunMs(given)
   // BullMQ still lists a scheduler that has reached its limit, with its last run in `next`. End the
   // schedule at that time, so that the run is not repeated.
   const isLast = Boolean(given.limit) && given.iterationCount === given.limit
@@ -110,13 +124,13 @@ function timingOf(given: Scheduler, options: ImportOptions, notes: string[]): Ti
     return { ...intervalTiming(everyMs, nextMs ?? given.offset ?? startMs ?? 0), startMs, endMs }
   }
   if (pattern === '') refuse('it has neither "pattern" nor "every"', 'add one of them')
-  const cron = translateCron(fieldsOf(pattern, [5, 6]), dialects.bullmq, notes)
+  const cron = translateCron(splitCronFields(pattern, [5, 6]), dialects.bullmq, notes)
   return {
     ...cron,
     // A pattern first runs after its startDate, never at it.
     startMs: startMs && startMs + 1,
     endMs,
-    timeZone: given.tz || assumedZone('its Node process', options, notes),
+    timeZone: given.tz || chooseFallbackZone('its Node process', options, notes),
   }
 }
 
@@ -124,12 +138,12 @@ function timingOf(given: Scheduler, options: ImportOptions, notes: string[]): Ti
  * Returns the time of the next run. Some releases of BullMQ 5 list the start of the interval in
  * `next`, and run the job `offset` later.
  */
-function nextOf({ next, every, offset }: Scheduler): number | undefined {
+function computeNextRunMs({ next, every, offset }: Scheduler): number | undefined {
   if (!next) return undefined
   return every && next % every === 0 ? next + (offset ?? 0) : next
 }
 
-function retryPolicyOf(options: z.infer<typeof jobOptions>, notes: string[]): Json {
+function translateRetryPolicy(options: z.infer<typeof jobOptions>, notes: string[]): Json {
   const {
     attempts = 1,
     backoff: { type, delay, jitter } = { type: 'fixed', delay: 0, jitter: 0 },
@@ -146,7 +160,7 @@ function retryPolicyOf(options: z.infer<typeof jobOptions>, notes: string[]): Js
   return {
     maxAttempts,
     maxAge: longestWindow,
-    minBackoff: bounded('The backoff', delay, [minBackoffMsMin, minBackoffMsMax], notes),
+    minBackoff: clampDuration('The backoff', delay, [minBackoffMsMin, minBackoffMsMax], notes),
     maxBackoff: `${maxBackoffMsMax / 1_000}s`,
     backoffMultiplier: type === 'fixed' ? 1 : 2,
     jitter,

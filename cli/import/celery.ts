@@ -3,8 +3,21 @@
 import { z } from 'zod'
 import { apiLimits, namePatterns } from '#proto'
 import { celeryScriptUsage } from './celery-script.ts'
-import { itemsOf, originOf, payloadOf, shaped, timeOf } from './documents.ts'
-import { assumedZone, bounded, type Draft, entryOf, idOf, type Imported } from './draft.ts'
+import {
+  parseEntries,
+  labelEntry,
+  buildPayloadFields,
+  validateShape,
+  parseTimeOrRefuse,
+} from './documents.ts'
+import {
+  chooseFallbackZone,
+  clampDuration,
+  type Draft,
+  translateEntry,
+  toValidId,
+  type Imported,
+} from './draft.ts'
 import { type ImportOptions, intervalTiming, longestWindow, refuse, type Timing } from './draft.ts'
 import { dialects, translateCron } from './foreign-cron.ts'
 
@@ -48,11 +61,13 @@ export function importCelery(text: string, options: ImportOptions): Imported {
       `in your application's folder and environment, run: ${celeryScriptUsage}`,
     )
   }
-  const entries = itemsOf(text, ['beat'])
-    .map((item, at) => [item, originOf(item, ['name'], at)] as const)
+  const entries = parseEntries(text, ['beat'])
+    .map((item, at) => [item, labelEntry(item, ['name'], at)] as const)
     .filter(([, origin]) => origin !== cleanupTask)
     .map(([item, origin]) =>
-      entryOf(origin, (notes) => draftOf(shaped(entry, item, celeryScriptUsage), options, notes)),
+      translateEntry(origin, (notes) =>
+        translateBeatEntry(validateShape(entry, item, celeryScriptUsage), options, notes),
+      ),
     )
   const notes = [
     "Each task needs a job that has the task's name, and parameters with the same names.",
@@ -63,7 +78,7 @@ export function importCelery(text: string, options: ImportOptions): Imported {
   return { notes, entries }
 }
 
-function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Draft {
+function translateBeatEntry(given: BeatEntry, options: ImportOptions, notes: string[]): Draft {
   const { queue: _, expires, time_limit: limitSeconds, ...others } = given.options
   if (given.payloadError !== undefined) {
     refuse(
@@ -74,7 +89,7 @@ function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Dra
   if ('countdown' in others || 'eta' in others) {
     refuse('"countdown" or "eta" moves its runs', 'put the later time into its schedule')
   }
-  const handler = idOf(given.task)
+  const handler = toValidId(given.task)
   if (handler !== given.task) notes.push(`Its job is ${handler}: the task's name is not valid.`)
   const lost = Object.keys(others)
   if (lost.length > 0) notes.push(`These options are not kept: ${lost.join(', ')}.`)
@@ -84,8 +99,8 @@ function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Dra
   const timeouts = [attemptTimeoutMsMin, timeoutMsMax] as const
   const deadlines = [apiLimits.startDeadlineMsMin, apiLimits.startDeadlineMsMax] as const
   return {
-    id: idOf(`celery.${given.name}`),
-    timing: timingOf(given, options, notes),
+    id: toValidId(`celery.${given.name}`),
+    timing: translateTiming(given, options, notes),
     wasDisabled: !given.enabled,
     // Celery beat does not wait for the previous run, and catches up after downtime with one run.
     schedule: {
@@ -94,14 +109,14 @@ function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Dra
       maxRuns: given.oneOff ? 1 : undefined,
     },
     template: {
-      queue: given.queue ? checkedQueue(given.queue, notes) : options.queue,
+      queue: given.queue ? validateQueue(given.queue, notes) : options.queue,
       target: { worker: { handler } },
-      ...payloadOf(Buffer.from(given.payload), 'application/json'),
+      ...buildPayloadFields(Buffer.from(given.payload), 'application/json'),
       retryPolicy: { maxAttempts: 1 },
-      attemptTimeout: bounded('The time limit', timeoutMs, timeouts, notes),
+      attemptTimeout: clampDuration('The time limit', timeoutMs, timeouts, notes),
       startDeadline:
         typeof expires === 'number'
-          ? bounded('"expires"', expires * 1_000, deadlines, notes)
+          ? clampDuration('"expires"', expires * 1_000, deadlines, notes)
           : undefined,
     },
   }
@@ -111,7 +126,7 @@ function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Dra
  * Validates the name of a queue, and notes that it must exist. The import does not create it,
  * because the application declares the queues of its jobs, with their settings.
  */
-function checkedQueue(queue: string, notes: string[]): string {
+function validateQueue(queue: string, notes: string[]): string {
   if (!namePatterns.resourceId.test(queue)) {
     refuse(`its queue "${queue}" is not a valid name`, 'use letters, digits, "_", "." and "-"')
   }
@@ -119,14 +134,15 @@ function checkedQueue(queue: string, notes: string[]): string {
   return queue
 }
 
-function timingOf(given: BeatEntry, options: ImportOptions, notes: string[]): Timing {
+function translateTiming(given: BeatEntry, options: ImportOptions, notes: string[]): Timing {
   const { crontab, zone, seconds, at, other } = given.schedule
   const { expires } = given.options
   const msOf = (time: unknown): number | undefined =>
-    typeof time === 'string' ? timeOf(time, options.timeZone) : undefined
+    typeof time === 'string' ? parseTimeOrRefuse(time, options.timeZone) : undefined
   // If "expires" is an absolute time, Celery drops all later runs, so it acts as an end time.
   const bounds = { startMs: msOf(given.start), endMs: msOf(given.end ?? expires) }
-  if (at !== undefined) return { atMs: timeOf(at, options.timeZone), timeZone: 'UTC', ...bounds }
+  if (at !== undefined)
+    return { atMs: parseTimeOrRefuse(at, options.timeZone), timeZone: 'UTC', ...bounds }
   if (seconds !== undefined) {
     const from = bounds.startMs === undefined ? 'midnight UTC of 1970-01-01' : 'its start time'
     notes.push(`Beat counted the interval from the last run; schedd counts it from ${from}.`)
@@ -141,6 +157,6 @@ function timingOf(given: BeatEntry, options: ImportOptions, notes: string[]): Ti
   const fields = crontab.map((values) => values.join())
   // If no time zone is configured, Celery may use the machine's, and then reports no IANA name.
   const isNamed = /^[A-Za-z][\w/+-]*$/.test(zone) && zone !== 'None'
-  const timeZone = isNamed ? zone : assumedZone("beat's machine", options, notes)
+  const timeZone = isNamed ? zone : chooseFallbackZone("beat's machine", options, notes)
   return { ...translateCron(fields, dialects.celery, notes), timeZone, ...bounds }
 }

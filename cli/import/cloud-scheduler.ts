@@ -3,8 +3,15 @@
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import type { Json } from '../output/output.ts'
-import { count, itemsOf, originOf, payloadOf, shaped } from './documents.ts'
-import { bounded, digestOf, type Draft, entryOf, idOf, type Imported } from './draft.ts'
+import { count, parseEntries, labelEntry, buildPayloadFields, validateShape } from './documents.ts'
+import {
+  clampDuration,
+  computeShortHash,
+  type Draft,
+  translateEntry,
+  toValidId,
+  type Imported,
+} from './draft.ts'
 import {
   type ImportOptions,
   isSecretName,
@@ -12,7 +19,7 @@ import {
   sameForAllStatuses,
   singleCall,
 } from './draft.ts'
-import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
 
 const durationMs = z
   .string()
@@ -63,9 +70,9 @@ const appEngineDeadlineMsDefault = 600_000
 
 export function importCloudScheduler(text: string, options: ImportOptions): Imported {
   const tool = '"gcloud scheduler jobs list --format json"'
-  const entries = itemsOf(text, ['jobs']).map((item, at) =>
-    entryOf(originOf(item, ['name'], at), (notes) =>
-      draftOf(shaped(job, item, tool), options, notes),
+  const entries = parseEntries(text, ['jobs']).map((item, at) =>
+    translateEntry(labelEntry(item, ['name'], at), (notes) =>
+      translateJob(validateShape(job, item, tool), options, notes),
     ),
   )
   const notes = [
@@ -77,12 +84,12 @@ export function importCloudScheduler(text: string, options: ImportOptions): Impo
   return { notes, entries }
 }
 
-function draftOf(given: Job, options: ImportOptions, notes: string[]): Draft {
-  const id = idOf(given.name.replace(/^projects\/[^/]+\/locations\/([^/]+)\/jobs\//, '$1.'))
+function translateJob(given: Job, options: ImportOptions, notes: string[]): Draft {
+  const id = toValidId(given.name.replace(/^projects\/[^/]+\/locations\/([^/]+)\/jobs\//, '$1.'))
   if (/^\s*(every|\d+(st|nd|rd|th)|first|second|third)\b/i.test(given.schedule)) {
     refuse("its schedule is in App Engine's English form", 'write it as a cron expression')
   }
-  const cron = translateCron(fieldsOf(given.schedule, [5]), dialects.posix, notes)
+  const cron = translateCron(splitCronFields(given.schedule, [5]), dialects.posix, notes)
   const http = given.httpTarget && !callsGoogle(given.httpTarget) ? given.httpTarget : undefined
   const { attemptTimeoutMsMin, attemptTimeoutPushMsMax, attemptTimeoutWorkerMsMax } = apiLimits
   const timeouts = [
@@ -96,9 +103,16 @@ function draftOf(given: Job, options: ImportOptions, notes: string[]): Draft {
     // Cloud Scheduler never has two runs of a job in flight: it delays the later one.
     schedule: { description: given.description, overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE' },
     template: {
-      ...(http ? webhookOf(http, id, options, notes) : workerOf(given, id, options, notes)),
-      retryPolicy: retryPolicyOf(given.retryConfig, notes),
-      attemptTimeout: bounded('The attempt deadline', deadlineOf(given, notes), timeouts, notes),
+      ...(http
+        ? buildWebhookTemplate(http, id, options, notes)
+        : buildWorkerTemplate(given, id, options, notes)),
+      retryPolicy: translateRetryPolicy(given.retryConfig, notes),
+      attemptTimeout: clampDuration(
+        'The attempt deadline',
+        chooseDeadlineMs(given, notes),
+        timeouts,
+        notes,
+      ),
     },
   }
 }
@@ -112,14 +126,14 @@ function callsGoogle({ uri, oauthToken, oidcToken }: HttpTarget): boolean {
   return Boolean(oauthToken ?? oidcToken) && host.endsWith('.googleapis.com')
 }
 
-function deadlineOf(given: Job, notes: string[]): number {
+function chooseDeadlineMs(given: Job, notes: string[]): number {
   if (given.attemptDeadline > 0) return given.attemptDeadline
   if (given.appEngineHttpTarget === undefined) return deadlineMsDefault
   notes.push('An attempt has 10 minutes, as with automatic scaling. Other apps had 1 or 24 hours.')
   return appEngineDeadlineMsDefault
 }
 
-function retryPolicyOf(config: Job['retryConfig'], notes: string[]): Json {
+function translateRetryPolicy(config: Job['retryConfig'], notes: string[]): Json {
   const { retryCount, maxRetryDuration: ageMs, minBackoffDuration: minMs } = config
   if (retryCount === 0 && ageMs === 0) return singleCall
   if (retryCount > 0 && ageMs > 0) {
@@ -135,14 +149,14 @@ function retryPolicyOf(config: Job['retryConfig'], notes: string[]): Json {
   const longest = [Math.max(minMs, minBackoffMsMin), maxBackoffMsMax] as const
   return {
     maxAttempts: retryCount === 0 ? -1 : Math.min(retryCount + 1, apiLimits.attemptsMax),
-    maxAge: bounded(
+    maxAge: clampDuration(
       'The retry duration',
       ageMs || retryAgeMsMax,
       [retryAgeMsMin, retryAgeMsMax],
       notes,
     ),
-    minBackoff: bounded('The first wait', minMs, [minBackoffMsMin, minBackoffMsMax], notes),
-    maxBackoff: bounded('The longest wait', config.maxBackoffDuration, longest, notes),
+    minBackoff: clampDuration('The first wait', minMs, [minBackoffMsMin, minBackoffMsMax], notes),
+    maxBackoff: clampDuration('The longest wait', config.maxBackoffDuration, longest, notes),
     backoffMultiplier: 2,
     jitter: 0,
     ignoreRetryAfter: true,
@@ -159,7 +173,12 @@ const reservedHeader = new RegExp(
   'i',
 )
 
-function webhookOf(http: HttpTarget, id: string, options: ImportOptions, notes: string[]): Json {
+function buildWebhookTemplate(
+  http: HttpTarget,
+  id: string,
+  options: ImportOptions,
+  notes: string[],
+): Json {
   const { uri: url, httpMethod: method, body } = http
   const parsed = URL.parse(url)
   if (parsed === null || !/^https?:$/.test(parsed.protocol))
@@ -193,7 +212,7 @@ function webhookOf(http: HttpTarget, id: string, options: ImportOptions, notes: 
       )
     notes.push(`It sends the credential "${credential}" instead of a token of Google.`)
   } else if (secret !== undefined) {
-    credential = `${id.replaceAll(/[:~]/g, '-').slice(0, 80)}-${digestOf(id)}`
+    credential = `${id.replaceAll(/[:~]/g, '-').slice(0, 80)}-${computeShortHash(id)}`
     notes.push(`The header ${secret} is left out. Put it in the credential "${credential}".`)
   }
   const plain = kept.filter(([name]) => name !== secret)
@@ -201,11 +220,16 @@ function webhookOf(http: HttpTarget, id: string, options: ImportOptions, notes: 
   const [, contentType] = all.find(([name]) => /^content-type$/i.test(name)) ?? []
   const webhook = { url, method: `HTTP_METHOD_${method}`, headers, credential }
   // Keep the content type even if there is no body, because receivers may check the header.
-  const payload = payloadOf(body, contentType ?? 'application/octet-stream')
+  const payload = buildPayloadFields(body, contentType ?? 'application/octet-stream')
   return { target: { webhook }, contentType, ...payload }
 }
 
-function workerOf(given: Job, id: string, options: ImportOptions, notes: string[]): Json {
+function buildWorkerTemplate(
+  given: Job,
+  id: string,
+  options: ImportOptions,
+  notes: string[],
+): Json {
   const { pubsubTarget: pubsub, appEngineHttpTarget: app, httpTarget: api } = given
   const body = pubsub?.data ?? (app ?? api)?.body ?? refuse('it has no target', 'add one')
   const address = api
@@ -220,5 +244,5 @@ function workerOf(given: Job, id: string, options: ImportOptions, notes: string[
   if (!pubsub) notes.push('Only the body is kept, not the path, method, headers and routing.')
   const attributes = Object.keys(pubsub?.attributes ?? {})
   if (attributes.length > 0) notes.push(`These attributes are not kept: ${attributes.join(', ')}.`)
-  return { target: { worker: { handler: id } }, ...payloadOf(body) }
+  return { target: { worker: { handler: id } }, ...buildPayloadFields(body) }
 }

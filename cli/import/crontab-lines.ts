@@ -3,8 +3,8 @@
 // validated later, in foreign-cron.ts.
 
 import { resolve } from 'node:path'
-import { userAndCommand, type UserColumn, userColumnOf } from './crontab-users.ts'
-import { digestOf } from './draft.ts'
+import { userAndCommand, type UserColumn, guessUserColumn } from './crontab-users.ts'
+import { computeShortHash } from './draft.ts'
 
 export interface CrontabJob {
   readonly type: 'job'
@@ -57,7 +57,7 @@ export function readCrontab(text: string, form: CrontabForm = {}): (CrontabJob |
   let environment = new Map<string, string>()
   const lines = text.split(/\r\n?|\n/).map((line) => line.trimStart())
   const commands = lines.flatMap((line) => (/^-?[@*\d]/.test(line) && job.exec(line)?.[2]) || [])
-  const userColumn = form.isSystem === undefined ? userColumnOf(text, commands) : 'none'
+  const userColumn = form.isSystem === undefined ? guessUserColumn(text, commands) : 'none'
   for (const [at, content] of lines.entries()) {
     if (content === '' || content.startsWith('#')) continue
     const [, double, single, bare, value] = assignment.exec(content) ?? []
@@ -66,14 +66,14 @@ export function readCrontab(text: string, form: CrontabForm = {}): (CrontabJob |
       environment = new Map(environment).set(double ?? single ?? bare ?? '', unquoted)
       continue
     }
-    const read = jobOf(content, form, userColumn)
+    const read = parseJobLine(content, form, userColumn)
     if ('reason' in read) {
       found.push({ type: 'fault', line: at + 1, ...read })
       continue
     }
     const { user, command, input } = read
-    const digest = digestOf(JSON.stringify([user, command.trim(), input?.trim()]))
-    const first = `${programOf(command)}-${digest}`
+    const digest = computeShortHash(JSON.stringify([user, command.trim(), input?.trim()]))
+    const first = `${findProgramName(command)}-${digest}`
     const count = (counts.get(first) ?? 0) + 1
     counts.set(first, count)
     const name = count === 1 ? first : `${first}-${count}`
@@ -85,7 +85,7 @@ export function readCrontab(text: string, form: CrontabForm = {}): (CrontabJob |
 type Fault = Pick<CrontabFault, 'reason' | 'nearest'>
 
 /** Parses one job line. An error never quotes the command, which may contain a password. */
-function jobOf(
+function parseJobLine(
   content: string,
   { isSystem = false, isContainer = false }: CrontabForm,
   userColumn: UserColumn,
@@ -139,7 +139,7 @@ const preparations = /^(cd|test|\[|sleep|source|\.|export|command|umask)$/
  * Finds the name of the program or script that a command runs, so that people can recognise the
  * line. It never returns any other argument.
  */
-function programOf(command: string): string {
+function findProgramName(command: string): string {
   const programs = command.split(/&&|\|\||;/).flatMap((part) => {
     // Do not look past a leading `NAME=value`. The value may be quoted, so any later word could be
     // part of it.

@@ -23,7 +23,7 @@ const usualPrograms = new RegExp(
 const header = /^[ \t]*#.*\buser(-?name)?[ \t]+command\b/im
 
 /** `commands` holds the text after the time fields of each line. */
-export function userColumnOf(text: string, commands: readonly string[]): UserColumn {
+export function guessUserColumn(text: string, commands: readonly string[]): UserColumn {
   const parts = commands.map((command) => userAndCommand.exec(command) ?? [])
   const words = parts.map(([, word = '']) => word)
   // A single well-known user name is enough evidence for the whole file.

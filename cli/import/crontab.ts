@@ -3,9 +3,9 @@
 // never supply a command of its own (EXEC-1).
 
 import { type CrontabJob, readCrontab } from './crontab-lines.ts'
-import { type Draft, duration, type Entry, entryOf, idOf } from './draft.ts'
+import { type Draft, formatSeconds, type Entry, translateEntry, toValidId } from './draft.ts'
 import { type Imported, type ImportOptions, longestAttempt, refuse } from './draft.ts'
-import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
 
 /**
  * A run expires if no worker starts it within this time, just as cron misses a run while its
@@ -18,7 +18,7 @@ export function importCrontab(text: string, options: ImportOptions): Imported {
   const entries = readCrontab(text, options).map((line): Entry => {
     const origin = `line ${line.line}`
     if (line.type === 'fault') return { ...line, type: 'refused', origin }
-    return entryOf(origin, (notes) => draftOf(line, { ...options, timeZone }, notes))
+    return translateEntry(origin, (notes) => translateJob(line, { ...options, timeZone }, notes))
   })
   const { isSystem, isContainer } = options
   const system = isSystem === undefined ? '' : isSystem ? ' --system' : ' --no-system'
@@ -35,7 +35,7 @@ export function importCrontab(text: string, options: ImportOptions): Imported {
   return { notes, entries }
 }
 
-function draftOf(
+function translateJob(
   job: CrontabJob,
   options: ImportOptions & { readonly timeZone: string },
   notes: string[],
@@ -46,34 +46,37 @@ function draftOf(
       'leave it in cron, or use a systemd unit',
     )
   }
-  const fields = fieldsOf(job.when, [5])
+  const fields = splitCronFields(job.when, [5])
   const cron = translateCron(fields, dialects.vixie, notes)
   const timeZone = job.environment.get('CRON_TZ') || options.timeZone
-  notes.push(...notesOf(job, timeZone), ...(options.isContainer ? [] : unsetNotes(job)))
+  notes.push(
+    ...describeDifferences(job, timeZone),
+    ...(options.isContainer ? [] : describeUnsetVariables(job)),
+  )
   // If the minute or the hour begins with a star, cron makes no correction for daylight saving
   // time: a skipped time does not run, and a repeated time runs twice.
   const isWild = fields.slice(0, 2).some((field) => field.startsWith('*'))
   const delayMs = 60_000 * Number(/^\d{1,3}$/.exec(job.environment.get('RANDOM_DELAY') ?? '') ?? 0)
   if (delayMs > 0) notes.push('RANDOM_DELAY became jitter, which the next times do not include.')
   return {
-    id: idOf(`${options.queue}.${job.name}`),
+    id: toValidId(`${options.queue}.${job.name}`),
     timing: { ...cron, timeZone, ...(isWild ? { gap: 'SKIP', overlap: 'BOTH' } : {}) },
     schedule: {
       overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
       catchup: { mode: 'CATCHUP_MODE_SKIP' },
-      jitter: delayMs > 0 ? { max: duration(delayMs) } : undefined,
+      jitter: delayMs > 0 ? { max: formatSeconds(delayMs) } : undefined,
     },
     template: {
       target: { worker: { handler: job.name } },
       retryPolicy: { maxAttempts: 1 },
       deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE',
-      startDeadline: duration(startWithinMs + delayMs),
+      startDeadline: formatSeconds(startWithinMs + delayMs),
       attemptTimeout: longestAttempt,
     },
   }
 }
 
-function notesOf(job: CrontabJob, timeZone: string): string[] {
+function describeDifferences(job: CrontabJob, timeZone: string): string[] {
   const { environment, input, user, possibleUser } = job
   const notes: string[] = []
   if (environment.get('CRON_TZ')) {
@@ -99,7 +102,7 @@ function notesOf(job: CrontabJob, timeZone: string): string[] {
 /** The environment variables that the worker or the shell sets. */
 const givenVariables = /^(SHELL|PATH|HOME|USER|LOGNAME|PWD|RANDOM|UID|HOSTNAME|TASK_\w+)$/
 
-function unsetNotes({ command, input = '', environment }: CrontabJob): string[] {
+function describeUnsetVariables({ command, input = '', environment }: CrontabJob): string[] {
   // Search the input too, since a "%" that was meant literally moves the rest of the command there.
   const text = `${command} ${input}`.replaceAll(/\\.|"[^"]*"|'[^']*'/g, (part) =>
     part.startsWith('"') ? part : '',

@@ -15,18 +15,18 @@ export const isObject = (value: unknown): value is Json =>
  * Parses the text and returns its entries. Each document in it may be one entry, a list of entries,
  * or an object with such a list under one of `keys`.
  */
-export function itemsOf(
+export function parseEntries(
   text: string,
   keys: readonly string[],
   yaml: SourceOptions = {},
 ): unknown[] {
-  return (jsonValuesOf(text) ?? yamlValuesOf(text, yaml)).flat().flatMap((value) => {
+  return (parseJsonValues(text) ?? parseYamlValues(text, yaml)).flat().flatMap((value) => {
     const list = isObject(value) ? keys.map((key) => value[key]).find(Array.isArray) : undefined
     return (list as unknown[] | undefined) ?? [value]
   })
 }
 
-function jsonValuesOf(text: string): unknown[] | undefined {
+function parseJsonValues(text: string): unknown[] | undefined {
   if (!/^\s*[[{]/.test(text)) return undefined
   const values: unknown[] = []
   let depth = 0
@@ -54,7 +54,7 @@ const consoleMarks =
   /\[(Object|Array|Circular|Function)\b[^\]\n]*\]|\.{3} \d+ more \w+|\b(undefined|NaN)\b|<Buffer/
 const quoted = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|'[^'\\\n]*(?:\\.[^'\\\n]*)*'/g
 
-function yamlValuesOf(text: string, options: SourceOptions): unknown[] {
+function parseYamlValues(text: string, options: SourceOptions): unknown[] {
   const [mark] = (/^\s*[[{]/.test(text) && consoleMarks.exec(text.replaceAll(quoted, ''))) || []
   if (mark !== undefined) {
     refuse(
@@ -67,7 +67,7 @@ function yamlValuesOf(text: string, options: SourceOptions): unknown[] {
     refuse('it has comments, which JSON does not allow', nearest)
   }
   try {
-    return Source.allOf(text, options).map((source) =>
+    return Source.parseAll(text, options).map((source) =>
       source.valueOf(source.root, [], () => 'value'),
     )
   } catch (error) {
@@ -80,7 +80,7 @@ function yamlValuesOf(text: string, options: SourceOptions): unknown[] {
  * Validates an entry against `schema`, and refuses it if it does not match. `tool` is the command
  * that prints the expected format, and is named in the error.
  */
-export function shaped<T>(schema: z.ZodType<T>, value: unknown, tool: string): T {
+export function validateShape<T>(schema: z.ZodType<T>, value: unknown, tool: string): T {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
   const [issue] = parsed.error.issues
@@ -91,7 +91,7 @@ export function shaped<T>(schema: z.ZodType<T>, value: unknown, tool: string): T
 }
 
 /** Returns a label for messages about an unvalidated entry: its name, or else its position. */
-export function originOf(item: unknown, keys: readonly string[], at: number): string {
+export function labelEntry(item: unknown, keys: readonly string[], at: number): string {
   const names = keys.map((key) => (isObject(item) ? item[key] : undefined))
   return (
     names.find((name): name is string => typeof name === 'string' && name !== '') ??
@@ -111,16 +111,16 @@ export const integer = z
   .pipe(z.int())
 export const count = integer.pipe(z.int().min(0))
 
-export function timeOf(text: string, timeZone?: string): number {
+export function parseTimeOrRefuse(text: string, timeZone?: string): number {
   const read = readTime(text, { timeZone })
-  return read.ok ? read.value : refuse(read.wrong, read.mend)
+  return read.ok ? read.value : refuse(read.wrong, read.howToFix)
 }
 
 /**
  * Builds the payload fields of a task template, as text or base64, so that the target receives
  * exactly these bytes.
  */
-export function payloadOf(bytes: Buffer, contentType?: string): Json {
+export function buildPayloadFields(bytes: Buffer, contentType?: string): Json {
   if (bytes.length === 0) return {}
   const text = bytes.toString()
   if (!Buffer.from(text).equals(bytes)) {

@@ -61,7 +61,7 @@ export interface Imported {
 }
 
 /**
- * Thrown when something cannot be imported. Inside {@link entryOf} it refuses one entry, and
+ * Thrown when something cannot be imported. Inside {@link translateEntry} it refuses one entry, and
  * elsewhere the whole file.
  */
 export class Refusal extends Error {
@@ -78,7 +78,7 @@ export function refuse(reason: string, nearest: string): never {
   throw new Refusal(reason, nearest)
 }
 
-export function entryOf(origin: string, translate: (notes: string[]) => Draft): Entry {
+export function translateEntry(origin: string, translate: (notes: string[]) => Draft): Entry {
   const notes: string[] = []
   try {
     return { type: 'taken', origin, draft: translate(notes), notes }
@@ -88,7 +88,7 @@ export function entryOf(origin: string, translate: (notes: string[]) => Draft): 
   }
 }
 
-export const digestOf = (text: string): string =>
+export const computeShortHash = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 10)
 
 /** A name of this length plus a hash suffix still fits in a schedule id and in a handler name. */
@@ -98,25 +98,26 @@ const nameCharsMax = 110
  * Converts a name to a valid id. If that changes the name, a hash of the original is appended, so
  * that different names get different ids.
  */
-export function idOf(name: string): string {
+export function toValidId(name: string): string {
   const words = name.normalize().replaceAll(/[^A-Za-z0-9_.:~-]+/g, '-')
   // On a command line, an id that begins with "-" would be taken for an option.
   const id = words.replace(/^[-.]+/, '').slice(0, nameCharsMax)
-  return id === name ? id : `${id || 'job'}-${digestOf(name.normalize())}`
+  return id === name ? id : `${id || 'job'}-${computeShortHash(name.normalize())}`
 }
 
-export const duration = (ms: number): string => `${Math.round(ms) / 1_000}s`
+export const formatSeconds = (ms: number): string => `${Math.round(ms) / 1_000}s`
 
 /** Clamps a duration to schedd's limits and formats it. Adds a note if the value had to change. */
-export function bounded(
+export function clampDuration(
   what: string,
   ms: number,
   [min, max]: readonly [number, number],
   notes: string[],
 ): string {
   const nearest = Math.min(Math.max(ms, min), max)
-  if (nearest !== ms) notes.push(`${what} was ${duration(ms)}; the limit is ${duration(nearest)}.`)
-  return duration(nearest)
+  if (nearest !== ms)
+    notes.push(`${what} was ${formatSeconds(ms)}; the limit is ${formatSeconds(nearest)}.`)
+  return formatSeconds(nearest)
 }
 
 /**
@@ -132,7 +133,7 @@ export function intervalTiming(everyMs: number, anchorMs: number): Timing {
  * Chooses the time zone for an entry that has none: --time-zone, or else UTC with a note. `owner`
  * names the process or machine whose zone the source used.
  */
-export function assumedZone(owner: string, options: ImportOptions, notes: string[]): string {
+export function chooseFallbackZone(owner: string, options: ImportOptions, notes: string[]): string {
   if (options.timeZone !== undefined) return options.timeZone
   notes.push(`It ran in the time zone of ${owner}. UTC is assumed; --time-zone names another.`)
   return 'UTC'

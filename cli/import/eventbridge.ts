@@ -2,11 +2,26 @@
 
 import { z } from 'zod'
 import { apiLimits } from '#proto'
-import { shown } from '#proto/read'
-import { count, isObject, itemsOf, originOf, payloadOf, shaped, timeOf } from './documents.ts'
-import { bounded, type Draft, entryOf, idOf, type Imported, type ImportOptions } from './draft.ts'
+import { quoteInput } from '#proto/read'
+import {
+  count,
+  isObject,
+  parseEntries,
+  labelEntry,
+  buildPayloadFields,
+  validateShape,
+  parseTimeOrRefuse,
+} from './documents.ts'
+import {
+  clampDuration,
+  type Draft,
+  translateEntry,
+  toValidId,
+  type Imported,
+  type ImportOptions,
+} from './draft.ts'
 import { intervalTiming, longestAttempt, refuse, type Timing } from './draft.ts'
-import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
 
 const target = z.looseObject({
   Id: z.string().optional(),
@@ -54,12 +69,12 @@ const lambdaAttempts = 3
 const isLambda = (arn: string): boolean => /^arn:[\w-]+:lambda:/.test(arn)
 
 export function importEventBridge(text: string, options: ImportOptions): Imported {
-  const entries = itemsOf(text, ['Rules', 'Schedules']).flatMap((item, at) => {
+  const entries = parseEntries(text, ['Rules', 'Schedules']).flatMap((item, at) => {
     const targets = isObject(item) && Array.isArray(item['Targets']) ? item['Targets'] : []
     const each = targets.map((Target: unknown) => ({ ...(item as object), Target }))
     return (each.length === 0 ? [item] : each).map((one) =>
-      entryOf(originOf(item, ['Name'], at), (notes) =>
-        draftOf(shaped(definition, one, tool), options, notes),
+      translateEntry(labelEntry(item, ['Name'], at), (notes) =>
+        translateDefinition(validateShape(definition, one, tool), options, notes),
       ),
     )
   })
@@ -70,21 +85,21 @@ export function importEventBridge(text: string, options: ImportOptions): Importe
   return { notes, entries }
 }
 
-function draftOf(given: Definition, options: ImportOptions, notes: string[]): Draft {
+function translateDefinition(given: Definition, options: ImportOptions, notes: string[]): Draft {
   const { Name, GroupName = 'default', Target, FlexibleTimeWindow: window } = given
-  const timing = timingOf(given, notes)
-  const id = idOf(
+  const timing = translateTiming(given, notes)
+  const id = toValidId(
     [GroupName === 'default' ? '' : GroupName, Name, Target?.Id].filter(Boolean).join('.'),
   )
-  const { connection, template } = targetOf(given, id, options, notes)
+  const { connection, template } = translateTarget(given, id, options, notes)
   const { MaximumEventAgeInSeconds = eventAgeSecondsDefault } = Target?.RetryPolicy ?? {}
   const ages = [apiLimits.catchupWindowMsMin, apiLimits.retryAgeMsMax] as const
-  const maxAge = bounded('The maximum age', MaximumEventAgeInSeconds * 1_000, ages, notes)
+  const maxAge = clampDuration('The maximum age', MaximumEventAgeInSeconds * 1_000, ages, notes)
   const windowMs = window?.Mode === 'FLEXIBLE' ? (window.MaximumWindowInMinutes ?? 0) * 60_000 : 0
-  const max = bounded('The flexible window', windowMs, [0, apiLimits.jitterMsMax], notes)
+  const max = clampDuration('The flexible window', windowMs, [0, apiLimits.jitterMsMax], notes)
   if (Target?.DeadLetterConfig?.Arn) notes.push("Failures go to schedd's dead letters, not to SQS.")
   if (given.EventPattern) notes.push('Only its schedule is imported, not its event pattern.')
-  const maxAttempts = attemptsOf(given, connection === undefined, notes)
+  const maxAttempts = chooseMaxAttempts(given, connection === undefined, notes)
   return {
     id,
     timing,
@@ -109,7 +124,7 @@ function draftOf(given: Definition, options: ImportOptions, notes: string[]): Dr
  * Chooses the maximum number of attempts. EventBridge retries only the invocation of a target,
  * whereas schedd also retries a handler whose work fails. Notes explain that difference.
  */
-function attemptsOf({ Target }: Definition, isForWorker: boolean, notes: string[]): number {
+function chooseMaxAttempts({ Target }: Definition, isForWorker: boolean, notes: string[]): number {
   const retries = Target?.RetryPolicy?.MaximumRetryAttempts ?? retriesDefault
   const attempts = Math.min(retries + 1, apiLimits.attemptsMax)
   if (!isForWorker) return attempts
@@ -136,7 +151,7 @@ const unitsMs: Readonly<Record<string, number>> = {
   day: 86_400_000,
 }
 
-function timingOf(given: Definition, notes: string[]): Timing {
+function translateTiming(given: Definition, notes: string[]): Timing {
   const { ScheduleExpression: expression, ScheduleExpressionTimezone: timeZone = 'UTC' } = given
   if (expression === undefined) {
     if (given.EventPattern) refuse('it reacts to events, not to times', 'leave it in EventBridge')
@@ -144,19 +159,19 @@ function timingOf(given: Definition, notes: string[]): Timing {
   }
   const msOf = (value: z.infer<typeof date>): number | undefined => {
     if (typeof value === 'number') return Math.round(value * 1_000)
-    return value ? timeOf(value) : undefined
+    return value ? parseTimeOrRefuse(value) : undefined
   }
   const range = { startMs: msOf(given.StartDate), endMs: msOf(given.EndDate) }
   const [, kind, inner = ''] = /^(at|rate|cron)\s*\((.*)\)$/.exec(expression.trim()) ?? []
   // EventBridge ignores the start and end of a one-time schedule.
-  if (kind === 'at') return { atMs: timeOf(inner, timeZone), timeZone }
+  if (kind === 'at') return { atMs: parseTimeOrRefuse(inner, timeZone), timeZone }
   if (kind === 'cron') {
-    const cron = translateCron(['0', ...fieldsOf(inner, [6])], dialects.eventbridge, notes)
+    const cron = translateCron(['0', ...splitCronFields(inner, [6])], dialects.eventbridge, notes)
     return { ...cron, ...range, timeZone, gap: 'SKIP' }
   }
   const [, amount, unit = ''] = /^\s*(\d+)\s+(minute|hour|day)s?\s*$/.exec(inner) ?? []
   if (amount === undefined)
-    refuse(`${shown(expression)} is not at(), rate() or cron()`, 'correct it')
+    refuse(`${quoteInput(expression)} is not at(), rate() or cron()`, 'correct it')
   if (range.startMs === undefined) {
     notes.push('The rate is the same, but without a StartDate the times may shift.')
   }
@@ -164,7 +179,7 @@ function timingOf(given: Definition, notes: string[]): Timing {
   return { ...intervalTiming(Number(amount) * (unitsMs[unit] ?? 0), anchorMs), ...range }
 }
 
-function targetOf(
+function translateTarget(
   { Target }: Definition,
   id: string,
   options: ImportOptions,
@@ -178,12 +193,12 @@ function targetOf(
     )
   }
   if (Input === '') notes.push('It has no Input, so the payload is empty and not an event of AWS.')
-  const payload = payloadOf(Buffer.from(Input))
+  const payload = buildPayloadFields(Buffer.from(Input))
   const [, region, account, name] = /^arn:aws:sqs:([a-z0-9-]+):(\d+):([\w.-]+)$/.exec(Arn) ?? []
   if (region === undefined) {
     if (options.toWorkers !== true) {
       const nearest = 'add --to-workers and let a worker make the call'
-      if (Target) refuse(`schedd cannot call ${shown(Arn.split(':')[2] || Arn)}`, nearest)
+      if (Target) refuse(`schedd cannot call ${quoteInput(Arn.split(':')[2] || Arn)}`, nearest)
       const listed = 'add "Targets" from "aws events list-targets-by-rule"'
       refuse('the file does not have its targets', `${listed}, or ${nearest}`)
     }

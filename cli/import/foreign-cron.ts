@@ -1,7 +1,7 @@
 // Translates the cron expressions of other schedulers. Each field is expanded by the rules of its
 // dialect, and written again so that schedd reads the same values.
 
-import { shown } from '#proto/read'
+import { quoteInput } from '#proto/read'
 import { refuse, type Timing } from './draft.ts'
 
 export interface Dialect {
@@ -69,12 +69,12 @@ const aliases = new Map([
  * Splits an expression into its fields, after expanding an alias such as `@daily`. Refuses it
  * unless the number of fields is in `counts`.
  */
-export function fieldsOf(expression: string, counts: readonly number[]): string[] {
+export function splitCronFields(expression: string, counts: readonly number[]): string[] {
   const text = expression.trim()
   const fields = (aliases.get(text.toLowerCase()) ?? text).split(/\s+/)
   if (counts.includes(fields.length)) return fields
   return refuse(
-    `${shown(text)} is not a cron expression of ${counts.join(' or ')} fields`,
+    `${quoteInput(text)} is not a cron expression of ${counts.join(' or ')} fields`,
     'correct it, or use "schedctl schedule create" with --cron, --every or --rrule',
   )
 }
@@ -96,9 +96,9 @@ export function translateCron(
   const context = { dialect, notes }
   const all = (fields.length === 5 ? ['0', ...fields] : fields).map((one) => one.toUpperCase())
   const [second = '', minute = '', hour = '', day = '', month = '', weekday = '', year = '*'] = all
-  const plain = (field: Field, text: string): string => plainField(field, text, context)
+  const plain = (field: Field, text: string): string => translateSimpleField(field, text, context)
   const time = [plain(seconds, second), plain(minutes, minute), plain(hours, hour)]
-  const found = dayFields(day, weekday, context)
+  const found = translateDayFields(day, weekday, context)
   const parts = [...time, found.day, plain(months, month), found.weekday]
   const inYears = plain(years, year)
   if (inYears !== '*') parts.push(inYears)
@@ -107,11 +107,11 @@ export function translateCron(
   return found.except === undefined ? { cron } : { cron, excludeCron: `* * * * * ${found.except}` }
 }
 
-export const minutesOf = (text: string, dialect: Dialect): number[] =>
-  valuesOf(minutes, text, { dialect, notes: [] })
+export const expandMinutes = (text: string, dialect: Dialect): number[] =>
+  expandField(minutes, text, { dialect, notes: [] })
 
-function plainField(field: Field, text: string, context: Context): string {
-  const values = valuesOf(field, text, context)
+function translateSimpleField(field: Field, text: string, context: Context): string {
+  const values = expandField(field, text, context)
   if (values.length === field.max - field.min + 1) return '*'
   const isPlainStep = /^(\*|\d+|\d+-\d+)\/\d+$/.test(text) && values.length > 1
   const [from = 0, to = Infinity] = (text.split('/')[0] ?? '').split('-').map(Number)
@@ -119,7 +119,7 @@ function plainField(field: Field, text: string, context: Context): string {
   // source treats the step as fixed hours, they must be written as a list.
   const isFixed = context.dialect.hasFixedSteps === true || !text.startsWith('*')
   const changesMeaning = from > to || (field === hours && isFixed)
-  return isPlainStep && !changesMeaning ? text : written(values, String)
+  return isPlainStep && !changesMeaning ? text : formatRanges(values, String)
 }
 
 interface Days {
@@ -129,15 +129,15 @@ interface Days {
   readonly except?: string
 }
 
-function dayFields(dayText: string, weekdayText: string, context: Context): Days {
+function translateDayFields(dayText: string, weekdayText: string, context: Context): Days {
   const { dialect, notes } = context
   if (dialect.needsQuestionMark && dayText !== '?' && weekdayText !== '?') {
     if (dayText !== '*' && weekdayText !== '*') {
       refuse('it has both a day of month and a day of week', 'write "?" for one of them')
     }
   }
-  const day = dayField(dayText, context)
-  const weekday = weekdayField(weekdayText, context)
+  const day = translateDayOfMonth(dayText, context)
+  const weekday = translateDayOfWeek(weekdayText, context)
   const texts = [dayText, weekdayText]
   if (texts.some((text) => /(^|,)[*?](\/1)?(,|$)/.test(text) && isStar(text, dialect))) {
     return { day, weekday }
@@ -162,9 +162,9 @@ function dayFields(dayText: string, weekdayText: string, context: Context): Days
     if (day === '*' || weekday === '*') return { day, weekday }
     const why = hasStar ? 'because one of them begins with "*"' : 'as it did before'
     notes.push(`A day must match both day fields, ${why}.`)
-    const listed = weekdayValues(weekdayText, context)
+    const listed = expandWeekdays(weekdayText, context)
     const others = [0, 1, 2, 3, 4, 5, 6].filter((one) => !listed.includes(one))
-    return { day, weekday: '*', except: written(others, dayName) }
+    return { day, weekday: '*', except: formatRanges(others, dayName) }
   }
   notes.push('It runs when the day of month OR the day of week matches, as it did before.')
   return day === '*' || weekday === '*' ? { day: '*', weekday: '*' } : { day, weekday }
@@ -183,52 +183,58 @@ function isStar(text: string, dialect: Dialect): boolean {
  * Translates the day of month. The result is either `*` or an explicit list. A star with a step
  * would change how the two day fields combine, from OR to AND.
  */
-function dayField(text: string, context: Context): string {
+function translateDayOfMonth(text: string, context: Context): string {
   if (context.dialect.hasLast && /W|L-/.test(text)) {
     const nearest = /^L-\d+$/.test(text)
       ? `--rrule "FREQ=MONTHLY;BYMONTHDAY=-${Number(text.slice(2)) + 1}" with BYHOUR and BYMINUTE`
       : '--rrule "FREQ=MONTHLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1" (the last weekday; 1 is the ' +
         'first), or a calendar that moves weekends to the next day'
-    refuse(`schedd's cron has no day of month ${shown(text)}`, `create a schedule with ${nearest}`)
+    refuse(
+      `schedd's cron has no day of month ${quoteInput(text)}`,
+      `create a schedule with ${nearest}`,
+    )
   }
   const items = text.split(',')
   const plain = items.filter((item) => item !== 'L' || !context.dialect.hasLast)
-  const values = plain.length === 0 ? [] : valuesOf(days, plain.join(), context)
+  const values = plain.length === 0 ? [] : expandField(days, plain.join(), context)
   if (values.length === days.max) return '*'
-  return [written(values, String), plain.length < items.length ? 'L' : ''].filter(Boolean).join()
+  return [formatRanges(values, String), plain.length < items.length ? 'L' : '']
+    .filter(Boolean)
+    .join()
 }
 
-function weekdayField(text: string, context: Context): string {
+function translateDayOfWeek(text: string, context: Context): string {
   const { hasLast, sunday } = context.dialect
   if (text === 'L' && sunday === 1) return 'SAT'
   const [, day, suffix] = (hasLast && /^(\d|[A-Z]{3})(L|#[1-5])$/.exec(text)) || []
-  const values = weekdayValues(day ?? text, context)
-  return values.length === 7 ? '*' : `${written(values, dayName)}${suffix ?? ''}`
+  const values = expandWeekdays(day ?? text, context)
+  return values.length === 7 ? '*' : `${formatRanges(values, dayName)}${suffix ?? ''}`
 }
 
 const dayName = (day: number): string => dayNames[day] ?? ''
 
 /** Expands the day of week into numbers, with Sunday as 0. */
-function weekdayValues(text: string, context: Context): number[] {
+function expandWeekdays(text: string, context: Context): number[] {
   const { sunday } = context.dialect
   // In dialects where 7 also means Sunday, "1/2" includes Sunday. Kubernetes stops at 6.
   const max = context.dialect === dialects.kubernetes ? 6 : 7
   const field = { name: 'day of week', min: sunday, max, names: dayNames }
   const ended =
     sunday === 0 && max === 7 ? text.replaceAll(/(?<=[1-6A-Z])(?<!SUN)-(SUN|0)\b/g, '-7') : text
-  return sorted(valuesOf(field, ended, context).map((day) => (day - sunday) % 7))
+  return sortUnique(expandField(field, ended, context).map((day) => (day - sunday) % 7))
 }
 
-const sorted = (values: readonly number[]): number[] => [...new Set(values)].sort((a, b) => a - b)
+const sortUnique = (values: readonly number[]): number[] =>
+  [...new Set(values)].sort((a, b) => a - b)
 
-function valuesOf(field: Field, text: string, context: Context): number[] {
-  return sorted(text.split(',').flatMap((item) => itemValues(field, item, context)))
+function expandField(field: Field, text: string, context: Context): number[] {
+  return sortUnique(text.split(',').flatMap((item) => expandItem(field, item, context)))
 }
 
-function itemValues(field: Field, item: string, { dialect, notes }: Context): number[] {
+function expandItem(field: Field, item: string, { dialect, notes }: Context): number[] {
   const { name, min, max, names = [] } = field
   const wrong = (why: string, nearest = `write values from ${min} to ${max}`): never =>
-    refuse(`the ${name} ${shown(item)} ${why}`, nearest)
+    refuse(`the ${name} ${quoteInput(item)} ${why}`, nearest)
   if (/~|^H\b/.test(item)) wrong('is chosen at random', 'write one value, and add --jitter')
   const starred = dialect.wraps ? item.replace(/^\//, '*/') : item
   const match = /^(?:[*?]|(\w+)(?:-(\w+))?)(?:\/(\d{1,4}))?$/.exec(starred)
@@ -247,17 +253,19 @@ function itemValues(field: Field, item: string, { dialect, notes }: Context): nu
   const size = max - min + 1
   const span = (to - from + size) % size
   if (step > span && step > 1) {
-    notes.push(`The ${name} ${shown(item)} matches only ${from}, as it did before.`)
+    notes.push(`The ${name} ${quoteInput(item)} matches only ${from}, as it did before.`)
   }
   if (dialect === dialects.vixie && first !== undefined && last === undefined && isOpen) {
-    notes.push(`The ${name} ${shown(item)} is read as "${from}-${max}/${step}"; crons differ here.`)
+    notes.push(
+      `The ${name} ${quoteInput(item)} is read as "${from}-${max}/${step}"; crons differ here.`,
+    )
   }
   const length = Math.floor(span / step) + 1
   return Array.from({ length }, (_, at) => min + ((from - min + at * step) % size))
 }
 
 /** Formats sorted values as ranges, so that `1,2,3,7` becomes `1-3,7`. */
-function written(values: readonly number[], nameOf: (value: number) => string): string {
+function formatRanges(values: readonly number[], nameOf: (value: number) => string): string {
   const has = new Set(values)
   const runs = values
     .filter((value) => !has.has(value - 1))

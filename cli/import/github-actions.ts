@@ -1,10 +1,16 @@
 // Turns the "schedule" of GitHub Actions workflows into schedules that dispatch the workflows.
 
 import { z } from 'zod'
-import { isObject, itemsOf, payloadOf, shaped } from './documents.ts'
-import { type Draft, entryOf, idOf, type Imported, type ImportOptions } from './draft.ts'
+import { isObject, parseEntries, buildPayloadFields, validateShape } from './documents.ts'
+import {
+  type Draft,
+  translateEntry,
+  toValidId,
+  type Imported,
+  type ImportOptions,
+} from './draft.ts'
 import { refuse, singleCall, type Timing } from './draft.ts'
-import { dialects, fieldsOf, minutesOf, translateCron } from './foreign-cron.ts'
+import { dialects, splitCronFields, expandMinutes, translateCron } from './foreign-cron.ts'
 
 const time = z.object({ cron: z.string(), timezone: z.string().default('UTC') })
 const input = z.object({ required: z.boolean().optional(), default: z.unknown().optional() })
@@ -28,22 +34,22 @@ export function importGithubActions(text: string, options: ImportOptions): Impor
   if (fileName === undefined) {
     refuse('GitHub knows a workflow by the name of its file', 'name the file or its folder')
   }
-  const [workflow] = itemsOf(text, [])
+  const [workflow] = parseEntries(text, [])
   const events = isObject(workflow) && isObject(workflow['on']) ? workflow['on'] : {}
   const path = `repos/${repository}/actions/workflows/${encodeURIComponent(fileName)}/dispatches`
   const headers = { accept: 'application/vnd.github+json' }
   const webhook = { url: `${apiUrl.replace(/\/$/, '')}/${path}`, headers, credential }
   const name = `${repository.replace('/', '.')}.${fileName.replace(/\.ya?ml$/, '')}`
   const entries = [events['schedule'] ?? []].flat().map((item, at) =>
-    entryOf(`${fileName}, schedule ${at + 1}`, (own): Draft => {
-      own.push(...differencesOf(events, text))
+    translateEntry(`${fileName}, schedule ${at + 1}`, (own): Draft => {
+      own.push(...describeDifferences(events, text))
       return {
-        id: idOf(at === 0 ? name : `${name}-${at + 1}`),
-        timing: timingOf(shaped(time, item, 'a workflow with "- cron: …"'), own),
+        id: toValidId(at === 0 ? name : `${name}-${at + 1}`),
+        timing: translateTiming(validateShape(time, item, 'a workflow with "- cron: …"'), own),
         schedule: { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' },
         template: {
           target: { webhook },
-          ...payloadOf(Buffer.from(JSON.stringify({ ref }))),
+          ...buildPayloadFields(Buffer.from(JSON.stringify({ ref }))),
           retryPolicy: singleCall,
         },
       }
@@ -52,10 +58,10 @@ export function importGithubActions(text: string, options: ImportOptions): Impor
   return { notes, entries }
 }
 
-function timingOf({ cron, timezone }: z.infer<typeof time>, notes: string[]): Timing {
-  const fields = fieldsOf(cron, [5])
+function translateTiming({ cron, timezone }: z.infer<typeof time>, notes: string[]): Timing {
+  const fields = splitCronFields(cron, [5])
   const timing = { ...translateCron(fields, dialects.posix, notes), timeZone: timezone }
-  const minutes = minutesOf(fields[0] ?? '', dialects.posix)
+  const minutes = expandMinutes(fields[0] ?? '', dialects.posix)
   const gaps = minutes.map((minute, at) => (minutes[at + 1] ?? (minutes[0] ?? 0) + 60) - minute)
   if (Math.min(...gaps) < intervalMinutesMin) {
     notes.push('GitHub started it at most every 5 minutes; schedd starts it at each of its times.')
@@ -70,14 +76,14 @@ function timingOf({ cron, timezone }: z.infer<typeof time>, notes: string[]): Ti
  * Returns notes on how a run started by `workflow_dispatch` differs from one started by `schedule`.
  * Refuses a workflow that could not work that way.
  */
-function differencesOf(events: Readonly<Record<string, unknown>>, text: string): string[] {
+function describeDifferences(events: Readonly<Record<string, unknown>>, text: string): string[] {
   if (/\bgithub\.event\.schedule\b/.test(text)) {
     refuse(
       'the workflow reads github.event.schedule, which a dispatched run does not have',
       'let it read an input instead, import it, and add "inputs" to the payloads',
     )
   }
-  const given = shaped(dispatch, events['workflow_dispatch'], 'a valid workflow')
+  const given = validateShape(dispatch, events['workflow_dispatch'], 'a valid workflow')
   const inputs = Object.entries(given?.inputs ?? {})
   const [needed] = inputs.find(([, one]) => one?.required && one.default === undefined) ?? []
   if (needed !== undefined) {

@@ -7,7 +7,7 @@ import { readText } from '#proto/read'
 import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
-import { inputBytes } from '../input/values.ts'
+import { readInputBytes } from '../input/values.ts'
 import { importBullmq } from './bullmq.ts'
 import { importCelery } from './celery.ts'
 import { importCloudScheduler } from './cloud-scheduler.ts'
@@ -19,7 +19,7 @@ import { importGithubActions } from './github-actions.ts'
 import { importKubernetes } from './kubernetes.ts'
 import { refuseOtherFormat } from './other-formats.ts'
 import { importQuartz } from './quartz.ts'
-import { refusalLines, type Report, reportOf } from './report.ts'
+import { formatRefusal, type Report, buildReport } from './report.ts'
 import { importVercel } from './vercel.ts'
 
 export const importers = {
@@ -44,53 +44,58 @@ export function importText(
   given: GivenOptions,
   nowMs: number,
 ): Report {
-  return reported(source, translated(source, text, given), given, nowMs)
+  return buildReportForSource(source, translateText(source, text, given), given, nowMs)
 }
 
 /**
  * Chooses the queue of the imported schedules. Celery's entries go to `default`, which always
  * exists, because the Python client's jobs use that queue unless they name another.
  */
-const queueOf = (source: SourceName, { queue }: GivenOptions): string =>
+const chooseQueue = (source: SourceName, { queue }: GivenOptions): string =>
   queue ?? (source === 'celery' ? 'default' : source)
 
-function translated(source: SourceName, text: string, given: GivenOptions): Imported {
+function translateText(source: SourceName, text: string, given: GivenOptions): Imported {
   let imported: Imported | undefined
   try {
-    imported = importers[source](text, { ...given, queue: queueOf(source, given) })
+    imported = importers[source](text, { ...given, queue: chooseQueue(source, given) })
   } finally {
     if (!imported?.entries.some(({ type }) => type === 'taken')) refuseOtherFormat(text)
   }
   return imported
 }
 
-function reported(source: SourceName, all: Imported, given: GivenOptions, nowMs: number): Report {
+function buildReportForSource(
+  source: SourceName,
+  all: Imported,
+  given: GivenOptions,
+  nowMs: number,
+): Report {
   if (all.entries.length === 0)
     refuse('it holds nothing to import', 'check the file and the source')
-  const queue = queueOf(source, given)
+  const queue = chooseQueue(source, given)
   const definesQueue = given.queue === undefined && queue === source
-  return reportOf(all, { source, queue, definesQueue, nowMs })
+  return buildReport(all, { source, queue, definesQueue, nowMs })
 }
 
-async function translatedFile(source: SourceName, file: string, given: GivenOptions) {
-  const text = readText(await inputBytes(file, 'the file'))
-  if (!text.ok) refuse(text.wrong, text.mend)
+async function translateFile(source: SourceName, file: string, given: GivenOptions) {
+  const text = readText(await readInputBytes(file, 'the file'))
+  if (!text.ok) refuse(text.wrong, text.howToFix)
   const isSystem = given.isSystem ?? (isSystemPath(file) || undefined)
   const fileName = file === '-' ? undefined : basename(file)
-  return translated(source, text.value, { ...given, isSystem, fileName })
+  return translateText(source, text.value, { ...given, isSystem, fileName })
 }
 
 /**
  * Translates all GitHub workflows in a repository or in its folder of workflows. A file that is
  * refused does not stop the others.
  */
-async function translatedWorkflows(path: string, given: GivenOptions): Promise<Imported> {
+async function translateWorkflows(path: string, given: GivenOptions): Promise<Imported> {
   const folder = [join(path, '.github/workflows'), join(path, 'workflows')].find(existsSync) ?? path
   const names = readdirSync(folder).filter((name) => /\.ya?ml$/.test(name))
   const parts: Imported[] = []
   for (const origin of names.sort()) {
     try {
-      parts.push(await translatedFile('github-actions', join(folder, origin), given))
+      parts.push(await translateFile('github-actions', join(folder, origin), given))
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
       const { message: reason, nearest } = error
@@ -116,9 +121,9 @@ export async function importFile(
   let report: Report
   try {
     const imported = await (isFolder && source === 'github-actions'
-      ? translatedWorkflows(file, given)
-      : translatedFile(source, file, given))
-    report = reported(source, imported, given, Date.now())
+      ? translateWorkflows(file, given)
+      : translateFile(source, file, given))
+    report = buildReportForSource(source, imported, given, Date.now())
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
     throw new UsageError(
@@ -128,10 +133,10 @@ export async function importFile(
     )
   }
   const isJson = out.format === 'json' || out.format === 'jsonl'
-  if (isJson) await out.document(report.document)
+  if (isJson) await out.printDocument(report.document)
   else out.line(report.text)
   const refused = report.entries.filter((entry) => entry.type === 'refused')
-  for (const line of refused.flatMap(refusalLines)) out.note(line)
+  for (const line of refused.flatMap(formatRefusal)) out.note(line)
   const { length } = report.entries
   const remarks = isJson ? '"x-import"' : 'the comments'
   out.note(`${length - refused.length} of ${length} entries imported; read ${remarks} first`)

@@ -4,12 +4,19 @@
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { readDuration } from '#proto/read'
-import { count, isObject, itemsOf, originOf, shaped } from './documents.ts'
-import { assumedZone, bounded, type Draft, entryOf, idOf, type Imported } from './draft.ts'
+import { count, isObject, parseEntries, labelEntry, validateShape } from './documents.ts'
+import {
+  chooseFallbackZone,
+  clampDuration,
+  type Draft,
+  translateEntry,
+  toValidId,
+  type Imported,
+} from './draft.ts'
 import { type ImportOptions, intervalTiming, longestAttempt, longestWindow } from './draft.ts'
 import { refuse, type Timing } from './draft.ts'
-import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
-import { readableManifests } from './manifests.ts'
+import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
+import { repairManifests } from './manifests.ts'
 
 const cronJob = z.object({
   metadata: z.object({ name: z.string().min(1), namespace: z.string().nullish() }),
@@ -31,7 +38,7 @@ const overlapPolicies = {
 
 export function importKubernetes(text: string, options: ImportOptions): Imported {
   const repeated = new Set<string>()
-  const items = itemsOf(readableManifests(text), ['items'], {
+  const items = parseEntries(repairManifests(text), ['items'], {
     onRepeatedKey: (line, name) =>
       repeated.add(`Line ${line} repeats the key "${name}". As in kubectl, the last one counts.`),
   })
@@ -40,8 +47,12 @@ export function importKubernetes(text: string, options: ImportOptions): Imported
   const entries = items
     .filter((item) => !isOther(item))
     .map((item, at) =>
-      entryOf(originOf(isObject(item) ? item['metadata'] : item, ['name'], at), (notes) =>
-        draftOf(shaped(cronJob, item, '"kubectl get cronjobs -o yaml"'), options, notes),
+      translateEntry(labelEntry(isObject(item) ? item['metadata'] : item, ['name'], at), (notes) =>
+        translateCronJob(
+          validateShape(cronJob, item, '"kubectl get cronjobs -o yaml"'),
+          options,
+          notes,
+        ),
       ),
     )
   const notes = [
@@ -57,18 +68,22 @@ export function importKubernetes(text: string, options: ImportOptions): Imported
 
 type CronJob = z.infer<typeof cronJob>
 
-function draftOf({ metadata, spec }: CronJob, options: ImportOptions, notes: string[]): Draft {
-  const id = idOf(`${metadata.namespace || 'default'}.${metadata.name}`)
+function translateCronJob(
+  { metadata, spec }: CronJob,
+  options: ImportOptions,
+  notes: string[],
+): Draft {
+  const id = toValidId(`${metadata.namespace || 'default'}.${metadata.name}`)
   const { catchupWindowMsMin, catchupWindowMsMax } = apiLimits
   const limits = [catchupWindowMsMin, catchupWindowMsMax] as const
   const seconds = spec.startingDeadlineSeconds ?? undefined
   const deadline =
     seconds === undefined
       ? seconds
-      : bounded('The starting deadline', seconds * 1_000, limits, notes)
+      : clampDuration('The starting deadline', seconds * 1_000, limits, notes)
   return {
     id,
-    timing: timingOf(spec, options, notes),
+    timing: translateTiming(spec, options, notes),
     wasDisabled: spec.suspend === true,
     schedule: {
       overlapPolicy: overlapPolicies[spec.concurrencyPolicy ?? 'Allow'],
@@ -83,18 +98,19 @@ function draftOf({ metadata, spec }: CronJob, options: ImportOptions, notes: str
   }
 }
 
-function timingOf(spec: CronJob['spec'], options: ImportOptions, notes: string[]): Timing {
+function translateTiming(spec: CronJob['spec'], options: ImportOptions, notes: string[]): Timing {
   const [, zone, expression = ''] =
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(spec.schedule.trim()) ?? []
   if (expression.startsWith('@every ')) {
     const every = readDuration(expression.slice('@every '.length))
-    if (!every.ok) refuse(every.wrong, every.mend)
+    if (!every.ok) refuse(every.wrong, every.howToFix)
     notes.push('@every counted from the last run; here it counts from 1970, so the times shift.')
     return intervalTiming(every.value, 0)
   }
   return {
-    ...translateCron(fieldsOf(expression, [5]), dialects.kubernetes, notes),
-    timeZone: zone ?? (spec.timeZone || assumedZone('kube-controller-manager', options, notes)),
+    ...translateCron(splitCronFields(expression, [5]), dialects.kubernetes, notes),
+    timeZone:
+      zone ?? (spec.timeZone || chooseFallbackZone('kube-controller-manager', options, notes)),
     gap: 'SKIP',
     overlap: 'BOTH',
   }

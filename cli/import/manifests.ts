@@ -10,12 +10,12 @@ const parsedCharsMax = 2_000_000
  * Repairs the CronJobs in the text. All other objects are reduced to their `kind` line, so that
  * syntax errors in them do not matter.
  */
-export function readableManifests(text: string): string {
+export function repairManifests(text: string): string {
   const documents = text.replaceAll(/\r\n?/g, '\n').split(/(?<=^---(?:[ \t].*)?\n)/m)
   return documents
     .map((document) => {
       if (!/^kind: *\w+ *$/m.test(document)) return document
-      if (document.includes('CronJob')) return withIndentedContinuations(document)
+      if (document.includes('CronJob')) return indentContinuations(document)
       return document.replaceAll(/^(?!kind: *\w+ *$|---).+/gm, '')
     })
     .join('')
@@ -25,7 +25,7 @@ export function readableManifests(text: string): string {
  * Indents the continuation lines of `[…]`, `{…}` and quoted strings. YAML requires that
  * indentation, but kubectl does not.
  */
-function withIndentedContinuations(document: string): string {
+function indentContinuations(document: string): string {
   let text = document
   for (let parsedChars = 0; parsedChars < parsedCharsMax; parsedChars += text.length) {
     const { errors } = parseDocument(text, { uniqueKeys: false, prettyErrors: false })

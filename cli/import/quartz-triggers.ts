@@ -3,13 +3,13 @@
 
 import { CsvError, parse } from 'csv-parse/sync'
 import type { Json } from '../output/output.ts'
-import { isObject, itemsOf } from './documents.ts'
+import { isObject, parseEntries } from './documents.ts'
 import { refuse } from './draft.ts'
 import { readXml, type XmlElement } from './xml.ts'
 
 export function readTriggers(text: string): Json[] {
-  if (/^\s*</.test(text)) return triggersOfXml(readXml(text))
-  const rows = /^\s*[[{]/.test(text) ? itemsOf(text, []) : rowsOfCsv(text)
+  if (/^\s*</.test(text)) return extractXmlTriggers(readXml(text))
+  const rows = /^\s*[[{]/.test(text) ? parseEntries(text, []) : parseCsvRows(text)
   return rows.map((row) =>
     Object.fromEntries(
       Object.entries(isObject(row) ? row : {})
@@ -24,7 +24,7 @@ export function readTriggers(text: string): Json[] {
 /**
  * Parses CSV into objects. The separator is a comma, semicolon or tab, whichever the header has.
  */
-function rowsOfCsv(written: string): Json[] {
+function parseCsvRows(written: string): Json[] {
   const text = written.trimStart()
   const [header = ''] = text.split(/[\r\n]/, 1)
   const separator = /[,;\t]/.exec(header)?.[0]
@@ -61,10 +61,10 @@ function parseCsv(text: string, delimiter: string): string[][] {
   }
 }
 
-const childrenOf = (parents: readonly XmlElement[], name: string): XmlElement[] =>
+const findChildren = (parents: readonly XmlElement[], name: string): XmlElement[] =>
   parents.flatMap(({ children }) => children.filter((child) => child.name === name))
 
-const textOf = (element: XmlElement | undefined, name: string): string | undefined =>
+const readChildText = (element: XmlElement | undefined, name: string): string | undefined =>
   element?.children.find((child) => child.name === name)?.text.trim() || undefined
 
 const columns = {
@@ -84,39 +84,45 @@ const columns = {
   start_delay: 'start-time-seconds-in-future',
 }
 
-function triggersOfXml(root: XmlElement): Json[] {
+function extractXmlTriggers(root: XmlElement): Json[] {
   if (root.name !== 'job-scheduling-data') {
     refuse(
       `its root is <${root.name}>, not the <job-scheduling-data> of Quartz 1.8 and later`,
       "for triggers from Spring or from code, export Quartz's tables",
     )
   }
-  const schedules = childrenOf([root], 'schedule')
+  const schedules = findChildren([root], 'schedule')
   const keyOf = (element: XmlElement, prefix = ''): string =>
-    `${textOf(element, `${prefix}group`) ?? 'DEFAULT'}\n${textOf(element, `${prefix}name`)}`
+    `${readChildText(element, `${prefix}group`) ?? 'DEFAULT'}\n${readChildText(element, `${prefix}name`)}`
   // The list is reversed so that, if two jobs have the same name, the first one wins.
   const jobs = new Map(
-    childrenOf(schedules, 'job')
+    findChildren(schedules, 'job')
       .toReversed()
       .map((job) => [keyOf(job), job]),
   )
-  const triggers = childrenOf(schedules, 'trigger').flatMap(({ children }) => children)
+  const triggers = findChildren(schedules, 'trigger').flatMap(({ children }) => children)
   return triggers.map((trigger) => {
     const job = jobs.get(keyOf(trigger, 'job-'))
     // The trigger's data comes last, because it overrides the job's.
-    const data = childrenOf(childrenOf(job ? [job, trigger] : [trigger], 'job-data-map'), 'entry')
-    const values = Object.entries(columns).map(([column, name]) => [column, textOf(trigger, name)])
+    const data = findChildren(
+      findChildren(job ? [job, trigger] : [trigger], 'job-data-map'),
+      'entry',
+    )
+    const values = Object.entries(columns).map(([column, name]) => [
+      column,
+      readChildText(trigger, name),
+    ])
     return {
       ...(Object.fromEntries(values) as Json),
       // A simple trigger that has neither a count nor an interval runs once.
-      ...(textOf(trigger, 'repeat-interval') ? {} : { repeat_count: 0 }),
+      ...(readChildText(trigger, 'repeat-interval') ? {} : { repeat_count: 0 }),
       trigger_type: trigger.name.toUpperCase(),
-      description: textOf(trigger, 'description') ?? textOf(job, 'description'),
-      job_class_name: textOf(job, 'job-class') ?? textOf(job, 'job-type'),
+      description: readChildText(trigger, 'description') ?? readChildText(job, 'description'),
+      job_class_name: readChildText(job, 'job-class') ?? readChildText(job, 'job-type'),
       data:
         job &&
         Object.fromEntries(
-          data.map((one) => [textOf(one, 'key') ?? '', textOf(one, 'value') ?? '']),
+          data.map((one) => [readChildText(one, 'key') ?? '', readChildText(one, 'value') ?? '']),
         ),
     }
   })

@@ -4,7 +4,7 @@
 import { refuse } from './draft.ts'
 
 /** Returns the IANA name for a Java or Windows zone. Any other name is returned unchanged. */
-export function ianaZoneOf(name: string, notes: string[]): string {
+export function toIanaZone(name: string, notes: string[]): string {
   const [, sign, hours, minutes = '00'] = /^GMT([+-])(\d\d?)(?::?(\d\d))?$/.exec(name) ?? []
   // Java's `GMT+08:00` is `Etc/GMT-8`: those names have the opposite sign.
   if (sign && minutes === '00') return `Etc/GMT${sign === '+' ? '-' : '+'}${Number(hours)}`
@@ -23,17 +23,17 @@ export function ianaZoneOf(name: string, notes: string[]): string {
   return windows
 }
 
-const tableOf = (text: string): ReadonlyMap<string, string> =>
+const parseZoneTable = (text: string): ReadonlyMap<string, string> =>
   new Map(text.split(/[,\n]/).map((pair) => pair.trim().split('=') as [string, string]))
 
-const offsetZones = tableOf(`
+const offsetZones = parseZoneTable(`
   -9:30=Pacific/Marquesas, +3:30=Asia/Tehran, +4:30=Asia/Kabul, +5:30=Asia/Kolkata
   +5:45=Asia/Kathmandu, +6:30=Asia/Yangon, +8:45=Australia/Eucla, +9:30=Australia/Darwin`)
 
 /**
  * Java's `ZoneId.SHORT_IDS`. Several are surprising: BST is Bangladesh, not British Summer Time.
  */
-const javaZones = tableOf(`
+const javaZones = parseZoneTable(`
   ACT=Australia/Darwin, AET=Australia/Sydney, AGT=America/Argentina/Buenos_Aires, ART=Africa/Cairo
   AST=America/Anchorage, BET=America/Sao_Paulo, BST=Asia/Dhaka, CAT=Africa/Harare
   CNT=America/St_Johns, CST=America/Chicago, CTT=Asia/Shanghai, EAT=Africa/Addis_Ababa
@@ -43,7 +43,7 @@ const javaZones = tableOf(`
   PST=America/Los_Angeles, SST=Pacific/Guadalcanal, VST=Asia/Ho_Chi_Minh`)
 
 /** The Windows zone names without " Standard Time", mapped to their defaults in Unicode's CLDR. */
-const windowsZones = tableOf(`
+const windowsZones = parseZoneTable(`
   Dateline=Etc/GMT+12, UTC-11=Etc/GMT+11, Aleutian=America/Adak, Hawaiian=Pacific/Honolulu
   Marquesas=Pacific/Marquesas, Alaskan=America/Anchorage, UTC-09=Etc/GMT+9
   Pacific (Mexico)=America/Tijuana, UTC-08=Etc/GMT+8, Pacific=America/Los_Angeles

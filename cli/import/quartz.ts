@@ -2,15 +2,28 @@
 
 import { z } from 'zod'
 import { apiLimits } from '#proto'
-import { shown } from '#proto/read'
+import { quoteInput } from '#proto/read'
 import type { Json } from '../output/output.ts'
-import { count, integer, originOf, payloadOf, shaped, timeOf } from './documents.ts'
-import { assumedZone, type Draft, entryOf, idOf, type Imported } from './draft.ts'
+import {
+  count,
+  integer,
+  labelEntry,
+  buildPayloadFields,
+  validateShape,
+  parseTimeOrRefuse,
+} from './documents.ts'
+import {
+  chooseFallbackZone,
+  type Draft,
+  translateEntry,
+  toValidId,
+  type Imported,
+} from './draft.ts'
 import { type ImportOptions, intervalTiming, longestAttempt, longestWindow } from './draft.ts'
 import { refuse, type Timing } from './draft.ts'
-import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
 import { readTriggers } from './quartz-triggers.ts'
-import { ianaZoneOf } from './quartz-zones.ts'
+import { toIanaZone } from './quartz-zones.ts'
 
 const numberOrText = z.union([integer, z.string()]).optional()
 
@@ -42,8 +55,8 @@ type Trigger = z.infer<typeof trigger>
 export function importQuartz(text: string, options: ImportOptions): Imported {
   const tool = 'the query in docs/guides/import-quartz.md, or complete the XML'
   const entries = readTriggers(text).map((row, at) =>
-    entryOf(originOf(row, ['trigger_name'], at), (notes) =>
-      draftOf(shaped(trigger, row, tool), options, notes),
+    translateEntry(labelEntry(row, ['trigger_name'], at), (notes) =>
+      translateTrigger(validateShape(trigger, row, tool), options, notes),
     ),
   )
   const notes = [
@@ -54,18 +67,18 @@ export function importQuartz(text: string, options: ImportOptions): Imported {
   return { notes, entries }
 }
 
-const nameOf = (group: string, name: string): string =>
-  idOf(group === 'DEFAULT' ? name : `${group}.${name}`)
+const buildQualifiedId = (group: string, name: string): string =>
+  toValidId(group === 'DEFAULT' ? name : `${group}.${name}`)
 
-function draftOf(given: Trigger, options: ImportOptions, notes: string[]): Draft {
+function translateTrigger(given: Trigger, options: ImportOptions, notes: string[]): Draft {
   if (given.calendar_name !== undefined) {
     refuse(
-      `the days of its calendar ${shown(given.calendar_name)} are not in the file`,
+      `the days of its calendar ${quoteInput(given.calendar_name)} are not in the file`,
       'import it without the calendar, then add one made with "schedctl calendar create"',
     )
   }
-  const handler = nameOf(given.job_group, given.job_name)
-  const timing = timingOf(given, options, notes)
+  const handler = buildQualifiedId(given.job_group, given.job_name)
+  const timing = translateTiming(given, options, notes)
   if (given.job_class_name) notes.push(`The handler ${handler} replaces ${given.job_class_name}.`)
   if (given.data === undefined)
     notes.push("The job's data is not read from this file: add a payload.")
@@ -79,18 +92,18 @@ function draftOf(given: Trigger, options: ImportOptions, notes: string[]): Draft
   const repeats = given.repeat_count ?? -1
   const isCounted = timing.interval && repeats >= 0 && timing.startMs === undefined
   return {
-    id: nameOf(given.trigger_group, given.trigger_name),
+    id: buildQualifiedId(given.trigger_group, given.trigger_name),
     timing,
     wasDisabled: /PAUSED|ERROR/.test(given.trigger_state),
     schedule: {
       description: given.description,
       overlapPolicy: isAlone ? 'OVERLAP_POLICY_BUFFER_ONE' : 'OVERLAP_POLICY_ALLOW_ALL',
-      catchup: catchupOf(given, notes),
+      catchup: translateMisfirePolicy(given, notes),
       maxRuns: isCounted ? repeats + 1 : undefined,
     },
     template: {
       target: { worker: { handler } },
-      ...payloadOf(Buffer.from(JSON.stringify(given.data ?? {}))),
+      ...buildPayloadFields(Buffer.from(JSON.stringify(given.data ?? {}))),
       retryPolicy: { maxAttempts: 1 },
       attemptTimeout: longestAttempt,
     },
@@ -103,25 +116,25 @@ function draftOf(given: Trigger, options: ImportOptions, notes: string[]): Draft
  */
 const ticksAt1970 = 621_355_968_000_000_000n
 
-function timingOf(given: Trigger, options: ImportOptions, notes: string[]): Timing {
+function translateTiming(given: Trigger, options: ImportOptions, notes: string[]): Timing {
   const { trigger_type: type, repeat_count: repeats, repeat_interval: everyMs } = given
-  const machineZone = (): string => assumedZone("Quartz's process", options, notes)
+  const machineZone = (): string => chooseFallbackZone("Quartz's process", options, notes)
   const msOf = (value: number | string | undefined): number | undefined => {
     if (typeof value !== 'string') return value !== undefined && value > 0 ? value : undefined
     if (/^\d{18}$/.test(value)) return Number((BigInt(value) - ticksAt1970) / 10_000n)
-    return timeOf(value, /(Z|[+-]\d\d:\d\d)$/.test(value) ? undefined : machineZone())
+    return parseTimeOrRefuse(value, /(Z|[+-]\d\d:\d\d)$/.test(value) ? undefined : machineZone())
   }
   const [startMs, endMs] = [msOf(given.start_time), msOf(given.end_time)]
   if (given.start_delay) notes.push('Its delay after the start of the application is not kept.')
   if (type === 'CRON') {
-    const fields = fieldsOf(given.cron_expression ?? '', [6, 7])
-    const timeZone = ianaZoneOf(given.time_zone_id ?? machineZone(), notes)
+    const fields = splitCronFields(given.cron_expression ?? '', [6, 7])
+    const timeZone = toIanaZone(given.time_zone_id ?? machineZone(), notes)
     const cron = translateCron(fields, dialects.quartz, notes)
     return { ...cron, startMs, endMs, timeZone, gap: 'SKIP', overlap: 'LAST' }
   }
   if (type !== 'SIMPLE') {
     refuse(
-      `triggers of the type ${shown(type)} are not read`,
+      `triggers of the type ${quoteInput(type)} are not read`,
       'create a schedule with --every or --rrule',
     )
   }
@@ -151,7 +164,7 @@ const simpleMisfires = [
   'RESCHEDULENEXTWITHEXISTINGCOUNT',
 ]
 
-function catchupOf(given: Trigger, notes: string[]): Json {
+function translateMisfirePolicy(given: Trigger, notes: string[]): Json {
   const { misfire_instr: written = 0, repeat_count: repeats = 0 } = given
   const isCron = given.trigger_type === 'CRON'
   const names = isCron ? cronMisfires : simpleMisfires
@@ -160,7 +173,10 @@ function catchupOf(given: Trigger, notes: string[]): Json {
       ? (names[written + 1] ?? '')
       : written.toUpperCase().replaceAll(/^MISFIRE_INSTRUCTION|_/g, '')
   if (!names.includes(name))
-    refuse(`${shown(written)} is not a misfire instruction for this type of trigger`, 'correct it')
+    refuse(
+      `${quoteInput(written)} is not a misfire instruction for this type of trigger`,
+      'correct it',
+    )
   if (name === 'IGNOREMISFIREPOLICY') {
     return {
       mode: 'CATCHUP_MODE_ALL',

@@ -7,7 +7,7 @@ import { stringify } from 'yaml'
 import { compileSpec, type PlainSpec, SpecError } from '#engine'
 import { apiLimits } from '#proto'
 import type { Json } from '../output/output.ts'
-import { type Draft, duration, type Entry, entryOf, type Imported } from './draft.ts'
+import { type Draft, formatSeconds, type Entry, translateEntry, type Imported } from './draft.ts'
 import { isSecretName, refuse, type Timing } from './draft.ts'
 
 const nextTimesCount = 3
@@ -30,12 +30,12 @@ export interface Report {
   readonly entries: readonly Entry[]
 }
 
-export function reportOf(imported: Imported, options: ReportOptions): Report {
+export function buildReport(imported: Imported, options: ReportOptions): Report {
   const ids = new Set<string>()
   const next = new Map<Draft, number[]>()
   const entries = imported.entries.map((entry) => {
     if (entry.type === 'refused') return entry
-    return entryOf(entry.origin, (notes) => {
+    return translateEntry(entry.origin, (notes) => {
       const { draft } = entry
       notes.push(...new Set(entry.notes), ...checkPayload(draft.template))
       next.set(draft, nextTimes(draft.timing, options.nowMs, nextTimesCount))
@@ -48,21 +48,21 @@ export function reportOf(imported: Imported, options: ReportOptions): Report {
   const taken = entries.filter((entry) => entry.type === 'taken')
   const refused = entries.filter((entry) => entry.type === 'refused')
   const drafts = taken.map(({ draft }) => draft)
-  const support = supportOf(drafts, options)
+  const support = listSupportingResources(drafts, options)
   const lines = [
     ...imported.notes.map((note) => comment(note)),
-    ...refused.flatMap((entry) => ['', ...refusalLines(entry).map((line) => comment(line))]),
+    ...refused.flatMap((entry) => ['', ...formatRefusal(entry).map((line) => comment(line))]),
     '',
     'resources:',
     ...support.flatMap((resource) => [
       comment('Remove this once it has settings of your own: "apply" would clear them.', '  '),
-      itemOf(resource),
+      formatYamlItem(resource),
     ]),
     ...taken.flatMap(({ origin, draft, notes }) => {
-      const times = (next.get(draft) ?? []).map((ms) => localTime(ms, draft.timing.timeZone))
+      const times = (next.get(draft) ?? []).map((ms) => formatLocalTime(ms, draft.timing.timeZone))
       const about = [origin, `next: ${times.join(', ')}`, ...notes.map((note) => `note: ${note}`)]
-      const schedule = scheduleOf(draft, options)
-      return ['', ...about.map((line) => comment(line, '  ')), itemOf({ schedule })]
+      const schedule = buildSchedule(draft, options)
+      return ['', ...about.map((line) => comment(line, '  ')), formatYamlItem({ schedule })]
     }),
   ]
   const document = {
@@ -74,12 +74,15 @@ export function reportOf(imported: Imported, options: ReportOptions): Report {
         return { origin, scheduleId: draft.id, nextTimes: times, notes }
       }),
     },
-    resources: [...support, ...drafts.map((draft) => ({ schedule: scheduleOf(draft, options) }))],
+    resources: [
+      ...support,
+      ...drafts.map((draft) => ({ schedule: buildSchedule(draft, options) })),
+    ],
   }
   return { text: lines.join('\n').trimStart(), document, entries }
 }
 
-export function refusalLines(entry: Entry & { readonly type: 'refused' }): string[] {
+export function formatRefusal(entry: Entry & { readonly type: 'refused' }): string[] {
   const { origin, reason, nearest } = entry
   return [`not imported: ${origin}`, `  why: ${reason}`, `  try: ${nearest}`].map(oneLine)
 }
@@ -91,13 +94,16 @@ export function refusalLines(entry: Entry & { readonly type: 'refused' }): strin
 const oneLine = (text: string): string => text.replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, ' ')
 const comment = (text: string, indent = ''): string => `${indent}# ${oneLine(text)}`
 
-function itemOf(resource: Json): string {
+function formatYamlItem(resource: Json): string {
   const style = { blockQuote: false, doubleQuotedAsJSON: true, aliasDuplicateObjects: false }
   const text = stringify({ resources: [resource] }, { ...style, lineWidth: 0 })
   return text.slice('resources:\n'.length, -1)
 }
 
-function supportOf(drafts: readonly Draft[], { queue, definesQueue }: ReportOptions): Json[] {
+function listSupportingResources(
+  drafts: readonly Draft[],
+  { queue, definesQueue }: ReportOptions,
+): Json[] {
   const connections = new Map(
     drafts.map(({ connection }) => [connection?.['connectionId'], connection]),
   )
@@ -107,7 +113,7 @@ function supportOf(drafts: readonly Draft[], { queue, definesQueue }: ReportOpti
   ]
 }
 
-function scheduleOf(draft: Draft, { source, queue }: ReportOptions): Json {
+function buildSchedule(draft: Draft, { source, queue }: ReportOptions): Json {
   const { description, ...policies } = draft.schedule
   return {
     scheduleId: draft.id,
@@ -119,21 +125,21 @@ function scheduleOf(draft: Draft, { source, queue }: ReportOptions): Json {
     // This pauses the schedule only when it is created, so a repeated import does not pause a
     // schedule that the user has since resumed.
     initialPauseReason: `imported from ${source}`,
-    spec: specOf(draft.timing),
+    spec: buildSpec(draft.timing),
     ...policies,
     taskTemplate: { queue, ...draft.template },
   }
 }
 
-function specOf(timing: Timing): Json {
+function buildSpec(timing: Timing): Json {
   const { cron, excludeCron, interval, atMs, timeZone, gap, overlap } = timing
   const iso = (ms: number | undefined) => (ms === undefined ? ms : new Date(ms).toISOString())
-  const phase = interval?.phaseMs ? duration(interval.phaseMs) : undefined
+  const phase = interval?.phaseMs ? formatSeconds(interval.phaseMs) : undefined
   const hasChanges = cron !== undefined && !/^(Etc\/)?UTC$/.test(timeZone)
   return {
     cron: cron && [cron],
     excludeCron: excludeCron && [excludeCron],
-    intervals: interval && [{ every: duration(interval.everyMs), phase }],
+    intervals: interval && [{ every: formatSeconds(interval.everyMs), phase }],
     times: atMs === undefined ? undefined : [iso(atMs)],
     startTime: iso(timing.startMs),
     endTime: iso(timing.endMs),
@@ -192,7 +198,7 @@ function checkPayload({ payloadText, payload, target }: Json): string[] {
 /** The formatters are cached, because creating one takes far longer than using it. */
 const formatsByZone = new Map<string, { day: Intl.DateTimeFormat; time: Intl.DateTimeFormat }>()
 
-function localTime(ms: number, timeZone: string): string {
+function formatLocalTime(ms: number, timeZone: string): string {
   const formats = formatsByZone.get(timeZone) ?? {
     day: new Intl.DateTimeFormat('en-US', { timeZone, weekday: 'short' }),
     // Swedish dates are written as in ISO 8601.

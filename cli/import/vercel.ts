@@ -1,10 +1,16 @@
 // Turns the "crons" of vercel.json into schedules that call the same paths.
 
 import { z } from 'zod'
-import { isObject, itemsOf, originOf, shaped } from './documents.ts'
-import { type Draft, entryOf, idOf, type Imported, type ImportOptions } from './draft.ts'
+import { isObject, parseEntries, labelEntry, validateShape } from './documents.ts'
+import {
+  type Draft,
+  translateEntry,
+  toValidId,
+  type Imported,
+  type ImportOptions,
+} from './draft.ts'
 import { refuse, singleCall } from './draft.ts'
-import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
 
 const cron = z.object({ path: z.string().startsWith('/'), schedule: z.string() })
 
@@ -21,16 +27,16 @@ export function importVercel(text: string, options: ImportOptions): Imported {
     refuse('--url is not the address of a site', 'write for example --url https://shop.example.com')
   }
   const counts = new Map<string, number>()
-  const items = itemsOf(text, []).flatMap((file) => (isObject(file) && file['crons']) || [])
+  const items = parseEntries(text, []).flatMap((file) => (isObject(file) && file['crons']) || [])
   const entries = items.map((item, at) =>
-    entryOf(originOf(item, ['path'], at), (notes) => {
-      const given = shaped(cron, item, 'vercel.json')
+    translateEntry(labelEntry(item, ['path'], at), (notes) => {
+      const given = validateShape(cron, item, 'vercel.json')
       // One path may have several schedules.
       const count = (counts.get(given.path) ?? 0) + 1
       counts.set(given.path, count)
       const name = `${site.hostname}${given.path.replaceAll('/', '.')}`
-      const id = idOf(count === 1 ? name : `${name}-${count}`)
-      return { id, ...draftOf(given, { origin: site.origin, credential }, notes) }
+      const id = toValidId(count === 1 ? name : `${name}-${count}`)
+      return { id, ...translateCronEntry(given, { origin: site.origin, credential }, notes) }
     }),
   )
   const notes = [
@@ -43,12 +49,12 @@ export function importVercel(text: string, options: ImportOptions): Imported {
   return { notes, entries }
 }
 
-function draftOf(
+function translateCronEntry(
   { path, schedule }: z.infer<typeof cron>,
   { origin, credential }: { readonly origin: string; readonly credential: string },
   notes: string[],
 ): Omit<Draft, 'id'> {
-  const fields = fieldsOf(schedule, [5])
+  const fields = splitCronFields(schedule, [5])
   if (fields[2] !== '*' && fields[4] !== '*') {
     refuse(
       'it has both a day of month and a day of week, which Vercel does not deploy',

@@ -30,7 +30,7 @@ export function readXml(source: string): XmlElement {
   const local = (name: string): string => name.slice(name.indexOf(':') + 1)
   for (const { 0: whole, groups = {} } of source.matchAll(token)) {
     const { data, close, open, empty, text } = groups
-    element.text += data ?? decoded(text ?? '', wrong)
+    element.text += data ?? decodeEntities(text ?? '', wrong)
     if (open !== undefined) {
       const child = { name: local(open), children: [], text: '' }
       element.children.push(child)
@@ -50,7 +50,7 @@ export function readXml(source: string): XmlElement {
   return root !== undefined && second === undefined ? root : wrong('it needs one root element')
 }
 
-function decoded(text: string, wrong: (why: string) => never): string {
+function decodeEntities(text: string, wrong: (why: string) => never): string {
   return text.replaceAll(/&(#x[\da-f]+|#\d+|\w+);/gi, (whole, name: string) => {
     const code = name.startsWith('#') ? Number(`0${name.slice(1)}`) : Infinity
     if (code <= 0x10ffff) return String.fromCodePoint(code)

@@ -31,7 +31,7 @@ export function guardArguments(program: Command): void {
     }
     const group = command.parent?.name() ?? ''
     for (const argument of command.registeredArguments) {
-      if (!isHidden(command)) guardArgument(argument, namedBy(group, argument.name()))
+      if (!isHidden(command)) guardArgument(argument, findNamePrefix(group, argument.name()))
     }
     for (const one of command.commands) guard(one)
   }
@@ -53,15 +53,15 @@ function guardOption(command: Command, option: Option, rawArgs: () => readonly s
     const isJoined = [option.short, ...longNames(option)].some((flag) =>
       rawArgs().includes(`${flag ?? ''}=${value}`),
     )
-    if (optionShape.test(value) && !isJoined) throw swallowed(name, value)
+    if (optionShape.test(value) && !isJoined) throw missingValueError(name, value)
     if (isMany) {
-      if (value.trim() === '') throw empty(command, name)
+      if (value.trim() === '') throw emptyValueError(command, name)
       return collect(value, previous as readonly string[] | undefined)
     }
     if (command.getOptionValueSource(option.attributeName()) === 'cli') {
-      throw repeated(option, [previous, value])
+      throw repeatedOptionError(option, [previous, value])
     }
-    if (value.trim() === '' && parseArg !== orEmpty) throw empty(command, name)
+    if (value.trim() === '' && parseArg !== orEmpty) throw emptyValueError(command, name)
     return value
   })
 }
@@ -69,7 +69,7 @@ function guardOption(command: Command, option: Option, rawArgs: () => readonly s
 /** Lists the long names of an option. Some have two, such as `--tz, --time-zone`. */
 const longNames = ({ flags }: Option): string[] => flags.match(/--[\w-]+/g) ?? []
 
-function swallowed(name: string, value: string): UsageError {
+function missingValueError(name: string, value: string): UsageError {
   return new UsageError(
     `${name} has no value`,
     `"${value}" follows it, which is an option`,
@@ -77,7 +77,7 @@ function swallowed(name: string, value: string): UsageError {
   )
 }
 
-function empty(command: Command, name: string): UsageError {
+function emptyValueError(command: Command, name: string): UsageError {
   const hasAll = command.options.some(({ long }) => long === '--all')
   return new UsageError(
     `${name} is empty`,
@@ -86,7 +86,7 @@ function empty(command: Command, name: string): UsageError {
   )
 }
 
-function repeated({ long, flags }: Option, values: readonly unknown[]): UsageError {
+function repeatedOptionError({ long, flags }: Option, values: readonly unknown[]): UsageError {
   const isList = /<\w+s>$/.test(flags)
   return new UsageError(
     `${long ?? flags} is given twice`,
@@ -108,7 +108,7 @@ const kindsOfGroups: Readonly<Record<string, string>> = {
  * Returns the kind of resource that an argument names, such as the "task" in `task/abc`. `-o name`
  * prints that prefix, and the argument's parser strips it.
  */
-function namedBy(group: string, argument: string): string | undefined {
+function findNamePrefix(group: string, argument: string): string | undefined {
   if (argument === 'queue') return 'queue'
   const isOfGroup = ['id', 'ids', 'name', 'url', 'host'].includes(argument)
   if (!isOfGroup) return undefined

@@ -12,8 +12,8 @@ interface Pair {
 
 type Texts = readonly string[] | undefined
 
-function pairOf(text: string, option: string): Pair {
-  if (option === '--header') return headerOf(text)
+function parsePair(text: string, option: string): Pair {
+  if (option === '--header') return parseHeader(text)
   const equals = text.indexOf('=')
   if (equals > 0) return { name: text.slice(0, equals), value: text.slice(equals + 1) }
   if (equals < 0 && /^.+-$/.test(text)) return { name: text.slice(0, -1), value: undefined }
@@ -27,7 +27,7 @@ function pairOf(text: string, option: string): Pair {
 /**
  * Parses a header written as `x-source=cli`, or as in curl: `Authorization: Basic dXNlcjpwdw==`.
  */
-function headerOf(text: string): Pair {
+function parseHeader(text: string): Pair {
   const [, name = '', sign, rest = ''] = /^([^:=\s]+)([:=])(.*)$/s.exec(text) ?? []
   if (sign === '=') return { name, value: rest }
   if (sign === ':') return { name, value: rest.trim() === '' ? undefined : rest.trim() }
@@ -39,9 +39,9 @@ function headerOf(text: string): Pair {
 }
 
 /** Parses pairs for a command that creates or adds something, and so refuses removals. */
-export function mapOf(texts: Texts, option: string): Record<string, string> | undefined {
+export function parsePairs(texts: Texts, option: string): Record<string, string> | undefined {
   for (const text of texts ?? []) {
-    const { name, value } = pairOf(text, option)
+    const { name, value } = parsePair(text, option)
     if (value !== undefined) continue
     throw new UsageError(
       `${option}: "${text}" has no value`,
@@ -49,12 +49,15 @@ export function mapOf(texts: Texts, option: string): Record<string, string> | un
       `write for example ${option} ${name}=value`,
     )
   }
-  return setOf(texts, option)
+  return parseUpdatedPairs(texts, option)
 }
 
-/** The pairs that an update sets; {@link namesIn} includes the removals too. */
-export function setOf(texts: Texts, option: string): Record<string, string> | undefined {
-  const pairs = texts?.map((text) => pairOf(text, option))
+/** The pairs that an update sets; {@link listPairNames} includes the removals too. */
+export function parseUpdatedPairs(
+  texts: Texts,
+  option: string,
+): Record<string, string> | undefined {
+  const pairs = texts?.map((text) => parsePair(text, option))
   assertOnce(pairs ?? [], option)
   const set = pairs?.flatMap(({ name, value }) =>
     value === undefined ? [] : [[name, value] as const],
@@ -78,6 +81,6 @@ function assertOnce(pairs: readonly Pair[], option: string): void {
 }
 
 /** Every name that is set or removed, for the update mask. */
-export const namesIn = (texts: Texts, option: string): string[] => [
-  ...new Set((texts ?? []).map((text) => pairOf(text, option).name)),
+export const listPairNames = (texts: Texts, option: string): string[] => [
+  ...new Set((texts ?? []).map((text) => parsePair(text, option).name)),
 ]

@@ -11,7 +11,7 @@ import {
   parseDuration,
   parseMoment,
   parseTime,
-  readTimesIn,
+  setCommandTimeZone,
 } from './times.ts'
 
 test('durations are the sum of their parts', () => {
@@ -63,9 +63,9 @@ test('a time without a zone is refused: it would mean another one on each machin
     const isTold = (error: unknown): boolean =>
       error instanceof UsageError && error.remedy.includes('--time-zone Europe/Berlin')
     assert.throws(() => parseTime(text, '--at'), isTold)
-    readTimesIn('Europe/Berlin')
+    setCommandTimeZone('Europe/Berlin')
     assert.deepEqual(parseTime(text, '--at'), new Date('2027-01-31T08:00:00Z'))
-    readTimesIn(undefined)
+    setCommandTimeZone(undefined)
   }
   for (const text of ['tomorrow', '2027-02-30T00:00:00Z', '2027-13-01T00:00:00Z', '09:00']) {
     assert.throws(() => parseTime(text, '--at'), UsageError)

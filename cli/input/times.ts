@@ -7,10 +7,13 @@ import { UsageError } from '../process/failure.ts'
 export function parseDuration(text: string, option: string): number {
   const read = readDuration(text)
   if (read.ok) return read.value
-  throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a duration', read.mend)
+  throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a duration', read.howToFix)
 }
 
-export function durationOf(text: string | undefined, option: string): number | undefined {
+export function parseOptionalDuration(
+  text: string | undefined,
+  option: string,
+): number | undefined {
   return text === undefined ? undefined : parseDuration(text, option)
 }
 
@@ -20,7 +23,7 @@ export type Moment = { readonly at: Date } | { readonly delayMs: number }
 /** A process runs one command, whose --time-zone applies to all of its times. */
 let zoneOfCommand: string | undefined
 
-export function readTimesIn(timeZone: string | undefined): void {
+export function setCommandTimeZone(timeZone: string | undefined): void {
   zoneOfCommand = timeZone
 }
 
@@ -32,8 +35,8 @@ export function parseMoment(text: string, option: string): Moment {
   const read = readMoment(text, { timeZone: zoneOfCommand })
   if (!read.ok) {
     const isWall = read.wrong.endsWith('in which time zone it is')
-    const mend = isWall ? `${read.mend}, or give --time-zone Europe/Berlin` : read.mend
-    throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a time', mend)
+    const fix = isWall ? `${read.howToFix}, or give --time-zone Europe/Berlin` : read.howToFix
+    throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a time', fix)
   }
   if ('atMs' in read.value) return { at: new Date(read.value.atMs) }
   const { delayMs } = read.value
@@ -42,20 +45,23 @@ export function parseMoment(text: string, option: string): Moment {
 }
 
 /** Resolves a delay against the local clock. */
-export const dateOf = (moment: Moment): Date =>
+export const momentToDate = (moment: Moment): Date =>
   'at' in moment ? moment.at : new Date(Date.now() + moment.delayMs)
 
-export const parseTime = (text: string, option: string): Date => dateOf(parseMoment(text, option))
+export const parseTime = (text: string, option: string): Date =>
+  momentToDate(parseMoment(text, option))
 
-export function timeOf(text: string | undefined, option: string): Date | undefined {
+export function parseOptionalTime(text: string | undefined, option: string): Date | undefined {
   return text === undefined ? undefined : parseTime(text, option)
 }
 
-export function timestampOf(text: string | undefined, option: string): Span | null {
-  return text === undefined ? null : spanOf(parseTime(text, option).getTime())
+export function parseOptionalTimestamp(text: string | undefined, option: string): Span | null {
+  return text === undefined ? null : msToSpan(parseTime(text, option).getTime())
 }
 
-export function msOf(span: { readonly seconds: unknown; readonly nanos: number } | null): number {
+export function spanToMs(
+  span: { readonly seconds: unknown; readonly nanos: number } | null,
+): number {
   return span === null ? 0 : Number(span.seconds) * 1_000 + span.nanos / 1e6
 }
 
@@ -65,7 +71,7 @@ export interface Span {
   readonly nanos: number
 }
 
-export function spanOf(ms: number): Span {
+export function msToSpan(ms: number): Span {
   const seconds = Math.floor(ms / 1_000)
   return { seconds, nanos: Math.round((ms - seconds * 1_000) * 1_000_000) }
 }
@@ -77,12 +83,12 @@ export type TimeFormat = (typeof timeFormats)[number]
 export function formatTime(text: string, format: TimeFormat, nowMs: number): string {
   const time = new Date(text)
   if (format === 'iso') return time.toISOString()
-  if (format === 'local') return localText(time)
+  if (format === 'local') return formatLocalTime(time)
   if (format === 'unix') return String(time.getTime() / 1_000)
-  return relativeText(time.getTime() - nowMs)
+  return formatRelativeTime(time.getTime() - nowMs)
 }
 
-function localText(time: Date): string {
+function formatLocalTime(time: Date): string {
   const two = (value: number): string => String(value).padStart(2, '0')
   const date = `${time.getFullYear()}-${two(time.getMonth() + 1)}-${two(time.getDate())}`
   return `${date} ${two(time.getHours())}:${two(time.getMinutes())}:${two(time.getSeconds())}`
@@ -91,7 +97,7 @@ function localText(time: Date): string {
 /** A time this close to the present is shown as "now", since clocks can differ by that much. */
 const nowishMs = 100
 
-function relativeText(ms: number): string {
+function formatRelativeTime(ms: number): string {
   if (Math.abs(ms) < nowishMs) return 'now'
   const span = formatDuration(Math.abs(ms))
   return ms >= 0 ? `in ${span}` : `${span} ago`
@@ -111,15 +117,15 @@ export function formatDuration(ms: number): string {
   return shown.map(([unit, count]) => `${count}${unit}`).join('')
 }
 
-export function optionalSpan(text: string | undefined, option: string): Span | null {
-  const ms = durationOf(text, option)
-  return ms === undefined ? null : spanOf(ms)
+export function parseOptionalSpan(text: string | undefined, option: string): Span | null {
+  const ms = parseOptionalDuration(text, option)
+  return ms === undefined ? null : msToSpan(ms)
 }
 
 /**
  * Validates the value of --time-zone and returns the zone's name. The default is the local zone.
  */
-export function zoneOf(timeZone: string | undefined): string {
+export function resolveTimeZone(timeZone: string | undefined): string {
   try {
     return new Intl.DateTimeFormat('en', timeZone ? { timeZone } : {}).resolvedOptions().timeZone
   } catch {

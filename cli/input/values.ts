@@ -13,29 +13,29 @@ export function withoutUndefined<T extends object>(fields: T): Given<T> {
   return Object.fromEntries(given) as Given<T>
 }
 
-export function numberOf(text: string | undefined, option: string): number | undefined {
-  return text === undefined ? undefined : valueOf(readNumber(text), option)
+export function parseOptionalNumber(text: string | undefined, option: string): number | undefined {
+  return text === undefined ? undefined : unwrapNumber(readNumber(text), option)
 }
 
 /** Parses an integer within `bounds`. A value such as 3.7 is refused, not rounded. */
-export function countOf(
+export function parseOptionalInteger(
   text: string | undefined,
   option: string,
   bounds: Bounds = { min: 0 },
 ): number | undefined {
-  return text === undefined ? undefined : valueOf(readInteger(text, bounds), option)
+  return text === undefined ? undefined : unwrapNumber(readInteger(text, bounds), option)
 }
 
-function valueOf(read: Reading<number>, option: string): number {
+function unwrapNumber(read: Reading<number>, option: string): number {
   if (read.ok) return read.value
-  throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a number', read.mend)
+  throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a number', read.howToFix)
 }
 
 /**
  * Splits a list such as `mail,reports`. An empty list is refused, because an empty filter would
  * match everything.
  */
-export function listOf(text: string, option: string): string[] {
+export function parseCommaList(text: string, option: string): string[] {
   const names = text
     .split(',')
     .map((name) => name.trim())
@@ -66,7 +66,7 @@ export function parseName<T extends string>(text: string, option: string, names:
   throw new UsageError(`${option}: "${text}" is not a valid value`, why, 'choose one of them')
 }
 
-export function nameOf<const T extends string>(
+export function parseOptionalName<const T extends string>(
   text: string | undefined,
   option: string,
   names: readonly T[],
@@ -74,16 +74,16 @@ export function nameOf<const T extends string>(
   return text === undefined ? undefined : parseName(text, option, names)
 }
 
-export function namesOf<T extends string>(
+export function parseOptionalNames<T extends string>(
   text: string | undefined,
   option: string,
   names: readonly T[],
 ): T[] | undefined {
   if (text === undefined) return undefined
-  return listOf(text, option).map((name) => parseName(name, option, names))
+  return parseCommaList(text, option).map((name) => parseName(name, option, names))
 }
 
-export function fileBytes(path: string, option: string): Buffer {
+export function readFileBytes(path: string, option: string): Buffer {
   try {
     return readFileSync(path)
   } catch (error) {
@@ -93,14 +93,14 @@ export function fileBytes(path: string, option: string): Buffer {
 }
 
 /** The contents of a file, or of stdin for `-`. */
-export async function inputBytes(path: string, option: string): Promise<Buffer> {
-  return path === '-' ? await buffer(process.stdin) : fileBytes(path, option)
+export async function readInputBytes(path: string, option: string): Promise<Buffer> {
+  return path === '-' ? await buffer(process.stdin) : readFileBytes(path, option)
 }
 
 /** Reads a payload that is given as literal text, as `@file`, or as `-` for stdin. */
-export async function payloadOf(data: string, option = '--data'): Promise<Buffer> {
+export async function readPayload(data: string, option = '--data'): Promise<Buffer> {
   if (data !== '-' && !data.startsWith('@')) return Buffer.from(data)
-  const bytes = data === '-' ? await buffer(process.stdin) : fileBytes(data.slice(1), option)
+  const bytes = data === '-' ? await buffer(process.stdin) : readFileBytes(data.slice(1), option)
   // Warn about empty input, which usually means that the command that produced it has failed.
   if (bytes.length === 0) {
     const source = data === '-' ? 'standard input' : data.slice(1)
@@ -113,7 +113,7 @@ export async function payloadOf(data: string, option = '--data'): Promise<Buffer
  * Secrets come from a file or stdin, because arguments show in the process list and the shell
  * history. Drops the trailing newline that editors and `echo` add.
  */
-export async function secretFrom(path: string, option: string): Promise<string> {
+export async function readSecretInput(path: string, option: string): Promise<string> {
   if (path === '-' && process.stdin.isTTY) {
     throw new UsageError(
       `${option} needs a secret`,
@@ -121,5 +121,5 @@ export async function secretFrom(path: string, option: string): Promise<string> 
       'name its file, or pipe it in',
     )
   }
-  return (await inputBytes(path, option)).toString().replace(/\r?\n$/, '')
+  return (await readInputBytes(path, option)).toString().replace(/\r?\n$/, '')
 }

@@ -97,19 +97,20 @@ export class NodeProcess {
     child.stdin?.on('error', () => {})
     this.child = child
     for (const input of [child.stdout, child.stderr]) {
-      if (input !== null) createInterface({ input }).on('line', (line) => this.take(line))
+      if (input !== null)
+        createInterface({ input }).on('line', (line) => this.handleOutputLine(line))
     }
     this.exited = new Promise((resolve) => {
       child.once('exit', (code, signal) => {
         this.child = undefined
-        this.take(JSON.stringify({ event: 'exit', code, signal }))
+        this.handleOutputLine(JSON.stringify({ event: 'exit', code, signal }))
         output.end()
         resolve(code ?? signal ?? 'unknown')
       })
     })
   }
 
-  private take(text: string): void {
+  private handleOutputLine(text: string): void {
     this.output?.write(`${text}\n`)
     this.tail.push(text)
     if (this.tail.length > 50) this.tail.shift()

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import { NodeProcess, type NodeProcessOptions } from './node-process.ts'
 
-type OfOneNode = 'launcher' | 'env' | 'onLine' | 'program'
+type PerNodeOption = 'launcher' | 'env' | 'onLine' | 'program'
 
 export interface ClusterOptions {
   readonly nodes?: number
@@ -41,7 +41,7 @@ export interface ClusterOptions {
   readonly env?: Readonly<Record<string, string>>
   readonly execArguments?: readonly string[]
   /** Returns the process options that are specific to one node. */
-  readonly of?: (id: number) => Pick<NodeProcessOptions, OfOneNode>
+  readonly of?: (id: number) => Pick<NodeProcessOptions, PerNodeOption>
   /** A file descriptor to which all nodes log. If it is set, their log events cannot be awaited. */
   readonly stdout?: number
 }
@@ -90,7 +90,7 @@ export class ProcessCluster {
       const host = options.machines?.[i]
       return { id: i + 1, zone, ...(host && { host }), client: at(0), peer: at(1), admin: at(2) }
     })
-    const processes = nodes.map((node) => processOf(options, { directory, nodes, node }))
+    const processes = nodes.map((node) => createNodeProcess(options, { directory, nodes, node }))
     return new ProcessCluster({ nodes, processes, directory, temporary, options })
   }
 
@@ -104,13 +104,13 @@ export class ProcessCluster {
    * Prepares, but does not start, the process of a node that has been added to the running cluster.
    * Its configuration lists only itself and the first node.
    */
-  joining(node: ClusterNode, joinToken: string): NodeProcess {
+  prepareJoiningNode(node: ClusterNode, joinToken: string): NodeProcess {
     const [first] = this.nodes
     const nodes = first === undefined ? [node] : [first, node]
     const { directory } = this
     const { shards, replicationFactor } = clusterShape(this.options, this.nodes.length)
     const options = { ...this.options, shards, replicationFactor }
-    const process = processOf(options, { directory, nodes, node, joinToken })
+    const process = createNodeProcess(options, { directory, nodes, node, joinToken })
     this.nodes.push(node)
     this.processes.push(process)
     return process
@@ -192,14 +192,14 @@ interface ConfiguredNode {
   readonly joinToken?: string
 }
 
-function processOf(options: ClusterOptions, configured: ConfiguredNode): NodeProcess {
+function createNodeProcess(options: ClusterOptions, configured: ConfiguredNode): NodeProcess {
   const { id } = configured.node
   const { env, execArguments, stdout, of } = options
   const own = of?.(id) ?? {}
   return new NodeProcess({
     id,
     directory: join(configured.directory, `node-${id}`),
-    config: nodeConfig(options, configured),
+    config: buildNodeConfig(options, configured),
     ...own,
     env: { ...env, ...own.env },
     ...(execArguments === undefined ? {} : { execArguments }),
@@ -207,7 +207,7 @@ function processOf(options: ClusterOptions, configured: ConfiguredNode): NodePro
   })
 }
 
-function nodeConfig(options: ClusterOptions, configured: ConfiguredNode): object {
+function buildNodeConfig(options: ClusterOptions, configured: ConfiguredNode): object {
   const { directory, nodes, node, joinToken } = configured
   const dataDirectory = join(directory, `node-${node.id}`, 'data')
   return {

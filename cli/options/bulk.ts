@@ -11,7 +11,7 @@ import type { Options } from '../session/command.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import { flags } from './request-options.ts'
 import { Session } from '../session/session.ts'
-import { countOf, numberOf } from '../input/values.ts'
+import { parseOptionalInteger, parseOptionalNumber } from '../input/values.ts'
 import { liveStates } from './task-filter.ts'
 
 export const bulkLimitOptions = {
@@ -24,11 +24,11 @@ export const bulkLimitOptions = {
 
 export const bulkOptions = { ...bulkLimitOptions, ...flags.reason }
 
-export function bulkOf(options: Options<typeof bulkOptions>) {
+export function parseBulkOptions(options: Options<typeof bulkOptions>) {
   return {
     dryRun: options.dryRun === true,
-    maxAffected: countOf(options.max, '--max') ?? 0,
-    maxPerSecond: numberOf(options.rate, '--rate') ?? 0,
+    maxAffected: parseOptionalInteger(options.max, '--max') ?? 0,
+    maxPerSecond: parseOptionalNumber(options.rate, '--rate') ?? 0,
     reason: options.reason ?? '',
     requestId: options.requestId ?? randomUUID(),
   }
@@ -90,7 +90,11 @@ export async function countTasks(
  */
 export async function countCancellable(session: Session, filter: TaskFilter): Promise<Count> {
   if (!filter.scheduleId) return await countTasks(session, filter, liveStates)
-  const request = { namespace: session.namespace, filter, options: bulkOf({ dryRun: true }) }
+  const request = {
+    namespace: session.namespace,
+    filter,
+    options: parseBulkOptions({ dryRun: true }),
+  }
   const { operation } = await session.call('BulkCancelTasks', request)
   const lowerBound = operation?.state !== 'OPERATION_STATE_SUCCEEDED'
   return { count: Number(operation?.totalCount ?? 0), lowerBound }

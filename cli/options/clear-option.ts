@@ -12,7 +12,7 @@ export const clearOption = (example: string) => ({
 /**
  * Returns the update mask, which has the paths in `set` and the paths that `--clear a,b` unsets.
  */
-export function withCleared(
+export function addClearedPaths(
   set: readonly string[],
   text: string | undefined,
   { of, paths }: { readonly of: string; readonly paths: OptionPaths },

@@ -2,7 +2,7 @@
 // mask.
 
 import { Option } from 'commander'
-import { mapOf, namesIn, setOf } from '../input/name-value-pairs.ts'
+import { parsePairs, listPairNames, parseUpdatedPairs } from '../input/name-value-pairs.ts'
 import { camelCase } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 import type { OptionSpec } from '../session/command.ts'
@@ -30,11 +30,11 @@ export interface Purpose {
 
 export const asGiven = (value: unknown): unknown => value
 
-export const needsOption = (option: string, other: string, example: string): UsageError =>
+export const missingOptionError = (option: string, other: string, example: string): UsageError =>
   new UsageError(`${option} needs ${other}`, 'it has no effect alone', `add ${other} ${example}`)
 
 /** Converts the given options to a message and its update mask. Omitted options set no field. */
-export function fieldsOf(
+export function parseFieldOptions(
   fields: FieldOptions,
   options: object,
   { isNew = false }: Purpose = {},
@@ -42,21 +42,21 @@ export function fieldsOf(
   const message: Record<string, unknown> = {}
   const named: string[] = []
   for (const [flags, { path, read, whole }] of Object.entries(fields)) {
-    const { option, key } = parsedFlags(flags)
+    const { option, key } = parseFlagsCached(flags)
     const given: unknown = options[key as never]
     // `--paused` and `--no-paused` share one value.
     if (given === undefined || option.negate) continue
     const name = option.long ?? flags
-    if (read === setOf) {
+    if (read === parseUpdatedPairs) {
       const texts = given as readonly string[]
       // This call only validates: it refuses removals, since a new resource has nothing to remove.
-      if (isNew) mapOf(texts, name)
-      for (const one of namesIn(texts, name)) named.push(`${path}.${one}`)
+      if (isNew) parsePairs(texts, name)
+      for (const one of listPairNames(texts, name)) named.push(`${path}.${one}`)
     } else if (whole === undefined) named.push(path)
     else if (name === `--${whole.first}`) named.push(whole.path)
-    put(message, path.split('.').map(camelCase), read(given as never, name))
+    setNestedValue(message, path.split('.').map(camelCase), read(given as never, name))
     if (whole !== undefined && !named.includes(whole.path)) {
-      throw needsOption(name, `--${whole.first}`, whole.example)
+      throw missingOptionError(name, `--${whole.first}`, whole.example)
     }
   }
   return { message, paths: named }
@@ -65,16 +65,16 @@ export function fieldsOf(
 /** Caches parsed flags, which `task create --file` would otherwise parse again for every row. */
 const parsed = new Map<string, { readonly option: Option; readonly key: string }>()
 
-function parsedFlags(flags: string): { readonly option: Option; readonly key: string } {
+function parseFlagsCached(flags: string): { readonly option: Option; readonly key: string } {
   const known = parsed.get(flags)
   if (known !== undefined) return known
   const option = new Option(flags)
   parsed.set(flags, { option, key: option.attributeName() })
-  return parsedFlags(flags)
+  return parseFlagsCached(flags)
 }
 
 /** Maps each option's name to the field path that `--clear` unsets for it. */
-export function optionPathsOf(fields: FieldOptions): OptionPaths {
+export function mapOptionsToPaths(fields: FieldOptions): OptionPaths {
   const paths = Object.entries(fields).flatMap(([flags, { path, whole }]) => {
     const option = new Option(flags)
     const name = option.name()
@@ -83,7 +83,11 @@ export function optionPathsOf(fields: FieldOptions): OptionPaths {
   return Object.fromEntries(paths)
 }
 
-function put(into: Record<string, unknown>, keys: readonly string[], value: unknown): void {
+function setNestedValue(
+  into: Record<string, unknown>,
+  keys: readonly string[],
+  value: unknown,
+): void {
   const [key = '', ...rest] = keys
   if (rest.length === 0) {
     into[key] = value
@@ -91,5 +95,5 @@ function put(into: Record<string, unknown>, keys: readonly string[], value: unkn
   }
   const below = (into[key] ?? {}) as Record<string, unknown>
   into[key] = below
-  put(below, rest, value)
+  setNestedValue(below, rest, value)
 }

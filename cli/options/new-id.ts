@@ -5,7 +5,7 @@
  * command that is repeated with --request-id refers to the same task (CLIENT-14). If the user made
  * up the request id, the returned id is empty and the server derives it.
  */
-export async function newIdsOf(
+export async function chooseNewIds(
   given: string | undefined,
 ): Promise<{ requestId: string; id: string }> {
   const { newTaskId } = await import('#sdk')

@@ -2,18 +2,23 @@
 
 import { mayBeEmpty, type Options, repeatable } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { mapOf } from '../input/name-value-pairs.ts'
+import { parsePairs } from '../input/name-value-pairs.ts'
 import {
-  dateOf,
-  durationOf,
+  momentToDate,
+  parseOptionalDuration,
   type Moment,
   parseDuration,
   parseMoment,
   type Span,
-  spanOf,
-  timeOf,
+  msToSpan,
+  parseOptionalTime,
 } from '../input/times.ts'
-import { countOf, numberOf, payloadOf, snakeCase } from '../input/values.ts'
+import {
+  parseOptionalInteger,
+  parseOptionalNumber,
+  readPayload,
+  snakeCase,
+} from '../input/values.ts'
 
 export const flags = {
   requestId: { '--request-id <id>': 'request id of an earlier run, to retry it idempotently' },
@@ -53,23 +58,24 @@ export const flags = {
  * Parses --until or --for. Returns when the pause ends (null for never), and a suffix that adds
  * this time to the confirmation message.
  */
-export function pauseEndOf(options: Options<typeof flags.pauseEnd>): {
+export function parsePauseEnd(options: Options<typeof flags.pauseEnd>): {
   until: Span | null
   suffix: string
 } {
   if (options.until !== undefined && options.for !== undefined) {
     throw new UsageError('give --until or --for, not both', 'both set the end', 'drop one')
   }
-  const forMs = durationOf(options.for, '--for')
+  const forMs = parseOptionalDuration(options.for, '--for')
   if (forMs === 0) {
     throw new UsageError('--for: must be longer than 0', 'it would end at once', 'use --for 30m')
   }
-  const end = forMs === undefined ? timeOf(options.until, '--until') : new Date(Date.now() + forMs)
+  const end =
+    forMs === undefined ? parseOptionalTime(options.until, '--until') : new Date(Date.now() + forMs)
   if (end === undefined) return { until: null, suffix: '' }
-  return { until: spanOf(end.getTime()), suffix: ` until ${end.toISOString()}` }
+  return { until: msToSpan(end.getTime()), suffix: ` until ${end.toISOString()}` }
 }
 
-export function dueOf({ at, in: delay }: Options<typeof flags.due>): Moment | undefined {
+export function parseDue({ at, in: delay }: Options<typeof flags.due>): Moment | undefined {
   if (at !== undefined && delay !== undefined) {
     throw new UsageError('give --at or --in, not both', 'both set the due time', 'drop one')
   }
@@ -79,23 +85,26 @@ export function dueOf({ at, in: delay }: Options<typeof flags.due>): Moment | un
 }
 
 /** Parses --at or --in into a timestamp, for requests that accept only an absolute time. */
-export function dueTimestampOf(options: Options<typeof flags.due>): Span | null {
-  const due = dueOf(options)
-  return due === undefined ? null : spanOf(dateOf(due).getTime())
+export function parseDueTimestamp(options: Options<typeof flags.due>): Span | null {
+  const due = parseDue(options)
+  return due === undefined ? null : msToSpan(momentToDate(due).getTime())
 }
 
 /** Parses --rate, --burst and --concurrency. Returns null if none of them was given. */
-export function rateLimitOf({ rate, burst, concurrency }: Options<typeof flags.rateLimit>) {
+export function parseRateLimit({ rate, burst, concurrency }: Options<typeof flags.rateLimit>) {
   if ((rate ?? burst ?? concurrency) === undefined) return null
   return {
-    maxDispatchesPerSecond: aboveZero(numberOf(rate, '--rate'), '--rate'),
-    maxBurstSize: countOf(burst, '--burst') ?? 0,
-    maxConcurrentDispatches: aboveZero(countOf(concurrency, '--concurrency'), '--concurrency'),
+    maxDispatchesPerSecond: refuseZeroLimit(parseOptionalNumber(rate, '--rate'), '--rate'),
+    maxBurstSize: parseOptionalInteger(burst, '--burst') ?? 0,
+    maxConcurrentDispatches: refuseZeroLimit(
+      parseOptionalInteger(concurrency, '--concurrency'),
+      '--concurrency',
+    ),
   }
 }
 
 /** 0 is refused: it looks like "stop", but the API reads it as "unlimited". */
-function aboveZero(limit: number | undefined, option: string): number {
+function refuseZeroLimit(limit: number | undefined, option: string): number {
   if (limit !== 0) return limit ?? 0
   throw new UsageError(
     `${option} 0 would be no limit`,
@@ -104,13 +113,13 @@ function aboveZero(limit: number | undefined, option: string): number {
   )
 }
 
-export async function overridesOf(options: Options<typeof flags.overrides>) {
+export async function parseOverrides(options: Options<typeof flags.overrides>) {
   const { data, contentType = '', url, label } = options
   return {
-    payload: data === undefined ? new Uint8Array(0) : await payloadOf(data),
+    payload: data === undefined ? new Uint8Array(0) : await readPayload(data),
     overridePayload: data !== undefined,
     contentType,
-    labels: mapOf(label, '--label') ?? {},
+    labels: parsePairs(label, '--label') ?? {},
     target: url === undefined ? null : { webhook: { url } },
   }
 }
@@ -122,6 +131,6 @@ export function assertChanges(fields: readonly string[], example: string): void 
 }
 
 /** The update mask for the fields that are set in `message`. */
-export function pathsOf(message: object): string[] {
+export function listMaskPaths(message: object): string[] {
   return Object.keys(message).map(snakeCase)
 }

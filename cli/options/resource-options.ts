@@ -6,10 +6,10 @@ import {
   type OfferedField,
   offeredFields,
 } from '#proto/fields'
-import { camelCase, inputBytes, secretFrom } from '../input/values.ts'
+import { camelCase, readInputBytes, readSecretInput } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 import type { OptionPaths } from './clear-option.ts'
-import { fieldsOf, optionPathsOf, type Purpose } from './field-options.ts'
+import { parseFieldOptions, mapOptionsToPaths, type Purpose } from './field-options.ts'
 import { tableOptions } from './table-options.ts'
 
 /** The values that Commander has parsed, by the names of their options in camelCase. */
@@ -47,9 +47,9 @@ export async function readDefinition(
     const path = options[key]
     if (typeof path !== 'string') continue
     if (field.syntax === 'ics') values[key] = await readCalendarFile(path)
-    if (field.syntax === 'secret') values[key] = await secretFrom(path, secretUser)
+    if (field.syntax === 'secret') values[key] = await readSecretInput(path, secretUser)
   }
-  const { message, paths } = fieldsOf(tableOptions(fields), values, context)
+  const { message, paths } = parseFieldOptions(tableOptions(fields), values, context)
   return { message: { ...message }, paths }
 }
 
@@ -61,12 +61,12 @@ export function listClearablePaths(name: DefinedMessage): OptionPaths {
   const fields = offeredFields(name).filter(
     ({ isImmutable, file, parent }) => !isImmutable && file === undefined && !parent?.isInOneof,
   )
-  return optionPathsOf(tableOptions(fields))
+  return mapOptionsToPaths(tableOptions(fields))
 }
 
 async function readCalendarFile(path: string): Promise<string> {
   const { readIcalText } = await import('#proto')
-  const read = readIcalText(await inputBytes(path, '--ics'))
+  const read = readIcalText(await readInputBytes(path, '--ics'))
   if (read.ok) return read.value
-  throw new UsageError(`--ics: ${path} cannot be used`, read.wrong, read.mend)
+  throw new UsageError(`--ics: ${path} cannot be used`, read.wrong, read.howToFix)
 }

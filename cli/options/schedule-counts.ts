@@ -15,7 +15,8 @@ export async function announceCancelledTasks(
 ): Promise<void> {
   const words = { verb: 'cancels', dryVerb: 'would cancel', noun: 'task' }
   await announce(session, words, async () => {
-    const ids = 'length' in selection ? [...new Set(selection)] : await idsOf(session, selection)
+    const ids =
+      'length' in selection ? [...new Set(selection)] : await listScheduleIds(session, selection)
     const total: Count = { count: 0, lowerBound: ids.length > countedSchedulesMax }
     for (const scheduleId of ids.slice(0, countedSchedulesMax)) {
       const { count, lowerBound } = await countTasks(session, { scheduleId }, liveStates)
@@ -27,7 +28,10 @@ export async function announceCancelledTasks(
 }
 
 /** Lists the ids of the matching schedules, and stops once it has more than will be counted. */
-async function idsOf({ call, namespace }: Session, filter: ScheduleFilter): Promise<string[]> {
+async function listScheduleIds(
+  { call, namespace }: Session,
+  filter: ScheduleFilter,
+): Promise<string[]> {
   const ids: string[] = []
   const pageSize = countedSchedulesMax + 1
   let pageToken = ''

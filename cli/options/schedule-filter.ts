@@ -4,8 +4,8 @@ import type { RequestOf } from '#sdk'
 import { type Options, repeatable } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { flags } from './request-options.ts'
-import { parseDuration, spanOf, timestampOf } from '../input/times.ts'
-import { countOf, listOf, parseName } from '../input/values.ts'
+import { parseDuration, msToSpan, parseOptionalTimestamp } from '../input/times.ts'
+import { parseOptionalInteger, parseCommaList, parseName } from '../input/values.ts'
 
 export type ScheduleFilter = NonNullable<RequestOf<'BulkPauseSchedules'>['filter']>
 
@@ -25,24 +25,24 @@ export const filterHelp = `Filters are field=value; several are joined by AND. T
   next-from=<time>, next-until=<time> (time of the next run)`
 
 /** Parses the filter options. Returns undefined if none was given. */
-export function scheduleFilterOf(
+export function parseScheduleFilter(
   options: Options<typeof scheduleFilterOptions>,
 ): ScheduleFilter | undefined {
   const { filter = [], state, queue, selector } = options
-  const terms = [...filter.map((text) => termOf(text))]
+  const terms = [...filter.map((text) => parseTerm(text))]
   if (state !== undefined) terms.push(['state', state, '--state'])
   if (queue !== undefined) terms.push(['queue', queue, '--queue'])
   if (selector !== undefined) terms.push(['labels', selector, '--selector'])
   if (terms.length === 0) return undefined
   const made: ScheduleFilter = {}
-  for (const [field, value, option] of joined(terms)) {
-    Object.assign(made, fieldOf(field, value, option))
+  for (const [field, value, option] of mergeTerms(terms)) {
+    Object.assign(made, parseFilterField(field, value, option))
   }
   return made
 }
 
 /** All terms must hold: label selectors are merged, and any other repeated field is refused. */
-function joined(terms: readonly Term[]): readonly Term[] {
+function mergeTerms(terms: readonly Term[]): readonly Term[] {
   const byField = new Map<string, Term>()
   for (const [field, value, option] of terms) {
     const before = byField.get(field)
@@ -67,7 +67,7 @@ function joined(terms: readonly Term[]): readonly Term[] {
 
 type Term = [field: string, value: string, option: string]
 
-function termOf(text: string): Term {
+function parseTerm(text: string): Term {
   const equals = text.indexOf('=')
   if (equals > 0) return [text.slice(0, equals), text.slice(equals + 1), `--filter ${text}`]
   throw new UsageError(
@@ -79,20 +79,22 @@ function termOf(text: string): Term {
 
 const fields: Readonly<Record<string, (value: string, option: string) => ScheduleFilter>> = {
   state: (value, option) => ({
-    states: listOf(value, option).map((name) => stateOf(name, option)),
+    states: parseCommaList(value, option).map((name) => parseState(name, option)),
   }),
-  queue: (value, option) => ({ queues: listOf(value, option) }),
+  queue: (value, option) => ({ queues: parseCommaList(value, option) }),
   labels: (value) => ({ labelSelector: value }),
   id: (value) => ({ scheduleIdPrefix: value }),
   'id-contains': (value) => ({ scheduleIdContains: value }),
   target: (value) => ({ target: value }),
-  failures: (value, option) => ({ minConsecutiveFailures: countOf(value, option) ?? 0 }),
-  overdue: (value, option) => ({ overdueBy: spanOf(parseDuration(value, option)) }),
-  'next-from': (value, option) => ({ nextRunFrom: timestampOf(value, option) }),
-  'next-until': (value, option) => ({ nextRunUntil: timestampOf(value, option) }),
+  failures: (value, option) => ({
+    minConsecutiveFailures: parseOptionalInteger(value, option) ?? 0,
+  }),
+  overdue: (value, option) => ({ overdueBy: msToSpan(parseDuration(value, option)) }),
+  'next-from': (value, option) => ({ nextRunFrom: parseOptionalTimestamp(value, option) }),
+  'next-until': (value, option) => ({ nextRunUntil: parseOptionalTimestamp(value, option) }),
 }
 
-function fieldOf(field: string, value: string, option: string): ScheduleFilter {
+function parseFilterField(field: string, value: string, option: string): ScheduleFilter {
   const read = fields[field]
   if (read !== undefined) return read(value, option)
   throw new UsageError(
@@ -104,6 +106,6 @@ function fieldOf(field: string, value: string, option: string): ScheduleFilter {
 
 export const scheduleStates = ['ACTIVE', 'PAUSED', 'COMPLETED'] as const
 
-function stateOf(name: string, option: string) {
+function parseState(name: string, option: string) {
   return `SCHEDULE_STATE_${parseName(name, option, scheduleStates)}` as const
 }

@@ -6,10 +6,15 @@ import type { SchedulerError } from '#sdk'
 import type { OptionPaths } from './clear-option.ts'
 import type { Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { fieldsOf, needsOption, optionPathsOf, type Purpose } from './field-options.ts'
+import {
+  parseFieldOptions,
+  missingOptionError,
+  mapOptionsToPaths,
+  type Purpose,
+} from './field-options.ts'
 import { tableOptions } from './table-options.ts'
-import { callbackTo, definitionOf } from './task-options.ts'
-import { countOf } from '../input/values.ts'
+import { buildCallback, parseTaskDefinition } from './task-options.ts'
+import { parseOptionalInteger } from '../input/values.ts'
 
 const fields = offeredFields('Schedule')
 const fieldOptions = tableOptions(fields)
@@ -28,35 +33,36 @@ export const scheduleOptions = {
 type ScheduleOptions = Options<typeof scheduleOptions>
 
 /** Parses the options that say when a schedule runs. Omitted options set no field. */
-export const timesOf = (options: object): ScheduleSpec => fieldsOf(timesOptions, options).message
+export const parseScheduleSpec = (options: object): ScheduleSpec =>
+  parseFieldOptions(timesOptions, options).message
 
 export const hasTimes = (spec: ScheduleSpec | null | undefined): boolean =>
   (spec?.cron ?? spec?.intervals ?? spec?.rrules ?? spec?.times) !== undefined
 
-export async function scheduleOf(
+export async function parseScheduleOptions(
   options: ScheduleOptions,
   purpose: Purpose = {},
 ): Promise<{ readonly schedule: Schedule; readonly paths: string[] }> {
-  const template = await definitionOf(templateOptions, options, purpose)
-  const { message, paths } = fieldsOf(ownOptions, options, purpose)
+  const template = await parseTaskDefinition(templateOptions, options, purpose)
+  const { message, paths } = parseFieldOptions(ownOptions, options, purpose)
   const schedule: Schedule = { spec: {}, catchup: {}, pausePolicy: {}, ...message }
   // Fill in the same defaults as the SDK, so that --allow-existing recognises a schedule that the
   // SDK created as identical.
   schedule.jitter &&= { mode: 'JITTER_MODE_STABLE', ...schedule.jitter }
   schedule.taskTemplate = template.task
-  schedule.callbacks = callbacksOf(options)
+  schedule.callbacks = parseCallbacks(options)
   if (schedule.callbacks.length > 0) paths.push('callbacks')
   return { schedule, paths: [...paths, ...template.paths.map((path) => `task_template.${path}`)] }
 }
 
-function callbacksOf({ onFailures, onFailuresCount, onRecovery }: ScheduleOptions) {
+function parseCallbacks({ onFailures, onFailuresCount, onRecovery }: ScheduleOptions) {
   if (onFailures === undefined && onFailuresCount !== undefined) {
-    throw needsOption('--on-failures-count', '--on-failures', 'https://example.com/alarm')
+    throw missingOptionError('--on-failures-count', '--on-failures', 'https://example.com/alarm')
   }
-  const consecutiveFailures = countOf(onFailuresCount, '--on-failures-count') ?? 2
+  const consecutiveFailures = parseOptionalInteger(onFailuresCount, '--on-failures-count') ?? 2
   return [
-    ...callbackTo(onFailures, ['CALLBACK_EVENT_CONSECUTIVE_FAILURES']),
-    ...callbackTo(onRecovery, ['CALLBACK_EVENT_RECOVERY']),
+    ...buildCallback(onFailures, ['CALLBACK_EVENT_CONSECUTIVE_FAILURES']),
+    ...buildCallback(onRecovery, ['CALLBACK_EVENT_RECOVERY']),
   ].map((callback) => ({ ...callback, consecutiveFailures }))
 }
 
@@ -65,7 +71,7 @@ function callbacksOf({ onFailures, onFailuresCount, onRecovery }: ScheduleOption
  * validation errors back to options.
  */
 export const pathsOfOptions: OptionPaths = {
-  ...optionPathsOf(fieldOptions),
+  ...mapOptionsToPaths(fieldOptions),
   url: 'task_template.target',
   jitter: 'jitter',
   retention: 'retention',
@@ -73,10 +79,10 @@ export const pathsOfOptions: OptionPaths = {
 }
 
 /** Rethrows a validation error in terms of options instead of request fields. */
-export function blameOptions(error: unknown): never {
+export function rethrowWithOptionNames(error: unknown): never {
   const { code, endpoint, violations = [] } = error as Partial<SchedulerError>
   const [first, ...others] = violations.map(
-    ({ field, description }) => `${optionOfField(field) ?? field}: ${description}`,
+    ({ field, description }) => `${findOptionForField(field) ?? field}: ${description}`,
   )
   if (code !== 'INVALID_ARGUMENT' || first === undefined) throw error
   const from = endpoint === undefined ? code : `${code}, from ${endpoint}`
@@ -84,7 +90,7 @@ export function blameOptions(error: unknown): never {
 }
 
 /** Finds the option that sets a request field, such as `--cron` for `schedule.spec.cron[0]`. */
-function optionOfField(field: string): string | undefined {
+function findOptionForField(field: string): string | undefined {
   const plain = field.replace(/^schedule\.(?=.)/, '').replaceAll(/\[\d+\]/g, '')
   let best = ''
   let bestPath = ''

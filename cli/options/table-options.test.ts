@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fieldAt, type OfferedField, offeredFields, rootMessages } from '#proto/fields'
-import { fieldsOf } from './field-options.ts'
+import { parseFieldOptions } from './field-options.ts'
 import { tableOptions } from './table-options.ts'
 
 test('no two fields of a resource share an option', () => {
@@ -23,7 +23,7 @@ test('a list of durations is written with commas, or by repeating its option', (
   const row = { flag: '--waits <durations>', help: '', option: 'waits', isList: true } as const
   const field: OfferedField = { ...fieldAt('Queue', 'retryPolicy.maxAge'), ...row }
   const seconds = [1, 90, 3_600].map((count) => ({ seconds: count, nanos: 0 }))
-  assert.deepEqual(fieldsOf(tableOptions([field]), { waits: ['1s, 1m30s', '1h'] }), {
+  assert.deepEqual(parseFieldOptions(tableOptions([field]), { waits: ['1s, 1m30s', '1h'] }), {
     message: { retryPolicy: { maxAge: seconds } },
     paths: ['retry_policy.max_age'],
   })
@@ -31,7 +31,7 @@ test('a list of durations is written with commas, or by repeating its option', (
 
 test('a retry rule names statuses, kinds and types, an action and a wait', () => {
   const read = (...retryRule: string[]) =>
-    fieldsOf(tableOptions(offeredFields('Queue')), { retryRule }).message
+    parseFieldOptions(tableOptions(offeredFields('Queue')), { retryRule }).message
   const failing = {
     httpStatuses: [
       { first: 404, last: 404 },

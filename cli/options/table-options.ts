@@ -8,13 +8,20 @@ import {
   type Syntax,
   weekdayNames,
 } from '#proto/fields'
-import { mapOf, setOf } from '../input/name-value-pairs.ts'
-import { parseDuration, parseTime, type Span, spanOf } from '../input/times.ts'
-import { countOf, fileBytes, listOf, numberOf, parseName, snakeCase } from '../input/values.ts'
+import { parsePairs, parseUpdatedPairs } from '../input/name-value-pairs.ts'
+import { parseDuration, parseTime, type Span, msToSpan } from '../input/times.ts'
+import {
+  parseOptionalInteger,
+  readFileBytes,
+  parseCommaList,
+  parseOptionalNumber,
+  parseName,
+  snakeCase,
+} from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 import { repeatable } from '../session/command.ts'
 import { asGiven, type FieldOption, type FieldOptions, type Read } from './field-options.ts'
-import { statusesOf } from './task-filter.ts'
+import { parseHttpStatuses } from './task-filter.ts'
 
 /**
  * Builds an option for each field. If `below` is a path prefix such as `spec.`, only the fields
@@ -48,60 +55,60 @@ export function tableOptions(fields: readonly OfferedField[], below = ''): Field
 
 function chooseReader(field: ListedField): Read {
   if (field.syntax !== undefined) return syntaxReaders[field.syntax]
-  return field.isList ? listReaderOf(field) : readerOf(field)
+  return field.isList ? createListReader(field) : createValueReader(field)
 }
 
 const syntaxReaders: Readonly<Record<Syntax, Read>> = {
   words: asGiven,
   days: (texts: readonly string[]) => texts.map(parseDay),
   weekdays: (texts: readonly string[], option) => [
-    ...new Set(texts.flatMap((text) => listOf(text, option)).map(parseWeekday)),
+    ...new Set(texts.flatMap((text) => parseCommaList(text, option)).map(parseWeekday)),
   ],
-  wholeMap: mapOf,
-  pem: (path: string, option) => path && fileBytes(path, option).toString(),
+  wholeMap: parsePairs,
+  pem: (path: string, option) => path && readFileBytes(path, option).toString(),
   // These two may come from stdin, so resource-options.ts has read them beforehand.
   ics: asGiven,
   secret: asGiven,
 }
 
-function listReaderOf(field: ListedField): Read {
-  const read = readerOf(field)
+function createListReader(field: ListedField): Read {
+  const read = createValueReader(field)
   // Split only simple values at commas. Strings and messages may contain commas themselves.
   const isPlain = ['Duration', 'enum', 'double', 'int32', 'int64'].includes(field.type)
   return (texts: readonly string[], option) =>
     texts
-      .flatMap((text) => (isPlain ? listOf(text, option) : text))
+      .flatMap((text) => (isPlain ? parseCommaList(text, option) : text))
       .map((text) => read(text as never, option))
 }
 
-function readerOf(field: ListedField): Read {
+function createValueReader(field: ListedField): Read {
   const { type, range, sets, prefix = '' } = field
   if (sets !== undefined) return () => prefix + sets
-  if (type === 'enum') return (text, option) => enumOf(field, text, option)
+  if (type === 'enum') return (text, option) => parseEnum(field, text, option)
   const isInteger = /^u?int/.test(type)
   const read: Read | undefined = isInteger
-    ? (text, option) => countOf(text, option, range)
+    ? (text, option) => parseOptionalInteger(text, option, range)
     : readers[type]
   if (read === undefined) throw new Error(`${field.path}: no option can read a ${type}`)
   return field.isLimit ? warnAtZero(read) : read
 }
 
-const durationOf = (text: string, option: string): Span => spanOf(parseDuration(text, option))
+const parseSpan = (text: string, option: string): Span => msToSpan(parseDuration(text, option))
 
 const readers: Readonly<Record<string, Read>> = {
   string: asGiven,
   bool: asGiven,
   // Files and stdin are read later (task-options.ts).
   bytes: asGiven,
-  double: numberOf,
-  map: setOf,
-  Duration: durationOf,
-  Timestamp: (text, option) => spanOf(parseTime(text, option).getTime()),
+  double: parseOptionalNumber,
+  map: parseUpdatedPairs,
+  Duration: parseSpan,
+  Timestamp: (text, option) => msToSpan(parseTime(text, option).getTime()),
   WorkerTarget: (handler: string | true) => (handler === true ? {} : { handler }),
-  QueueTarget: destinationOf,
-  IntervalSpec: intervalOf,
-  CalendarUse: calendarOf,
-  RetryRule: ruleOf,
+  QueueTarget: parseDestination,
+  IntervalSpec: parseInterval,
+  CalendarUse: parseCalendarUse,
+  RetryRule: parseRetryRule,
 }
 
 /** In other systems a limit of 0 stops everything; here it means unlimited. */
@@ -113,7 +120,11 @@ function warnAtZero(read: Read): Read {
   }
 }
 
-function enumOf({ prefix = '', values = [] }: ListedField, text: string, option: string): string {
+function parseEnum(
+  { prefix = '', values = [] }: ListedField,
+  text: string,
+  option: string,
+): string {
   return prefix + parseName(text, option, values)
 }
 
@@ -130,7 +141,7 @@ const destinations: Readonly<Record<string, (rest: string) => object>> = {
 }
 
 /** Parses a broker destination, such as `orders:kafka:new-orders`. */
-export function destinationOf(text: string): object {
+export function parseDestination(text: string): object {
   const [, connection = '', kind = '', rest = ''] = /^([^:]+):([^:]+):(.+)$/s.exec(text) ?? []
   if (Object.hasOwn(destinations, kind)) return { connection, ...destinations[kind]?.(rest) }
   throw new UsageError(
@@ -141,13 +152,13 @@ export function destinationOf(text: string): object {
 }
 
 /** Parses an interval, such as `5m` or `1h,anchor=start,phase=10s`. */
-function intervalOf(text: string): object {
+function parseInterval(text: string): object {
   const [every = '', ...more] = text.split(',')
   const parts = more.map((part) => {
     const [name, value = ''] = part.split('=')
-    if (name === 'phase') return [name, durationOf(value, '--every: phase')]
+    if (name === 'phase') return [name, parseSpan(value, '--every: phase')]
     if (name === 'anchor') {
-      return [name, enumOf(fieldAt('IntervalSpec', 'anchor'), value, '--every: anchor')]
+      return [name, parseEnum(fieldAt('IntervalSpec', 'anchor'), value, '--every: anchor')]
     }
     throw new UsageError(
       `--every: "${part}" is not known`,
@@ -155,18 +166,18 @@ function intervalOf(text: string): object {
       'write for example --every 1h,anchor=start,phase=10s',
     )
   })
-  const plain = { every: durationOf(every, '--every'), anchor: 'INTERVAL_ANCHOR_EPOCH' }
+  const plain = { every: parseSpan(every, '--every'), anchor: 'INTERVAL_ANCHOR_EPOCH' }
   return { ...plain, ...Object.fromEntries(parts) }
 }
 
 /** Parses a calendar's id with an optional mode, such as `holidays` or `holidays=next-day`. */
-function calendarOf(text: string, option: string): object {
+function parseCalendarUse(text: string, option: string): object {
   const [calendarId, mode = 'exclude'] = text.split('=')
-  return { calendarId, mode: enumOf(fieldAt('CalendarUse', 'mode'), mode, option) }
+  return { calendarId, mode: parseEnum(fieldAt('CalendarUse', 'mode'), mode, option) }
 }
 
 /** Parses a retry rule, such as `404,5xx,timeout,type:QuotaError=fail` or `429=retry:30s`. */
-function ruleOf(text: string, option: string): object {
+function parseRetryRule(text: string, option: string): object {
   const [, when, action = '', backoff] = /^(.+)=([^=:]+)(?::(.+))?$/.exec(text) ?? []
   if (when === undefined) {
     throw new UsageError(
@@ -177,13 +188,16 @@ function ruleOf(text: string, option: string): object {
   }
   const sortOf = (one: string) =>
     /^\d/.test(one) ? 'statuses' : one.startsWith('type:') ? 'types' : 'kinds'
-  const { statuses, types = [], kinds = [] } = Object.groupBy(listOf(when, option), sortOf)
+  const { statuses, types = [], kinds = [] } = Object.groupBy(parseCommaList(when, option), sortOf)
   return {
-    httpStatuses: statusesOf(statuses?.join(), option)?.map(([first, last]) => ({ first, last })),
-    kinds: kinds.map((kind) => enumOf(fieldAt('RetryRule', 'kinds'), kind, option)),
+    httpStatuses: parseHttpStatuses(statuses?.join(), option)?.map(([first, last]) => ({
+      first,
+      last,
+    })),
+    kinds: kinds.map((kind) => parseEnum(fieldAt('RetryRule', 'kinds'), kind, option)),
     errorTypes: types.map((type) => type.slice('type:'.length)),
-    action: enumOf(fieldAt('RetryRule', 'action'), action, option),
-    backoff: backoff === undefined ? null : durationOf(backoff, option),
+    action: parseEnum(fieldAt('RetryRule', 'action'), action, option),
+    backoff: backoff === undefined ? null : parseSpan(backoff, option),
   }
 }
 

@@ -5,8 +5,13 @@ import type { FailureKind, TargetKind, TaskState, TimeRange, TriggerSource } fro
 import type { Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { flags } from './request-options.ts'
-import { durationOf, parseTime } from '../input/times.ts'
-import { countOf, listOf, namesOf, withoutUndefined } from '../input/values.ts'
+import { parseOptionalDuration, parseTime } from '../input/times.ts'
+import {
+  parseOptionalInteger,
+  parseCommaList,
+  parseOptionalNames,
+  withoutUndefined,
+} from '../input/values.ts'
 
 export const taskFilterOptions = {
   '--state <states>': 'filter by states, for example failed,retrying',
@@ -36,31 +41,31 @@ const { '--state <states>': _, '--overdue <duration>': __, ...ofFailures } = tas
 /** The filters without --state and --overdue, for commands that already imply a failed state. */
 export const failureFilterOptions = ofFailures
 
-export async function taskFilterOf(
+export async function parseTaskFilter(
   options: Options<typeof taskFilterOptions>,
 ): Promise<TaskFilter> {
   const { filterOf } = await import('#sdk')
   return filterOf(
     withoutUndefined({
-      states: namesOf(options.state, '--state', taskStates),
-      queues: options.queue === undefined ? undefined : listOf(options.queue, '--queue'),
+      states: parseOptionalNames(options.state, '--state', taskStates),
+      queues: options.queue === undefined ? undefined : parseCommaList(options.queue, '--queue'),
       labelSelector: options.selector,
       scheduleId: options.schedule,
       parentId: options.parent,
       includeDescendants: options.parent === undefined ? undefined : true,
       taskIdPrefix: options.prefix,
-      triggerSources: namesOf(options.source, '--source', triggerSources),
+      triggerSources: parseOptionalNames(options.source, '--source', triggerSources),
       target: options.target,
-      targetKinds: targetKindsOf(options.targetKind),
+      targetKinds: parseTargetKinds(options.targetKind),
       errorContains: options.error,
       causeId: options.cause,
-      failureKinds: namesOf(options.failure, '--failure', failureKinds),
-      httpStatuses: statusesOf(options.status, '--status'),
-      attemptCountMin: countOf(options.attempts, '--attempts'),
-      overdueByMs: durationOf(options.overdue, '--overdue'),
-      scheduleTime: rangeOf(options.dueFrom, options.dueUntil, '--due'),
-      createTime: rangeOf(options.createdFrom, options.createdUntil, '--created'),
-      endTime: rangeOf(options.endedFrom, options.endedUntil, '--ended'),
+      failureKinds: parseOptionalNames(options.failure, '--failure', failureKinds),
+      httpStatuses: parseHttpStatuses(options.status, '--status'),
+      attemptCountMin: parseOptionalInteger(options.attempts, '--attempts'),
+      overdueByMs: parseOptionalDuration(options.overdue, '--overdue'),
+      scheduleTime: parseTimeRange(options.dueFrom, options.dueUntil, '--due'),
+      createTime: parseTimeRange(options.createdFrom, options.createdUntil, '--created'),
+      endTime: parseTimeRange(options.endedFrom, options.endedUntil, '--ended'),
     }),
   )
 }
@@ -95,21 +100,23 @@ export const triggerSources: readonly TriggerSource[] = [
 ]
 
 /** `--state failed,retrying` as the API's enum names. */
-export function wireStatesOf(text: string | undefined): `TASK_STATE_${TaskState}`[] {
-  return (namesOf(text, '--state', taskStates) ?? []).map((name) => `TASK_STATE_${name}` as const)
+export function parseWireStates(text: string | undefined): `TASK_STATE_${TaskState}`[] {
+  return (parseOptionalNames(text, '--state', taskStates) ?? []).map(
+    (name) => `TASK_STATE_${name}` as const,
+  )
 }
 
-function targetKindsOf(text: string | undefined): TargetKind[] | undefined {
-  const names = namesOf(text, '--target-kind', ['WEBHOOK', 'QUEUE', 'WORKER'] as const)
+function parseTargetKinds(text: string | undefined): TargetKind[] | undefined {
+  const names = parseOptionalNames(text, '--target-kind', ['WEBHOOK', 'QUEUE', 'WORKER'] as const)
   return names?.map((name) => name.toLowerCase() as TargetKind)
 }
 
-export function statusesOf(
+export function parseHttpStatuses(
   text: string | undefined,
   option: string,
 ): (readonly [number, number])[] | undefined {
   if (text === undefined) return undefined
-  return listOf(text, option).map((part) => {
+  return parseCommaList(text, option).map((part) => {
     if (part === 'none') return [0, 0]
     const found = /^([1-5]\d\d)(?:-([1-5]\d\d))?$|^([1-5])xx$/i.exec(part)
     if (found === null) {
@@ -125,7 +132,7 @@ export function statusesOf(
   })
 }
 
-function rangeOf(
+function parseTimeRange(
   from: string | undefined,
   until: string | undefined,
   option: string,

@@ -7,11 +7,11 @@ import { fieldAt, offeredFields } from '#proto/fields'
 import { readText } from '#proto/read'
 import type { Options } from '../session/command.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
-import { type FieldOptions, fieldsOf, type Purpose } from './field-options.ts'
-import { dueOf, flags } from './request-options.ts'
+import { type FieldOptions, parseFieldOptions, type Purpose } from './field-options.ts'
+import { parseDue, flags } from './request-options.ts'
 import { tableOptions } from './table-options.ts'
-import { spanOf } from '../input/times.ts'
-import { payloadOf, snakeCase } from '../input/values.ts'
+import { msToSpan } from '../input/times.ts'
+import { readPayload, snakeCase } from '../input/values.ts'
 
 const fields = offeredFields('Task')
 const fieldOptions = tableOptions(fields)
@@ -41,27 +41,27 @@ interface Definition {
   readonly paths: string[]
 }
 
-export async function taskOf(
+export async function parseTaskOptions(
   options: Options<typeof taskOptions>,
   purpose: Purpose = {},
 ): Promise<Definition> {
-  const { task, paths } = await definitionOf(fieldOptions, options, purpose)
+  const { task, paths } = await parseTaskDefinition(fieldOptions, options, purpose)
   task.jitter &&= { mode: 'JITTER_MODE_STABLE', ...task.jitter }
   task.dedupe &&= { onConflict: 'DEDUPE_CONFLICT_REJECT', ...task.dedupe }
   task.callbacks = [
-    ...callbackTo(options.onSuccess, ['CALLBACK_EVENT_SUCCESS']),
-    ...callbackTo(options.onFailure, ['CALLBACK_EVENT_DEAD_LETTER', 'CALLBACK_EVENT_MISSED']),
+    ...buildCallback(options.onSuccess, ['CALLBACK_EVENT_SUCCESS']),
+    ...buildCallback(options.onFailure, ['CALLBACK_EVENT_DEAD_LETTER', 'CALLBACK_EVENT_MISSED']),
   ]
   if (task.callbacks.length > 0) paths.push('callbacks')
-  const due = dueOf(options)
+  const due = parseDue(options)
   if (due === undefined) return { task, paths }
-  if ('at' in due) task.scheduleTime = spanOf(due.at.getTime())
-  else task.delay = spanOf(due.delayMs)
+  if ('at' in due) task.scheduleTime = msToSpan(due.at.getTime())
+  else task.delay = msToSpan(due.delayMs)
   return { task, paths: [...paths, 'at' in due ? 'schedule_time' : 'delay'] }
 }
 
 /** `to` is a URL, or `worker:` and a handler. */
-export function callbackTo(to: string | undefined, events: Callback['events'] = []): Callback[] {
+export function buildCallback(to: string | undefined, events: Callback['events'] = []): Callback[] {
   if (to === undefined) return []
   const handler = /^worker:(.+)$/.exec(to)?.[1]
   return [
@@ -78,13 +78,13 @@ interface HandledOptions {
 }
 
 /** Parses the options that tasks and the task templates of schedules have in common. */
-export async function definitionOf(
+export async function parseTaskDefinition(
   table: FieldOptions,
   options: HandledOptions & object,
   purpose: Purpose,
 ): Promise<Definition> {
   assertOneTarget(options)
-  const { message, paths } = fieldsOf(table, options, purpose)
+  const { message, paths } = parseFieldOptions(table, options, purpose)
   const task: Task = message
   // Refuse 0. It looks like "never retry", but selects the queue's policy, which may retry for
   // days.
@@ -95,12 +95,12 @@ export async function definitionOf(
       'use 1 for a single attempt, or -1 to retry until --max-age',
     )
   }
-  const mask = paths.flatMap((path) => targetPaths(path, task.target ?? {}))
-  task.target &&= targetOf(task.target)
+  const mask = paths.flatMap((path) => expandTargetPath(path, task.target ?? {}))
+  task.target &&= normalizeTarget(task.target)
   if (options.data !== undefined) {
-    const payload = await payloadOf(options.data)
+    const payload = await readPayload(options.data)
     // With an explicit content type, the bytes are sent unchanged.
-    Object.assign(task, task.contentType === undefined ? typedPayload(payload) : { payload })
+    Object.assign(task, task.contentType === undefined ? detectPayloadType(payload) : { payload })
     mask.push('content_type')
   }
   return { task, paths: [...new Set(mask)] }
@@ -130,7 +130,7 @@ export function assertTarget(
  * Keeps only the chosen kind of target. The field table stores --header in the webhook, so for a
  * broker the headers are moved to its message. Other webhook options are then refused.
  */
-function targetOf({ webhook, queue, worker }: Target): Target {
+function normalizeTarget({ webhook, queue, worker }: Target): Target {
   if (!queue && !worker) return { webhook: webhook ?? null }
   const stray = Object.keys(webhook ?? {}).find((name) => !queue || name !== 'headers')
   if (stray !== undefined) {
@@ -150,7 +150,7 @@ const signingPaths = ['target.webhook.signing_secret', 'target.webhook.unsigned'
  * Adjusts a path of the update mask to the kind of target, so that an update keeps the parts of the
  * target that no option names.
  */
-function targetPaths(path: string, { queue }: Target): string[] {
+function expandTargetPath(path: string, { queue }: Target): string[] {
   if (path === 'target.worker') return ['target']
   if (signingPaths.includes(path)) return [path, ...signingPaths]
   if (!queue) return [path]
@@ -159,7 +159,10 @@ function targetPaths(path: string, { queue }: Target): string[] {
 }
 
 /** Detects the content type: JSON, plain text, or none for binary data. */
-function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: string | undefined } {
+function detectPayloadType(bytes: Uint8Array): {
+  payload: Uint8Array
+  contentType: string | undefined
+} {
   const untyped = { payload: bytes, contentType: undefined }
   if (bytes.length === 0) return untyped
   const read = readText(bytes)

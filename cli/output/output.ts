@@ -12,12 +12,15 @@ import { formatTime } from '../input/times.ts'
 export type Json = Readonly<Record<string, unknown>>
 
 /** ProtoJSON of a message; null counts as a message with every field unset. */
-export async function jsonOf(name: keyof MessageOutputs, message: object | null): Promise<Json> {
+export async function toProtoJson(
+  name: keyof MessageOutputs,
+  message: object | null,
+): Promise<Json> {
   const { toJson } = await import('#proto')
   return toJson(name, message ?? {}) as Json
 }
 
-export async function jsonListOf(
+export async function toProtoJsonList(
   name: keyof MessageOutputs,
   messages: readonly object[],
 ): Promise<Json[]> {
@@ -26,7 +29,7 @@ export async function jsonListOf(
 }
 
 /** Formats times and colours for table cells. */
-export interface Show {
+export interface CellFormatter {
   /** Takes an RFC 3339 string; empty if the value is unset. */
   time(value: unknown): string
   colour(style: Parameters<typeof styleText>[0], text: string): string
@@ -34,7 +37,7 @@ export interface Show {
 
 export interface Column<Item = Json> {
   readonly header: string
-  readonly cell: (item: Item, show: Show) => string
+  readonly cell: (item: Item, show: CellFormatter) => string
   /**
    * Marks a column, such as an id, that is never truncated. By default only the first one is not.
    */
@@ -61,7 +64,7 @@ export interface Kind<Item = Json> {
   readonly idIn?: string
   readonly columns: readonly Column<Item>[]
   /** The `name: value` lines of a single item in the table format. */
-  readonly details?: (item: Item, show: Show) => Details
+  readonly details?: (item: Item, show: CellFormatter) => Details
 }
 
 export type Details = readonly (readonly [name: string, value: string])[]
@@ -75,7 +78,7 @@ export interface MessageKind extends Kind {
  * Defines how an API message is printed, with cell functions that are typed for that message. The
  * cast is safe because `Session` passes them only the ProtoJSON of `message`.
  */
-export function kindOf<Name extends keyof MessageOutputs>(
+export function defineKind<Name extends keyof MessageOutputs>(
   message: Name,
   kind: Kind<Message<Name>>,
 ): MessageKind {
@@ -86,7 +89,7 @@ export class Output {
   private readonly settings: Settings
   /** Rejects if the namespace does not exist. */
   private readonly checkNamespace: () => Promise<void>
-  readonly show: Show
+  readonly show: CellFormatter
 
   constructor(settings: Settings, checkNamespace: () => Promise<void> = () => Promise.resolve()) {
     this.settings = settings
@@ -118,20 +121,20 @@ export class Output {
     if (this.settings.verbose) this.note(text)
   }
 
-  async one(kind: Kind, item: Json): Promise<void> {
+  async printOne(kind: Kind, item: Json): Promise<void> {
     if (this.format === 'table') {
       for (const line of formatPairs(kind.details?.(item, this.show) ?? [])) this.line(line)
     } else if (this.format === 'wide') {
       this.table(kind, [item])
     } else {
-      await this.plain(kind, item)
+      await this.printForScripts(kind, item)
     }
   }
 
   /** Reports a change: `summary` for people, the changed resource for scripts. */
   async done(kind: Kind, item: Json, summary: string): Promise<void> {
     if (this.isTable) this.line(summary)
-    else await this.plain(kind, item)
+    else await this.printForScripts(kind, item)
   }
 
   /**
@@ -144,18 +147,18 @@ export class Output {
   }
 
   /** Prints JSON or YAML. Returns false in the other formats, which the caller prints itself. */
-  async document(answer: Json): Promise<boolean> {
+  async printDocument(answer: Json): Promise<boolean> {
     if (this.format === 'json') this.line(JSON.stringify(answer, null, 2))
     else if (this.format === 'jsonl') this.line(JSON.stringify(answer))
-    else if (this.format === 'yaml') process.stdout.write(await yamlOf(answer))
+    else if (this.format === 'yaml') process.stdout.write(await formatYaml(answer))
     else return false
     return true
   }
 
-  private async plain(kind: Kind, item: Json): Promise<void> {
+  private async printForScripts(kind: Kind, item: Json): Promise<void> {
     const before = kind.hasFreeIds === true ? '' : `${kind.name}/`
     if (this.format === 'name') this.line(`${before}${idOf(kind, item)}`)
-    else await this.document(item)
+    else await this.printDocument(item)
   }
 
   /** Prints each page as it arrives. */
@@ -168,10 +171,10 @@ export class Output {
     let widths: readonly number[] = []
     for await (const page of pages) {
       if (page.length === 0) continue
-      if (this.format === 'json') this.jsonPart(page, count === 0)
-      else if (this.format === 'yaml') process.stdout.write(await yamlOf(page))
+      if (this.format === 'json') this.printJsonArrayPart(page, count === 0)
+      else if (this.format === 'yaml') process.stdout.write(await formatYaml(page))
       else if (this.isTable) widths = this.table(kind, page, widths)
-      else for (const item of page) await this.plain(kind, item)
+      else for (const item of page) await this.printForScripts(kind, item)
       count += page.length
     }
     if (this.format === 'json') this.line(count === 0 ? '[]' : '\n]')
@@ -193,19 +196,19 @@ export class Output {
   }
 
   /** Streams part of an array. Interrupted output lacks the closing bracket, so it cannot parse. */
-  private jsonPart(items: readonly Json[], isFirst: boolean): void {
+  private printJsonArrayPart(items: readonly Json[], isFirst: boolean): void {
     const parts = items.map((item) => JSON.stringify(item, null, 2).replaceAll('\n', '\n  '))
     process.stdout.write(`${isFirst ? '[' : ','}\n  ${parts.join(',\n  ')}`)
   }
 
   /** Prints part of an endless stream. Returns the column widths for the next call. */
-  async more(kind: Kind, items: readonly Json[], widths: number[]): Promise<number[]> {
+  async printStreamPart(kind: Kind, items: readonly Json[], widths: number[]): Promise<number[]> {
     if (items.length === 0) return widths
     if (this.isTable) return this.table(kind, items, widths)
     for (const item of items) {
       if (this.format === 'json') this.line(JSON.stringify(item))
-      else if (this.format === 'yaml') process.stdout.write(`---\n${await yamlOf(item)}`)
-      else await this.plain(kind, item)
+      else if (this.format === 'yaml') process.stdout.write(`---\n${await formatYaml(item)}`)
+      else await this.printForScripts(kind, item)
     }
     return widths
   }
@@ -216,7 +219,7 @@ export class Output {
     items: readonly Json[],
     widths: readonly number[] = [],
   ): number[] {
-    const columns = this.columnsOf(kind)
+    const columns = this.selectColumns(kind)
     const whole = columns.flatMap(({ isWhole }, at) => (isWhole === true ? [at] : []))
     const table = formatTable(
       columns.map((column) => column.header),
@@ -232,7 +235,7 @@ export class Output {
     return table.widths
   }
 
-  private columnsOf({ columns }: Pick<Kind, 'columns'>): readonly Column[] {
+  private selectColumns({ columns }: Pick<Kind, 'columns'>): readonly Column[] {
     const asked = this.settings.columns
     if (asked.length === 0) {
       return columns.filter((column) => column.wide !== true || this.format === 'wide')
@@ -249,7 +252,7 @@ export class Output {
   }
 }
 
-async function yamlOf(value: unknown): Promise<string> {
+async function formatYaml(value: unknown): Promise<string> {
   const { stringify } = await import('yaml')
   return stringify(value, { lineWidth: 0 })
 }

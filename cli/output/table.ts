@@ -29,7 +29,7 @@ export function formatTable(
   options: TableOptions,
 ): Table {
   const all = options.headers ? [header, ...rows] : rows
-  const clean = all.map((row) => row.map(safeCell))
+  const clean = all.map((row) => row.map(sanitizeCell))
   const widths = header.map((_, column) =>
     Math.max(
       options.widths?.[column] ?? 0,
@@ -55,7 +55,7 @@ const controls = /\u001b\[[\d;]*m|[\u0000-\u001f\u007f-\u009f]+/g
  * Removes control characters except colours, so that a line break or an escape sequence in a label
  * or an error cannot break the table.
  */
-function safeCell(cell: string): string {
+function sanitizeCell(cell: string): string {
   return cell.replace(controls, (found) => {
     if (found.startsWith('\u001b[') && found.endsWith('m')) return found
     return /[\n\r\t]/.test(found) ? ' ' : ''
@@ -89,6 +89,6 @@ export function formatPairs(pairs: readonly (readonly [string, string])[]): stri
   const shown = pairs.filter(([, value]) => value !== '')
   const width = Math.max(0, ...shown.map(([name]) => name.length)) + 1
   return shown.map(
-    ([name, value]) => `${(name && `${name}:`).padEnd(width)}${gap}${safeCell(value)}`,
+    ([name, value]) => `${(name && `${name}:`).padEnd(width)}${gap}${sanitizeCell(value)}`,
   )
 }

@@ -7,9 +7,9 @@ import type { ChildProcess } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
 import type { FakeRefusal } from '#sdk/fake-node'
-import { lines, schedctlOfFile, task } from '../testing/schedctl-process.ts'
+import { lines, setUpSchedctl, task } from '../testing/schedctl-process.ts'
 
-const { node, run } = schedctlOfFile()
+const { node, run } = setUpSchedctl()
 
 const refusal = (refuse: string, grpc: FakeRefusal['grpc'], tryAgain = 'no'): FakeRefusal => ({
   refuse,

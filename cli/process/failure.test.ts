@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SchedulerError } from '#sdk'
 import { exitCodes } from './exit-codes.ts'
-import { failureOf, UsageError } from './failure.ts'
+import { explainFailure, UsageError } from './failure.ts'
 
 const endpoints = ['h1:7400', 'h2:7400']
 
@@ -48,7 +48,7 @@ test('each code has its exit code, and each failure its three lines', () => {
       tryAgain: 'no',
       endpoint: 'h1:7400',
     })
-    const failure = failureOf(error, endpoints)
+    const failure = explainFailure(error, endpoints)
     assert.equal(failure.exitCode, exitCode, code)
     assert.equal(failure.what, 'what happened')
     assert.equal(failure.why, `${code}, from h1:7400`)
@@ -60,7 +60,7 @@ test('an unknown outcome names the request id for an idempotent retry', () => {
   // Running the command again with a new request id could do it twice.
   for (const code of ['OUTCOME_UNKNOWN', 'CANCELLED']) {
     const error = new SchedulerError(code, 'cut', { tryAgain: 'sameRequestId', requestId: 'r-1' })
-    const failure = failureOf(error, endpoints)
+    const failure = explainFailure(error, endpoints)
     assert.equal(failure.exitCode, exitCodes.unknownOutcome)
     assert.match(failure.remedy, /--request-id r-1/)
   }
@@ -73,7 +73,7 @@ test('all wrong fields are named', () => {
     { field: 'task.priority', description: 'must be 0 to 9' },
   ]
   const error = new SchedulerError('INVALID_ARGUMENT', 'wrong', { tryAgain: 'no', violations })
-  const failure = failureOf(error, endpoints)
+  const failure = explainFailure(error, endpoints)
   assert.equal(failure.what, 'task.queue: is too long')
   assert.match(failure.why, /task\.priority: must be 0 to 9/)
 })
@@ -81,20 +81,20 @@ test('all wrong fields are named', () => {
 test('UNAVAILABLE names the endpoints that were tried', () => {
   // The usual mistake is the wrong address.
   const error = new SchedulerError('UNAVAILABLE', 'no answer', { tryAgain: 'yes' })
-  assert.match(failureOf(error, endpoints).remedy, /h1:7400, h2:7400/)
+  assert.match(explainFailure(error, endpoints).remedy, /h1:7400, h2:7400/)
 })
 
 test('wrong arguments and our own bugs differ', () => {
   // A bug must not look like the user's mistake.
-  const usage = failureOf(new UsageError('what', 'why', 'remedy'), endpoints)
+  const usage = explainFailure(new UsageError('what', 'why', 'remedy'), endpoints)
   assert.deepEqual(usage, { what: 'what', why: 'why', remedy: 'remedy', exitCode: 2 })
-  assert.equal(failureOf(new TypeError('oops'), endpoints).exitCode, exitCodes.failed)
+  assert.equal(explainFailure(new TypeError('oops'), endpoints).exitCode, exitCodes.failed)
 })
 
 test('a full quota is not answered with the advice to retry', () => {
   const adviceFor = (limit: string): string => {
     const error = new SchedulerError('OVERLOADED', 'full', { tryAgain: 'yes', metadata: { limit } })
-    return JSON.stringify(failureOf(error, endpoints))
+    return JSON.stringify(explainFailure(error, endpoints))
   }
   assert.match(adviceFor('max_queues'), /raise the quota/)
   assert.match(adviceFor('max_writes_per_second'), /retry in a moment/)

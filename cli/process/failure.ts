@@ -26,7 +26,7 @@ export interface Failure {
 export const errorMessage = (error: unknown): string =>
   error instanceof Error ? error.message : String(error)
 
-export function failureOf(error: unknown, endpoints: readonly string[]): Failure {
+export function explainFailure(error: unknown, endpoints: readonly string[]): Failure {
   if (error instanceof UsageError) {
     return {
       what: error.message,
@@ -35,7 +35,7 @@ export function failureOf(error: unknown, endpoints: readonly string[]): Failure
       exitCode: exitCodes.usage,
     }
   }
-  if (isErrorOfSdk(error)) return failureOfCall(error, endpoints)
+  if (isErrorOfSdk(error)) return explainCallFailure(error, endpoints)
   return {
     what: errorMessage(error),
     why: 'schedctl did not expect this',
@@ -48,7 +48,7 @@ export function failureOf(error: unknown, endpoints: readonly string[]): Failure
 const isErrorOfSdk = (error: unknown): error is SchedulerError =>
   error instanceof Error && error.name === 'SchedulerError'
 
-function failureOfCall(error: SchedulerError, endpoints: readonly string[]): Failure {
+function explainCallFailure(error: SchedulerError, endpoints: readonly string[]): Failure {
   const [first] = error.violations
   const details = [
     error.code,
@@ -61,7 +61,7 @@ function failureOfCall(error: SchedulerError, endpoints: readonly string[]): Fai
   return {
     what: oneLine(what),
     why: oneLine([details.join(', '), ...others].join('; ')),
-    remedy: remedyOf(error, endpoints),
+    remedy: suggestRemedy(error, endpoints),
     exitCode: exitCodeOf(error.code, error.requestId !== undefined),
   }
 }
@@ -126,7 +126,7 @@ const storageQuota = /^max_(queues|schedules|tasks|live_tasks|payload_bytes)$/
 
 const endedStates = /^(FAILED|CANCELLED|EXPIRED|SKIPPED|COMPLETED)$/
 
-function remedyOf(error: SchedulerError, endpoints: readonly string[]): string {
+function suggestRemedy(error: SchedulerError, endpoints: readonly string[]): string {
   const { code, requestId, metadata } = error
   if (code === 'OVERLOADED' && storageQuota.test(metadata['limit'] ?? '')) {
     return 'make room, or raise the quota with "schedctl ns update" or "schedctl queue update"'

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { stopRequests } from './stop-requests.ts'
+import { createStopListener } from './stop-requests.ts'
 
 test('signals within a moment are one request', () => {
   const heard: string[] = []
   let nowMs = 0
-  const onSignal = stopRequests(
+  const onSignal = createStopListener(
     { first: () => heard.push(`first ${nowMs}`), later: () => heard.push(`later ${nowMs}`) },
     () => nowMs,
   )

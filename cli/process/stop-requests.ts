@@ -8,7 +8,7 @@
 const signalDebounceMs = 2_000
 
 /** Returns a listener for SIGINT and SIGTERM that ignores signals closely following the first. */
-export function stopRequests(
+export function createStopListener(
   on: { readonly first: () => void; readonly later: () => void },
   nowMs: () => number = () => performance.now(),
 ): () => void {

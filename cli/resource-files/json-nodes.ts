@@ -7,7 +7,7 @@ import { type Node, Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml'
  * Parses a JSON object or list, and returns undefined for any other text. Each node records its
  * offset, and each scalar its source text.
  */
-export function jsonNodeOf(text: string): Node | undefined {
+export function parseJsonNodes(text: string): Node | undefined {
   if (!/^\s*[[{]/.test(text) || !isJson(text)) return undefined
   const top = new YAMLSeq<Node>()
   const open: (YAMLSeq<Node> | YAMLMap<Node, Node>)[] = [top]
@@ -16,7 +16,7 @@ export function jsonNodeOf(text: string): Node | undefined {
       open.pop()
       continue
     }
-    const node = nodeOf(token)
+    const node = createNode(token)
     node.range = [index, index, index]
     addTo(open.at(-1) ?? top, node)
     if (!(node instanceof Scalar)) open.push(node)
@@ -35,7 +35,7 @@ function isJson(text: string): boolean {
   }
 }
 
-function nodeOf(token: string): Scalar | YAMLSeq<Node> | YAMLMap<Node, Node> {
+function createNode(token: string): Scalar | YAMLSeq<Node> | YAMLMap<Node, Node> {
   if (token === '{') return new YAMLMap<Node, Node>()
   if (token === '[') return new YAMLSeq<Node>()
   const scalar = new Scalar<unknown>(JSON.parse(token))

@@ -9,7 +9,7 @@ export { type MeantAt, SourceError }
 
 type Json = Readonly<Record<string, unknown>>
 
-export interface Written {
+export interface ParsedResource {
   /** A resource in the API's JSON. */
   readonly value: Value
   /**
@@ -28,31 +28,31 @@ interface Item {
 const kinds = ['queue', 'calendar', 'connection', 'schedule', 'namespace', 'rule'] as const
 
 /** Parses the resources in a file, in order. Throws a SourceError if the file is malformed. */
-export function resourcesWritten(
+export function parseResources(
   { file, text }: { readonly file: string; readonly text: string },
   meantAt: MeantAt,
-): Written[] {
-  return Source.allOf(text).flatMap((source) =>
-    nodesOf(source).map((node) => ({
+): ParsedResource[] {
+  return Source.parseAll(text).flatMap((source) =>
+    findResourceNodes(source).map((node) => ({
       value: source.valueOf(node, [], meantAt),
-      locationOf: (path: string) => locationIn({ file, source, node }, path),
+      locationOf: (path: string) => formatLocation({ file, source, node }, path),
     })),
   )
 }
 
 /** Formats resources, given in the API's JSON, as one document with a `resources` list. */
-export function documentOf(
+export function formatResourceDocument(
   resources: readonly unknown[],
   format: 'yaml' | 'json' | 'jsonl',
 ): string {
-  const all = { resources: resources.map(readable) }
+  const all = { resources: resources.map(makePayloadsReadable) }
   if (format !== 'yaml') return JSON.stringify(all, null, format === 'json' ? 2 : 0)
   // Do not turn equal objects into YAML aliases, so that users can edit each one separately.
   return stringify(all, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd()
 }
 
 /** A document is a list, has a `resources` key, or is a single resource. */
-function nodesOf(source: Source): readonly Node[] {
+function findResourceNodes(source: Source): readonly Node[] {
   const { root } = source
   if (isSeq(root)) return root.items as Node[]
   const refuse = (why: string, at: Node = root): never => {
@@ -67,7 +67,7 @@ function nodesOf(source: Source): readonly Node[] {
   // `x-…` keys hold the user's YAML anchors.
   const other = [...members].find(([name]) => name !== 'resources' && !name.startsWith('x-'))
   if (other !== undefined) refuse(`"${other[0]}" is next to "resources", not in it`, other[1].key)
-  const list = source.resolved(resources.value)
+  const list = source.resolveAlias(resources.value)
   if (isSeq(list)) return list.items as Node[]
   return list === null
     ? []
@@ -78,49 +78,50 @@ function nodesOf(source: Source): readonly Node[] {
  * Formats the location of a field for an error message. If the field is missing, the line is that
  * of its nearest existing parent. Names are spelled as in the file.
  */
-function locationIn({ file, source, node }: Item, path: string): string {
-  const steps = stepsOf(path)
+function formatLocation({ file, source, node }: Item, path: string): string {
+  const steps = splitPath(path)
   const names: string[] = []
   let at: Node | null = node
-  let within: Node | null = source.resolved(node)
+  let within: Node | null = source.resolveAlias(node)
   for (const step of steps) {
     const member = isMap(within)
-      ? [...source.membersOf(within)].find(([name]) => plain(name) === plain(step))
+      ? [...source.membersOf(within)].find(([name]) => normalizeName(name) === normalizeName(step))
       : undefined
     const item = isSeq(within) ? (within.items[Number(step)] as Node | undefined) : undefined
     names.push(member?.[0] ?? camelCase(step))
     at = member?.[1].key ?? item ?? at
     const next = member === undefined ? item : member[1].value
-    within = next === undefined ? null : source.resolved(next)
+    within = next === undefined ? null : source.resolveAlias(next)
   }
-  const kind = kindOf({ source, node })
-  const what = kind === undefined ? '' : ` ${kind} ${idIn({ source, node }, kind)}`.trimEnd()
-  const rest = (names[0] === kind ? names.slice(1) : names).reduce(joined, '')
+  const kind = findResourceKind({ source, node })
+  const what =
+    kind === undefined ? '' : ` ${kind} ${findResourceId({ source, node }, kind)}`.trimEnd()
+  const rest = (names[0] === kind ? names.slice(1) : names).reduce(appendToPath, '')
   return `${file}:${source.lineOf(at)}${what}${rest === '' ? '' : `: ${rest}`}`
 }
 
-function kindOf({ source, node }: Pick<Item, 'source' | 'node'>): string | undefined {
-  const found = source.resolved(node)
+function findResourceKind({ source, node }: Pick<Item, 'source' | 'node'>): string | undefined {
+  const found = source.resolveAlias(node)
   return isMap(found) ? kinds.find((kind) => source.membersOf(found).has(kind)) : undefined
 }
 
 /** Splits a path such as `a.b[0]["c.d"]` into `a`, `b`, `0` and `c.d`. */
-function stepsOf(path: string): string[] {
+function splitPath(path: string): string[] {
   return [...path.matchAll(/\["((?:[^"\\]|\\.)*)"\]|([^.[\]]+)/g)].map(
     ([, key, name]) => key ?? name ?? '',
   )
 }
 
-const plain = (name: string): string => name.replaceAll('_', '').toLowerCase()
+const normalizeName = (name: string): string => name.replaceAll('_', '').toLowerCase()
 
-function joined(path: string, name: string): string {
+function appendToPath(path: string, name: string): string {
   if (/^\d+$/.test(name)) return `${path}[${name}]`
   return path === '' ? name : `${path}.${name}`
 }
 
-function idIn({ source, node }: Pick<Item, 'source' | 'node'>, kind: string): string {
+function findResourceId({ source, node }: Pick<Item, 'source' | 'node'>, kind: string): string {
   const member = (of: Node | null | undefined, name: string): Node | null | undefined => {
-    const found = source.resolved(of ?? null)
+    const found = source.resolveAlias(of ?? null)
     return isMap(found) ? source.membersOf(found).get(name)?.value : undefined
   }
   const names = kind === 'namespace' ? ['namespace'] : [`${kind}Id`, `${kind}_id`]
@@ -132,15 +133,15 @@ function idIn({ source, node }: Pick<Item, 'source' | 'node'>, kind: string): st
 export const camelCase = (name: string): string =>
   name.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
 
-function readable(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(readable)
+function makePayloadsReadable(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(makePayloadsReadable)
   if (typeof value !== 'object' || value === null) return value
   const json = value as Json
   const { payload } = json
   const members = Object.entries(json).map(([name, part]) =>
     name === 'payload' && typeof payload === 'string'
       ? readablePayload(payload, json)
-      : [name, readable(part)],
+      : [name, makePayloadsReadable(part)],
   )
   return Object.fromEntries(members) as unknown
 }
@@ -153,14 +154,14 @@ function readablePayload(payload: string, { contentType }: Json): [string, unkno
   // Append a space to base64 that consists only of letters. Without a content type, `apply` would
   // otherwise mistake it for plain text.
   if (contentType === undefined) return ['payload', payload.replace(/^[A-Za-z]+$/, '$& ')]
-  const text = textIn(payload)
+  const text = decodeBase64Text(payload)
   if (text === undefined) return ['payload', payload]
-  const json = jsonOf(text)
+  const json = parseLosslessJson(text)
   return json === undefined ? ['payloadText', text] : ['payloadJson', json]
 }
 
 /** Decodes base64 as UTF-8, or returns undefined if the bytes are not valid UTF-8. */
-function textIn(base64: string): string | undefined {
+function decodeBase64Text(base64: string): string | undefined {
   const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
@@ -170,7 +171,7 @@ function textIn(base64: string): string | undefined {
 }
 
 /** Parses a JSON object or list, or returns undefined if that would lose whitespace or digits. */
-function jsonOf(text: string): object | undefined {
+function parseLosslessJson(text: string): object | undefined {
   try {
     const value: unknown = JSON.parse(text)
     const isSame = typeof value === 'object' && value !== null && JSON.stringify(value) === text

@@ -2,14 +2,14 @@
 // resource-documents.ts parses the text, and the server validates the resources.
 
 import { readFile } from 'node:fs/promises'
-import { fromJson, JsonProblems, meantAt, type MessageOutputs, readText } from '#proto'
+import { fromJson, JsonProblems, findValueKind, type MessageOutputs, readText } from '#proto'
 import { errorMessage, UsageError } from '../process/failure.ts'
-import { resourcesWritten, SourceError, type Written } from './resource-documents.ts'
-import { inputBytes } from '../input/values.ts'
+import { parseResources, SourceError, type ParsedResource } from './resource-documents.ts'
+import { readInputBytes } from '../input/values.ts'
 
 export interface FileResource {
   readonly resource: MessageOutputs['Resource']
-  readonly locationOf: Written['locationOf']
+  readonly locationOf: ParsedResource['locationOf']
 }
 
 interface Problem {
@@ -24,7 +24,7 @@ const problemsShownMax = 10
 export async function readResources(files: readonly string[]): Promise<FileResource[]> {
   const found: FileResource[] = []
   const wrong: Problem[] = []
-  const read = ({ value, locationOf }: Written): void => {
+  const read = ({ value, locationOf }: ParsedResource): void => {
     try {
       found.push({ resource: fromJson('Resource', value, { refuseWords: true }), locationOf })
     } catch (error) {
@@ -37,10 +37,11 @@ export async function readResources(files: readonly string[]): Promise<FileResou
     }
   }
   for (const file of files) {
-    for (const written of writtenIn(file, await textOf(file))) read(written)
+    for (const written of parseFile(file, await readFileText(file))) read(written)
   }
   if (wrong.length > 0) throw problemsError(wrong)
-  if (found.length === 0) throw unreadable(files.map(nameOf).join(', '), 'it holds no resource')
+  if (found.length === 0)
+    throw unreadableFileError(files.map(formatFileName).join(', '), 'it holds no resource')
   return found
 }
 
@@ -56,34 +57,36 @@ export function problemsError(wrong: readonly Problem[]): UsageError {
   )
 }
 
-const nameOf = (file: string): string => (file === '-' ? 'stdin' : file)
+const formatFileName = (file: string): string => (file === '-' ? 'stdin' : file)
 
-async function textOf(file: string): Promise<string> {
+async function readFileText(file: string): Promise<string> {
   let bytes: Uint8Array
   try {
-    bytes = file === '-' ? await inputBytes('-', '--file') : await readFile(file)
+    bytes = file === '-' ? await readInputBytes('-', '--file') : await readFile(file)
   } catch (error) {
     const why = errorMessage(error)
-    throw unreadable(
-      nameOf(file),
+    throw unreadableFileError(
+      formatFileName(file),
       why.startsWith('EISDIR') ? 'it is a directory: name its files' : why,
     )
   }
   const text = readText(bytes)
-  if (!text.ok) throw unreadable(nameOf(file), text.wrong, text.mend)
+  if (!text.ok) throw unreadableFileError(formatFileName(file), text.wrong, text.howToFix)
   return text.value
 }
 
-function unreadable(where: string, why: string, remedy?: string): UsageError {
+function unreadableFileError(where: string, why: string, remedy?: string): UsageError {
   const printed = '"schedctl export" prints what such a file looks like'
   return new UsageError(`${where} cannot be applied`, why, remedy ?? printed)
 }
 
-function writtenIn(file: string, text: string): Written[] {
+function parseFile(file: string, text: string): ParsedResource[] {
   try {
-    return resourcesWritten({ file: nameOf(file), text }, (path) => meantAt('Resource', path))
+    return parseResources({ file: formatFileName(file), text }, (path) =>
+      findValueKind('Resource', path),
+    )
   } catch (error) {
     if (!(error instanceof SourceError)) throw error
-    throw unreadable(`${nameOf(file)}:${error.line}`, error.message)
+    throw unreadableFileError(`${formatFileName(file)}:${error.line}`, error.message)
   }
 }

@@ -10,7 +10,7 @@ import * as fc from 'fast-check'
 import { apiCodec, internalRoot, type MessageInputs } from '#proto'
 import { messageArbitrary } from '#proto/random-messages'
 import { readResources } from './resource-files.ts'
-import { textOfResources } from './resource-text.ts'
+import { formatResources } from './resource-text.ts'
 
 type Resource = MessageInputs['Resource']
 
@@ -23,7 +23,7 @@ const codec = apiCodec('Resource')
 const whole = (resource: Resource) => codec.decode(codec.encode(resource))
 
 async function readAgain(resources: readonly Resource[], format: 'yaml' | 'json') {
-  writeFileSync(file, await textOfResources(resources, format))
+  writeFileSync(file, await formatResources(resources, format))
   return (await readResources([file])).map(({ resource }) => resource)
 }
 
@@ -55,7 +55,7 @@ test('payloads are readable where text or JSON is exactly the same bytes', async
   for (const [payload, expected] of payloads) {
     const taskTemplate = { payload: Buffer.from(payload), contentType: 'application/x-own' }
     const resources = [whole({ schedule: { scheduleId: 's', taskTemplate } })]
-    assert.match(await textOfResources(resources, 'yaml'), expected)
+    assert.match(await formatResources(resources, 'yaml'), expected)
     for (const format of ['yaml', 'json'] as const) {
       assert.deepEqual(await readAgain(resources, format), resources, String(payload))
     }

@@ -3,12 +3,12 @@
 import { type MessageInputs, toJson } from '#proto'
 
 /** Formats the resources as one YAML or JSON document with a `resources` list. */
-export async function textOfResources(
+export async function formatResources(
   resources: readonly MessageInputs['Resource'][],
   format: 'yaml' | 'json' | 'jsonl',
 ): Promise<string> {
   const json = resources.map((resource) => toJson('Resource', resource))
   // Import lazily, so that other commands do not load the YAML library.
-  const { documentOf } = await import('./resource-documents.ts')
+  const { formatResourceDocument: documentOf } = await import('./resource-documents.ts')
   return documentOf(json, format)
 }

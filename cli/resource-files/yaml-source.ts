@@ -14,7 +14,7 @@ import {
   type Scalar,
   type YAMLMap,
 } from 'yaml'
-import { jsonNodeOf } from './json-nodes.ts'
+import { parseJsonNodes } from './json-nodes.ts'
 import { Aliases } from './yaml-aliases.ts'
 
 export type Value =
@@ -72,7 +72,7 @@ export class Source {
   }
 
   /** Parses all documents in a text. Empty ones, such as after a trailing `---`, are skipped. */
-  static allOf(written: string, options: SourceOptions = {}): Source[] {
+  static parseAll(written: string, options: SourceOptions = {}): Source[] {
     checkSize(written, jsonBytesMax, 'split it into several files')
     // In YAML a lone carriage return ends a line too, but the parser only handles CRLF.
     const text = written.replaceAll(/\r\n?/g, '\n')
@@ -83,9 +83,9 @@ export class Source {
       throw new SourceError(lines.linePos(node.range?.[0] ?? 0).line, why)
     })
     const file = { ...options, lines, aliases, looksLikeJson: /^[\s[]*\{\s*"/.test(text) }
-    const json = jsonNodeOf(text)
+    const json = parseJsonNodes(text)
     if (json !== undefined) aliases.addDocument(json)
-    const roots = json === undefined ? yamlRootsOf(text, file) : [json]
+    const roots = json === undefined ? parseYamlRoots(text, file) : [json]
     return roots.map((root) => new Source(file, root))
   }
 
@@ -94,7 +94,7 @@ export class Source {
   }
 
   /** Follows an alias. */
-  resolved(node: Node | null): Node | null {
+  resolveAlias(node: Node | null): Node | null {
     if (!isAlias(node)) return node
     const found = this.file.aliases.targetOf(node)
     if (found !== undefined) return found
@@ -111,15 +111,15 @@ export class Source {
     for (const pair of map.items as Pair<Node, Node | null>[]) {
       const { key } = pair
       const name = isScalar(key) ? (key.source ?? String(key.value)) : String(key)
-      if (isMergeKey(key) ? merge !== undefined : own.has(name)) this.repeated(key, name)
+      if (isMergeKey(key) ? merge !== undefined : own.has(name)) this.handleRepeatedKey(key, name)
       if (isMergeKey(key)) merge = pair
       else own.set(name, pair)
     }
-    return merge === undefined ? own : new Map([...this.mergedBy(merge), ...own])
+    return merge === undefined ? own : new Map([...this.listMergedMembers(merge), ...own])
   }
 
   valueOf(node: Node | null, path: readonly string[], meantAt: MeantAt): Value {
-    const found = this.resolved(node)
+    const found = this.resolveAlias(node)
     if (isSeq(found)) return found.items.map((item) => this.valueOf(item as Node, path, meantAt))
     if (isMap(found)) {
       const members = [...this.membersOf(found)].map(([name, { value }]) => [
@@ -130,30 +130,35 @@ export class Source {
     }
     if (!isScalar(found)) return null
     const meant = meantAt(path)
-    if (meant === 'json' && this.isLackedByJson(found)) {
+    if (meant === 'json' && this.isInvalidInJson(found)) {
       const why = `JSON has no ${found.source}: write null, or put it in quotes`
       throw new SourceError(this.lineOf(node), why)
     }
-    const value = scalarOf(found, meant)
+    const value = convertScalar(found, meant)
     if (value !== undefined) return value
     const why = `${found.source} has more digits than a number in JSON keeps: put it in quotes`
     throw new SourceError(this.lineOf(node), why)
   }
 
-  private isLackedByJson({ value, type, source = '' }: Scalar): boolean {
+  private isInvalidInJson({ value, type, source = '' }: Scalar): boolean {
     if (typeof value === 'number') return !Number.isFinite(value)
     return this.file.looksLikeJson && type === 'PLAIN' && notJson.test(source)
   }
 
-  private repeated(key: Node, name: string): void {
+  private handleRepeatedKey(key: Node, name: string): void {
     const { onRepeatedKey } = this.file
     if (onRepeatedKey !== undefined) return onRepeatedKey(this.lineOf(key), name)
     throw new SourceError(this.lineOf(key), `Map keys must be unique: "${name}" is there twice`)
   }
 
-  private mergedBy({ key, value }: Pair<Node, Node | null>): [string, Pair<Node, Node | null>][] {
-    const found = this.resolved(value)
-    const parts = isSeq(found) ? found.items.map((item) => this.resolved(item as Node)) : [found]
+  private listMergedMembers({
+    key,
+    value,
+  }: Pair<Node, Node | null>): [string, Pair<Node, Node | null>][] {
+    const found = this.resolveAlias(value)
+    const parts = isSeq(found)
+      ? found.items.map((item) => this.resolveAlias(item as Node))
+      : [found]
     // The first of several merged maps wins.
     return parts.toReversed().flatMap((part) => {
       if (isMap(part)) return [...this.membersOf(part)]
@@ -167,7 +172,7 @@ function checkSize(text: string, bytesMax: number, remedy: string): void {
   throw new SourceError(1, `it is larger than ${bytesMax >> 20} MiB: ${remedy}`)
 }
 
-function yamlRootsOf(text: string, { lines, aliases }: SourceFile): Node[] {
+function parseYamlRoots(text: string, { lines, aliases }: SourceFile): Node[] {
   checkSize(text, yamlBytesMax, `split it, or give valid JSON of up to ${jsonBytesMax >> 20} MiB`)
   // The parser's check for duplicate keys takes quadratic time, so `membersOf` checks instead.
   const documents = parseAllDocuments(text, { prettyErrors: false, uniqueKeys: false })
@@ -193,7 +198,7 @@ const isMergeKey = (key: Node): boolean =>
  * Converts a scalar to the expected type. Returns undefined for an integer that would lose digits
  * as a JSON number.
  */
-function scalarOf({ value, source }: Scalar, meant: ReturnType<MeantAt>): Value | undefined {
+function convertScalar({ value, source }: Scalar, meant: ReturnType<MeantAt>): Value | undefined {
   // A label without a value is an empty string; an explicit "null" is not.
   if (value === null && !source && meant === 'text') return ''
   if (typeof value === 'string' || value === null || value === undefined) return value ?? null

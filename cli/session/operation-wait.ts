@@ -30,7 +30,7 @@ export async function followOperation(
   }
   let shown = ''
   while (!isOver(operation)) {
-    const progress = progressOf(operation)
+    const progress = formatProgress(operation)
     if (progress !== shown) out.note(`${name}: ${progress}`)
     shown = progress
     const polled = await call('WaitOperation', { operationId, timeout })
@@ -40,7 +40,7 @@ export async function followOperation(
   const isPartial = state === 'succeeded' && operation.failedCount !== '0'
   const verdict = isPartial ? 'ended with failures' : state
   const reason = operation.error === null ? '' : `: ${operation.error.message}`
-  await done(operationKind, operation, `${name} ${verdict}${reason} (${progressOf(operation)})`)
+  await done(operationKind, operation, `${name} ${verdict}${reason} (${formatProgress(operation)})`)
   if (operation.dryRun && operation.detail !== '') out.note(operation.detail)
   const [first] = operation.failures
   if (first !== undefined) {
@@ -58,9 +58,9 @@ export async function followOperation(
  * Describes the result of cancelling an operation, which may have ended earlier or still be
  * stopping.
  */
-export function stopText(operation: Operation__Output | null): string {
+export function describeCancellation(operation: Operation__Output | null): string {
   if (operation === null || !isOver(operation)) return 'is stopping; "op wait" shows what it did'
-  const progress = progressOf(operation)
+  const progress = formatProgress(operation)
   if (operation.state !== 'OPERATION_STATE_CANCELLED') return `had ended already (${progress})`
   return `cancelled; its changes so far are not undone (${progress})`
 }
@@ -73,7 +73,7 @@ function hasBegun({ succeededCount, unchangedCount, failedCount }: Operation__Ou
   return [succeededCount, unchangedCount, failedCount].some((count) => count !== '0')
 }
 
-function progressOf(operation: Operation__Output): string {
+function formatProgress(operation: Operation__Output): string {
   const { succeededCount, unchangedCount, totalCount, failedCount, dryRun } = operation
   if (operation.kind === 'OPERATION_KIND_SCRUB') {
     return `${unchangedCount} intact, ${failedCount} damaged or not read`

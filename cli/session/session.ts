@@ -12,11 +12,17 @@ import type {
   Warning,
 } from '#sdk'
 import { exitCodes } from '../process/exit-codes.ts'
-import { type Failure, failureOf, UsageError } from '../process/failure.ts'
-import { type Json, jsonListOf, jsonOf, type MessageKind, Output } from '../output/output.ts'
-import { type Settings, settingsOf, type Sourced } from '../settings/settings.ts'
-import { stopRequests } from '../process/stop-requests.ts'
-import { countOf, fileBytes, withoutUndefined } from '../input/values.ts'
+import { type Failure, explainFailure, UsageError } from '../process/failure.ts'
+import {
+  type Json,
+  toProtoJsonList,
+  toProtoJson,
+  type MessageKind,
+  Output,
+} from '../output/output.ts'
+import { type Settings, resolveSettings, type Sourced } from '../settings/settings.ts'
+import { createStopListener } from '../process/stop-requests.ts'
+import { parseOptionalInteger, readFileBytes, withoutUndefined } from '../input/values.ts'
 
 /** The largest page size that the API allows. */
 const pageSizeMax = 1_000
@@ -73,14 +79,14 @@ export class Session {
     this.call(method, request, this.given)
 
   readonly show = async (kind: MessageKind, message: object | null): Promise<void> =>
-    await this.out.one(kind, await jsonOf(kind.message, message))
+    await this.out.printOne(kind, await toProtoJson(kind.message, message))
 
   /** Reports a change: `summary` for people, the changed resource for scripts. */
   readonly done = async (
     kind: MessageKind,
     message: object | null,
     summary: string,
-  ): Promise<void> => await this.out.done(kind, await jsonOf(kind.message, message), summary)
+  ): Promise<void> => await this.out.done(kind, await toProtoJson(kind.message, message), summary)
 
   /** Prints the items in `field` of every page, up to the command's --limit if it has one. */
   readonly list = <M extends MethodName>(
@@ -96,7 +102,7 @@ export class Session {
     field: string,
     request: object,
   ): AsyncGenerator<Json[]> {
-    const limit = countOf(this.given.limit, '--limit')
+    const limit = parseOptionalInteger(this.given.limit, '--limit')
     let left = limit || Number.POSITIVE_INFINITY
     let pageToken = ''
     do {
@@ -105,7 +111,7 @@ export class Session {
       const items = (page[field] as readonly object[]).slice(0, left)
       left -= items.length
       pageToken = page['nextPageToken'] as string
-      yield await jsonListOf(kind.message, items)
+      yield await toProtoJsonList(kind.message, items)
     } while (pageToken !== '' && left > 0)
     if (pageToken === '') return
     this.out.note(`there are more: --limit ${limit} was reached; --limit 0 shows all`)
@@ -119,12 +125,12 @@ export class Session {
   readonly checkNamespace = async (): Promise<void> => {
     const { namespace } = this
     if (namespace !== 'default') {
-      const missing = await notFoundIn(this.call('GetNamespace', { namespace }))
+      const missing = await catchNotFound(this.call('GetNamespace', { namespace }))
       if (missing !== undefined) throw missing
     }
     for (const name of this.given.queue?.split(',') ?? []) {
       const queueId = name.trim()
-      if (await notFoundIn(this.call('GetQueue', { namespace, queueId }))) {
+      if (await catchNotFound(this.call('GetQueue', { namespace, queueId }))) {
         this.out.note(`warning: there is no queue ${queueId} in namespace ${namespace}`)
       }
     }
@@ -139,7 +145,7 @@ export class Session {
   }
 }
 
-function notFoundIn(call: Promise<unknown>): Promise<Error | undefined> {
+function catchNotFound(call: Promise<unknown>): Promise<Error | undefined> {
   return call.then(
     () => undefined,
     (error: Error & { code?: unknown }) =>
@@ -155,17 +161,17 @@ export async function runCommand(
   action: (session: Session) => Promise<void>,
 ): Promise<void> {
   const interrupt = new AbortController()
-  const onInterrupt = stopRequests({
+  const onInterrupt = createStopListener({
     first: () => interrupt.abort(),
     later: () => process.exit(exitCodes.interrupted),
   })
   process.on('SIGINT', onInterrupt)
   let session: Session | undefined
   try {
-    session = new Session(command, await settingsOf(command), interrupt.signal)
+    session = new Session(command, await resolveSettings(command), interrupt.signal)
     await action(session)
   } catch (error) {
-    reportFailure(failureOf(error, session?.settings.endpoints ?? []))
+    reportFailure(explainFailure(error, session?.settings.endpoints ?? []))
     const isVerbose = command.optsWithGlobals<{ verbose?: boolean }>().verbose === true
     if (isVerbose && error instanceof Error) process.stderr.write(`${error.stack}\n`)
   } finally {
@@ -182,8 +188,14 @@ export function reportFailure({ what, why, remedy, exitCode }: Failure): void {
 export async function openClient(settings: Settings): Promise<SchedulerClient> {
   const { SchedulerClient: Client } = await import('#sdk')
   const { endpoints, namespace, timeoutMs: deadlineMs } = settings
-  const onWarning = warningPrinter()
-  return new Client({ endpoints, namespace, deadlineMs, onWarning, ...clientSecurity(settings) })
+  const onWarning = createWarningPrinter()
+  return new Client({
+    endpoints,
+    namespace,
+    deadlineMs,
+    onWarning,
+    ...readClientSecurity(settings),
+  })
 }
 
 const warningsRememberedMax = 1_000
@@ -192,7 +204,7 @@ const warningsRememberedMax = 1_000
  * Returns a function that prints each distinct warning once. Every task of a file or an outbox may
  * cause the same warning.
  */
-function warningPrinter(): (warning: Warning) => void {
+function createWarningPrinter(): (warning: Warning) => void {
   const printed = new Set<string>()
   return ({ field, message }) => {
     const text = `warning: ${field.replace(/^tasks\[\d+\]/, 'task')}: ${message}\n`
@@ -202,9 +214,9 @@ function warningPrinter(): (warning: Warning) => void {
 }
 
 /** Reads the API key and the TLS files. `--authority system` selects the system's CAs. */
-export function clientSecurity({ origins }: Settings): SecurityOptions {
+export function readClientSecurity({ origins }: Settings): SecurityOptions {
   const read = ({ value, origin }: Sourced): string | undefined =>
-    value === '' || value === 'system' ? undefined : fileBytes(value, origin).toString().trim()
+    value === '' || value === 'system' ? undefined : readFileBytes(value, origin).toString().trim()
   const apiKey = process.env['SCHEDCTL_API_KEY'] || read(origins.apiKeyFile)
   // gRPC would refuse such a key too, but its error message would reveal the key.
   if (apiKey !== undefined && /[^ -~]/.test(apiKey)) {

@@ -39,7 +39,7 @@ export async function readConfiguration(): Promise<Configuration> {
   if (!existsSync(path)) return { contexts: {} }
   const { parse } = await import('yaml')
   try {
-    return checked((parse(readFileSync(path, 'utf8')) as unknown) ?? {})
+    return validateConfiguration((parse(readFileSync(path, 'utf8')) as unknown) ?? {})
   } catch (error) {
     const [why = ''] = errorMessage(error).split('\n')
     throw new UsageError(`${path} cannot be used`, why, 'correct the file, or remove it')
@@ -65,7 +65,7 @@ const contextFields = [
   ...['authority', 'certificate', 'certificateKey', 'apiKeyFile'],
 ]
 
-function checked(value: unknown): Configuration {
+function validateConfiguration(value: unknown): Configuration {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new TypeError('it is not a mapping with "contexts"')
   }

@@ -56,22 +56,27 @@ const sources = {
 
 type SettingName = keyof typeof sources
 
-export async function settingsOf(command: { optsWithGlobals(): GlobalFlags }): Promise<Settings> {
+export async function resolveSettings(command: {
+  optsWithGlobals(): GlobalFlags
+}): Promise<Settings> {
   const flags = command.optsWithGlobals()
   const configuration = await readConfiguration()
   const name =
     flags.context ?? (process.env['SCHEDCTL_CONTEXT'] || configuration.currentContext) ?? ''
-  const context = name === '' ? {} : contextNamed(name, configuration)
+  const context = name === '' ? {} : requireContext(name, configuration)
   const origins = Object.fromEntries(
-    Object.keys(sources).map((key) => [key, sourced(key as SettingName, flags, context, name)]),
+    Object.keys(sources).map((key) => [
+      key,
+      resolveSetting(key as SettingName, flags, context, name),
+    ]),
   ) as Record<SettingName, Sourced>
   const { endpoints, namespace, output, timeout, timeFormat } = origins
   return {
-    endpoints: endpointsOf(endpoints),
+    endpoints: parseEndpoints(endpoints),
     namespace: namespace.value,
-    output: choice(output, outputFormats),
+    output: parseChoice(output, outputFormats),
     timeoutMs: parseDuration(timeout.value, timeout.origin),
-    timeFormat: choice(timeFormat, timeFormats),
+    timeFormat: parseChoice(timeFormat, timeFormats),
     columns: (flags.columns ?? '')
       .split(',')
       .filter(Boolean)
@@ -84,7 +89,12 @@ export async function settingsOf(command: { optsWithGlobals(): GlobalFlags }): P
 }
 
 /** The first of flag, environment variable, context and default wins. */
-function sourced(key: SettingName, flags: GlobalFlags, context: Context, name: string): Sourced {
+function resolveSetting(
+  key: SettingName,
+  flags: GlobalFlags,
+  context: Context,
+  name: string,
+): Sourced {
   const { flag, variable, fallback } = sources[key]
   const given = flags[key === 'endpoints' ? 'endpoint' : key]
   if (given !== undefined) return { value: given, origin: `flag ${flag}` }
@@ -95,7 +105,7 @@ function sourced(key: SettingName, flags: GlobalFlags, context: Context, name: s
   return { value: fallback, origin: 'default' }
 }
 
-export function contextNamed(name: string, configuration: Configuration): Context {
+export function requireContext(name: string, configuration: Configuration): Context {
   const context = configuration.contexts[name]
   if (context !== undefined) return context
   const known = Object.keys(configuration.contexts)
@@ -108,7 +118,7 @@ export function contextNamed(name: string, configuration: Configuration): Contex
   )
 }
 
-function endpointsOf({ value, origin }: Sourced): string[] {
+function parseEndpoints({ value, origin }: Sourced): string[] {
   const endpoints = value.split(',').map((text) => text.trim())
   const wrong = endpoints.find((endpoint) => !/^[^\s/]+:\d{1,5}$/.test(endpoint))
   if (wrong === undefined) return endpoints
@@ -119,7 +129,7 @@ function endpointsOf({ value, origin }: Sourced): string[] {
   )
 }
 
-function choice<T extends string>({ value, origin }: Sourced, choices: readonly T[]): T {
+function parseChoice<T extends string>({ value, origin }: Sourced, choices: readonly T[]): T {
   const found = choices.find((one) => one === value)
   if (found !== undefined) return found
   throw new UsageError(

@@ -14,15 +14,21 @@ import { readConfiguration, writeConfiguration } from '../settings/config-file.t
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { assertNoData, type MachineFiles, suffixOf } from './machine-files.ts'
-import { assertCanListen, type Member, nextPlace, nodeCountOf, ownMember } from './own-node.ts'
-import { isInvited, memberOf, Registry, type Status } from './registry.ts'
-import { hasServices, startService, unitOf } from './services.ts'
+import {
+  assertCanListen,
+  type Member,
+  buildNextLocation,
+  parseNodeCount,
+  ownMember,
+} from './own-node.ts'
+import { isInvited, toMember, Registry, type Status } from './registry.ts'
+import { hasServices, startService, formatUnitName } from './services.ts'
 
 const { machineCount } = setupTools
 
 const startMsMax = 90_000
 /** The timeout of one status call to a cluster that may not be running. */
-const askMs = 3_000
+const statusTimeoutMs = 3_000
 const pollMs = 300
 
 /**
@@ -47,8 +53,8 @@ export async function bringUp(
     first.cluster.nodes.map(({ client }) => client),
   )
   start(1, first, false)
-  let status = starts ? await waitFor(registry, []) : await ask(registry)
-  const count = nodeCountOf(options)
+  let status = starts ? await waitForNodes(registry, []) : await tryGetStatus(registry)
+  const count = parseNodeCount(options)
   if (status === undefined) {
     if (count > 1) out.line('Once it runs, run this command again to add the other nodes.')
     return machineCount(first.cluster.nodes)
@@ -64,11 +70,11 @@ export async function bringUp(
     ids.push(config.node.id)
   }
   if (starts) {
-    status = await waitFor(registry, ids)
+    status = await waitForNodes(registry, ids)
     out.line(ids.length === 1 ? `Node ${ids[0]} runs here.` : `Nodes ${ids.join(', ')} run here.`)
     for (const warning of status.placementWarnings) out.line(`Warning: ${warning}.`)
   }
-  const members = status.nodes.map(memberOf)
+  const members = status.nodes.map(toMember)
   await storeContext(out, first, members, { isQuiet: true })
   return machineCount(members)
 }
@@ -103,7 +109,7 @@ async function addNode(
   ordinal: number,
 ): Promise<NodeConfig> {
   const first = files.firstConfig()
-  const place = nextPlace(first, ordinal)
+  const place = buildNextLocation(first, ordinal)
   const dataDirectory = `${first.node.dataDirectory}${suffixOf(ordinal)}`
   assertNoData(dataDirectory)
   await assertCanListen(place)
@@ -117,16 +123,16 @@ async function addNode(
 /**
  * Returns the cluster's status, or undefined if no node answers or the cluster is still forming.
  */
-async function ask(registry: Registry): Promise<Status | undefined> {
-  const status = await registry.status(askMs).catch(() => undefined)
+async function tryGetStatus(registry: Registry): Promise<Status | undefined> {
+  const status = await registry.status(statusTimeoutMs).catch(() => undefined)
   return status?.nodes.length === 0 ? undefined : status
 }
 
 /** Waits until the cluster answers, and the given nodes have joined it and are alive. */
-async function waitFor(registry: Registry, ids: readonly number[]): Promise<Status> {
+async function waitForNodes(registry: Registry, ids: readonly number[]): Promise<Status> {
   const untilMs = performance.now() + startMsMax
   while (performance.now() < untilMs) {
-    const status = await ask(registry)
+    const status = await tryGetStatus(registry)
     const running = status?.nodes.filter((node) => node.alive && !isInvited(node)) ?? []
     const areIn = ids.every((id) => running.some(({ nodeId }) => nodeId === id))
     if (status !== undefined && areIn) return status
@@ -134,7 +140,7 @@ async function waitFor(registry: Registry, ids: readonly number[]): Promise<Stat
   }
   throw new UsageError(
     `the nodes of this machine are not in the cluster after ${startMsMax / 1_000} s`,
-    `"journalctl -u ${unitOf(1)} -u 'schedd@*'" says why`,
+    `"journalctl -u ${formatUnitName(1)} -u 'schedd@*'" says why`,
     'check that the machines reach each other on all three ports, and run this again',
   )
 }

@@ -8,18 +8,25 @@ import type { InitOptions } from './options.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { bringUp, storeContext } from './bring-up.ts'
-import { assertNoData, checked, claimName, MachineFiles } from './machine-files.ts'
+import { assertNoData, runWithUsageErrors, claimName, MachineFiles } from './machine-files.ts'
 import {
-  assertAgrees,
+  assertOptionsMatchConfig,
   assertCanListen,
-  dataDirectoryOf,
-  firstPlace,
-  integerOf,
-  onlyAddress,
+  resolveDataDirectory,
+  buildFirstLocation,
+  parsePositiveInteger,
+  findOnlyAddress,
 } from './own-node.ts'
 import { newToken } from './tokens.ts'
 
-const { keyFileNames, newKey, openDataDirectory, pemOf, readAuthority, signAuthority } = setupTools
+const {
+  keyFileNames,
+  newKey,
+  openDataDirectory,
+  toPem: pemOf,
+  readAuthority,
+  signAuthority,
+} = setupTools
 
 const authorityDays = 3_650
 const tokenMs = 3_600_000
@@ -28,9 +35,9 @@ export async function init(out: Output, options: InitOptions): Promise<void> {
   const files = new MachineFiles(options.directory)
   files.prepare()
   const isNew = files.config(1) === undefined
-  if (isNew) await found(files, options)
+  if (isNew) await createCluster(files, options)
   const config = files.firstConfig()
-  assertAgrees(config, options, files.configFile(1))
+  assertOptionsMatchConfig(config, options, files.configFile(1))
   const { name } = config.cluster
   if (options.forRestore === true) {
     await storeContext(out, config, config.cluster.nodes)
@@ -49,7 +56,7 @@ export async function init(out: Output, options: InitOptions): Promise<void> {
   out.line('"schedd join-token" makes more tokens.')
 }
 
-async function found(files: MachineFiles, options: InitOptions): Promise<void> {
+async function createCluster(files: MachineFiles, options: InitOptions): Promise<void> {
   const { name = 'prod', shards = '16', allowNetwork: allowNetworks = [], forRestore } = options
   // An interrupted `schedd join` has left another cluster's keys here. If we reused its CA and root
   // key, the two clusters would accept each other's nodes.
@@ -60,13 +67,13 @@ async function found(files: MachineFiles, options: InitOptions): Promise<void> {
       `run "schedd join" again, or move ${files.directory} away to found another cluster`,
     )
   }
-  const place = firstPlace(options, options.address ?? onlyAddress())
-  const dataDirectory = dataDirectoryOf(options)
+  const place = buildFirstLocation(options, options.address ?? findOnlyAddress())
+  const dataDirectory = resolveDataDirectory(options)
   const settings = () => ({
     node: { id: 1, dataDirectory, mayFoundCluster: false },
     cluster: {
       name,
-      shards: integerOf(shards, '--shards', 1_024),
+      shards: parsePositiveInteger(shards, '--shards', 1_024),
       replicationFactor: 3,
       autoRebalance: true,
       nodes: [{ id: 1, ...place }],
@@ -74,7 +81,7 @@ async function found(files: MachineFiles, options: InitOptions): Promise<void> {
     ...files.keySettings(options.tlsName),
     webhook: { allowNetworks },
   })
-  checked(() => parseConfig(settings(), 'the options'))
+  runWithUsageErrors(() => parseConfig(settings(), 'the options'))
   await assertCanListen(place)
   const missing = Object.values(keyFileNames).filter((file) => !files.has(file))
   if (forRestore === true && missing.length > 0) {
@@ -87,7 +94,7 @@ async function found(files: MachineFiles, options: InitOptions): Promise<void> {
   await makeKeys(files, name)
   if (forRestore !== true) {
     const identity = { path: dataDirectory, clusterId: name, nodeId: 1, nowMs: Date.now() }
-    checked(() => openDataDirectory(identity)).release()
+    runWithUsageErrors(() => openDataDirectory(identity)).release()
   }
   files.makeDataDirectory(dataDirectory)
   files.writeConfig(1, settings())
@@ -99,12 +106,12 @@ async function makeKeys(files: MachineFiles, cluster: string): Promise<void> {
     const why = 'it is the CA of another cluster, whose key is not here'
     throw new UsageError(`${files.pathOf(authority)} is in the way`, why, 'move it away')
   }
-  const key = createPrivateKey(files.keep(authorityKey, pemOf(newKey())))
-  files.keep(
+  const key = createPrivateKey(files.writeIfMissing(authorityKey, pemOf(newKey())))
+  files.writeIfMissing(
     authority,
     await signAuthority(key, { cluster, nowMs: Date.now(), days: authorityDays }),
   )
-  checked(() => readAuthority(files.keySettings(undefined).tls))
-  files.keep(rootKey, `${randomBytes(32).toString('hex')}\n`)
-  files.keep(secretsKey, `${randomBytes(32).toString('base64')}\n`)
+  runWithUsageErrors(() => readAuthority(files.keySettings(undefined).tls))
+  files.writeIfMissing(rootKey, `${randomBytes(32).toString('hex')}\n`)
+  files.writeIfMissing(secretsKey, `${randomBytes(32).toString('base64')}\n`)
 }

@@ -11,8 +11,13 @@ import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { bringUp } from './bring-up.ts'
 import { assertNoData, claimName, MachineFiles } from './machine-files.ts'
-import { assertAgrees, assertCanListen, dataDirectoryOf, firstPlace } from './own-node.ts'
-import { findPinnedNode, pinnedIn } from './redeem.ts'
+import {
+  assertOptionsMatchConfig,
+  assertCanListen,
+  resolveDataDirectory,
+  buildFirstLocation,
+} from './own-node.ts'
+import { findPinnedNode, findPinnedCertificate } from './redeem.ts'
 import { Registry } from './registry.ts'
 
 const { decodeJoinToken, keyFileNames, oldSecretsKeyForm } = setupTools
@@ -28,38 +33,38 @@ export async function join(out: Output, options: MachineOptions, given: string):
   files.prepare()
   const isNew = files.config(1) === undefined
   const { authority } = keyFileNames
-  if (files.has(authority) && pinnedIn(files.read(authority), token) === undefined) {
+  if (files.has(authority) && findPinnedCertificate(files.read(authority), token) === undefined) {
     throw new UsageError(
       'this machine belongs to another cluster',
       `the token's CA is not in ${files.pathOf(authority)}, so nothing was changed`,
       `if that cluster is gone, stop its node and move ${files.directory} and its data away`,
     )
   }
-  if (isNew) await enter(out, files, options, { ...token, text })
+  if (isNew) await joinCluster(out, files, options, { ...token, text })
   rmSync(files.pathOf(claimName), { force: true })
   const config = files.firstConfig()
-  assertAgrees(config, options, files.configFile(1))
+  assertOptionsMatchConfig(config, options, files.configFile(1))
   out.line(`This machine is ${isNew ? 'now' : 'already'} in the cluster ${config.cluster.name}.`)
   await bringUp(out, files, options, isNew ? [config.node.id] : [])
 }
 
-async function enter(
+async function joinCluster(
   out: Output,
   files: MachineFiles,
   options: MachineOptions,
   token: setupTools.JoinToken & { readonly text: string },
 ): Promise<void> {
-  const dataDirectory = dataDirectoryOf(options)
+  const dataDirectory = resolveDataDirectory(options)
   assertNoData(dataDirectory)
   const node = await findPinnedNode(token)
-  const place = firstPlace(options, options.address ?? node.localAddress)
+  const place = buildFirstLocation(options, options.address ?? node.localAddress)
   await assertCanListen(place)
-  const claim = files.keep(claimName, randomBytes(32).toString('hex'))
+  const claim = files.writeIfMissing(claimName, randomBytes(32).toString('hex'))
   const bundle = await node.redeem(token.text, claim)
-  keepKeys(files, bundle)
+  storeKeys(files, bundle)
   const keys = files.keySettings(options.tlsName)
   using registry = new Registry(keys, bundle.endpoints)
-  if (options.host === undefined) await registry.assertOwnHost(place)
+  if (options.host === undefined) await registry.assertUniqueHost(place)
   const { id, joinToken, nodes } = await registry.invite(place)
   files.makeDataDirectory(dataDirectory)
   files.writeConfig(1, {
@@ -74,11 +79,11 @@ async function enter(
   out.note(`${token.address} also sets ${settings}: add them to ${where}, and restart`)
 }
 
-function keepKeys(files: MachineFiles, bundle: setupTools.JoinBundle): void {
+function storeKeys(files: MachineFiles, bundle: setupTools.JoinBundle): void {
   const known: readonly string[] = Object.values(keyFileNames)
   for (const [name, text] of Object.entries(bundle.files)) {
     if (!known.includes(name) && !oldSecretsKeyForm.test(name)) continue
-    if (files.keep(name, text).trim() === text.trim()) continue
+    if (files.writeIfMissing(name, text).trim() === text.trim()) continue
     const why = "it differs from the cluster's, and a key is never replaced"
     throw new UsageError(
       `${files.pathOf(name)} is in the way`,

@@ -36,7 +36,7 @@ export class MachineFiles {
    * The system user `schedd`. If it is undefined, all files belong to the user who runs the
    * command.
    */
-  readonly user = serviceUser()
+  readonly user = findServiceUser()
 
   constructor(directory: string) {
     this.directory = resolve(directory)
@@ -69,7 +69,7 @@ export class MachineFiles {
    * Writes a file unless it exists, and returns its contents. A key is thus never replaced
    * (SETUP-1).
    */
-  keep(name: string, text: string): string {
+  writeIfMissing(name: string, text: string): string {
     if (this.has(name)) this.#protect(this.pathOf(name), name)
     else this.#write(name, text)
     return this.read(name)
@@ -86,9 +86,9 @@ export class MachineFiles {
   config(ordinal: number): NodeConfig | undefined {
     const file = this.configFile(ordinal)
     if (!fs.existsSync(file)) return undefined
-    const text = readOwn(file)
-    if (fs.existsSync(exampleFile) && text === readOwn(exampleFile)) return undefined
-    const config = checked(() => loadConfig(file, {}))
+    const text = readProtectedFile(file)
+    if (fs.existsSync(exampleFile) && text === readProtectedFile(exampleFile)) return undefined
+    const config = runWithUsageErrors(() => loadConfig(file, {}))
     if (config.tls?.authorityKeyFile !== undefined && config.access !== undefined) return config
     throw new UsageError(
       `${file} was not made by "schedd init" or "schedd join"`,
@@ -102,7 +102,7 @@ export class MachineFiles {
   }
 
   writeConfig(ordinal: number, settings: object): NodeConfig {
-    const config = checked(() => parseConfig(settings, this.configFile(ordinal)))
+    const config = runWithUsageErrors(() => parseConfig(settings, this.configFile(ordinal)))
     const document = new Document(settings, { aliasDuplicateObjects: false })
     document.commentBefore = heading
     const nodes = document.getIn(['cluster', 'nodes'])
@@ -180,7 +180,7 @@ export function assertNoData(path: string): void {
  * Calls `read`, and turns the engine's errors about a configuration or a data directory into usage
  * errors.
  */
-export function checked<T>(read: () => T): T {
+export function runWithUsageErrors<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {
@@ -193,7 +193,7 @@ export function checked<T>(read: () => T): T {
   }
 }
 
-function readOwn(file: string): string {
+function readProtectedFile(file: string): string {
   try {
     return fs.readFileSync(file, 'utf8')
   } catch (error) {
@@ -201,7 +201,7 @@ function readOwn(file: string): string {
   }
 }
 
-function serviceUser(): { readonly uid: number; readonly gid: number } | undefined {
+function findServiceUser(): { readonly uid: number; readonly gid: number } | undefined {
   if (process.getuid?.() !== 0) return undefined
   const { status, stdout } = spawnSync('getent', ['passwd', 'schedd'], { encoding: 'utf8' })
   if (status !== 0) return undefined

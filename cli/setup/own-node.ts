@@ -13,7 +13,7 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 const { hostAndPort } = setupTools
 
 export type Member = NodeConfig['cluster']['nodes'][number]
-export type Place = Omit<Member, 'id'>
+export type NodeLocation = Omit<Member, 'id'>
 
 const portDefault = 7_400
 /** The distance between the client ports of consecutive nodes on one machine. */
@@ -21,26 +21,31 @@ const portStep = 10
 /** `cluster.nodes` holds at most 101 nodes, which should be spread over at least three machines. */
 export const nodesPerMachineMax = 32
 
-export const dataDirectoryOf = ({ dataDirectory = '/var/lib/schedd' }: MachineOptions): string =>
-  resolve(dataDirectory)
+export const resolveDataDirectory = ({
+  dataDirectory = '/var/lib/schedd',
+}: MachineOptions): string => resolve(dataDirectory)
 
-export const nodeCountOf = ({ nodes = '1' }: MachineOptions): number =>
-  integerOf(nodes, '--nodes', nodesPerMachineMax)
+export const parseNodeCount = ({ nodes = '1' }: MachineOptions): number =>
+  parsePositiveInteger(nodes, '--nodes', nodesPerMachineMax)
 
-export function integerOf(text: string, flag: string, max: number): number {
+export function parsePositiveInteger(text: string, flag: string, max: number): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text)
   throw new UsageError(`${flag}: "${text}" is not valid`, `it must be 1 to ${max}`, 'correct it')
 }
 
-export function firstPlace(options: MachineOptions, address: string): Place {
+export function buildFirstLocation(options: MachineOptions, address: string): NodeLocation {
   const { zone = 'default', host = hostname(), port = String(portDefault) } = options
   const isName = /^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(address)
   if ((isIP(address) === 0 && !isName) || ['0.0.0.0', '::'].includes(address)) {
     const why = 'it must be the one address or name at which others reach this machine'
     throw new UsageError(`--address: "${address}" is not valid`, why, 'give the port with --port')
   }
-  const first = integerOf(port, '--port', 65_533 - portStep * (nodeCountOf(options) - 1))
-  const at = (offset: number): string => addressOf(address, first + offset)
+  const first = parsePositiveInteger(
+    port,
+    '--port',
+    65_533 - portStep * (parseNodeCount(options) - 1),
+  )
+  const at = (offset: number): string => formatAddress(address, first + offset)
   return { zone, host, client: at(0), peer: at(1), admin: at(2) }
 }
 
@@ -52,7 +57,7 @@ export function ownMember({ node, cluster }: NodeConfig): Member {
 }
 
 /** Derives the zone and addresses of a further node from those of the machine's first node. */
-export function nextPlace(first: NodeConfig, ordinal: number): Place {
+export function buildNextLocation(first: NodeConfig, ordinal: number): NodeLocation {
   const { zone, host, client, peer, admin } = ownMember(first)
   if (host === undefined) {
     const remedy = 'set its host in cluster.nodes and with "schedctl node update --host"'
@@ -60,19 +65,19 @@ export function nextPlace(first: NodeConfig, ordinal: number): Place {
   }
   const moved = (address: string): string => {
     const parts = hostAndPort(address)
-    return addressOf(parts.host, parts.port + portStep * (ordinal - 1))
+    return formatAddress(parts.host, parts.port + portStep * (ordinal - 1))
   }
   return { zone, host, client: moved(client), peer: moved(peer), admin: moved(admin) }
 }
 
-const addressOf = (host: string, port: number): string =>
+const formatAddress = (host: string, port: number): string =>
   isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 
 /**
  * Returns this machine's only non-loopback IPv4 address. If there are several, the user has to
  * choose, because a wrong guess would be stored in the cluster.
  */
-export function onlyAddress(): string {
+export function findOnlyAddress(): string {
   const addresses = Object.values(networkInterfaces())
     .flatMap((each) => each ?? [])
     .filter(({ internal, family }) => !internal && family === 'IPv4')
@@ -83,7 +88,7 @@ export function onlyAddress(): string {
   throw new UsageError("this machine's address is not clear", why, 'choose one with --address')
 }
 
-export async function assertCanListen({ client, peer, admin }: Place): Promise<void> {
+export async function assertCanListen({ client, peer, admin }: NodeLocation): Promise<void> {
   for (const address of [client, peer, admin]) {
     const server = createServer()
     await once(server.listen(hostAndPort(address)), 'listening').catch((error: unknown) => {
@@ -97,7 +102,11 @@ export async function assertCanListen({ client, peer, admin }: Place): Promise<v
 /**
  * Refuses options that contradict the existing configuration, instead of silently ignoring them.
  */
-export function assertAgrees(config: NodeConfig, options: InitOptions, file: string): void {
+export function assertOptionsMatchConfig(
+  config: NodeConfig,
+  options: InitOptions,
+  file: string,
+): void {
   const own = ownMember(config)
   const { host: address, port } = hostAndPort(own.client)
   const pairs = {
@@ -110,7 +119,7 @@ export function assertAgrees(config: NodeConfig, options: InitOptions, file: str
     port: [options.port, String(port)],
     'tls-name': [options.tlsName, config.tls?.names],
     'data-directory': [
-      options.dataDirectory && dataDirectoryOf(options),
+      options.dataDirectory && resolveDataDirectory(options),
       config.node.dataDirectory,
     ],
   }

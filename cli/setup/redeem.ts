@@ -11,7 +11,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { setupTools } from '#engine'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
-const { certificatesIn, claimHeader, hostAndPort, joinPath, pinOf } = setupTools
+const {
+  parseCertificates: certificatesIn,
+  claimHeader,
+  hostAndPort,
+  joinPath,
+  computeCertificatePin: pinOf,
+} = setupTools
 
 const timeoutMs = 30_000
 /** Retry long enough for an election, or for a node that has just joined to report its version. */
@@ -29,7 +35,10 @@ export interface PinnedNode {
   redeem(token: string, claim: string): Promise<setupTools.JoinBundle>
 }
 
-export function pinnedIn(pem: string, { pin }: setupTools.JoinToken): string | undefined {
+export function findPinnedCertificate(
+  pem: string,
+  { pin }: setupTools.JoinToken,
+): string | undefined {
   return certificatesIn(pem)
     .find((certificate) => pinOf(certificate) === pin)
     ?.toString()
@@ -39,8 +48,8 @@ export async function findPinnedNode(token: setupTools.JoinToken): Promise<Pinne
   const { address } = token
   // This request only fetches the CA. The connection is not verified, so it carries no secret, and
   // the CA is trusted only if it matches the token's pin.
-  const { body, localAddress } = await ask(address, { rejectUnauthorized: false })
-  const ca = pinnedIn(String((body as { authority?: unknown }).authority), token)
+  const { body, localAddress } = await requestWithRetries(address, { rejectUnauthorized: false })
+  const ca = findPinnedCertificate(String((body as { authority?: unknown }).authority), token)
   if (ca === undefined) {
     throw new UsageError(
       `${address} is not the cluster that the token is for`,
@@ -55,12 +64,12 @@ export async function findPinnedNode(token: setupTools.JoinToken): Promise<Pinne
       // Set `rejectUnauthorized` explicitly, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn it
       // off.
       const options = { method: 'POST', headers, ca, rejectUnauthorized: true }
-      return (await ask(address, options)).body as setupTools.JoinBundle
+      return (await requestWithRetries(address, options)).body as setupTools.JoinBundle
     },
   }
 }
 
-async function ask(
+async function requestWithRetries(
   address: string,
   options: RequestOptions,
   untilMs: number = performance.now() + retryForMs,
@@ -72,7 +81,7 @@ async function ask(
   if (status === 200) return answer
   if (status !== unauthorized && performance.now() < untilMs) {
     await sleep(retryEveryMs)
-    return await ask(address, options, untilMs)
+    return await requestWithRetries(address, options, untilMs)
   }
   const { error } = answer.body as { error?: { message: string } }
   const message = error?.message ?? `it answers with ${status}`

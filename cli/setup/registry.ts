@@ -6,8 +6,8 @@ import { setupTools } from '#engine'
 import type { MessageOutputs } from '#proto'
 import { SchedulerClient } from '#sdk'
 import { UsageError } from '../process/failure.ts'
-import type { Member, Place } from './own-node.ts'
-import { rootKeyOf } from './tokens.ts'
+import type { Member, NodeLocation } from './own-node.ts'
+import { loadRootKey } from './tokens.ts'
 
 export type Status = MessageOutputs['GetClusterStatusResponse']
 type Node = Status['nodes'][number]
@@ -33,7 +33,7 @@ export class Registry implements Disposable {
 
   constructor({ tls, access }: Keys, endpoints: readonly string[]) {
     const authority = readFileSync(tls?.authorityFile ?? '', 'utf8')
-    const apiKey = rootKeyOf(access?.rootKeyFile)
+    const apiKey = loadRootKey(access?.rootKeyFile)
     this.#client = new SchedulerClient({
       endpoints,
       apiKey,
@@ -50,7 +50,7 @@ export class Registry implements Disposable {
    * Registers a new node. If an interrupted run has registered one at this address, its id is
    * reused.
    */
-  async invite(place: Place): Promise<Invitation> {
+  async invite(place: NodeLocation): Promise<Invitation> {
     const { peer } = place
     const { nodes } = await this.status()
     const earlier = nodes.find(({ peerAddress }) => peerAddress === peer)
@@ -63,7 +63,7 @@ export class Registry implements Disposable {
     }
     const { node, joinToken } = await this.#add({ id: earlier?.nodeId ?? 0, ...place })
     const id = node?.nodeId ?? 0
-    const others = nodes.filter((other) => !isInvited(other)).map(memberOf)
+    const others = nodes.filter((other) => !isInvited(other)).map(toMember)
     return { id, joinToken, nodes: [...others, { id, ...place }] }
   }
 
@@ -88,7 +88,7 @@ export class Registry implements Disposable {
    * Refuses a machine name that a node at another address already has. Machines cloned from one
    * image may share a host name, and the cluster would treat them as one machine.
    */
-  async assertOwnHost({ host, peer }: Place): Promise<void> {
+  async assertUniqueHost({ host, peer }: NodeLocation): Promise<void> {
     const addressOf = (address: string): string => setupTools.hostAndPort(address).host
     const twin = (await this.status()).nodes.find(
       (node) => node.host === host && addressOf(node.peerAddress) !== addressOf(peer),
@@ -106,7 +106,7 @@ export class Registry implements Disposable {
   }
 }
 
-export function memberOf(node: Node): Member {
+export function toMember(node: Node): Member {
   const {
     nodeId: id,
     zone,

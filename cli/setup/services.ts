@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { UsageError } from '../process/failure.ts'
 import { type MachineFiles, suffixOf } from './machine-files.ts'
 
-export const unitOf = (ordinal: number): string =>
+export const formatUnitName = (ordinal: number): string =>
   ordinal === 1 ? 'schedd.service' : `schedd@${ordinal}.service`
 
 /**
@@ -22,7 +22,7 @@ export function startService(
   ordinal: number,
   { dataDirectory, hasChanged }: { readonly dataDirectory: string; readonly hasChanged: boolean },
 ): void {
-  const unit = unitOf(ordinal)
+  const unit = formatUnitName(ordinal)
   if (dataDirectory !== `/var/lib/schedd${suffixOf(ordinal)}`) {
     const folder = `/etc/systemd/system/${unit}.d`
     const path = JSON.stringify(dataDirectory.replaceAll('%', '%%'))

@@ -7,10 +7,16 @@ import { type NodeConfig, setupTools } from '#engine'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { parseDuration } from '../input/times.ts'
-import { checked, MachineFiles } from './machine-files.ts'
+import { runWithUsageErrors, MachineFiles } from './machine-files.ts'
 import { ownMember } from './own-node.ts'
 
-const { encodeJoinToken, joinTokenMsMax, pinOf, readAuthority, readRootKey } = setupTools
+const {
+  encodeJoinToken,
+  joinTokenMsMax,
+  computeCertificatePin: pinOf,
+  readAuthority,
+  readRootKey,
+} = setupTools
 
 export function printToken(
   out: Output,
@@ -31,16 +37,18 @@ export function printToken(
 }
 
 export function newToken(config: NodeConfig, lifeMs: number): string {
-  const { certificate } = checked(() => readAuthority(defined(config.tls, 'it was set up')))
+  const { certificate } = runWithUsageErrors(() =>
+    readAuthority(defined(config.tls, 'it was set up')),
+  )
   const token = {
     address: ownMember(config).admin,
     pin: pinOf(new X509Certificate(certificate)),
     id: randomBytes(8).toString('hex'),
     untilMs: Math.round(Date.now() + lifeMs),
   }
-  return encodeJoinToken(token, rootKeyOf(config.access?.rootKeyFile))
+  return encodeJoinToken(token, loadRootKey(config.access?.rootKeyFile))
 }
 
-export function rootKeyOf(path = ''): string {
-  return checked(() => readRootKey(path, (file) => readFileSync(file, 'utf8')))
+export function loadRootKey(path = ''): string {
+  return runWithUsageErrors(() => readRootKey(path, (file) => readFileSync(file, 'utf8')))
 }

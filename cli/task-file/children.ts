@@ -7,12 +7,18 @@ import { type RequestOf, SchedulerError } from '#sdk'
 import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Session } from '../session/session.ts'
-import { listOf } from '../input/values.ts'
-import { plain } from './columns.ts'
+import { parseCommaList } from '../input/values.ts'
+import { normalizeColumnName } from './columns.ts'
 import { type FileOptions, sendFile } from './create-tasks.ts'
-import { booleanOf, isBlank, type RowTask, textOf, twice } from './row-task.ts'
+import {
+  parseBooleanCell,
+  isBlank,
+  type RowTask,
+  parseTextCell,
+  duplicateColumnError,
+} from './row-task.ts'
 import type { Cells } from './rows.ts'
-import { firstBatch, type Outcome } from './send.ts'
+import { takeFirstBatch, type Outcome } from './send.ts'
 
 type Request = RequestOf<'AddChildren'>
 type Child = NonNullable<Request['children']>[number]
@@ -44,10 +50,11 @@ export async function addFromFile(
     ownColumns,
     existedNote: ['existed: the group has a child with that name, which stays as it is'],
     checkHeader(names) {
-      if (!names.map(plain).includes('name')) throw nameless('there is no column "name"')
+      if (!names.map(normalizeColumnName).includes('name'))
+        throw missingNameError('there is no column "name"')
     },
-    itemOf: (task, cells) => childOf(task, cells, child),
-    sendSome: (rows) => add(session, request, firstBatch(rows)),
+    itemOf: (task, cells) => buildChild(task, cells, child),
+    sendSome: (rows) => add(session, request, takeFirstBatch(rows)),
   })
   if (!seal) return
   if (isWhole) {
@@ -58,20 +65,22 @@ export async function addFromFile(
   process.exitCode ||= exitCodes.failed
 }
 
-const nameless = (what: string): UsageError =>
+const missingNameError = (what: string): UsageError =>
   new UsageError(what, "a child's id is derived from its name", 'name each after what it works on')
 
-function childOf({ task, roughBytes }: RowTask, cells: Cells, defaults: Child): RowChild {
+function buildChild({ task, roughBytes }: RowTask, cells: Cells, defaults: Child): RowChild {
   const [name, after, runIfFailed] = ownColumns.map((own) => {
-    const [one, other] = cells.filter(([at, value]) => plain(at) === plain(own) && !isBlank(value))
-    if (one && other) throw twice(one[0], other[0])
+    const [one, other] = cells.filter(
+      ([at, value]) => normalizeColumnName(at) === normalizeColumnName(own) && !isBlank(value),
+    )
+    if (one && other) throw duplicateColumnError(one[0], other[0])
     return one?.[1]
   })
-  if (name === undefined) throw nameless('it has no name')
-  const link = { ...defaults, name: textOf('name', name) }
-  if (Array.isArray(after)) link.after = after.map((one) => textOf('after', one))
-  else if (after !== undefined) link.after = listOf(textOf('after', after), 'after')
-  if (runIfFailed !== undefined) link.runIfFailed = booleanOf('run-if-failed', runIfFailed)
+  if (name === undefined) throw missingNameError('it has no name')
+  const link = { ...defaults, name: parseTextCell('name', name) }
+  if (Array.isArray(after)) link.after = after.map((one) => parseTextCell('after', one))
+  else if (after !== undefined) link.after = parseCommaList(parseTextCell('after', after), 'after')
+  if (runIfFailed !== undefined) link.runIfFailed = parseBooleanCell('run-if-failed', runIfFailed)
   else if (link.after?.length === 0) link.runIfFailed = false
   const linkBytes = Buffer.byteLength(JSON.stringify(link))
   return { child: { ...link, task }, roughBytes: roughBytes + linkBytes }

@@ -4,7 +4,7 @@
 import { Option } from 'commander'
 import { listFields, offeredFields } from '#proto/fields'
 import { UsageError } from '../process/failure.ts'
-import { listOf, nameOf } from '../input/values.ts'
+import { parseCommaList, parseOptionalName } from '../input/values.ts'
 
 export interface OptionColumn {
   readonly type: 'option'
@@ -36,14 +36,16 @@ export interface ColumnOptions {
 }
 
 /** Normalizes a name, so that `Max Attempts`, `max_attempts` and `--max-attempts` are equal. */
-export const plain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
+export const normalizeColumnName = (name: string): string =>
+  name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
 
 /**
  * Lists the accepted names for a field path. `target.webhook.url` may be written as `webhook.url`.
  */
-const spellings = (path: string): string[] => [path, path.replace(/^target\./, '')].map(plain)
+const spellings = (path: string): string[] =>
+  [path, path.replace(/^target\./, '')].map(normalizeColumnName)
 
-function columnOf(flags: string, path: string, shape?: 'list' | 'map'): OptionColumn {
+function defineOptionColumn(flags: string, path: string, shape?: 'list' | 'map'): OptionColumn {
   const option = new Option(flags)
   return {
     type: 'option',
@@ -55,13 +57,13 @@ function columnOf(flags: string, path: string, shape?: 'list' | 'map'): OptionCo
 }
 
 export const optionColumns: readonly OptionColumn[] = [
-  columnOf('--id <id>', 'taskId'),
-  columnOf('--at <time>', 'scheduleTime'),
-  columnOf('--in <duration>', 'delay'),
-  columnOf('--on-success <url>', 'onSuccess'),
-  columnOf('--on-failure <url>', 'onFailure'),
+  defineOptionColumn('--id <id>', 'taskId'),
+  defineOptionColumn('--at <time>', 'scheduleTime'),
+  defineOptionColumn('--in <duration>', 'delay'),
+  defineOptionColumn('--on-success <url>', 'onSuccess'),
+  defineOptionColumn('--on-failure <url>', 'onFailure'),
   ...offeredFields('Task').map(({ flag, path, type, isList }) =>
-    columnOf(flag, path, type === 'map' ? 'map' : isList && 'list'),
+    defineOptionColumn(flag, path, type === 'map' ? 'map' : isList && 'list'),
   ),
 ]
 
@@ -77,7 +79,7 @@ const byName = new Map(
     // "queue" is the task's queue, never that of a broker.
     const paths = column.path === 'target.queue' ? [] : spellings(column.path)
     const names = [column.option, ...paths, ...(aliases[column.option] ?? [])]
-    return names.map((name) => [plain(name), column] as const)
+    return names.map((name) => [normalizeColumnName(name), column] as const)
   }),
 )
 
@@ -93,7 +95,7 @@ const groups = new Set(
  */
 const unreadFields = new Set(
   [...listFields('Task').map(({ path }) => path), 'delayMs', 'payloadJson', 'payloadBase64'].map(
-    plain,
+    normalizeColumnName,
   ),
 )
 
@@ -115,22 +117,27 @@ export class Columns {
     ownNames: readonly string[],
     onNew: (text: string) => void,
   ) {
-    const items = payloadColumns === undefined ? [] : listOf(payloadColumns, '--payload-columns')
+    const items =
+      payloadColumns === undefined ? [] : parseCommaList(payloadColumns, '--payload-columns')
     this.named = new Map(
       items.map((item) => {
         const [name = '', type] = item.split(/:(?=\w+$)/)
-        const as = nameOf(type, '--payload-columns', valueTypes) ?? 'text'
-        return [plain(name), { type: 'payload', name, as }]
+        const as = parseOptionalName(type, '--payload-columns', valueTypes) ?? 'text'
+        return [normalizeColumnName(name), { type: 'payload', name, as }]
       }),
     )
-    this.others = nameOf(otherColumns, '--other-columns', ['payload', 'ignore'])
+    this.others = parseOptionalName(otherColumns, '--other-columns', ['payload', 'ignore'])
     this.ownNames = ownNames
     this.onNew = onNew
   }
 
   /** Returns the meaning of a column. Throws a UsageError if the name is unknown. */
-  of(name: string, isObject: boolean): Column {
-    if (isObject && groups.has(plain(name)) && !this.named.has(plain(name)))
+  resolveColumn(name: string, isObject: boolean): Column {
+    if (
+      isObject &&
+      groups.has(normalizeColumnName(name)) &&
+      !this.named.has(normalizeColumnName(name))
+    )
       return { type: 'group' }
     const column = this.known.get(name) ?? this.find(name)
     if (this.known.has(name) || this.known.size >= rememberedMax) return column
@@ -143,7 +150,7 @@ export class Columns {
   /** Refuses a row, or a header, that lacks one of --payload-columns. */
   assertPayloadIn(names: readonly string[]): void {
     if (this.named.size === 0) return
-    const present = new Set(names.map(plain))
+    const present = new Set(names.map(normalizeColumnName))
     const [, missing] = [...this.named].find(([name]) => !present.has(name)) ?? []
     if (missing === undefined) return
     const what = `there is no column "${missing.name}"`
@@ -155,14 +162,15 @@ export class Columns {
   }
 
   private find(name: string): Column {
-    const found = this.named.get(plain(name)) ?? byName.get(plain(name))
+    const found = this.named.get(normalizeColumnName(name)) ?? byName.get(normalizeColumnName(name))
     if (found !== undefined) return found
-    const own = this.ownNames.find((one) => plain(one) === plain(name))
+    const own = this.ownNames.find((one) => normalizeColumnName(one) === normalizeColumnName(name))
     if (own !== undefined) return { type: 'own', option: `--${own}` }
     const [, prefix = '', entry = ''] = /^([^.:]+)[.:]\s*(.+)$/.exec(name) ?? []
-    const map = byName.get(plain(prefix))
+    const map = byName.get(normalizeColumnName(prefix))
     if (map?.shape === 'map') return { ...map, entry }
-    const isField = unreadFields.has(plain(name)) || groups.has(plain(prefix))
+    const isField =
+      unreadFields.has(normalizeColumnName(name)) || groups.has(normalizeColumnName(prefix))
     if (isField) {
       throw new UsageError(
         `"${name}" is a field that a file cannot set in this form`,

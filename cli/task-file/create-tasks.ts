@@ -5,11 +5,17 @@ import { createReadStream, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
 import type { SchedulerError } from '#sdk'
 import { exitCodes } from '../process/exit-codes.ts'
-import { errorMessage, type Failure, failureOf, UsageError } from '../process/failure.ts'
+import { errorMessage, type Failure, explainFailure, UsageError } from '../process/failure.ts'
 import { reportFailure, type Session } from '../session/session.ts'
 import { assertTarget } from '../options/task-options.ts'
 import { type ColumnOptions, Columns } from './columns.ts'
-import { DefaultError, type Defaults, defaultsOf, type RowTask, rowTaskOf } from './row-task.ts'
+import {
+  DefaultError,
+  type Defaults,
+  parseRowDefaults,
+  type RowTask,
+  buildRowTask,
+} from './row-task.ts'
 import { type Cells, readRows, type Row } from './rows.ts'
 import { type Outcome, Sender } from './send.ts'
 
@@ -57,10 +63,10 @@ export async function sendFile<Item>(
   options: FileOptions,
   to: Destination<Item>,
 ): Promise<boolean> {
-  assertFits(file, options)
+  assertCompatibleOptions(file, options)
   const tally = new Tally(session)
   const columns = new Columns(options, to.ownColumns, (text) => tally.note(text))
-  const defaults = await defaultsOf({ ...options })
+  const defaults = await parseRowDefaults({ ...options })
   let hasHeader = false
   const onHeader = (names: readonly string[]): void => {
     hasHeader = true
@@ -68,21 +74,24 @@ export async function sendFile<Item>(
     checkHeader(names, columns, defaults)
   }
   const read = async (cells: Cells): Promise<Item> =>
-    to.itemOf(await rowTaskOf(cells, columns, defaults), cells)
+    to.itemOf(await buildRowTask(cells, columns, defaults), cells)
   let failure: Failure | undefined
   try {
-    for await (const rows of readRows(bytesOf(file, session.signal, tally), onHeader)) {
-      await sendAll(await tasksOf(rows, read, tally), to, tally)
+    for await (const rows of readRows(streamBytes(file, session.signal, tally), onHeader)) {
+      await sendAll(await convertRows(rows, read, tally), to, tally)
     }
   } catch (error) {
-    failure = stopOf(error, session)
+    failure = explainStop(error, session)
   }
   await tally.finish(failure, to.existedNote)
   const { created, existing, refused } = tally.counts
   return failure === undefined && refused === 0 && (hasHeader || created + existing > 0)
 }
 
-function assertFits(file: string, { id, data, payloadColumns, otherColumns }: FileOptions): void {
+function assertCompatibleOptions(
+  file: string,
+  { id, data, payloadColumns, otherColumns }: FileOptions,
+): void {
   if (id !== undefined) {
     throw new UsageError('--id does not go with --file', 'ids must differ', 'add a column "id"')
   }
@@ -94,7 +103,11 @@ function assertFits(file: string, { id, data, payloadColumns, otherColumns }: Fi
   }
 }
 
-async function* bytesOf(file: string, signal: AbortSignal, tally: Tally): AsyncGenerator<Buffer> {
+async function* streamBytes(
+  file: string,
+  signal: AbortSignal,
+  tally: Tally,
+): AsyncGenerator<Buffer> {
   try {
     const totalBytes = file === '-' ? 0 : statSync(file).size
     let readBytes = 0
@@ -113,20 +126,20 @@ async function* bytesOf(file: string, signal: AbortSignal, tally: Tally): AsyncG
 function checkHeader(names: readonly string[], columns: Columns, defaults: Defaults): void {
   columns.assertPayloadIn(names)
   const keys = names.flatMap((name) => {
-    const column = columns.of(name, false)
+    const column = columns.resolveColumn(name, false)
     return column.type === 'option' ? [[column.key, name] as const] : []
   })
   assertTarget('a task', { ...defaults.values, ...Object.fromEntries(keys) })
 }
 
-type OnLine<Item> = Item & { readonly line: number }
+type WithLineNumber<Item> = Item & { readonly line: number }
 
-async function tasksOf<Item>(
+async function convertRows<Item>(
   rows: readonly Row[],
   read: (cells: Cells) => Promise<Item>,
   tally: Tally,
-): Promise<OnLine<Item>[]> {
-  const tasks: OnLine<Item>[] = []
+): Promise<WithLineNumber<Item>[]> {
+  const tasks: WithLineNumber<Item>[] = []
   for (const row of rows) {
     try {
       if ('fault' in row) tally.refuse(row.line, row.fault)
@@ -140,7 +153,7 @@ async function tasksOf<Item>(
 }
 
 async function sendAll<Item>(
-  tasks: OnLine<Item>[],
+  tasks: WithLineNumber<Item>[],
   to: Destination<Item>,
   tally: Tally,
 ): Promise<void> {
@@ -149,7 +162,7 @@ async function sendAll<Item>(
     const sent = tasks.splice(0, outcomes.length)
     for (const [at, outcome] of outcomes.entries()) {
       if (typeof outcome === 'string') tally.counts[outcome] += 1
-      else tally.refuse(sent[at]?.line ?? 0, faultOf(outcome))
+      else tally.refuse(sent[at]?.line ?? 0, describeRowError(outcome))
     }
     tally.showProgress()
   }
@@ -160,20 +173,20 @@ const remedies: Readonly<Record<string, string>> = {
   REQUEST_REUSED: 'the row was created with another time; change that task with "task update"',
 }
 
-function faultOf(error: SchedulerError): string {
+function describeRowError(error: SchedulerError): string {
   const faults = error.violations.map(
     ({ field, description }) => `${field.replace(/^(\w+\[\d+\]\.)?(task\.)?/, '')}: ${description}`,
   )
   if (faults.length > 0) return faults.join('; ')
-  return `${error.message}; ${remedies[error.code] ?? failureOf(error, []).remedy}`
+  return `${error.message}; ${remedies[error.code] ?? explainFailure(error, []).remedy}`
 }
 
-function stopOf(error: unknown, { signal, settings }: Session): Failure {
+function explainStop(error: unknown, { signal, settings }: Session): Failure {
   const remedy = 'run the same command again: no row is created twice'
   if (signal.aborted) {
     return { what: 'interrupted', why: 'Ctrl-C', remedy, exitCode: exitCodes.interrupted }
   }
-  const failure = failureOf(error, settings.endpoints)
+  const failure = explainFailure(error, settings.endpoints)
   // Do not give the usual advice to add --request-id, which here would create every row again.
   return failure.remedy.includes('--request-id') ? { ...failure, remedy } : failure
 }
@@ -215,7 +228,7 @@ class Tally {
     if (existing > 0) for (const line of existedNote) this.note(line)
     if (failure === undefined || created + existing + refused > 0) {
       const counts = { createdCount: created, existingCount: existing, refusedCount: refused }
-      const isPrinted = await out.document({ ...counts, dryRun: given.dryRun === true })
+      const isPrinted = await out.printDocument({ ...counts, dryRun: given.dryRun === true })
       if (!isPrinted) out.line(this.summary())
     }
     if (failure !== undefined) reportFailure(failure)

@@ -8,9 +8,9 @@
 import { createHash, randomUUID } from 'node:crypto'
 import type { Task } from '#proto'
 import { errorMessage, UsageError } from '../process/failure.ts'
-import { assertTarget, taskOf } from '../options/task-options.ts'
+import { assertTarget, parseTaskOptions } from '../options/task-options.ts'
 import { type Columns, type OptionColumn, optionColumns, type ValueType } from './columns.ts'
-import { type Cells, exactJson, isObject, isRawJSON } from './rows.ts'
+import { type Cells, parseExactJson, isObject, isRawJSON } from './rows.ts'
 
 type Values = Record<string, string | true | string[] | undefined>
 
@@ -33,15 +33,17 @@ export interface RowTask {
 /** An error in a command-line option. It ends the run, because every row would be refused. */
 export class DefaultError extends UsageError {}
 
-export async function defaultsOf(options: Readonly<Record<string, unknown>>): Promise<Defaults> {
+export async function parseRowDefaults(
+  options: Readonly<Record<string, unknown>>,
+): Promise<Defaults> {
   const { data, contentType, requestId } = options as Readonly<Record<string, string | undefined>>
   const keys = optionColumns.map(({ key }) => key).filter((key) => key !== 'data')
   const given = data === undefined ? undefined : { data, ...(contentType && { contentType }) }
-  const { task } = await taskOf(given ?? {})
+  const { task } = await parseTaskOptions(given ?? {})
   return {
     values: Object.fromEntries(keys.map((key) => [key, options[key]])) as Values,
     payload: given && { payload: task.payload ?? '', contentType: task.contentType ?? '' },
-    payloadDigest: digestOf(task.payload ?? ''),
+    payloadDigest: hashContent(task.payload ?? ''),
     requestId,
     runId: randomUUID(),
   }
@@ -59,11 +61,15 @@ const alternatives = [
 /**
  * Builds a row's task and request id. For a bad cell it throws a UsageError that names the column.
  */
-export async function rowTaskOf(cells: Cells, columns: Columns, base: Defaults): Promise<RowTask> {
-  const read: Read = { values: {}, columnOf: new Map(), payload: new Map() }
+export async function buildRowTask(
+  cells: Cells,
+  columns: Columns,
+  base: Defaults,
+): Promise<RowTask> {
+  const read: ParsedRow = { values: {}, columnOf: new Map(), payload: new Map() }
   columns.assertPayloadIn(cells.map(([name]) => name))
   readCells(cells, columns, read)
-  const { data, ...values } = merged(base.values, read.values)
+  const { data, ...values } = mergeOptions(base.values, read.values)
   if (data !== undefined && read.payload.size > 0) {
     const what = `it has "${read.columnOf.get('--data')}" and columns for the payload`
     throw new UsageError(what, 'a task has one payload', 'drop one of them')
@@ -73,13 +79,13 @@ export async function rowTaskOf(cells: Cells, columns: Columns, base: Defaults):
   let task: Task
   try {
     assertTarget('a task', values)
-    task = { ...(await taskOf(values, { isNew: true })).task, taskId: id }
+    task = { ...(await parseTaskOptions(values, { isNew: true })).task, taskId: id }
   } catch (error) {
-    throw error instanceof UsageError ? blamed(error, read.columnOf) : error
+    throw error instanceof UsageError ? attributeToColumn(error, read.columnOf) : error
   }
   if (typeof text === 'string') {
     task.payload = Buffer.from(text)
-    task.contentType = contentType ?? contentTypeOf(text, read.columnOf.get('--data'))
+    task.contentType = contentType ?? detectContentType(text, read.columnOf.get('--data'))
   } else {
     Object.assign(task, base.payload, contentType && { contentType })
   }
@@ -92,13 +98,13 @@ export async function rowTaskOf(cells: Cells, columns: Columns, base: Defaults):
   const content = JSON.stringify([requestId, sorted, text ?? [base.payloadDigest]])
   const sharedBytes = text === undefined ? (task.payload?.length ?? 0) : 0
   const roughBytes = Buffer.byteLength(content) + sharedBytes
-  return { task, requestId: `row-${digestOf(content)}`, roughBytes }
+  return { task, requestId: `row-${hashContent(content)}`, roughBytes }
 }
 
-const digestOf = (content: string | Uint8Array): string =>
+const hashContent = (content: string | Uint8Array): string =>
   createHash('sha256').update(content).digest('hex').slice(0, 32)
 
-function merged(base: Readonly<Values>, own: Readonly<Values>): Values {
+function mergeOptions(base: Readonly<Values>, own: Readonly<Values>): Values {
   const values = { ...base }
   for (const keys of alternatives) {
     if (keys.some((key) => key in own)) for (const key of keys) values[key] = undefined
@@ -119,7 +125,7 @@ function merged(base: Readonly<Values>, own: Readonly<Values>): Values {
  * Rewrites an error that begins with an option's name to name the column instead. If the value came
  * from the command line, it returns a DefaultError.
  */
-function blamed(error: UsageError, columnOf: ReadonlyMap<string, string>): UsageError {
+function attributeToColumn(error: UsageError, columnOf: ReadonlyMap<string, string>): UsageError {
   const [, option] = /^(--[\w-]+):/.exec(error.message) ?? []
   if (option === undefined) return error
   const column = columnOf.get(option)
@@ -127,7 +133,7 @@ function blamed(error: UsageError, columnOf: ReadonlyMap<string, string>): Usage
   return new UsageError(column + error.message.slice(option.length), error.why, error.remedy)
 }
 
-function contentTypeOf(text: string, column: string | undefined): string {
+function detectContentType(text: string, column: string | undefined): string {
   if (column === undefined) return 'application/json'
   try {
     JSON.parse(text)
@@ -141,16 +147,16 @@ function contentTypeOf(text: string, column: string | undefined): string {
 
 // ---------------------------------------------------------------------------------------- cells
 
-interface Read {
+interface ParsedRow {
   readonly values: Values
   /** Maps each option to the name of the column that set it. */
   readonly columnOf: Map<string, string>
   readonly payload: Map<string, unknown>
 }
 
-function readCells(cells: Cells, columns: Columns, read: Read): void {
+function readCells(cells: Cells, columns: Columns, read: ParsedRow): void {
   for (const [name, value] of cells) {
-    const column = columns.of(name, isObject(value))
+    const column = columns.resolveColumn(name, isObject(value))
     if (column.type === 'group') {
       const members = Object.entries(value as object)
       readCells(
@@ -159,8 +165,8 @@ function readCells(cells: Cells, columns: Columns, read: Read): void {
         read,
       )
     } else if (column.type === 'payload') {
-      if (read.payload.has(column.name)) throw twice(name, name)
-      read.payload.set(column.name, typed(name, value, column.as))
+      if (read.payload.has(column.name)) throw duplicateColumnError(name, name)
+      read.payload.set(column.name, convertCell(name, value, column.as))
     } else if (column.type === 'option' && !isBlank(value)) {
       readOption({ name, column }, value, read)
     }
@@ -170,13 +176,13 @@ function readCells(cells: Cells, columns: Columns, read: Read): void {
 export const isBlank = (value: unknown): boolean =>
   value === null || (typeof value === 'string' && value.trim() === '')
 
-export const twice = (one: string, other: string): UsageError =>
+export const duplicateColumnError = (one: string, other: string): UsageError =>
   new UsageError(`"${one}" and "${other}" are the same field`, 'it has one value', 'drop one')
 
 function readOption(
   { name, column }: { readonly name: string; readonly column: OptionColumn },
   value: unknown,
-  { values, columnOf }: Read,
+  { values, columnOf }: ParsedRow,
 ): void {
   const { key, option, shape } = column
   const before = columnOf.get(option)
@@ -184,53 +190,58 @@ function readOption(
   if (shape === 'list' || shape === 'map') {
     values[key] = [
       ...((values[key] as string[] | undefined) ?? []),
-      ...itemsOf(name, column, value),
+      ...parseListCell(name, column, value),
     ]
-  } else if (before !== undefined) throw twice(before, name)
+  } else if (before !== undefined) throw duplicateColumnError(before, name)
   else if (key === 'data') values[key] = typeof value === 'string' ? value : JSON.stringify(value)
-  else if (shape === 'flag') values[key] = booleanOf(name, value) || undefined
-  else values[key] = key === 'worker' && value === true ? true : textOf(name, value)
+  else if (shape === 'flag') values[key] = parseBooleanCell(name, value) || undefined
+  else values[key] = key === 'worker' && value === true ? true : parseTextCell(name, value)
 }
 
-function itemsOf(name: string, { key, shape, entry }: OptionColumn, value: unknown): string[] {
-  if (entry !== undefined) return [`${entry}=${textOf(name, value)}`]
+function parseListCell(
+  name: string,
+  { key, shape, entry }: OptionColumn,
+  value: unknown,
+): string[] {
+  if (entry !== undefined) return [`${entry}=${parseTextCell(name, value)}`]
   if (shape === 'map' && isObject(value)) {
-    return Object.entries(value).map(([one, text]) => `${one}=${textOf(name, text)}`)
+    return Object.entries(value).map(([one, text]) => `${one}=${parseTextCell(name, text)}`)
   }
-  const texts = [value].flat().map((one) => textOf(name, one))
+  const texts = [value].flat().map((one) => parseTextCell(name, one))
   // Only labels are split at commas, because other values may contain commas.
   return key === 'label' ? texts.flatMap((text) => text.split(/\s*,\s*(?=[^,=]+=)/)) : texts
 }
 
-export function textOf(name: string, value: unknown): string {
+export function parseTextCell(name: string, value: unknown): string {
   if (isRawJSON(value)) return value.rawJSON
   if (typeof value === 'string' || typeof value === 'boolean') return String(value).trim()
-  throw wrong(name, value, 'a text', 'write it as the value of its option, in quotes')
+  throw invalidCellError(name, value, 'a text', 'write it as the value of its option, in quotes')
 }
 
-export function booleanOf(name: string, value: unknown): boolean {
-  const text = textOf(name, value)
+export function parseBooleanCell(name: string, value: unknown): boolean {
+  const text = parseTextCell(name, value)
   if (/^(true|yes|1|false|no|0)$/i.test(text)) return /^[ty1]/i.test(text)
-  throw wrong(name, value, 'true or false', 'write true or false')
+  throw invalidCellError(name, value, 'true or false', 'write true or false')
 }
 
 /**
  * Converts a text cell to its declared type. Types are never guessed, so 007 and long ids stay as
  * written. JSON values other than strings are returned unchanged.
  */
-function typed(name: string, value: unknown, as: ValueType): unknown {
+function convertCell(name: string, value: unknown, as: ValueType): unknown {
   if (typeof value !== 'string' || as === 'text') return value
   if (isBlank(value)) return null
-  if (as === 'boolean') return booleanOf(name, value)
+  if (as === 'boolean') return parseBooleanCell(name, value)
   let parsed: unknown
   try {
-    parsed = exactJson(value)
+    parsed = parseExactJson(value)
   } catch {
     // `parsed` stays undefined, which is refused below.
   }
   if (as === 'json' ? parsed !== undefined : isRawJSON(parsed)) return parsed
-  if (as === 'json') throw wrong(name, value, 'JSON', 'put names and texts in "double quotes"')
-  throw wrong(
+  if (as === 'json')
+    throw invalidCellError(name, value, 'JSON', 'put names and texts in "double quotes"')
+  throw invalidCellError(
     name,
     value,
     'a number',
@@ -238,5 +249,5 @@ function typed(name: string, value: unknown, as: ValueType): unknown {
   )
 }
 
-const wrong = (name: string, value: unknown, what: string, remedy: string): UsageError =>
+const invalidCellError = (name: string, value: unknown, what: string, remedy: string): UsageError =>
   new UsageError(`${name}: ${JSON.stringify(value).slice(0, 60)} is not ${what}`, '', remedy)

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { test } from 'node:test'
 import { Columns } from './columns.ts'
-import { defaultsOf, rowTaskOf } from './row-task.ts'
+import { parseRowDefaults, buildRowTask } from './row-task.ts'
 import { readRows } from './rows.ts'
 
 async function read(file: string | Buffer, chunkBytes = 65_536): Promise<string[]> {
@@ -91,8 +91,8 @@ test('other formats and endless rows are refused by name', async () => {
 
 test('TASKFILE-1: only a row that replaces has another request id in each run', async () => {
   const idOf = async (options: Record<string, string>) => {
-    const base = await defaultsOf({ url: 'https://example.com/', ...options })
-    return (await rowTaskOf([['id', 'a']], new Columns({}, [], () => {}), base)).requestId
+    const base = await parseRowDefaults({ url: 'https://example.com/', ...options })
+    return (await buildRowTask([['id', 'a']], new Columns({}, [], () => {}), base)).requestId
   }
   const isStable = async (options = {}) => (await idOf(options)) === (await idOf(options))
   assert.equal(await isStable(), true)

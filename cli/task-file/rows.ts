@@ -29,7 +29,7 @@ export async function* readRows(
   bytes: AsyncIterable<Uint8Array>,
   onHeader: (columns: readonly string[]) => void,
 ): AsyncGenerator<Row[]> {
-  const rest = decoded(bytes)
+  const rest = decodeChunks(bytes)
   let head = ''
   // Read enough to detect the format: a "{", or a whole CSV header, which may follow Excel's "sep="
   // line.
@@ -51,14 +51,16 @@ export async function* readRows(
     const remedy = `convert it: jq -c '${head.trimStart().startsWith('[') ? '.[]' : '.'}' FILE`
     throw new UsageError('the file is not JSON Lines', 'each line must be one whole object', remedy)
   }
-  yield* /^\s*\{/.test(head) ? jsonRows(texts) : csvRows(texts, delimiterOf(head), onHeader)
+  yield* /^\s*\{/.test(head)
+    ? readJsonRows(texts)
+    : readCsvRows(texts, detectDelimiter(head), onHeader)
 }
 
 /**
  * Decodes UTF-8, or UTF-16 with a byte-order mark. Invalid bytes become U+FFFD instead of an error,
  * so that only their row is refused.
  */
-async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   let start = Buffer.alloc(0)
   for await (const chunk of chunks) {
@@ -78,7 +80,7 @@ async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
 const notUtf8 =
   'it is not UTF-8; save the file as "CSV UTF-8", or convert it: iconv -f cp1252 -t utf-8'
 
-const tooLong = (line: number): UsageError =>
+const rowTooLongError = (line: number): UsageError =>
   new UsageError(
     `line ${line}: the row has more than ${rowCharsMax} characters`,
     'a closing quote or the line ends may be missing',
@@ -87,18 +89,18 @@ const tooLong = (line: number): UsageError =>
 
 // ----------------------------------------------------------------------------------- JSON Lines
 
-async function* jsonRows(texts: Texts): AsyncGenerator<Row[]> {
+async function* readJsonRows(texts: Texts): AsyncGenerator<Row[]> {
   let open = ''
   let line = 1
   for await (const text of texts) {
     // A carriage return at the very end may be half of a line end.
     const lines = (open + text).split(/\r\n|\n|\r(?!$)/)
     open = lines.pop() ?? ''
-    yield lines.flatMap((one, at) => jsonRow(one, line + at))
+    yield lines.flatMap((one, at) => parseJsonRow(one, line + at))
     line += lines.length
-    if (open.length > rowCharsMax) throw tooLong(line)
+    if (open.length > rowCharsMax) throw rowTooLongError(line)
   }
-  yield jsonRow(open, line)
+  yield parseJsonRow(open, line)
 }
 
 /** TypeScript does not declare these yet. */
@@ -107,7 +109,7 @@ export const { rawJSON, isRawJSON } = JSON as unknown as {
   isRawJSON: (value: unknown) => value is { readonly rawJSON: string }
 }
 
-export const exactJson = (text: string): unknown =>
+export const parseExactJson = (text: string): unknown =>
   JSON.parse(text, (_, value: unknown, context?: { source: string }) =>
     typeof value === 'number' ? rawJSON(context?.source ?? '') : value,
   )
@@ -115,12 +117,12 @@ export const exactJson = (text: string): unknown =>
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !isRawJSON(value)
 
-function jsonRow(text: string, line: number): Row[] {
+function parseJsonRow(text: string, line: number): Row[] {
   if (text.trim() === '') return []
   if (text.includes('\uFFFD')) return [{ line, fault: notUtf8 }]
   const remedy = 'write one object on each line, with names and texts in "double quotes"'
   try {
-    const value = exactJson(text.trim())
+    const value = parseExactJson(text.trim())
     if (isObject(value)) return [{ line, cells: Object.entries(value) }]
     return [{ line, fault: `it is not an object; ${remedy}` }]
   } catch (error) {
@@ -133,22 +135,23 @@ function jsonRow(text: string, line: number): Row[] {
 const separatorLine = /^\s*"?sep=([^\r\n])/i
 
 /** Returns the delimiter from a "sep=" line, or else the most frequent one in the header. */
-function delimiterOf(head: string): string {
+function detectDelimiter(head: string): string {
   const [header = ''] = /.+/.exec(head.trimStart().replaceAll(/"[^"]*"/g, '')) ?? []
   const countOf = (delimiter: string): number => header.split(delimiter).length
   const [commonest = ','] = [',', ';', '\t', '|'].sort((a, b) => countOf(b) - countOf(a))
   return separatorLine.exec(head)?.[1] ?? commonest
 }
 
-async function* csvRows(
+async function* readCsvRows(
   texts: Texts,
   delimiter: string,
   onHeader: (columns: readonly string[]) => void,
 ): AsyncGenerator<Row[]> {
   let columns: readonly string[] | undefined
-  for await (const records of csvRecords(texts, delimiter)) {
+  for await (const records of readCsvRecords(texts, delimiter)) {
     yield records.flatMap(({ line, values, fault }): Row[] => {
-      if (columns !== undefined) return [fault ? { line, fault } : csvRow(line, columns, values)]
+      if (columns !== undefined)
+        return [fault ? { line, fault } : buildCsvRow(line, columns, values)]
       if (separatorLine.test(values.join(delimiter))) return []
       if (fault)
         throw new UsageError(`line ${line} is not a valid header`, fault, 'correct the file')
@@ -159,7 +162,7 @@ async function* csvRows(
   }
 }
 
-function csvRow(line: number, columns: readonly string[], values: readonly string[]): Row {
+function buildCsvRow(line: number, columns: readonly string[], values: readonly string[]): Row {
   const hasStray = values.some((value, at) => value !== '' && !columns[at])
   const lacksSome = columns.slice(values.length).some((name) => name !== '')
   if (!hasStray && !lacksSome) {
@@ -180,7 +183,7 @@ interface CsvRecord {
 }
 
 /** Parses CSV into batches of records, and skips blank ones. */
-async function* csvRecords(texts: Texts, delimiter: string): AsyncGenerator<CsvRecord[]> {
+async function* readCsvRecords(texts: Texts, delimiter: string): AsyncGenerator<CsvRecord[]> {
   const records: CsvRecord[] = []
   let line = 1
   const onRecord = (values: string[]): null => {
@@ -213,7 +216,7 @@ async function* csvRecords(texts: Texts, delimiter: string): AsyncGenerator<CsvR
   const error = await ended
   yield records
   if (error === undefined) return
-  if (error instanceof CsvError && error.code === 'CSV_MAX_RECORD_SIZE') throw tooLong(line)
+  if (error instanceof CsvError && error.code === 'CSV_MAX_RECORD_SIZE') throw rowTooLongError(line)
   throw new UsageError(
     `line ${line}: a quote is not closed, or text follows it`,
     'it is not clear where the next row begins',

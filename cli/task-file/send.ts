@@ -29,7 +29,7 @@ const refusals =
 const isRefusal = (error: unknown): error is SchedulerError =>
   error instanceof SchedulerError && refusals.test(error.code)
 
-export function firstBatch<Item extends { readonly roughBytes: number }>(
+export function takeFirstBatch<Item extends { readonly roughBytes: number }>(
   all: readonly Item[],
   countMax = batchCountMax,
 ): Item[] {
@@ -54,7 +54,7 @@ export class Sender {
    * key.
    */
   async sendSome(all: readonly RowTask[]): Promise<Outcome[]> {
-    const tasks = firstBatch(all, this.countMax)
+    const tasks = takeFirstBatch(all, this.countMax)
     if (this.session.given.dryRun) return await Promise.all(tasks.map((one) => this.check(one)))
     try {
       return await this.create(tasks)
@@ -109,7 +109,7 @@ export class Sender {
       })
       let failure: SchedulerError | undefined
       for (const [at, { error, existing }] of results.entries()) {
-        const outcome = error ? errorOf(error) : existing ? 'existing' : 'created'
+        const outcome = error ? statusToError(error) : existing ? 'existing' : 'created'
         if (typeof outcome === 'string' || isRefusal(outcome))
           outcomes.set(open[at] as RowTask, outcome)
         else failure = outcome
@@ -121,7 +121,7 @@ export class Sender {
   }
 }
 
-function errorOf(status: Status): SchedulerError {
+function statusToError(status: Status): SchedulerError {
   const { message, details } = richStatus(status)
   const info = details.find((detail) => detail.type === 'ErrorInfo')
   const violations: FieldViolation[] = details.flatMap((detail) =>

@@ -93,7 +93,7 @@ export class Schedctl {
 }
 
 /** Sets up one Schedctl for a test file, and resets the fake node before each test. */
-export function schedctlOfFile(): Pick<Schedctl, 'home' | 'node' | 'run'> {
+export function setUpSchedctl(): Pick<Schedctl, 'home' | 'node' | 'run'> {
   const schedctl = new Schedctl()
   const { home, node } = schedctl
   before(() => schedctl.start())
@@ -131,12 +131,12 @@ export const task = (taskId: string, more: object = {}): object => ({
  * Simplifies a request for assertions: it drops fields with default values, and turns bytes into
  * text.
  */
-export function given(value: unknown): unknown {
+export function omitDefaults(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return value.toString()
-  if (Array.isArray(value)) return value.map(given)
+  if (Array.isArray(value)) return value.map(omitDefaults)
   if (typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value)
-    .map(([key, one]): [string, unknown] => [key, given(one)])
+    .map(([key, one]): [string, unknown] => [key, omitDefaults(one)])
     .filter(([, one]) => !isDefault(one))
   return Object.fromEntries(entries)
 }

@@ -62,15 +62,15 @@ export class LoadTest {
       endpoints: options.endpoints,
       namespace: options.namespace,
       concurrency: 1_000,
-      handlers: { '*': ({ taskId }) => this.ran(taskId) },
-      onError: (error) => this.note(error),
+      handlers: { '*': ({ taskId }) => this.recordRun(taskId) },
+      onError: (error) => this.recordError(error),
     })
     try {
       await worker.start()
       await this.send(pause)
       const givenUpMs = performance.now() + waitMsMax
       while (this.dueMs.size > 0 && performance.now() < givenUpMs) await sleep(intervalMs)
-      const readMs = await this.read()
+      const readMs = await this.measureReads()
       const { created, doubled, ackMs, dispatchDelayMs, errors } = this
       return { created, doubled, ackMs, dispatchDelayMs, errors, readMs, lost: this.dueMs.size }
     } finally {
@@ -111,24 +111,24 @@ export class LoadTest {
       this.ackMs.push(performance.now() - plannedMs)
       for (const [i, { error }] of results.entries()) {
         if (error === undefined) this.created += 1
-        else this.refused(tasks[i]?.taskId, error)
+        else this.recordRefusal(tasks[i]?.taskId, error)
       }
     } catch (error) {
-      for (const { taskId } of tasks) this.refused(taskId, error)
+      for (const { taskId } of tasks) this.recordRefusal(taskId, error)
     }
   }
 
-  private refused(taskId: string | undefined, error: unknown): void {
+  private recordRefusal(taskId: string | undefined, error: unknown): void {
     if (taskId !== undefined) this.dueMs.delete(taskId)
-    this.note(error)
+    this.recordError(error)
   }
 
-  private note(error: unknown): void {
+  private recordError(error: unknown): void {
     const text = errorMessage(error)
     if (this.errors.length < errorsMax && !this.errors.includes(text)) this.errors.push(text)
   }
 
-  private ran(taskId: string): void {
+  private recordRun(taskId: string): void {
     const dueMs = this.dueMs.get(taskId)
     if (dueMs === undefined) {
       this.doubled += 1
@@ -138,7 +138,7 @@ export class LoadTest {
     this.dueMs.delete(taskId)
   }
 
-  private async read(): Promise<number[]> {
+  private async measureReads(): Promise<number[]> {
     const readMs: number[] = []
     for (let i = 0; i < Math.min(reads, this.created); i += 1) {
       const sentMs = performance.now()
@@ -146,7 +146,7 @@ export class LoadTest {
         await this.client.getTask(`bench-${Math.floor((i * this.created) / reads)}`)
         readMs.push(performance.now() - sentMs)
       } catch (error) {
-        this.note(error)
+        this.recordError(error)
       }
     }
     return readMs

@@ -6,7 +6,7 @@ import { DatabaseError, Pool } from 'pg'
 import { createOutboxRelay, SchedulerError, type SchedulerClient } from '#sdk'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import type { Session } from '../session/session.ts'
-import { secretFrom } from '../input/values.ts'
+import { readSecretInput } from '../input/values.ts'
 
 export interface RelayOptions {
   readonly database?: string
@@ -29,18 +29,18 @@ export async function runRelay(session: Session, options: RelayOptions): Promise
   let socket: Socket | undefined
   const pool = new Pool({
     stream: () => (socket = new Socket()),
-    connectionString: await urlOf(options, log),
+    connectionString: await resolveDatabaseUrl(options, log),
     fallback_application_name: 'schedctl outbox relay',
     max: 1,
     idleTimeoutMillis: 0,
     ...timeouts,
   })
-  const warn = (error: unknown): void => log(`warning: ${causeOf(error)}; trying again`)
+  const warn = (error: unknown): void => log(`warning: ${describeError(error)}; trying again`)
   pool.on('error', warn)
   pool.on('connect', ({ database, host, port }) => log(`connected to ${host}:${port}/${database}`))
   // Treat SIGTERM like SIGINT: the first signal aborts `session.signal`, and a later one exits.
   process.on('SIGTERM', () => process.emit('SIGINT', 'SIGINT'))
-  const counted = counting(client, log)
+  const counted = createCountingClient(client, log)
   const timer = setInterval(counted.report, countEveryMs)
   try {
     while (!(await isReady(pool, options.table, warn))) {
@@ -68,13 +68,13 @@ export async function runRelay(session: Session, options: RelayOptions): Promise
 }
 
 /** Returns the database's URL. If there is none, `pg` reads PGHOST and libpq's other variables. */
-async function urlOf(options: RelayOptions, log: Log): Promise<string | undefined> {
+async function resolveDatabaseUrl(options: RelayOptions, log: Log): Promise<string | undefined> {
   const { database, databaseFile } = options
   if (database !== undefined && databaseFile !== undefined) {
     const what = 'give --database or --database-file, not both'
     throw new UsageError(what, 'both name the database', 'drop one')
   }
-  const inFile = databaseFile && (await secretFrom(databaseFile, '--database-file')).trim()
+  const inFile = databaseFile && (await readSecretInput(databaseFile, '--database-file')).trim()
   const url = database ?? inFile ?? (process.env['DATABASE_URL'] || undefined)
   if (url === undefined) return undefined
   // The URL of a Unix socket has no host, so add one for parsing. The error must not quote the URL,
@@ -116,13 +116,14 @@ async function isReady(pool: Pool, table: string, warn: (error: unknown) => void
     const lacksPassword = errorMessage(error).startsWith('SASL')
     const code = error instanceof DatabaseError ? error.code : lacksPassword ? '28' : undefined
     const [, remedy] = remedies.find(([state]) => code?.startsWith(state)) ?? []
-    if (remedy !== undefined) throw new UsageError('the relay cannot start', causeOf(error), remedy)
+    if (remedy !== undefined)
+      throw new UsageError('the relay cannot start', describeError(error), remedy)
     warn(error)
     return false
   }
 }
 
-function causeOf(error: unknown): string {
+function describeError(error: unknown): string {
   if (error instanceof SchedulerError) return `the cluster: ${error.code}: ${error.message}`
   // A host with two addresses fails with an error that has no message of its own.
   const errors: unknown[] = error instanceof AggregateError ? error.errors : [error]
@@ -130,7 +131,7 @@ function causeOf(error: unknown): string {
 }
 
 /** Wraps the client to count the tasks that it creates. `report` logs and resets the count. */
-function counting(client: SchedulerClient, log: Log) {
+function createCountingClient(client: SchedulerClient, log: Log) {
   let count = 0
   const batchCreateTasks: SchedulerClient['batchCreateTasks'] = async (tasks, options) => {
     const results = await client.batchCreateTasks(tasks, options)

@@ -34,7 +34,7 @@ export const apiFolder = 'schedd_api/v1'
 /** The first line of each file, by which a later export knows that it may replace it. */
 export const heading = '// Written by "schedctl proto export". The next export replaces this file.'
 
-export function protoFiles(packages: Packages): ProtoFile[] {
+export function buildProtoFiles(packages: Packages): ProtoFile[] {
   const paths = globSync('{sched/v1,google/*}/*.proto', { cwd: sources }).sort()
   return paths.map((found) => {
     const path = found.replaceAll('\\', '/')

@@ -9,7 +9,7 @@ const roles = ['viewer', 'editor', 'admin', 'operator', 'worker'] as const
 /**
  * Parses a grant such as `shop=editor`. A bare role, such as `editor`, applies to all namespaces.
  */
-export function grantOf(written: string) {
+export function parseGrant(written: string) {
   const [role = '', namespace = ''] = written.split('=').toReversed()
   const known = roles.find((one) => one === role)
   const isWhole = written.split('=').length <= 2 && !written.startsWith('=')
@@ -23,7 +23,7 @@ export function grantOf(written: string) {
   )
 }
 
-const grantsOf = (item: Json): string => {
+const formatGrants = (item: Json): string => {
   const { grants } = item as { readonly grants?: readonly Json[] }
   const written = (grants ?? []).map((grant) => {
     const role = text(grant['role']).replace('ROLE_', '').toLowerCase()
@@ -39,14 +39,14 @@ export const apiKeyKind: MessageKind = {
   idField: 'apiKeyId',
   columns: [
     { header: 'KEY', cell: (key) => text(key['apiKeyId']) },
-    { header: 'ROLES', cell: grantsOf },
+    { header: 'ROLES', cell: formatGrants },
     { header: 'DESCRIPTION', cell: (key) => text(key['description']) },
     { header: 'EXPIRES', cell: (key, show) => show.time(key['expireTime']) },
     { header: 'LAST USED', cell: (key, show) => show.time(key['lastUsedTime']) },
   ],
   details: (key, show) => [
     ['key', text(key['apiKeyId'])],
-    ['roles', grantsOf(key)],
+    ['roles', formatGrants(key)],
     ['description', text(key['description'])],
     ['expires', show.time(key['expireTime'])],
     ['last used', show.time(key['lastUsedTime'])],
@@ -56,27 +56,27 @@ export const apiKeyKind: MessageKind = {
 }
 
 /** Defines the view of an identity that has roles and no other fields. */
-function grantedKind(name: string, idField: string, label: string): Kind {
+function defineIdentityKind(name: string, idField: string, label: string): Kind {
   return {
     name,
     plural: `${name}s`,
     idField,
     columns: [
       { header: label.toUpperCase(), cell: (item) => text(item[idField]) },
-      { header: 'ROLES', cell: grantsOf },
+      { header: 'ROLES', cell: formatGrants },
     ],
     details: (item) => [
       [label, text(item[idField])],
-      ['roles', grantsOf(item)],
+      ['roles', formatGrants(item)],
     ],
   }
 }
 
 export const subjectKind: MessageKind = {
-  ...grantedKind('subject', 'subject', 'subject'),
+  ...defineIdentityKind('subject', 'subject', 'subject'),
   message: 'SubjectGrants',
 }
 export const callerKind: MessageKind = {
-  ...grantedKind('caller', 'actor', 'who'),
+  ...defineIdentityKind('caller', 'actor', 'who'),
   message: 'GetCallerResponse',
 }

@@ -1,7 +1,7 @@
 // Table columns and detail views of nodes and shards.
 
 import { duration, enumName, list, nodeColumns, shardColumns, text } from './task-kinds.ts'
-import type { Json, MessageKind, Show } from '../output/output.ts'
+import type { Json, MessageKind, CellFormatter } from '../output/output.ts'
 
 export const nodeKind: MessageKind = {
   message: 'Node',
@@ -12,8 +12,8 @@ export const nodeKind: MessageKind = {
   columns: [
     ...nodeColumns,
     { header: 'STATE', cell: (node) => enumName('NODE_STATE_', node['state']) },
-    { header: 'MEMORY', cell: (node) => bytes(node['memoryBytes']) },
-    { header: 'DISK FREE', cell: (node) => bytes(node['diskFreeBytes']) },
+    { header: 'MEMORY', cell: (node) => formatBytes(node['memoryBytes']) },
+    { header: 'DISK FREE', cell: (node) => formatBytes(node['diskFreeBytes']) },
   ],
   details: (node, show) => [
     ['state', enumName('NODE_STATE_', node['state'])],
@@ -27,27 +27,30 @@ export const nodeKind: MessageKind = {
     ['last seen', show.time(node['lastSeenTime'])],
     ['replicas', text(node['replicaCount'] ?? 0)],
     ['leads', text(node['leaderCount'] ?? 0)],
-    ['attempts', attemptsOf(node)],
-    ['memory', bytes(node['memoryBytes'])],
-    ['disk', `${bytes(node['diskUsedBytes'])} used, ${bytes(node['diskFreeBytes'])} free`],
-    ['log writes', atMost(node['fsyncP99'])],
-    ['round trip', milliseconds(node['roundTrip'])],
+    ['attempts', describeAttempts(node)],
+    ['memory', formatBytes(node['memoryBytes'])],
+    [
+      'disk',
+      `${formatBytes(node['diskUsedBytes'])} used, ${formatBytes(node['diskFreeBytes'])} free`,
+    ],
+    ['log writes', formatP99(node['fsyncP99'])],
+    ['round trip', formatMilliseconds(node['roundTrip'])],
     ['time zones', text(node['tzdataVersion'])],
     ...list(node['warnings']).map((warning): [string, string] => ['warning', text(warning)]),
   ],
 }
 
-function atMost(p99: unknown): string {
-  return p99 === undefined ? '' : `99% within ${milliseconds(p99)}`
+function formatP99(p99: unknown): string {
+  return p99 === undefined ? '' : `99% within ${formatMilliseconds(p99)}`
 }
 
 /** Formats a duration with two significant digits, because most values are below 1 ms. */
-function milliseconds(value: unknown): string {
+function formatMilliseconds(value: unknown): string {
   if (value === undefined) return ''
   return `${Number((Number.parseFloat(text(value)) * 1_000).toPrecision(2))} ms`
 }
 
-function attemptsOf(node: Json): string {
+function describeAttempts(node: Json): string {
   const [running, forOthers, slots] = ['attemptCount', 'attemptsForOthers', 'attemptSlots'].map(
     (field) => text(node[field] ?? 0),
   )
@@ -62,11 +65,11 @@ export const shardKind: MessageKind = {
   idField: 'shardId',
   columns: [
     ...shardColumns,
-    { header: 'HEALTH', cell: (shard) => healthOf(shard) },
+    { header: 'HEALTH', cell: (shard) => describeHealth(shard) },
     { header: 'LAG', wide: true, cell: (shard) => duration(shard['clockLag']) },
   ],
   details: (shard, show) => [
-    ['health', healthOf(shard)],
+    ['health', describeHealth(shard)],
     ['leader', text(shard['leaderNodeId'] ?? 'none')],
     ['term', text(shard['term'])],
     ['committed', text(shard['commitIndex'])],
@@ -76,20 +79,20 @@ export const shardKind: MessageKind = {
     ['live tasks', text(shard['liveTaskCount'] ?? 0)],
     ['ready', text(shard['readyCount'] ?? 0)],
     ['leases', text(shard['leaseCount'] ?? 0)],
-    ['state', bytes(shard['stateBytes'] ?? 0)],
+    ['state', formatBytes(shard['stateBytes'] ?? 0)],
     ...list(shard['replicas']).map((replica): [string, string] => [
       `node ${text(replica['nodeId'])}`,
-      replicaText(replica, show),
+      describeReplica(replica, show),
     ]),
   ],
 }
 
-function replicaText(replica: Json, show: Show): string {
+function describeReplica(replica: Json, show: CellFormatter): string {
   const role = enumName('REPLICA_ROLE_', replica['role']).toLowerCase()
   const lag = Number(replica['lagEntries'] ?? 0)
   return [
     role,
-    ...(replica['alive'] === true ? [] : [silenceOf(replica, show)]),
+    ...(replica['alive'] === true ? [] : [describeLastContact(replica, show)]),
     ...(lag > 0 ? [`${lag} entries behind`] : []),
     ...(replica['installingSnapshot'] === true ? ['installing a snapshot'] : []),
     ...(text(replica['digest']) === ''
@@ -98,12 +101,12 @@ function replicaText(replica: Json, show: Show): string {
   ].join(', ')
 }
 
-function silenceOf({ lastContactTime }: Json, show: Show): string {
+function describeLastContact({ lastContactTime }: Json, show: CellFormatter): string {
   const last = lastContactTime === undefined ? '' : `, last heard ${show.time(lastContactTime)}`
   return `does not answer${last}`
 }
 
-function healthOf(shard: Json): string {
+function describeHealth(shard: Json): string {
   if (shard['available'] !== true) return 'UNAVAILABLE'
   const replicas = list(shard['replicas'])
   const isWhole = replicas.every(({ alive, role }) => alive && role !== 'REPLICA_ROLE_LEARNER')
@@ -118,7 +121,7 @@ function healthOf(shard: Json): string {
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
 /** Formats a size with a binary unit. An unknown size gives an empty string. */
-export function bytes(value: unknown): string {
+export function formatBytes(value: unknown): string {
   let size = Number(value ?? 0)
   if (!(size > 0)) return ''
   let unit = 0

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { deadLetterKind } from './task-kinds.ts'
-import type { Show } from '../output/output.ts'
+import type { CellFormatter } from '../output/output.ts'
 import { formatPairs } from '../output/table.ts'
 
 test('a dead letter shows the stack of its last attempt', () => {
@@ -11,7 +11,7 @@ test('a dead letter shows the stack of its last attempt', () => {
     { attemptNumber: 1, error: { stack: 'Error: old' } },
     { attemptNumber: 2, error: { stack: 'Error: new\n    at charge\n' } },
   ]
-  const show = new Proxy({}, { get: () => () => '' }) as Show
+  const show = new Proxy({}, { get: () => () => '' }) as CellFormatter
   const lines = formatPairs(deadLetterKind.details?.({ attempts }, show) ?? [])
   assert.match(lines.join('\n'), /\nstack: +Error: new\n +at charge$/)
 })

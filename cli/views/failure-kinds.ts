@@ -2,7 +2,7 @@
 
 import { enumName, text } from './task-kinds.ts'
 import type { Json, MessageKind } from '../output/output.ts'
-import { connectionsOf, rateOf } from './resource-kinds.ts'
+import { formatConnectionLimit, formatRateLimit } from './resource-kinds.ts'
 
 const count = (value: unknown): string => text(value ?? 0)
 
@@ -20,7 +20,7 @@ export const failureGroupKind: MessageKind = {
     { header: 'RETRYING', cell: (group) => count(group['retryingCount']) },
     { header: 'SINCE', cell: (group, show) => show.time(group['firstTime']) },
     { header: 'CAUSE', isWhole: true, cell: (group) => text(group['causeId']) },
-    { header: 'LAST ERROR', cell: errorOf },
+    { header: 'LAST ERROR', cell: formatLastError },
   ],
 }
 
@@ -28,7 +28,7 @@ export const failureGroupKind: MessageKind = {
  * Formats the last error. It prefers the response body, which says more than "the receiver answered
  * 500".
  */
-function errorOf({ lastResponse, lastError, errorType, queue, otherCauses }: Json): string {
+function formatLastError({ lastResponse, lastError, errorType, queue, otherCauses }: Json): string {
   const words = Buffer.from(text(lastResponse), 'base64').toString() || text(lastError)
   const prefixes = [otherCauses && 'various', queue && `in queue ${text(queue)}`, errorType]
   return [...prefixes, words].filter(Boolean).map(text).join(': ')
@@ -43,10 +43,10 @@ export const receiverKind: MessageKind = {
     { header: 'HOST', cell: (one) => text(one['host']) },
     { header: 'STATE', cell: (one) => enumName('RECEIVER_STATE_', one['state']) },
     { header: 'ATTEMPTS', cell: (one) => count(one['attemptCount']) },
-    { header: 'FAILED', cell: failureRateOf },
+    { header: 'FAILED', cell: formatFailureRate },
     { header: 'WAITING', cell: (one) => count(one['waitingCount']) },
-    { header: 'LIMIT', cell: (one) => rateOf(one['limit']) },
-    { header: 'CONNECTIONS', cell: allowedOf },
+    { header: 'LIMIT', cell: (one) => formatRateLimit(one['limit']) },
+    { header: 'CONNECTIONS', cell: formatAllowedConnections },
     { header: 'LAST ERROR', cell: (one) => text(one['lastError']) },
   ],
 }
@@ -54,12 +54,12 @@ export const receiverKind: MessageKind = {
 /**
  * Formats the number of connections allowed now, followed by the configured limit if that differs.
  */
-function allowedOf({ connections, allowedConnections }: Json): string {
-  const [set, now] = [connectionsOf(connections), text(allowedConnections)]
+function formatAllowedConnections({ connections, allowedConnections }: Json): string {
+  const [set, now] = [formatConnectionLimit(connections), text(allowedConnections)]
   return set !== '' && now !== '' && set !== now ? `${now} (${set})` : now || set
 }
 
-function failureRateOf({ attemptCount, failureCount = 0 }: Json): string {
+function formatFailureRate({ attemptCount, failureCount = 0 }: Json): string {
   if (attemptCount === undefined) return ''
   return `${Math.round((100 * Number(failureCount)) / Number(attemptCount))}%`
 }

@@ -2,9 +2,9 @@
 // the sources of the peak, and the limits. A "what-if" is a simulated change to schedules.
 
 import type { MessageOutputs } from '#proto'
-import type { Show } from '../output/output.ts'
+import type { CellFormatter } from '../output/output.ts'
 import { formatTable } from '../output/table.ts'
-import { formatDuration, msOf } from '../input/times.ts'
+import { formatDuration, spanToMs } from '../input/times.ts'
 
 type Forecast = MessageOutputs['Forecast']
 type LatePeriod = Forecast['latePeriods'][number]
@@ -13,7 +13,7 @@ type Source = Forecast['sources'][number]
 export interface Screen {
   readonly columns: number
   readonly timeZone: string
-  readonly colour: Show['colour']
+  readonly colour: CellFormatter['colour']
   /** Whether the forecast covers all namespaces, so that queues are shown with their namespace. */
   readonly isAllNamespaces: boolean
 }
@@ -27,12 +27,12 @@ const columnMinutes = [1, 2, 5, 10, 15, 20, 30, 60, 120, 180, 240, 360, 720, 1_4
 const labelEvery = 12
 const rowsMax = 8
 
-export function forecastLines(forecast: Forecast, screen: Screen): string[] {
+export function formatForecast(forecast: Forecast, screen: Screen): string[] {
   const sections = [
-    verdictLines(forecast, screen),
-    chartLines(forecast, screen),
-    peakLines(forecast, screen),
-    limitLines(forecast, screen),
+    formatSummary(forecast, screen),
+    drawChart(forecast, screen),
+    formatPeak(forecast, screen),
+    formatLimits(forecast, screen),
     forecast.notes.map((note) => `Note: ${note}`),
   ]
   return sections
@@ -41,12 +41,12 @@ export function forecastLines(forecast: Forecast, screen: Screen): string[] {
 }
 
 /** Compares the longest delay and the busiest step before and after a what-if. */
-export function comparisonLines(before: Forecast, after: Forecast): string[] {
+export function formatComparison(before: Forecast, after: Forecast): string[] {
   const delay = ({ delaySeconds }: Forecast): string => formatSeconds(Math.max(0, ...delaySeconds))
-  const step = formatDuration(msOf(after.step))
-  const busiest = (forecast: Forecast): string => number(Math.max(0, ...dueOf(forecast)))
+  const step = formatDuration(spanToMs(after.step))
+  const busiest = (forecast: Forecast): string => number(Math.max(0, ...countDuePerStep(forecast)))
   return [
-    `What if ${counted(Number(after.changedScheduleCount), 'schedule')} changed (nothing has):`,
+    `What if ${formatCount(Number(after.changedScheduleCount), 'schedule')} changed (nothing has):`,
     `  longest delay  ${delay(before)} -> ${delay(after)}`,
     `  most per ${step.padEnd(4)}  ${busiest(before)} -> ${busiest(after)}`,
   ]
@@ -55,7 +55,7 @@ export function comparisonLines(before: Forecast, after: Forecast): string[] {
 /**
  * Suggests options for a what-if whose jitter would flatten the worst peak, if schedules cause it.
  */
-export function suggestionOf({ latePeriods, peak }: Forecast): string | undefined {
+export function suggestWhatIf({ latePeriods, peak }: Forecast): string | undefined {
   const worst = latePeriods.find(({ cause }) => cause !== 'FORECAST_BASIS_PAUSED')
   const source = peak?.sources.find(
     ({ queue, scheduleCount }) =>
@@ -67,17 +67,17 @@ export function suggestionOf({ latePeriods, peak }: Forecast): string | undefine
   return `--queue ${source.queue} --times '${source.times}' --jitter ${minutes}m`
 }
 
-function verdictLines(forecast: Forecast, screen: Screen): string[] {
+function formatSummary(forecast: Forecast, screen: Screen): string[] {
   const { latePeriods, overdueCount, taskCounts, runCounts, startTime, step } = forecast
-  const until = timeText(msOf(startTime) + taskCounts.length * msOf(step), screen)
-  const due = `${counted(sum(taskCounts), 'task')} and ${counted(sum(runCounts), 'schedule run')}`
+  const until = formatWeekdayTime(spanToMs(startTime) + taskCounts.length * spanToMs(step), screen)
+  const due = `${formatCount(sum(taskCounts), 'task')} and ${formatCount(sum(runCounts), 'schedule run')}`
   const already = overdueCount === '0' ? '' : `; ${number(Number(overdueCount))} are due already`
   const least = forecast.lowerBound ? 'At least ' : ''
   const fits = forecast.lowerBound
     ? 'Nothing that is counted so far is late.'
     : screen.colour('green', 'No known limit makes them late.')
   const late = latePeriods.map(
-    (period) => `${screen.colour('red', 'Late:')} ${lateText(period, screen)}`,
+    (period) => `${screen.colour('red', 'Late:')} ${describeLatePeriod(period, screen)}`,
   )
   const more = late.length > rowsMax ? [`and ${late.length - rowsMax} more; -o json has them`] : []
   return [
@@ -88,18 +88,20 @@ function verdictLines(forecast: Forecast, screen: Screen): string[] {
   ]
 }
 
-function lateText(period: LatePeriod, screen: Screen): string {
+function describeLatePeriod(period: LatePeriod, screen: Screen): string {
   const { startTime, endTime, maxDelay, taskCount, rate, cause, host } = period
-  const what = `${scopeText(period, screen)}, ${counted(Number(taskCount), 'task')}`
-  const from = `from ${timeText(msOf(startTime), screen)}`
+  const what = `${describeScope(period, screen)}, ${formatCount(Number(taskCount), 'task')}`
+  const from = `from ${formatWeekdayTime(spanToMs(startTime), screen)}`
   if (endTime === null) return `${what} ${from}, paused until it is resumed`
   const why =
-    cause === 'FORECAST_BASIS_PAUSED' ? 'paused' : `${number(rate)}/s, ${basisText(cause, host)}`
-  const until = `until ${timeText(msOf(endTime), screen)}`
-  return `${what} ${from} ${until}, by up to ${formatDuration(msOf(maxDelay))} (${why})`
+    cause === 'FORECAST_BASIS_PAUSED'
+      ? 'paused'
+      : `${number(rate)}/s, ${describeBasis(cause, host)}`
+  const until = `until ${formatWeekdayTime(spanToMs(endTime), screen)}`
+  return `${what} ${from} ${until}, by up to ${formatDuration(spanToMs(maxDelay))} (${why})`
 }
 
-const basisText = (basis: LatePeriod['cause'], host: string): string =>
+const describeBasis = (basis: LatePeriod['cause'], host: string): string =>
   host ? `connections to ${host}` : bases[basis]
 
 const bases: Readonly<Record<LatePeriod['cause'], string>> = {
@@ -115,25 +117,25 @@ const bases: Readonly<Record<LatePeriod['cause'], string>> = {
  * Draws the chart. A column that covers several steps shows the busiest one, so that a peak keeps
  * its height however long the period is.
  */
-function chartLines(forecast: Forecast, screen: Screen): string[] {
-  const due = dueOf(forecast)
+function drawChart(forecast: Forecast, screen: Screen): string[] {
+  const due = countDuePerStep(forecast)
   const most = Math.max(...due)
   if (most === 0) return []
-  const stepMs = msOf(forecast.step)
+  const stepMs = spanToMs(forecast.step)
   const width = Math.max(labelEvery, screen.columns - scaleWidth - 1)
   const fits = (steps: number): boolean => Number.isInteger(steps) && due.length / steps < width
   const stepsPerColumn =
     columnMinutes.map((minutes) => (minutes * 60_000) / stepMs).find(fits) ??
     Math.ceil(due.length / (width - 1))
   const columnMs = stepsPerColumn * stepMs
-  const lead = (msOf(forecast.startTime) % columnMs) / stepMs
+  const lead = (spanToMs(forecast.startTime) % columnMs) / stepMs
   const columnsOf = (values: readonly number[]): number[] =>
     Array.from({ length: Math.ceil((lead + values.length) / stepsPerColumn) }, (_, at) => {
       const from = at * stepsPerColumn - lead
       return Math.max(0, ...values.slice(Math.max(0, from), from + stepsPerColumn))
     })
   const heights = columnsOf(due).map((count) => Math.ceil((count / most) * chartRows * 8))
-  const firstMs = msOf(forecast.startTime) - lead * stepMs
+  const firstMs = spanToMs(forecast.startTime) - lead * stepMs
   const isLate = heights.map((_, at) => isLateIn(forecast, firstMs + at * columnMs, columnMs))
   const rows = Array.from({ length: chartRows }, (_, row) => {
     const below = (chartRows - 1 - row) * 8
@@ -147,7 +149,7 @@ function chartLines(forecast: Forecast, screen: Screen): string[] {
     `Due per ${formatDuration(stepMs)}${each}${isLate.includes(true) ? '; ! is late' : ''}`,
     ...rows,
     `${'0 └'.padStart(scaleWidth)}${marks}`,
-    ' '.repeat(scaleWidth) + axisText({ firstMs, columnMs, count: heights.length }, screen),
+    ' '.repeat(scaleWidth) + drawAxis({ firstMs, columnMs, count: heights.length }, screen),
   ]
 }
 
@@ -155,31 +157,31 @@ function isLateIn({ latePeriods }: Forecast, fromMs: number, lengthMs: number): 
   return latePeriods.some(
     ({ startTime, endTime, cause }) =>
       cause !== 'FORECAST_BASIS_PAUSED' &&
-      msOf(startTime) < fromMs + lengthMs &&
-      msOf(endTime) > fromMs,
+      spanToMs(startTime) < fromMs + lengthMs &&
+      spanToMs(endTime) > fromMs,
   )
 }
 
 /** Draws the time axis. Each label begins under the column whose time it shows. */
-function axisText(
+function drawAxis(
   { firstMs, columnMs, count }: Readonly<Record<'firstMs' | 'columnMs' | 'count', number>>,
   screen: Screen,
 ): string {
   let line = ''
   for (let at = 0; at < count; at += 1) {
     const atMs = firstMs + at * columnMs
-    const label = timeText(atMs, screen).slice(count * columnMs > 36 * 3_600_000 ? 0 : -5)
+    const label = formatWeekdayTime(atMs, screen).slice(count * columnMs > 36 * 3_600_000 ? 0 : -5)
     const isRound = atMs % (columnMs * labelEvery) === 0
     if (isRound && at + label.length <= count) line = line.padEnd(at) + label
   }
   return line
 }
 
-function peakLines({ peak }: Forecast, screen: Screen): string[] {
+function formatPeak({ peak }: Forecast, screen: Screen): string[] {
   if (peak === null) return []
-  const length = formatDuration(msOf(peak.endTime) - msOf(peak.startTime))
+  const length = formatDuration(spanToMs(peak.endTime) - spanToMs(peak.startTime))
   const rows = peak.sources.slice(0, rowsMax).map((source) => sourceRow(source, screen))
-  const from = timeText(msOf(peak.startTime), screen)
+  const from = formatWeekdayTime(spanToMs(peak.startTime), screen)
   const name = peak.worstDelay ? 'Worst delay' : 'Peak'
   const header = ['DUE', 'QUEUE', 'TIMES', 'JITTER', 'SCHEDULES']
   return [
@@ -196,37 +198,37 @@ function sourceRow(source: Source, screen: Screen): string[] {
     number(Number(count)),
     screen.isAllNamespaces ? `${source.namespace}/${source.queue}` : source.queue,
     times === '' ? 'stored tasks' : `${times}${timeZone === 'UTC' ? '' : ` ${timeZone}`}`,
-    jitter === null ? '' : formatDuration(msOf(jitter)),
+    jitter === null ? '' : formatDuration(spanToMs(jitter)),
     `${named.join(', ')}${rest > 0 ? ` and ${number(rest)} more` : ''}`,
   ]
 }
 
-function limitLines({ limits }: Forecast, screen: Screen): string[] {
+function formatLimits({ limits }: Forecast, screen: Screen): string[] {
   const rows = limits.slice(0, rowsMax).map((limit) => {
     const { rate, basis, measureTime, host } = limit
-    const when = measureTime === null ? '' : ` ${timeText(msOf(measureTime), screen)}`
+    const when = measureTime === null ? '' : ` ${formatWeekdayTime(spanToMs(measureTime), screen)}`
     return [
-      scopeText(limit, screen),
+      describeScope(limit, screen),
       rate === 0 ? '?' : `${number(rate)}/s`,
-      basisText(basis, host) + when,
+      describeBasis(basis, host) + when,
     ]
   })
   return formatTable(['LIMIT', 'RATE', 'BASIS'], rows, { headers: true, columns: undefined }).lines
 }
 
-function scopeText(of: Pick<LatePeriod, 'namespace' | 'queue'>, screen: Screen): string {
+function describeScope(of: Pick<LatePeriod, 'namespace' | 'queue'>, screen: Screen): string {
   if (of.namespace === '') return 'the cluster'
   if (of.queue === '') return `namespace ${of.namespace}`
   return `queue ${screen.isAllNamespaces ? `${of.namespace}/` : ''}${of.queue}`
 }
 
 /** Formats a time such as `Sat 03:00`. */
-function timeText(ms: number, { timeZone }: Screen): string {
+function formatWeekdayTime(ms: number, { timeZone }: Screen): string {
   const clock = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
   return new Intl.DateTimeFormat('en-GB', { timeZone, weekday: 'short', ...clock }).format(ms)
 }
 
-function dueOf({ taskCounts, runCounts }: Forecast): number[] {
+function countDuePerStep({ taskCounts, runCounts }: Forecast): number[] {
   return taskCounts.map((count, step) => count + (runCounts[step] ?? 0))
 }
 
@@ -234,5 +236,5 @@ const formatSeconds = (seconds: number): string =>
   seconds === 0 ? 'none' : formatDuration(seconds * 1_000)
 const sum = (counts: readonly number[]): number => counts.reduce((all, one) => all + one, 0)
 const number = (value: number): string => value.toLocaleString('en-US')
-const counted = (count: number, what: string): string =>
+const formatCount = (count: number, what: string): string =>
   `${number(count)} ${what}${count === 1 ? '' : 's'}`

@@ -1,18 +1,18 @@
 // Table columns and detail views of notification channels and rules.
 
 import { listChoosableParts } from '#proto/fields'
-import { listClosingDetails, nameView } from './standard-view.ts'
-import { duration, enumName, list, map, newerDetails, object, text } from './task-kinds.ts'
-import type { Json, MessageKind, Show } from '../output/output.ts'
+import { listClosingDetails, buildViewNames } from './standard-view.ts'
+import { duration, enumName, list, map, listNewerFieldDetails, object, text } from './task-kinds.ts'
+import type { Json, MessageKind, CellFormatter } from '../output/output.ts'
 import { kebabCase } from '../input/values.ts'
 
 export const channelKinds = listChoosableParts('NotificationChannel').map(([name]) => name)
 
 const kindOf = (channel: Json): string => channelKinds.find((kind) => channel[kind]) ?? ''
-const joined = (values: unknown): string => list(values).map(text).join(', ')
+const joinWithCommas = (values: unknown): string => list(values).map(text).join(', ')
 
 export const channelKind: MessageKind = {
-  ...nameView('NotificationChannel'),
+  ...buildViewNames('NotificationChannel'),
   columns: [
     { header: 'CHANNEL', cell: (item) => text(item['channelId']) },
     { header: 'KIND', cell: kindOf },
@@ -32,7 +32,7 @@ export const channelKind: MessageKind = {
       ['credential', text(webhook['credential'])],
       ['security', item['email'] ? security : ''],
       ['from', text(email['from'])],
-      ['to', joined(email['to'])],
+      ['to', joinWithCommas(email['to'])],
       ['username', text(email['username'])],
       ['CA', email['caPem'] ? 'its own' : ''],
       ['events URL', text(object(item['pagerduty'])['url'])],
@@ -42,23 +42,23 @@ export const channelKind: MessageKind = {
 }
 
 export const ruleKind: MessageKind = {
-  ...nameView('NotificationRule'),
+  ...buildViewNames('NotificationRule'),
   columns: [
     { header: 'RULE', cell: (rule) => text(rule['ruleId']) },
     { header: 'QUEUE', cell: (rule) => text(rule['queue']) || '(all)' },
-    { header: 'CHANNELS', cell: (rule) => joined(rule['channels']) },
-    { header: 'STATE', cell: stateOf },
-    { header: 'PROBLEM', cell: (rule) => problemsOf(rule)[0] ?? '' },
+    { header: 'CHANNELS', cell: (rule) => joinWithCommas(rule['channels']) },
+    { header: 'STATE', cell: formatRuleState },
+    { header: 'PROBLEM', cell: (rule) => listRuleProblems(rule)[0] ?? '' },
   ],
   details: (rule, show) => [
     ['rule', text(rule['ruleId'])],
     ['namespace', text(rule['namespace'])],
     ['queue', text(rule['queue']) || '(all)'],
-    ['state', stateOf(rule, show)],
+    ['state', formatRuleState(rule, show)],
     ...list(rule['warnings']).map((warning): Row => ['warning', text(warning)]),
     ...list(rule['alerts']).flatMap((alert) => alertRows(alert, show)),
-    ...watchedBy(rule).map((what): Row => ['watches', what]),
-    ['channels', joined(rule['channels'])],
+    ...describeConditions(rule).map((what): Row => ['watches', what]),
+    ['channels', joinWithCommas(rule['channels'])],
     ['severity', enumName('ALERT_SEVERITY_', rule['severity']) || 'ERROR'],
     ['fire after', duration(rule['fireAfter']) || '1m'],
     ['resolve after', duration(rule['resolveAfter']) || '5m'],
@@ -66,7 +66,7 @@ export const ruleKind: MessageKind = {
     ['repeat interval', duration(rule['repeatInterval'])],
     ['description', text(rule['description'])],
     ['labels', map(rule['labels'])],
-    ...newerDetails('NotificationRule', rule),
+    ...listNewerFieldDetails('NotificationRule', rule),
     ['changed', show.time(rule['updateTime'])],
     ['etag', text(rule['etag'])],
   ],
@@ -74,17 +74,17 @@ export const ruleKind: MessageKind = {
 
 type Row = [string, string]
 
-const conditionOf = (alert: Json): string =>
+const formatCondition = (alert: Json): string =>
   kebabCase(enumName('ALERT_CONDITION_', alert['condition']))
 
-function stateOf(rule: Json, show: Show): string {
+function formatRuleState(rule: Json, show: CellFormatter): string {
   if (rule['disabled']) return 'DISABLED'
   const open = list(rule['alerts']).filter((alert) => alert['endTime'] === undefined)
-  if (open.length > 0) return show.colour('red', `FIRING: ${open.map(conditionOf).join(', ')}`)
+  if (open.length > 0) return show.colour('red', `FIRING: ${open.map(formatCondition).join(', ')}`)
   return list(rule['warnings']).length > 0 ? 'UNKNOWN' : show.colour('green', 'OK')
 }
 
-function problemsOf(rule: Json): string[] {
+function listRuleProblems(rule: Json): string[] {
   const errors = list(rule['alerts'])
     .flatMap((alert) => list(alert['deliveries']))
     .filter(({ lastError }) => lastError)
@@ -92,7 +92,7 @@ function problemsOf(rule: Json): string[] {
   return [...list(rule['warnings']).map(text), ...errors]
 }
 
-function watchedBy(rule: Json): string[] {
+function describeConditions(rule: Json): string[] {
   const { deadLetters, failingReceivers, lateTasks, pausedSchedules, missedRuns } = rule
   const skips = object(missedRuns)['ignoreOverlap'] ? 'skipped but for overlap' : 'skipped'
   const { minFailures = 5, minPercent = 50 } = object(failingReceivers)
@@ -107,20 +107,25 @@ function watchedBy(rule: Json): string[] {
   ].filter((what) => typeof what === 'string')
 }
 
-function alertRows(alert: Json, show: Show): Row[] {
+function alertRows(alert: Json, show: CellFormatter): Row[] {
   const { startTime, endTime, subjectCount } = alert
   const since = endTime ? `ended ${show.time(endTime)}` : `fired ${show.time(startTime)}`
   const subjects = list(alert['subjects']).map(({ id, detail }) => `${text(id)}: ${text(detail)}`)
   const unnamed = Number(subjectCount ?? 0) - subjects.length
   if (unnamed > 0) subjects.push(`and ${unnamed} more`)
   return [
-    ['alert', `${conditionOf(alert)}, ${since}`],
+    ['alert', `${formatCondition(alert)}, ${since}`],
     ...subjects.map((subject): Row => ['  affects', subject]),
-    ...list(alert['deliveries']).map((delivery): Row => ['  channel', deliveryOf(delivery, show)]),
+    ...list(alert['deliveries']).map(
+      (delivery): Row => ['  channel', describeDelivery(delivery, show)],
+    ),
   ]
 }
 
-function deliveryOf({ channel, delivered, lastError, failingSinceTime }: Json, show: Show): string {
+function describeDelivery(
+  { channel, delivered, lastError, failingSinceTime }: Json,
+  show: CellFormatter,
+): string {
   const error = lastError ? `: ${text(lastError)}` : ''
   if (delivered) return `${text(channel)}, delivered${error}`
   if (!lastError) return `${text(channel)}, sending`

@@ -2,11 +2,17 @@
 // and events.
 
 import type { Message } from '#proto/fields'
-import { listClosingDetails, nameView } from './standard-view.ts'
+import { listClosingDetails, buildViewNames } from './standard-view.ts'
 import { enumName, map, object, text } from './task-kinds.ts'
-import { type Json, type Kind, kindOf, type MessageKind, type Show } from '../output/output.ts'
+import {
+  type Json,
+  type Kind,
+  defineKind,
+  type MessageKind,
+  type CellFormatter,
+} from '../output/output.ts'
 
-function pauseOf(item: Pick<Message<'Queue'>, 'pause'>, show: Show): string {
+function describePause(item: Pick<Message<'Queue'>, 'pause'>, show: CellFormatter): string {
   const pause = item.pause ?? {}
   if (item.pause === undefined) return ''
   const until = pause.until === undefined ? '' : `until ${show.time(pause.until)}`
@@ -14,12 +20,12 @@ function pauseOf(item: Pick<Message<'Queue'>, 'pause'>, show: Show): string {
 }
 
 /** Returns the reason why a queue is draining, or an empty string if it is not. */
-function drainOf(queue: Message<'Queue'>): string {
+function describeDrain(queue: Message<'Queue'>): string {
   if (queue.drain === undefined) return ''
   return text(queue.drain?.reason) || 'no reason given'
 }
 
-export function rateOf(value: unknown): string {
+export function formatRateLimit(value: unknown): string {
   const limit = object(value)
   const parts = [
     limit['maxDispatchesPerSecond'] === undefined
@@ -32,18 +38,18 @@ export function rateOf(value: unknown): string {
   return parts.filter(Boolean).join(', ')
 }
 
-const numberOf = (value: unknown): string => text(value ?? 0)
+const formatCount = (value: unknown): string => text(value ?? 0)
 
 /** Formats a rate with two significant digits, or as an integer from 100 on. */
-function perSecond(value: unknown): string {
+function formatPerSecond(value: unknown): string {
   const number = Number(value ?? 0)
   return `${number >= 100 ? Math.round(number) : Number(number.toPrecision(2))}/s`
 }
 
 /** Formats a usage count, followed by its quota if one is set. */
-function ofQuota(item: Json, used: string, max: string): string {
+function formatQuotaUsage(item: Json, used: string, max: string): string {
   const bound = object(item['quotas'])[max]
-  const count = numberOf(object(item['usage'])[used])
+  const count = formatCount(object(item['usage'])[used])
   return bound === undefined ? count : `${count} of ${text(bound)}`
 }
 
@@ -54,36 +60,39 @@ export const usageKind: Kind = {
   idField: 'namespace',
   columns: [
     { header: 'NAMESPACE', cell: (item) => text(item['namespace']) },
-    { header: 'TASKS', cell: (item) => ofQuota(item, 'liveTasks', 'maxLiveTasks') },
-    { header: 'SCHEDULES', cell: (item) => ofQuota(item, 'schedules', 'maxSchedules') },
-    { header: 'QUEUES', cell: (item) => ofQuota(item, 'queues', 'maxQueues') },
-    { header: 'WRITES', cell: (item) => perSecond(object(item['usage'])['writesPerSecond']) },
-    { header: 'STARTS', cell: (item) => perSecond(object(item['usage'])['dispatchesPerSecond']) },
+    { header: 'TASKS', cell: (item) => formatQuotaUsage(item, 'liveTasks', 'maxLiveTasks') },
+    { header: 'SCHEDULES', cell: (item) => formatQuotaUsage(item, 'schedules', 'maxSchedules') },
+    { header: 'QUEUES', cell: (item) => formatQuotaUsage(item, 'queues', 'maxQueues') },
+    { header: 'WRITES', cell: (item) => formatPerSecond(object(item['usage'])['writesPerSecond']) },
+    {
+      header: 'STARTS',
+      cell: (item) => formatPerSecond(object(item['usage'])['dispatchesPerSecond']),
+    },
   ],
   details: (item) => [
     ['namespace', text(item['namespace'])],
-    ['tasks', ofQuota(item, 'liveTasks', 'maxLiveTasks')],
-    ['schedules', ofQuota(item, 'schedules', 'maxSchedules')],
-    ['queues', ofQuota(item, 'queues', 'maxQueues')],
-    ['payload bytes', ofQuota(item, 'payloadBytes', 'maxPayloadBytes')],
-    ['in flight', numberOf(object(item['usage'])['concurrentDispatches'])],
-    ['writes', perSecond(object(item['usage'])['writesPerSecond'])],
-    ['attempts started', perSecond(object(item['usage'])['dispatchesPerSecond'])],
+    ['tasks', formatQuotaUsage(item, 'liveTasks', 'maxLiveTasks')],
+    ['schedules', formatQuotaUsage(item, 'schedules', 'maxSchedules')],
+    ['queues', formatQuotaUsage(item, 'queues', 'maxQueues')],
+    ['payload bytes', formatQuotaUsage(item, 'payloadBytes', 'maxPayloadBytes')],
+    ['in flight', formatCount(object(item['usage'])['concurrentDispatches'])],
+    ['writes', formatPerSecond(object(item['usage'])['writesPerSecond'])],
+    ['attempts started', formatPerSecond(object(item['usage'])['dispatchesPerSecond'])],
   ],
 }
 
-export const keyKind: MessageKind = kindOf('Key', {
+export const keyKind: MessageKind = defineKind('Key', {
   name: 'key',
   plural: 'keys',
   idField: 'key',
   hasFreeIds: true,
   columns: [
     { header: 'KEY', cell: (key) => text(key.key) },
-    { header: 'PENDING', cell: (key) => numberOf(key.pendingCount) },
-    { header: 'READY', cell: (key) => numberOf(key.readyCount) },
-    { header: 'IN FLIGHT', cell: (key) => numberOf(key.inFlightCount) },
-    { header: 'PAUSE', cell: pauseOf },
-    { header: 'LIMIT', cell: (key) => rateOf(key.limit) },
+    { header: 'PENDING', cell: (key) => formatCount(key.pendingCount) },
+    { header: 'READY', cell: (key) => formatCount(key.readyCount) },
+    { header: 'IN FLIGHT', cell: (key) => formatCount(key.inFlightCount) },
+    { header: 'PAUSE', cell: describePause },
+    { header: 'LIMIT', cell: (key) => formatRateLimit(key.limit) },
     { header: 'WEIGHT', wide: true, cell: (key) => text(key.weight) },
   ],
 })
@@ -94,34 +103,34 @@ export const queueStatsKind: Kind = {
   idField: 'queueId',
   columns: [
     { header: 'QUEUE', cell: (stats) => text(stats['queueId']) },
-    { header: 'PENDING', cell: (stats) => numberOf(stats['pendingCount']) },
-    { header: 'READY', cell: (stats) => numberOf(stats['readyCount']) },
-    { header: 'IN FLIGHT', cell: (stats) => numberOf(stats['inFlightCount']) },
-    { header: 'RETRYING', cell: (stats) => numberOf(stats['retryingCount']) },
-    { header: 'DEAD', cell: (stats) => numberOf(stats['deadLetterCount']) },
+    { header: 'PENDING', cell: (stats) => formatCount(stats['pendingCount']) },
+    { header: 'READY', cell: (stats) => formatCount(stats['readyCount']) },
+    { header: 'IN FLIGHT', cell: (stats) => formatCount(stats['inFlightCount']) },
+    { header: 'RETRYING', cell: (stats) => formatCount(stats['retryingCount']) },
+    { header: 'DEAD', cell: (stats) => formatCount(stats['deadLetterCount']) },
     { header: 'OLDEST', cell: (stats, show) => show.time(stats['oldestReadyTime']) },
-    { header: 'STARTS', cell: (stats) => perSecond(stats['dispatchRate']) },
-    { header: 'FAILURES', cell: (stats) => perSecond(stats['failureRate']) },
+    { header: 'STARTS', cell: (stats) => formatPerSecond(stats['dispatchRate']) },
+    { header: 'FAILURES', cell: (stats) => formatPerSecond(stats['failureRate']) },
     { header: 'P50', cell: (stats) => text(stats['latencyP50']) },
     { header: 'P99', cell: (stats) => text(stats['latencyP99']) },
     { header: 'BLOCKED BY', cell: blockedBy },
   ],
   details: (stats, show) => [
     ['queue', text(stats['queueId'])],
-    ['pending', numberOf(stats['pendingCount'])],
-    ['ready', numberOf(stats['readyCount'])],
-    ['in flight', numberOf(stats['inFlightCount'])],
-    ['retrying', numberOf(stats['retryingCount'])],
-    ['dead letters', numberOf(stats['deadLetterCount'])],
+    ['pending', formatCount(stats['pendingCount'])],
+    ['ready', formatCount(stats['readyCount'])],
+    ['in flight', formatCount(stats['inFlightCount'])],
+    ['retrying', formatCount(stats['retryingCount'])],
+    ['dead letters', formatCount(stats['deadLetterCount'])],
     ['oldest due since', show.time(stats['oldestReadyTime'])],
-    ['attempts started', perSecond(stats['dispatchRate'])],
-    ['attempts failed', perSecond(stats['failureRate'])],
+    ['attempts started', formatPerSecond(stats['dispatchRate'])],
+    ['attempts failed', formatPerSecond(stats['failureRate'])],
     ['delay p50', text(stats['latencyP50'])],
     ['delay p99', text(stats['latencyP99'])],
     ['blocked by', blockedBy(stats)],
     ...((stats['hostDelays'] ?? []) as readonly Json[]).map((delay): [string, string] => [
       'waits for',
-      hostDelay(delay, show),
+      describeHostDelay(delay, show),
     ]),
   ],
 }
@@ -131,23 +140,23 @@ function blockedBy(stats: Json): string {
   return reasons.map((reason) => enumName('BLOCK_REASON_', reason)).join(', ')
 }
 
-function hostDelay(delay: Json, show: Show): string {
+function describeHostDelay(delay: Json, show: CellFormatter): string {
   const reason = enumName('BLOCK_REASON_', delay['reason'])
   const next = delay['nextTryTime'] === undefined ? '' : ` until ${show.time(delay['nextTryTime'])}`
   const since = delay['sinceTime'] === undefined ? '' : ` since ${show.time(delay['sinceTime'])}`
-  const count = numberOf(delay['readyCount'])
+  const count = formatCount(delay['readyCount'])
   return `${text(delay['host'])}: ${reason}${since}${next} (${count} tasks)`
 }
 
-export const queueKind: MessageKind = kindOf('Queue', {
-  ...nameView('Queue'),
+export const queueKind: MessageKind = defineKind('Queue', {
+  ...buildViewNames('Queue'),
   columns: [
     { header: 'QUEUE', cell: (queue) => text(queue.queueId) },
     { header: 'NAMESPACE', wide: true, cell: (queue) => text(queue.namespace) },
     { header: 'STATE', cell: (queue) => enumName('QUEUE_STATE_', queue.state) },
-    { header: 'PAUSE', cell: pauseOf },
-    { header: 'DRAINED FOR', wide: true, cell: drainOf },
-    { header: 'LIMIT', cell: (queue) => rateOf(queue.rateLimit) },
+    { header: 'PAUSE', cell: describePause },
+    { header: 'DRAINED FOR', wide: true, cell: describeDrain },
+    { header: 'LIMIT', cell: (queue) => formatRateLimit(queue.rateLimit) },
     { header: 'DESCRIPTION', cell: (queue) => text(queue.description) },
     { header: 'LABELS', wide: true, cell: (queue) => map(queue.labels) },
     { header: 'CHANGED', wide: true, cell: (queue, show) => show.time(queue.updateTime) },
@@ -156,12 +165,12 @@ export const queueKind: MessageKind = kindOf('Queue', {
     ['queue', text(queue.queueId)],
     ['namespace', text(queue.namespace)],
     ['state', enumName('QUEUE_STATE_', queue.state)],
-    ['pause', pauseOf(queue, show)],
-    ['drained for', drainOf(queue)],
+    ['pause', describePause(queue, show)],
+    ['drained for', describeDrain(queue)],
     ['description', text(queue.description)],
     ['labels', map(queue.labels)],
-    ['limit', rateOf(queue.rateLimit)],
-    ['limit per key', rateOf(queue.defaultKeyLimit)],
+    ['limit', formatRateLimit(queue.rateLimit)],
+    ['limit per key', formatRateLimit(queue.defaultKeyLimit)],
     ['retries', text(queue.retryPolicy)],
     ['attempt timeout', text(queue.attemptTimeout)],
     ['start deadline', text(queue.startDeadline)],
@@ -173,7 +182,7 @@ export const queueKind: MessageKind = kindOf('Queue', {
 })
 
 export const namespaceKind: MessageKind = {
-  ...nameView('Namespace'),
+  ...buildViewNames('Namespace'),
   columns: [
     { header: 'NAMESPACE', cell: (item) => text(item['namespace']) },
     { header: 'PAUSED', cell: (item) => (item['paused'] === true ? 'yes' : '') },
@@ -194,7 +203,7 @@ export const namespaceKind: MessageKind = {
   ],
 }
 
-function daysOf(calendar: Json): string {
+function formatDays(calendar: Json): string {
   const days = ((calendar['days'] ?? []) as Json[]).map(({ date }) => text(date))
   const annual = (calendar['annualDays'] ?? []) as string[]
   const names = ['', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']
@@ -203,17 +212,17 @@ function daysOf(calendar: Json): string {
 }
 
 export const calendarKind: MessageKind = {
-  ...nameView('Calendar'),
+  ...buildViewNames('Calendar'),
   columns: [
     { header: 'CALENDAR', cell: (item) => text(item['calendarId']) },
-    { header: 'DAYS', cell: daysOf },
+    { header: 'DAYS', cell: formatDays },
     { header: 'DESCRIPTION', cell: (item) => text(item['description']) },
   ],
   details: (item, show) => [
     ['calendar', text(item['calendarId'])],
     ['namespace', text(item['namespace'])],
     ['description', text(item['description'])],
-    ['days', daysOf(item)],
+    ['days', formatDays(item)],
     ['file', text(item['icsUrl'])],
     ['file read', show.time(item['lastReadTime'])],
     ['file error', text(item['lastError'])],
@@ -222,7 +231,7 @@ export const calendarKind: MessageKind = {
 }
 
 export const connectionKind: MessageKind = {
-  ...nameView('Connection'),
+  ...buildViewNames('Connection'),
   columns: [
     { header: 'CONNECTION', cell: (item) => text(item['connectionId']) },
     { header: 'KIND', cell: (item) => enumName('CONNECTION_KIND_', item['kind']) },
@@ -244,7 +253,7 @@ export const connectionKind: MessageKind = {
 }
 
 /** Formats a connection limit in the syntax of `--connections`. */
-export function connectionsOf(value: unknown): string {
+export function formatConnectionLimit(value: unknown): string {
   const { adaptive, maxPerNode } = object(value)
   return [adaptive === true && 'auto', text(maxPerNode)].filter(Boolean).join(':')
 }
@@ -256,8 +265,8 @@ export const hostLimitKind: MessageKind = {
   idField: 'host',
   columns: [
     { header: 'HOST', cell: (item) => text(item['host']) },
-    { header: 'LIMIT', cell: (item) => rateOf(item['limit']) },
-    { header: 'CONNECTIONS', cell: (item) => connectionsOf(item['connections']) },
+    { header: 'LIMIT', cell: (item) => formatRateLimit(item['limit']) },
+    { header: 'CONNECTIONS', cell: (item) => formatConnectionLimit(item['connections']) },
   ],
 }
 
@@ -275,14 +284,14 @@ export const targetKind: MessageKind = {
   ],
 }
 
-function progressOf(operation: Json): string {
+function formatProgress(operation: Json): string {
   const total = operation['totalCount'] === undefined ? '' : ` of ${text(operation['totalCount'])}`
   const failed =
     operation['failedCount'] === undefined ? '' : `, ${text(operation['failedCount'])} failed`
   return `${text(operation['succeededCount'] ?? 0)}${total}${failed}`
 }
 
-function operationStateOf({ state, stopping, dryRun }: Json): string {
+function formatOperationState({ state, stopping, dryRun }: Json): string {
   const name = stopping === true ? 'STOPPING' : enumName('OPERATION_STATE_', state)
   return dryRun === true ? `${name} (dry run)` : name
 }
@@ -295,8 +304,8 @@ export const operationKind: MessageKind = {
   columns: [
     { header: 'OPERATION', cell: (item) => text(item['operationId']) },
     { header: 'KIND', cell: (item) => enumName('OPERATION_KIND_', item['kind']) },
-    { header: 'STATE', cell: operationStateOf },
-    { header: 'DONE', cell: progressOf },
+    { header: 'STATE', cell: formatOperationState },
+    { header: 'DONE', cell: formatProgress },
     { header: 'WHAT', cell: (item) => text(item['detail']) },
     { header: 'FILTER', wide: true, cell: (item) => text(item['selection']) },
     { header: 'STARTED', wide: true, cell: (item, show) => show.time(item['createTime']) },
@@ -306,11 +315,11 @@ export const operationKind: MessageKind = {
     ['operation', text(item['operationId'])],
     ['namespace', text(item['namespace'])],
     ['kind', enumName('OPERATION_KIND_', item['kind'])],
-    ['state', operationStateOf(item)],
+    ['state', formatOperationState(item)],
     ['what', `${text(item['detail'])}${item['dryRun'] === true ? ' (dry run: counts only)' : ''}`],
     ['filter', text(item['selection'])],
     ['by', text(item['createdBy'])],
-    ['done', progressOf(item)],
+    ['done', formatProgress(item)],
     ['unchanged', text(item['unchangedCount'])],
     ['error', text(object(item['error'])['message'])],
     ['failures', text(item['failures'])],

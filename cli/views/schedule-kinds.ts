@@ -4,46 +4,46 @@ import type { Message } from '#proto/fields'
 import {
   duration,
   enumName,
-  errorText,
+  formatAttemptError,
   map,
-  newerDetails,
+  listNewerFieldDetails,
   state,
-  targetOf,
+  formatTarget,
   text,
-  waitText,
+  describeWait,
 } from './task-kinds.ts'
 import {
   type Details,
   type Json,
   type Kind,
-  kindOf,
+  defineKind,
   type MessageKind,
-  type Show,
+  type CellFormatter,
 } from '../output/output.ts'
 import { kebabCase } from '../input/values.ts'
 
 type Schedule = Message<'Schedule'>
 
-export const scheduleKind: MessageKind = kindOf('Schedule', {
+export const scheduleKind: MessageKind = defineKind('Schedule', {
   name: 'schedule',
   plural: 'schedules',
   idField: 'scheduleId',
   columns: [
     { header: 'SCHEDULE', cell: (one) => text(one.scheduleId) },
     { header: 'STATE', cell: (one, show) => state('SCHEDULE_STATE_', one.state, show) },
-    { header: 'WHEN', cell: (one) => whenOf(one).join('; ') },
-    { header: 'NEXT', cell: nextOf },
-    { header: 'LAST', cell: lastOf },
+    { header: 'WHEN', cell: (one) => describeTimes(one).join('; ') },
+    { header: 'NEXT', cell: formatNextRun },
+    { header: 'LAST', cell: formatLastRun },
     { header: 'RUNS', cell: (one) => text(one.stats?.runCount ?? 0) },
-    { header: 'TARGET', cell: (one) => targetOf(one.taskTemplate ?? {}) },
+    { header: 'TARGET', cell: (one) => formatTarget(one.taskTemplate ?? {}) },
     { header: 'ZONE', wide: true, cell: zoneOf },
     {
       header: 'OVERLAP',
       wide: true,
-      cell: (one) => wordOf('OVERLAP_POLICY_', one.overlapPolicy),
+      cell: (one) => formatEnumOption('OVERLAP_POLICY_', one.overlapPolicy),
     },
-    { header: 'CATCHUP', wide: true, cell: (one) => catchupOf(one) },
-    { header: 'FAILURES', wide: true, cell: failuresOf },
+    { header: 'CATCHUP', wide: true, cell: (one) => describeCatchup(one) },
+    { header: 'FAILURES', wide: true, cell: formatFailures },
     { header: 'NAMESPACE', wide: true, cell: (one) => text(one.namespace) },
     { header: 'CREATED', wide: true, cell: (one, show) => show.time(one.createTime) },
     { header: 'SHARD', wide: true, cell: (one) => text(one.shard) },
@@ -54,16 +54,16 @@ export const scheduleKind: MessageKind = kindOf('Schedule', {
     ['namespace', text(schedule.namespace)],
     ['description', text(schedule.description)],
     ['state', state('SCHEDULE_STATE_', schedule.state, show)],
-    ['pause', pauseOf(schedule, show)],
+    ['pause', describePause(schedule, show)],
     ...timesDetails(schedule),
     ...policyDetails(schedule),
-    ...lifeDetails(schedule, show),
+    ...listRunDetails(schedule, show),
     ...templateDetails(schedule.taskTemplate ?? {}),
-    ...newerDetails('Schedule', schedule),
+    ...listNewerFieldDetails('Schedule', schedule),
     ['labels', map(schedule.labels)],
     ['metadata', map(schedule.metadata)],
     ['tasks kept', duration(schedule.retention?.maxAge)],
-    ['callbacks', (schedule.callbacks ?? []).map(callbackOf).join('; ')],
+    ['callbacks', (schedule.callbacks ?? []).map(describeCallback).join('; ')],
     ['created', show.time(schedule.createTime)],
     ['changed', show.time(schedule.updateTime)],
     ['deleted', show.time(schedule.expireTime)],
@@ -73,24 +73,24 @@ export const scheduleKind: MessageKind = kindOf('Schedule', {
 })
 
 /** Formats an enum value as options spell it: `OVERLAP_POLICY_BUFFER_ONE` becomes `buffer-one`. */
-function wordOf(prefix: string, value: unknown): string {
+function formatEnumOption(prefix: string, value: unknown): string {
   return kebabCase(enumName(prefix, value))
 }
 
-function whenOf(schedule: Schedule): string[] {
+function describeTimes(schedule: Schedule): string[] {
   const spec = schedule.spec ?? {}
   const times = spec.times ?? []
   const shown = times.length > 3 ? [...times.slice(0, 3), `${times.length - 3} more times`] : times
   return [
     ...(spec.cron ?? []),
-    ...(spec.intervals ?? []).map(intervalOf),
+    ...(spec.intervals ?? []).map(describeInterval),
     ...(spec.rrules ?? []),
     ...shown,
   ]
 }
 
-function intervalOf(interval: Message<'IntervalSpec'>): string {
-  const anchor = wordOf('INTERVAL_ANCHOR_', interval.anchor)
+function describeInterval(interval: Message<'IntervalSpec'>): string {
+  const anchor = formatEnumOption('INTERVAL_ANCHOR_', interval.anchor)
   const from = { start: ' from its start', completion: ' after the end of a run' }[anchor] ?? ''
   const phase = interval.phase === undefined ? '' : ` plus ${duration(interval.phase)}`
   return `every ${duration(interval.every)}${from}${phase}`
@@ -103,18 +103,18 @@ function zoneOf(schedule: Schedule): string {
 function timesDetails(schedule: Schedule): Details {
   const spec = schedule.spec ?? {}
   const calendars = (spec.calendars ?? []).map((use) => {
-    const mode = wordOf('CALENDAR_MODE_', use.mode)
+    const mode = formatEnumOption('CALENDAR_MODE_', use.mode)
     return `${text(use.calendarId)}${mode === '' ? '' : `=${mode}`}`
   })
   const excluded = [...(spec.excludeCron ?? []), ...(spec.excludeTimes ?? [])]
   return [
-    ['when', whenOf(schedule).join('; ')],
+    ['when', describeTimes(schedule).join('; ')],
     ['in words', text(schedule.specSummary)],
     ['excluded', excluded.join('; ')],
     ['calendars', calendars.join(', ')],
     ['time zone', zoneOf(schedule)],
-    ['dst gap', wordOf('DST_GAP_POLICY_', spec.dstGapPolicy)],
-    ['dst overlap', wordOf('DST_OVERLAP_POLICY_', spec.dstOverlapPolicy)],
+    ['dst gap', formatEnumOption('DST_GAP_POLICY_', spec.dstGapPolicy)],
+    ['dst overlap', formatEnumOption('DST_OVERLAP_POLICY_', spec.dstOverlapPolicy)],
     ['start', text(spec.startTime)],
     ['end', text(spec.endTime)],
   ]
@@ -122,15 +122,15 @@ function timesDetails(schedule: Schedule): Details {
 
 function policyDetails(schedule: Schedule): Details {
   const jitter = schedule.jitter ?? {}
-  const jitterMode = wordOf('JITTER_MODE_', jitter.mode)
+  const jitterMode = formatEnumOption('JITTER_MODE_', jitter.mode)
   const pause = schedule.pausePolicy ?? {}
   const failures = Number(pause.afterConsecutiveFailures ?? 0)
   const again =
     pause.resumeAfter === undefined ? '' : `, again after ${duration(pause.resumeAfter)}`
   const { deleteAfter } = schedule.completion ?? {}
   return [
-    ['overlap', overlapOf(schedule)],
-    ['catch-up', catchupOf(schedule)],
+    ['overlap', describeOverlap(schedule)],
+    ['catch-up', describeCatchup(schedule)],
     ['jitter', jitter.max === undefined ? '' : `${duration(jitter.max)} ${jitterMode}`.trim()],
     ['max runs', Number(schedule.maxRuns ?? 0) > 0 ? text(schedule.maxRuns) : ''],
     ['pauses', failures > 0 ? `automatically after ${failures} failures in a row${again}` : ''],
@@ -141,23 +141,23 @@ function policyDetails(schedule: Schedule): Details {
   ]
 }
 
-function overlapOf(schedule: Schedule): string {
-  const name = wordOf('OVERLAP_POLICY_', schedule.overlapPolicy)
+function describeOverlap(schedule: Schedule): string {
+  const name = formatEnumOption('OVERLAP_POLICY_', schedule.overlapPolicy)
   const runs = Number(schedule.maxConcurrentRuns ?? 1)
   const beside = runs > 1 ? `, from ${runs} runs on` : ''
   const waits = name === 'buffer-all' ? `, up to ${text(schedule.bufferLimit)} wait` : ''
   return `${name}${beside}${waits}`
 }
 
-function catchupOf(schedule: Schedule): string {
+function describeCatchup(schedule: Schedule): string {
   const catchup = schedule.catchup ?? {}
-  const mode = wordOf('CATCHUP_MODE_', catchup.mode)
+  const mode = formatEnumOption('CATCHUP_MODE_', catchup.mode)
   const most = mode === 'all' ? `, at most ${text(catchup.maxCatchupRuns)}` : ''
   const window = catchup.window === undefined ? '' : ` within ${duration(catchup.window)}`
   return `${mode}${window}${most}`
 }
 
-function pauseOf(schedule: Schedule, show: Show): string {
+function describePause(schedule: Schedule, show: CellFormatter): string {
   if (schedule.pause === undefined) return ''
   const pause = schedule.pause ?? {}
   const since = pause.pauseTime === undefined ? '' : `since ${show.time(pause.pauseTime)}`
@@ -166,23 +166,23 @@ function pauseOf(schedule: Schedule, show: Show): string {
   return [text(pause.reason), by, since, until].filter(Boolean).join(', ')
 }
 
-function nextOf(schedule: Schedule, show: Show): string {
+function formatNextRun(schedule: Schedule, show: CellFormatter): string {
   return schedule.state === 'SCHEDULE_STATE_ACTIVE' ? show.time(schedule.nextRunTime) : ''
 }
 
-function lastOf(schedule: Schedule, show: Show): string {
+function formatLastRun(schedule: Schedule, show: CellFormatter): string {
   const at = show.time(schedule.lastNominalTime)
   const ended = enumName('TASK_STATE_', schedule.lastTaskState)
   return [at, ended].filter(Boolean).join(' ')
 }
 
-function failuresOf(schedule: Schedule): string {
+function formatFailures(schedule: Schedule): string {
   const stats = schedule.stats ?? {}
   const inRow = Number(stats.consecutiveFailures ?? 0)
   return `${text(stats.failedCount ?? 0)}${inRow > 1 ? ` (${inRow} in a row)` : ''}`
 }
 
-function lifeDetails(schedule: Schedule, show: Show): Details {
+function listRunDetails(schedule: Schedule, show: CellFormatter): Details {
   const stats = schedule.stats ?? {}
   const left = Number(schedule.remainingRuns ?? 0)
   const counts: [string, unknown][] = [
@@ -202,8 +202,8 @@ function lifeDetails(schedule: Schedule, show: Show): Details {
   const times = schedule.nextTimes ?? []
   return [
     ['next', times.length > 3 ? [...times.slice(0, 3), '…'].join(', ') : times.join(', ')],
-    ['next run', nextOf(schedule, show)],
-    ['last', lastOf(schedule, show)],
+    ['next run', formatNextRun(schedule, show)],
+    ['last', formatLastRun(schedule, show)],
     ['last task', text(schedule.lastTaskId)],
     ['runs', runs.join(', ')],
     ['failures', inRow > 1 ? `${inRow} in a row` : ''],
@@ -216,11 +216,11 @@ function lifeDetails(schedule: Schedule, show: Show): Details {
 function templateDetails(template: Message<'TaskTemplate'>): Details {
   const payload = Buffer.from(text(template.payload), 'base64')
   return [
-    ['target', targetOf(template)],
+    ['target', formatTarget(template)],
     ['queue', text(template.queue)],
     ['priority', text(template.priority)],
     ['payload', payload.length === 0 ? '' : `${payload.length} bytes`],
-    ['retries', retriesOf(template.retryPolicy ?? {})],
+    ['retries', describeRetries(template.retryPolicy ?? {})],
     ['attempt timeout', duration(template.attemptTimeout)],
     ['start deadline', duration(template.startDeadline)],
     ['guarantee', enumName('DELIVERY_GUARANTEE_', template.deliveryGuarantee)],
@@ -229,7 +229,7 @@ function templateDetails(template: Message<'TaskTemplate'>): Details {
   ]
 }
 
-function retriesOf(policy: Message<'RetryPolicy'>): string {
+function describeRetries(policy: Message<'RetryPolicy'>): string {
   const attempts = Number(policy.maxAttempts ?? 0)
   const parts = [
     attempts > 0 ? `${attempts} attempts` : '',
@@ -240,11 +240,11 @@ function retriesOf(policy: Message<'RetryPolicy'>): string {
   return parts.filter(Boolean).join(', ')
 }
 
-function callbackOf(callback: Message<'Callback'>): string {
-  const events = (callback.events ?? []).map((event) => wordOf('CALLBACK_EVENT_', event))
+function describeCallback(callback: Message<'Callback'>): string {
+  const events = (callback.events ?? []).map((event) => formatEnumOption('CALLBACK_EVENT_', event))
   const count = Number(callback.consecutiveFailures ?? 0)
   const of = count > 0 ? ` (${count})` : ''
-  return `${events.join(', ')}${of} to ${targetOf(callback)}`
+  return `${events.join(', ')}${of} to ${formatTarget(callback)}`
 }
 
 export const scheduleCountKind: Kind = {
@@ -266,24 +266,24 @@ export const matchingTimeKind: Kind = {
     { header: 'LOCAL', cell: (one) => text(one['localTime']) },
     { header: 'FROM NOW', cell: (one, show) => show.time(one['nominalTime']) },
     { header: 'WITH JITTER', cell: (one) => text(one['runTime']) },
-    { header: 'NOTE', cell: noteOf },
+    { header: 'NOTE', cell: formatNote },
   ],
 }
 
-function noteOf(time: Json): string {
+function formatNote(time: Json): string {
   const reason = enumName('SKIP_REASON_', time['skipReason'])
   return [reason === '' ? '' : `SKIPPED: ${reason}`, text(time['note'])].filter(Boolean).join('; ')
 }
 
-export const occurrenceKind: MessageKind = kindOf('Task', {
+export const occurrenceKind: MessageKind = defineKind('Task', {
   name: 'task',
   plural: 'occurrences',
   idField: 'taskId',
   columns: [
     { header: 'NOMINAL TIME', cell: (task) => text(task.nominalTime) },
     { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task.state, show) },
-    { header: 'WHY', cell: whyOf },
-    { header: 'SOURCE', cell: (task) => wordOf('TRIGGER_SOURCE_', task.triggerSource) },
+    { header: 'WHY', cell: explainOccurrence },
+    { header: 'SOURCE', cell: (task) => formatEnumOption('TRIGGER_SOURCE_', task.triggerSource) },
     { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
     { header: 'ENDED', cell: (task, show) => show.time(task.endTime) },
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
@@ -294,14 +294,14 @@ export const occurrenceKind: MessageKind = kindOf('Task', {
 })
 
 /** The skip reason, the missed occurrences that the task replaces, and its last error. */
-function whyOf(task: Message<'Task'>): string {
+function explainOccurrence(task: Message<'Task'>): string {
   const missed = Number(task.missedCount ?? 0)
   const error = enumName('TASK_STATE_', task.state) === 'COMPLETED' ? {} : (task.lastError ?? {})
   const parts = [
     enumName('SKIP_REASON_', task.skipReason),
     missed > 0 ? `for ${missed} missed since ${text(task.firstMissedTime)}` : '',
-    waitText(task),
-    errorText(error),
+    describeWait(task),
+    formatAttemptError(error),
   ]
   return parts.filter(Boolean).join('; ')
 }

@@ -1,7 +1,7 @@
 // Table columns and detail views of secrets and credentials. They never show secret material.
 
 import { listChoosableParts } from '#proto/fields'
-import { listClosingDetails, nameView } from './standard-view.ts'
+import { listClosingDetails, buildViewNames } from './standard-view.ts'
 import { text } from './task-kinds.ts'
 import type { Json, MessageKind } from '../output/output.ts'
 
@@ -9,7 +9,7 @@ const algorithmOf = (secret: Json): string =>
   text(secret['algorithm']).replace('SIGNING_ALGORITHM_', '')
 
 export const secretKind: MessageKind = {
-  ...nameView('WebhookSecret'),
+  ...buildViewNames('WebhookSecret'),
   columns: [
     { header: 'SECRET', cell: (secret) => text(secret['secretId']) },
     { header: 'ALGORITHM', cell: algorithmOf },
@@ -39,7 +39,7 @@ const hostsOf = (credential: Json): string => {
 }
 
 export const credentialKind: MessageKind = {
-  ...nameView('Credential'),
+  ...buildViewNames('Credential'),
   columns: [
     { header: 'CREDENTIAL', cell: (item) => text(item['credentialId']) },
     { header: 'KIND', cell: kindOf },

@@ -6,9 +6,9 @@ import {
   type Details,
   type Json,
   type Kind,
-  kindOf,
+  defineKind,
   type MessageKind,
-  type Show,
+  type CellFormatter,
 } from '../output/output.ts'
 import { formatDuration } from '../input/times.ts'
 import { kebabCase } from '../input/values.ts'
@@ -16,10 +16,10 @@ import { kebabCase } from '../input/values.ts'
 type Task = Message<'Task'>
 
 export const text = (value: unknown): string =>
-  value === undefined || value === null ? '' : textOf(value)
+  value === undefined || value === null ? '' : formatValue(value)
 
 /** Strips escape characters, so that data cannot style the operator's terminal. */
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   return typeof value === 'string' ? value.replaceAll('\u001b', '') : JSON.stringify(value)
 }
 
@@ -49,7 +49,7 @@ export function map(value: unknown): string {
  * Returns a detail line, labelled like its option, for each field that has a `since` in
  * proto/fields.ts. Older fields have hand-written lines in the views.
  */
-export function newerDetails(message: DefinedMessage, item: object): Details {
+export function listNewerFieldDetails(message: DefinedMessage, item: object): Details {
   const newer = offeredFields(message).filter(({ since }) => since !== undefined)
   return newer.map(({ path, option, type, prefix }) => {
     const value = path.split('.').reduce<unknown>((at, name) => object(at)[name], item)
@@ -79,14 +79,14 @@ const stateStyles: Readonly<Record<string, Style>> = {
   UNAVAILABLE: 'red',
 }
 
-export function state(prefix: string, value: unknown, show: Show): string {
+export function state(prefix: string, value: unknown, show: CellFormatter): string {
   const name = enumName(prefix, value)
   const style = stateStyles[name]
   return style === undefined ? name : show.colour(style, name)
 }
 
 /** Formats a broker destination in the syntax of `--message`. */
-function messageOf(queue: Message<'QueueTarget'>): string {
+function formatDestination(queue: Message<'QueueTarget'>): string {
   const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue
   const { exchange, routingKey } = rabbitmq ?? {}
   const key = exchange === undefined ? text(routingKey) : `${text(exchange)}/${text(routingKey)}`
@@ -101,25 +101,25 @@ function messageOf(queue: Message<'QueueTarget'>): string {
   return `${text(connection)}:${kind}:${text(place)}`
 }
 
-export function targetOf(item: Pick<Task, 'target'>): string {
+export function formatTarget(item: Pick<Task, 'target'>): string {
   const { queue, worker, webhook } = item.target ?? {}
-  if (queue !== undefined) return messageOf(queue)
+  if (queue !== undefined) return formatDestination(queue)
   if (worker === undefined) return text(webhook?.url)
   const handler = text(worker.handler)
   return handler === '' ? 'worker' : `worker ${handler}`
 }
 
-export const taskKind: MessageKind = kindOf('Task', {
+export const taskKind: MessageKind = defineKind('Task', {
   name: 'task',
   plural: 'tasks',
   idField: 'taskId',
   columns: [
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
     { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task.state, show) },
-    { header: 'DUE', cell: (task, show) => waitText(task) || show.time(task.scheduleTime) },
+    { header: 'DUE', cell: (task, show) => describeWait(task) || show.time(task.scheduleTime) },
     { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
     { header: 'QUEUE', cell: (task) => text(task.queue) },
-    { header: 'TARGET', cell: targetOf },
+    { header: 'TARGET', cell: formatTarget },
     { header: 'NAMESPACE', wide: true, cell: (task) => text(task.namespace) },
     { header: 'PRIORITY', wide: true, cell: (task) => text(task.priority ?? 0) },
     { header: 'SCHEDULE', wide: true, cell: (task) => text(task.scheduleId) },
@@ -153,33 +153,34 @@ export const groupKind: MessageKind = {
   ],
 }
 
-const waitOf = ({ awaited, started }: Task) => [awaited, started].find((one) => one?.deadlineTime)
+const findActiveWait = ({ awaited, started }: Task) =>
+  [awaited, started].find((one) => one?.deadlineTime)
 
 /**
  * Describes what a task is waiting for, or returns an empty string if it does not wait for other
  * tasks. Callers show this instead of the due time, which a waiting task may pass without running.
  */
-export function waitText(task: Task): string {
-  const wait = waitOf(task)
+export function describeWait(task: Task): string {
+  const wait = findActiveWait(task)
   if (wait === undefined) return ''
   const { unfinishedCount, totalCount } = wait
   return `waits for ${unfinishedCount ? `${unfinishedCount} of ${totalCount}` : 'its seal'}`
 }
 
-function familyDetails(task: Task, show: Show): Details {
+function familyDetails(task: Task, show: CellFormatter): Details {
   const { taskId, name, after = [] } = task.parent ?? {}
   return [
     ['parent', text(taskId)],
     ['name', text(name)],
     ['after', after.map(text).join(', ')],
-    [after.length > 0 ? 'predecessors' : 'children', countsText(task.awaited)],
-    ['has started', countsText(task.started)],
-    ['wait deadline', show.time(waitOf(task)?.deadlineTime)],
+    [after.length > 0 ? 'predecessors' : 'children', formatGroupProgress(task.awaited)],
+    ['has started', formatGroupProgress(task.started)],
+    ['wait deadline', show.time(findActiveWait(task)?.deadlineTime)],
   ]
 }
 
 /** Formats a group's progress, such as `48 of 50 completed, 2 failed; 5 may fail`. */
-function countsText(group: Message<'GroupProgress'> | undefined): string {
+function formatGroupProgress(group: Message<'GroupProgress'> | undefined): string {
   if (group === undefined) return ''
   const { completedCount = 0, totalCount = 0, toleratedFailures = 0, sealed } = group
   const counts = [
@@ -192,7 +193,7 @@ function countsText(group: Message<'GroupProgress'> | undefined): string {
   return `${counts.join(', ')}; ${tolerated} may fail${sealed ? '' : '; not sealed'}`
 }
 
-function taskDetails(task: Task, show: Show): Details {
+function taskDetails(task: Task, show: CellFormatter): Details {
   const retry = task.retryPolicy ?? {}
   const error = task.lastError ?? {}
   const flight = task.inFlightAttempt ?? {}
@@ -202,31 +203,31 @@ function taskDetails(task: Task, show: Show): Details {
     ['state', state('TASK_STATE_', task.state, show)],
     ['reason', enumName('END_REASON_', task.endReason)],
     ...familyDetails(task, show),
-    [waitOf(task) ? 'not before' : 'due', show.time(task.scheduleTime)],
+    [findActiveWait(task) ? 'not before' : 'due', show.time(task.scheduleTime)],
     ['next attempt', show.time(task.nextAttemptTime)],
     ['ended', show.time(task.endTime)],
     ['schedule', text(task.scheduleId)],
     ['nominal time', text(task.nominalTime)],
-    ['target', targetOf(task)],
+    ['target', formatTarget(task)],
     ['queue', text(task.queue)],
     ['priority', text(task.priority)],
     ['concurrency key', text(task.concurrencyKey)],
     ['ordering key', text(task.orderingKey)],
     ['dedupe key', text(task.dedupe?.key)],
     ['jitter', duration(task.jitter?.max)],
-    ['callbacks', (task.callbacks ?? []).map(targetOf).join(', ')],
+    ['callbacks', (task.callbacks ?? []).map(formatTarget).join(', ')],
     ['events', text(task.eventCount)],
-    ['payload', payloadOf(task)],
+    ['payload', formatPayload(task)],
     ['labels', map(task.labels)],
     ['metadata', map(task.metadata)],
-    ['attempts', attemptsText(Number(task.attemptCount ?? 0), Number(retry.maxAttempts))],
-    ['in flight', flight.executor === undefined ? '' : inFlightText(flight, show)],
-    ['progress', progressText(flight)],
-    ['last error', errorText(error)],
+    ['attempts', formatAttemptCount(Number(task.attemptCount ?? 0), Number(retry.maxAttempts))],
+    ['in flight', flight.executor === undefined ? '' : describeInFlight(flight, show)],
+    ['progress', formatAttemptProgress(flight)],
+    ['last error', formatAttemptError(error)],
     ['guarantee', enumName('DELIVERY_GUARANTEE_', task.deliveryGuarantee)],
     ['attempt timeout', duration(task.attemptTimeout)],
     ['start deadline', duration(task.startDeadline)],
-    ...newerDetails('Task', task),
+    ...listNewerFieldDetails('Task', task),
     ['created', show.time(task.createTime)],
     ['changed', show.time(task.updateTime)],
     ['kept until', show.time(task.expireTime)],
@@ -235,14 +236,14 @@ function taskDetails(task: Task, show: Show): Details {
   ]
 }
 
-function attemptsText(count: number, max: number): string {
+function formatAttemptCount(count: number, max: number): string {
   if (!(max > 0)) return `${count} of any number`
   const uncounted = 'interrupted ones and those before a redrive do not count'
   return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
 }
 
 /** Formats an attempt's progress, such as `12 of 50, reading orders`, if any was reported. */
-export function progressText(
+export function formatAttemptProgress(
   attempt: Partial<Record<'progress' | 'done' | 'total', unknown>>,
 ): string {
   const [done, total] = [Number(attempt.done ?? 0), Number(attempt.total ?? 0)]
@@ -250,12 +251,12 @@ export function progressText(
   return [counts, text(attempt.progress)].filter(Boolean).join(', ')
 }
 
-function inFlightText(flight: Message<'InFlightAttempt'>, show: Show): string {
+function describeInFlight(flight: Message<'InFlightAttempt'>, show: CellFormatter): string {
   const since = show.time(flight.startTime)
   return `attempt ${text(flight.attemptNumber)} on ${text(flight.executor)}, sent ${since}`
 }
 
-export function errorText(error: Message<'AttemptError'>): string {
+export function formatAttemptError(error: Message<'AttemptError'>): string {
   const status = Number(error.httpStatus ?? 0)
   const kind = enumName('FAILURE_KIND_', error.kind)
   const name = status > 0 ? `HTTP ${status}` : kind
@@ -263,7 +264,7 @@ export function errorText(error: Message<'AttemptError'>): string {
 }
 
 /** Short text is shown in full; anything else only by its size. */
-function payloadOf(task: Task): string {
+function formatPayload(task: Task): string {
   const bytes = Buffer.from(text(task.payload), 'base64')
   const type = text(task.contentType)
   if (bytes.length === 0) return ''
@@ -273,29 +274,29 @@ function payloadOf(task: Task): string {
   return isText ? `${shown}  (${size})` : size
 }
 
-export const attemptKind: MessageKind = kindOf('Attempt', {
+export const attemptKind: MessageKind = defineKind('Attempt', {
   name: 'attempt',
   plural: 'attempts',
   idField: 'attemptNumber',
   columns: [
     { header: 'ATTEMPT', cell: (one) => text(one.attemptNumber) },
     { header: 'OUTCOME', cell: (one, show) => state('ATTEMPT_OUTCOME_', one.outcome, show) },
-    { header: 'STATUS', cell: statusOf },
+    { header: 'STATUS', cell: formatHttpStatus },
     { header: 'STARTED', cell: (one, show) => show.time(one.startTime) },
-    { header: 'TOOK', cell: tookOf },
+    { header: 'TOOK', cell: formatAttemptDuration },
     { header: 'EXECUTOR', cell: (one) => text(one.executor) },
     { header: 'TOKEN', wide: true, cell: (one) => text(one.leaseToken) },
     { header: 'ERROR', cell: (one) => text(one.error?.message) },
-    { header: 'PROGRESS', wide: true, cell: progressText },
+    { header: 'PROGRESS', wide: true, cell: formatAttemptProgress },
   ],
 })
 
-function statusOf(attempt: Message<'Attempt'>): string {
+function formatHttpStatus(attempt: Message<'Attempt'>): string {
   const status = attempt.result?.httpStatus ?? attempt.error?.httpStatus
   return Number(status ?? 0) === 0 ? '' : text(status)
 }
 
-function tookOf({ startTime, endTime }: Message<'Attempt'>): string {
+function formatAttemptDuration({ startTime, endTime }: Message<'Attempt'>): string {
   if (startTime === undefined || endTime === undefined) return ''
   return formatDuration(Math.max(0, Date.parse(text(endTime)) - Date.parse(text(startTime))))
 }
@@ -312,7 +313,7 @@ export const nodeColumns: Kind['columns'] = [
   { header: 'LEADS', cell: (node) => text(node['leaderCount'] ?? 0) },
   { header: 'REPLICAS', cell: (node) => text(node['replicaCount'] ?? 0) },
   { header: 'ATTEMPTS', cell: (node) => text(node['attemptCount'] ?? 0) },
-  { header: 'CLOCK', cell: (node) => clockOf(node['clockOffset']) },
+  { header: 'CLOCK', cell: (node) => formatClockOffset(node['clockOffset']) },
   { header: 'VERSION', cell: (node) => text(node['version']) },
   { header: 'ADMIN', wide: true, cell: (node) => text(node['adminAddress']) },
   { header: 'PEER', wide: true, cell: (node) => text(node['peerAddress']) },
@@ -320,7 +321,7 @@ export const nodeColumns: Kind['columns'] = [
   { header: 'SEEN', wide: true, cell: (node, show) => show.time(node['lastSeenTime']) },
 ]
 
-function clockOf(offset: unknown): string {
+function formatClockOffset(offset: unknown): string {
   if (offset === undefined) return ''
   const ms = Number.parseFloat(text(offset)) * 1_000
   return `${ms < 0 ? '-' : '+'}${Math.abs(Math.round(ms))}ms`
@@ -344,7 +345,7 @@ export const shardColumns: Kind['columns'] = [
   { header: 'CLOCK', cell: (shard, show) => show.time(shard['clockTime']) },
 ]
 
-export const deadLetterKind: MessageKind = kindOf('DeadLetter', {
+export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
   name: 'task',
   plural: 'dead letters',
   idField: 'taskId',
@@ -359,10 +360,12 @@ export const deadLetterKind: MessageKind = kindOf('DeadLetter', {
       header: 'ERROR',
       // Add the name of a group's child, because its id is only a hash.
       cell: ({ task }) =>
-        [text(task?.parent?.name), errorText(task?.lastError ?? {})].filter(Boolean).join(': '),
+        [text(task?.parent?.name), formatAttemptError(task?.lastError ?? {})]
+          .filter(Boolean)
+          .join(': '),
     },
     { header: 'KEPT UNTIL', wide: true, cell: (letter, show) => show.time(letter.expireTime) },
-    { header: 'TARGET', wide: true, cell: (letter) => targetOf(letter.task ?? {}) },
+    { header: 'TARGET', wide: true, cell: (letter) => formatTarget(letter.task ?? {}) },
   ],
   details: (letter, show) => [
     ['reason', enumName('DEAD_LETTER_REASON_', letter.reason)],
@@ -370,7 +373,7 @@ export const deadLetterKind: MessageKind = kindOf('DeadLetter', {
     ...taskDetails(letter.task ?? {}, show),
     ...(letter.attempts ?? []).map((attempt): [string, string] => [
       `attempt ${text(attempt.attemptNumber)}`,
-      `${enumName('ATTEMPT_OUTCOME_', attempt.outcome)} ${errorText(attempt.error ?? {})}`,
+      `${enumName('ATTEMPT_OUTCOME_', attempt.outcome)} ${formatAttemptError(attempt.error ?? {})}`,
     ]),
     ...stackDetails(letter.attempts ?? []),
   ],
@@ -407,7 +410,7 @@ export const countKind: Kind = {
   ],
 }
 
-export const resultKind: MessageKind = kindOf('TaskResult', {
+export const resultKind: MessageKind = defineKind('TaskResult', {
   name: 'result',
   plural: 'results',
   idField: 'attemptNumber',

@@ -1,8 +1,8 @@
 // Maps each kind of long-running operation to its step function. The operation runner calls that
 // function repeatedly until the operation is done.
 
-import { calendarsOf } from '#engine/scheduler/schedules/schedule-times'
-import { backupStep, type BackupStepContext } from './backup/backup-steps.ts'
+import { createCalendarLookup } from '#engine/scheduler/schedules/schedule-times'
+import { createBackupStep, type BackupStepContext } from './backup/backup-steps.ts'
 import { drainNodeStep } from './cluster/drain-step.ts'
 import { moveReplicasStep, removeNodeStep } from './cluster/move-steps.ts'
 import { scrubStep } from './cluster/scrub-step.ts'
@@ -14,12 +14,12 @@ import { backfillStep } from './schedules/schedule-backfill.ts'
 import { taskSteps } from './tasks/task-steps.ts'
 
 export function operationSteps(context: ServiceContext & BackupStepContext): OperationSteps {
-  const calendars = calendarsOf(() => context.view)
+  const calendars = createCalendarLookup(() => context.view)
   return {
     ...taskSteps(context),
     ...bulkScheduleSteps({ ...context, calendars }),
     OPERATION_KIND_DELETE_QUEUE: deleteQueueStep(context),
-    OPERATION_KIND_BACKUP: backupStep(context),
+    OPERATION_KIND_BACKUP: createBackupStep(context),
     OPERATION_KIND_SCRUB: scrubStep(context),
     OPERATION_KIND_DRAIN_NODE: drainNodeStep(context),
     OPERATION_KIND_MOVE_REPLICAS: moveReplicasStep(context),

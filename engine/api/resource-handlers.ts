@@ -7,7 +7,7 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import {
   type CalendarContext,
   calendarMethods,
-  calendarUsers,
+  createCalendarUsageFinder,
 } from './calendars/calendar-service.ts'
 import { applicationMethods } from './config/application-service.ts'
 import { ConfigApply } from './config/config-apply.ts'
@@ -15,7 +15,7 @@ import { configMethods } from './config/config-service.ts'
 import {
   type ConnectionContext,
   connectionMethods,
-  connectionUsers,
+  createConnectionUserFinder,
 } from './connections/connection-service.ts'
 import { namespaceMethods } from './namespaces/namespace-service.ts'
 import { ruleMethods } from './notifications/rule-service.ts'
@@ -44,11 +44,15 @@ export function resourceHandlers(context: ResourceServicesContext): Handlers {
 }
 
 function definitionHandlers(context: ResourceServicesContext): Handlers {
-  const connections = { ...context, users: connectionUsers(context) }
+  const connections = { ...context, users: createConnectionUserFinder(context) }
   return {
     ...serve('NamespaceService', context, namespaceMethods),
     ...serve('QueueService', context, queueMethods, keyMethods),
-    ...serve('CalendarService', { ...context, users: calendarUsers(context) }, calendarMethods),
+    ...serve(
+      'CalendarService',
+      { ...context, users: createCalendarUsageFinder(context) },
+      calendarMethods,
+    ),
     ...serve('ConnectionService', connections, connectionMethods),
     ...serve('NotificationService', context, ruleMethods),
   }

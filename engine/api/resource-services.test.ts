@@ -8,7 +8,7 @@ import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
 import { calendarMethods } from './calendars/calendar-service.ts'
 import { namespaceMethods } from './namespaces/namespace-service.ts'
@@ -21,7 +21,7 @@ const call = { timeoutMs: 1_000 }
 
 function services() {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const context = { store, view: new ResourceView(store), clock, random }
   const held = new Map<string, number>()
   const users: string[] = []

@@ -41,7 +41,7 @@ import { pauseMethods } from './cluster/pause-service.ts'
 import { recoveryMethods } from './cluster/recovery-service.ts'
 import { replicaMethods } from './cluster/replica-service.ts'
 import { ShardMaps } from './cluster/shard-maps.ts'
-import { upgradeMethods, versionsOf } from './cluster/upgrade-service.ts'
+import { upgradeMethods, createVersionReader } from './cluster/upgrade-service.ts'
 import { EventService } from './events/event-service.ts'
 import { historyMethods } from './history/history-service.ts'
 import { ChannelSender } from './notifications/channel-sender.ts'
@@ -61,7 +61,7 @@ import { withFieldLevels } from './request/field-levels.ts'
 import { withKnownNamespaces } from './request/known-namespace.ts'
 import { type Handler, type Handlers, serve } from './request/methods.ts'
 import {
-  callWithin,
+  createCallContext,
   deadlineMaxMs,
   defaultDeadlineMs,
   serverStream,
@@ -77,7 +77,7 @@ import { targetMethods } from './targets/target-service.ts'
 import { taskService } from './tasks/task-handlers.ts'
 import { awaitedMethods } from './workers/awaited-service.ts'
 import { WorkerGateway } from './workers/gateway.ts'
-import { allWorkers, workerListMethods, workersHere } from './workers/list-workers.ts'
+import { listAllWorkers, workerListMethods, workersHere } from './workers/list-workers.ts'
 import { type PollCall, PollStream } from './workers/poll-stream.ts'
 import { workerMethods } from './workers/worker-service.ts'
 
@@ -130,7 +130,7 @@ export interface Api {
 }
 
 /** Builds all API handlers of a node. Both the gRPC server and simulated clients call them. */
-export function handlersOf(node: ApiNode): Api {
+export function buildApiHandlers(node: ApiNode): Api {
   const { resources: store, router, keyring, quorumBoundedClock: clock } = node
   const { random, tracer, route } = node.environment
   const payloadBytesMax = (): number => node.config.tasks.payloadBytesMax
@@ -138,7 +138,7 @@ export function handlersOf(node: ApiNode): Api {
   const shardCount = (): number => shardCountOf(node)
   const context = { node, store, view, clock, random, payloadBytesMax, router, shardCount, keyring }
   const warn: Warn = (message, fields) => node.warn(message, fields)
-  const guard = guardOf(node, warn)
+  const guard = createAccessGuard(node, warn)
   const gateway = new WorkerGateway({ ...context, nodeId: node.self, tracer })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
@@ -147,7 +147,7 @@ export function handlersOf(node: ApiNode): Api {
   const audits = new AuditService(metadata)
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
   const sender = new ChannelSender({ ...context, config: () => node.config, route })
-  const workers = () => allWorkers(node)
+  const workers = () => listAllWorkers(node)
   const reader = new ProblemReader({ ...context, workers, viewCluster: () => viewCluster(node) })
   const methods: Handlers = {
     ...taskService({ ...context, workers }, () => node.nodeIds().length),
@@ -173,7 +173,7 @@ export function handlersOf(node: ApiNode): Api {
     ...serve('ClusterService', context, clusterMethods, nodeMethods, replicaMethods, pauseMethods),
     ...serve('ClusterService', context, maintenanceMethods, backupMethods, recoveryMethods),
     ...serve('ClusterService', context, historyMethods),
-    ...serve('ClusterService', { ...context, ...versionsOf(node) }, upgradeMethods),
+    ...serve('ClusterService', { ...context, ...createVersionReader(node) }, upgradeMethods),
     'ClusterService/GetShardMap': async (request) => maps.get(request),
     'EventService/ListEvents': (request, call) => events.list(request, call),
     'EventService/ListAuditEvents': (request, call) => audits.list(request, call),
@@ -194,12 +194,12 @@ export function handlersOf(node: ApiNode): Api {
     refresh: (timeoutMs) => store.refresh(timeoutMs),
   })
   const checked = withKnownNamespaces(leveled, context)
-  const authorized = guard?.withRoles(checked) ?? checked
+  const authorized = guard?.withAuthorization(checked) ?? checked
   const audited = withAudit(authorized, { clock, random, write, backlog, warn, table, keepsFields })
-  return { unary: guard?.withCallers(audited) ?? audited, streams, gateway, maps, guard }
+  return { unary: guard?.withAuthentication(audited) ?? audited, streams, gateway, maps, guard }
 }
 
-function guardOf(node: ApiNode, warn: Warn): Guard | undefined {
+function createAccessGuard(node: ApiNode, warn: Warn): Guard | undefined {
   const { config, environment, resources: store, quorumBoundedClock: clock } = node
   if (config.access === undefined) return undefined
   const { rootKeyFile, tokens: rules } = config.access
@@ -238,7 +238,7 @@ export interface PublicServer {
 interface Options {
   readonly onError: (path: string, error: unknown) => void
   readonly security: PortSecurity | undefined
-  /** The handlers to serve. They default to `handlersOf(node)`. */
+  /** The handlers to serve. They default to `buildApiHandlers(node)`. */
   readonly api?: Api
 }
 
@@ -251,36 +251,42 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     'grpc-node.flow_control_window': 8 << 20,
     'grpc.enable_channelz': 0,
   })
-  const api = options.api ?? handlersOf(node)
+  const api = options.api ?? buildApiHandlers(node)
   const { guard, gateway, maps } = api
   const certificates = new PeerIdentities<string>()
   const proofOf = (call: GrpcCall): Proof => ({
     authorization: String(call.metadata.get('authorization')[0] ?? ''),
-    certificate: certificates.of(call),
+    certificate: certificates.findName(call),
   })
-  const unaryOf = (path: string) => {
+  const createUnaryHandler = (path: string) => {
     const maxMs = longPolls.has(path) ? waitMaxMs : deadlineMaxMs
     const readsTrace = path === tracedMethod && node.environment.tracer !== undefined
     const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
-    return unary(limits, answerOf(api, path), onError)
+    return unary(limits, findHandler(api, path), onError)
   }
-  const streamOf = (path: string, open = api.streams[path]) => {
+  const createStreamHandler = (path: string, open = api.streams[path]) => {
     // grpc-js answers UNIMPLEMENTED for a method without a handler.
     if (open === undefined) return undefined
     if (guard === undefined) return serverStream(open, onError)
-    return serverStream((call) => guard.stream(path, open, proofOf(call))(call, () => {}), onError)
+    return serverStream(
+      (call) => guard.protectStream(path, open, proofOf(call))(call, () => {}),
+      onError,
+    )
   }
   for (const name of serviceNames) {
     const definition = withBoundedRequests(serviceDefinition(name) as unknown as ServiceDefinition)
     const methods = Object.entries(definition).map(
       ([method, { requestStream, responseStream }]) => {
         const path = `${name}/${method}`
-        return [method, requestStream || responseStream ? streamOf(path) : unaryOf(path)]
+        return [
+          method,
+          requestStream || responseStream ? createStreamHandler(path) : createUnaryHandler(path),
+        ]
       },
     )
     server.addService(definition, Object.fromEntries(methods) as UntypedServiceImplementation)
   }
-  const reflection = streamOf(reflectionMethod, reflectionHandler(reflectedServices))
+  const reflection = createStreamHandler(reflectionMethod, reflectionHandler(reflectedServices))
   const versions: object = { v1: reflection, v1alpha: reflection }
   server.addService(reflectionDefinition, versions as UntypedServiceImplementation)
   const health = new HealthImplementation({ '': 'NOT_SERVING', serving: 'NOT_SERVING' })
@@ -288,7 +294,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   const byGrpc = server.createConnectionInjector(ServerCredentials.createInsecure())
   const port = createPort(security, (socket) => {
     const isTrusted =
-      guard === undefined || certificates.note(socket, clientCertificateName(socket))
+      guard === undefined || certificates.register(socket, clientCertificateName(socket))
     if (isTrusted) byGrpc.injectConnection(socket)
     else socket.destroy()
   })
@@ -300,7 +306,10 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   return {
     answer: (path, request, call) => {
       const timeoutMs = longPolls.has(path) ? waitMaxMs : defaultDeadlineMs
-      return answerOf(api, path)(request as never, callWithin(node.clock, timeoutMs, call))
+      return findHandler(api, path)(
+        request as never,
+        createCallContext(node.clock, timeoutMs, call),
+      )
     },
     refusals: guard?.refusals,
     setServing: (serving, service) =>
@@ -314,7 +323,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   }
 }
 
-function answerOf({ unary: known }: Api, path: string): Handler {
+function findHandler({ unary: known }: Api, path: string): Handler {
   const message = `sched.v1.${path} is not part of this version yet; README.md lists what is`
   return known[path] ?? (() => Promise.reject(new SchedulerError('UNIMPLEMENTED', message)))
 }

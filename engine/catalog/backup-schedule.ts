@@ -34,7 +34,7 @@ const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
 
 /** Reads the record. Returns undefined if no scheduled backup was ever started. */
-export function backupScheduleOf(table: ResourceReader): BackupScheduleRecord | undefined {
+export function readBackupSchedule(table: ResourceReader): BackupScheduleRecord | undefined {
   const record = table.get('backupSchedule', recordKey)
   if (record === undefined) return undefined
   const [, schedule] = packr.unpack(record.value) as [1, BackupSchedule]

@@ -13,7 +13,7 @@ const codec = apiCodec('Calendar')
 const unread = { lastReadTime: null, lastError: '', readPending: false, readWarnings: [] }
 export const noFilter = { icsOnly: [], icsExcept: [] }
 
-export function calendarChange(
+export function buildCalendarChange(
   name: { readonly namespace: string; readonly id: string },
   expected: ResourceChange['expected'],
   calendar: Calendar,
@@ -34,7 +34,7 @@ export function ownDays({ days }: Pick<Calendar, 'days'>): readonly CalendarDay[
  * Merges a user's new definition with the stored calendar `before`. Imported days are kept until
  * the feed is read again.
  */
-export function asGiven(given: Calendar, before?: Calendar): Calendar {
+export function mergeCalendarDefinition(given: Calendar, before?: Calendar): Calendar {
   const { icsUrl } = given
   if (icsUrl === '') {
     // A new calendar may be a copy of one with a feed. The imported days then become its own.

@@ -24,7 +24,7 @@ const packr = new Packr({ useRecords: false })
 const codec = apiCodec('PauseInfo')
 
 /** Reads the current or last pause. Returns undefined if the cluster was never paused. */
-export function clusterPauseOf(table: ResourceReader): ClusterPauseRecord | undefined {
+export function readClusterPause(table: ResourceReader): ClusterPauseRecord | undefined {
   const record = table.get('clusterPause', recordKey)
   return record && { ...decodeClusterPause(record), version: record.version }
 }
@@ -50,17 +50,17 @@ export function endOfPause({ pause, resumedMs }: ClusterPause): number {
 
 /** Returns the current pause, or null if the cluster is not paused. */
 export function clusterPauseInForce(table: ResourceReader, nowMs: number): PauseInfo | null {
-  const found = clusterPauseOf(table)
+  const found = readClusterPause(table)
   if (found === undefined || found.resumedMs > 0) return null
   return nowMs < endOfPause(found) ? found.pause : null
 }
 
 /** Describes the pause for operators. */
-export function pauseWarning({ reason, pausedBy, pauseTime, until }: PauseInfo): string {
-  const textOf = (time: PauseInfo['until']): string =>
+export function formatPauseWarning({ reason, pausedBy, pauseTime, until }: PauseInfo): string {
+  const formatTime = (time: PauseInfo['until']): string =>
     new Date(timestampMs(time) ?? 0).toISOString()
   const by = pausedBy === '' ? '' : ` by ${pausedBy}`
   const why = reason === '' ? '' : ` (${reason})`
-  const end = until === null ? 'until "schedctl cluster resume"' : `until ${textOf(until)}`
-  return `the cluster is paused since ${textOf(pauseTime)}${by}${why}: nothing starts ${end}`
+  const end = until === null ? 'until "schedctl cluster resume"' : `until ${formatTime(until)}`
+  return `the cluster is paused since ${formatTime(pauseTime)}${by}${why}: nothing starts ${end}`
 }

@@ -16,7 +16,7 @@ const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
 
 /** Reads the finalized version. Returns undefined if no upgrade was ever finalized. */
-export function clusterVersionOf(table: ResourceReader): ClusterVersion | undefined {
+export function readClusterVersion(table: ResourceReader): ClusterVersion | undefined {
   const record = table.get('clusterVersion', recordKey)
   if (record === undefined) return undefined
   const [, version, level] = packr.unpack(record.value) as [number, string, number]

@@ -9,7 +9,7 @@ import { toTimestamp } from '#engine/kernel/wire-time'
 import { childKey, joinKey, keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader, ResourceStore } from './resource-store.ts'
-import { removalsOf, type ResourceChange } from './resource-table.ts'
+import { buildRemovals, type ResourceChange } from './resource-table.ts'
 
 export type DisabledTargetMessage = MessageOutputs['DisabledTarget']
 
@@ -29,11 +29,11 @@ export const targetCodec = apiCodec('DisabledTarget')
 
 /** Builds the key `namespace/credential/url`. It is unambiguous, since only the URL has slashes. */
 export function targetKey({ namespace, url, credential }: TargetName): string {
-  return childKey(joinKey(namespace, credential), plainUrl(url))
+  return childKey(joinKey(namespace, credential), normalizeUrl(url))
 }
 
 /** Normalizes a URL and removes its fragment, which is never sent. */
-export function plainUrl(url: string): string {
+export function normalizeUrl(url: string): string {
   const parsed = URL.parse(url)
   if (parsed === null) return url
   parsed.hash = ''
@@ -72,7 +72,7 @@ export class DisabledTargets {
     this.disabling.add(key)
     const { clock, warn } = this.options
     const atMs = clock.wallMs()
-    const url = plainUrl(target.url)
+    const url = normalizeUrl(target.url)
     const value = targetCodec.encode({ ...target, ...by, url, disableTime: toTimestamp(atMs) })
     const changes = [{ kind: 'disabledTarget', key, expected: 'absent', value }] as const
     const fields = { namespace: target.namespace, url: target.url, task: by.taskId }
@@ -97,9 +97,9 @@ export function readTarget(table: ResourceReader, key: string): DisabledTargetMe
 /** How many disabled targets, and host limits, one change removes when a namespace is deleted. */
 const removedMax = 90
 
-export function targetRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
+export function buildTargetRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
   const kinds = ['disabledTarget', 'hostLimit'] as const
   return kinds.flatMap((kind) =>
-    removalsOf(table.list(kind, keyPrefix(namespace)).slice(0, removedMax)),
+    buildRemovals(table.list(kind, keyPrefix(namespace)).slice(0, removedMax)),
   )
 }

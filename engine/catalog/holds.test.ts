@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nextTurn, StandingClock } from '#engine/testing/solo-raft-group'
+import { nextTurn, FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
-import { type ClusterPause, clusterPauseOf, putClusterPause } from './cluster-pause.ts'
+import { type ClusterPause, readClusterPause, putClusterPause } from './cluster-pause.ts'
 import { clusterScope, Holds } from './holds.ts'
 import { SoloTable } from './testing/solo-table.ts'
 
@@ -18,7 +18,7 @@ function put(store: SoloTable, kind: 'namespace' | 'queue', key: string, message
 
 test('a namespace holds all of its tasks back, a queue its own, and others none', () => {
   const store = new SoloTable()
-  const holds = new Holds({ table: () => store.table }, new StandingClock())
+  const holds = new Holds({ table: () => store.table }, new FrozenClock())
   assert.equal(holds.pausedScopeOf('n/t', 'mail'), undefined)
   put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
   assert.equal(holds.pausedScopeOf('n/t', 'mail'), 'n/mail')
@@ -36,7 +36,7 @@ test('a namespace holds all of its tasks back, a queue its own, and others none'
 
 test('a pause ends at its end time, without a catalog change', () => {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const holds = new Holds({ table: () => store.table }, clock)
   const endMs = clock.wallMs() + 5_000
   const until = { seconds: String(Math.floor(endMs / 1_000)), nanos: 0 }
@@ -53,7 +53,7 @@ test('a node that was away starts nothing until it has heard whether the cluster
   const store = new SoloTable()
   let isCurrent = false
   const source = { table: () => store.table, isCurrent: () => isCurrent }
-  const holds = new Holds(source, new StandingClock())
+  const holds = new Holds(source, new FrozenClock())
   assert.deepEqual([holds.pausedScopeOf('n/t', 'x'), holds.isHeld(clusterScope)], ['/', true])
   isCurrent = true
   assert.deepEqual(
@@ -65,13 +65,13 @@ test('a node that was away starts nothing until it has heard whether the cluster
 function pauseCluster(store: SoloTable, untilMs: number, resumedMs: number): void {
   const until = untilMs === 0 ? null : { seconds: String(untilMs / 1_000), nanos: 0 }
   const pause = { reason: '', pausedBy: '', pauseTime: null, until } as ClusterPause['pause']
-  const change = putClusterPause(clusterPauseOf(store.table), { pause, resumedMs })
+  const change = putClusterPause(readClusterPause(store.table), { pause, resumedMs })
   assert.ok(store.table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
 }
 
 test('a paused cluster holds everything back, until its end or until it is resumed', () => {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const holds = new Holds({ table: () => store.table }, clock)
   put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
   assert.equal(holds.clusterResumedMs, 0)
@@ -102,7 +102,7 @@ test('an unknown queue is held until it arrives, or turns out to be deleted (LIM
   const refresh = async (): Promise<void> => {
     if (!hasLeader) throw new Error('the metadata group has no leader')
   }
-  const holds = new Holds({ table: () => store.table, refresh }, new StandingClock())
+  const holds = new Holds({ table: () => store.table, refresh }, new FrozenClock())
   const queues = ['default', 'new', 'deleted']
   const findScopes = () => queues.map((queue) => holds.pausedScopeOf('n/t', queue))
   assert.deepEqual(findScopes(), [undefined, 'n/new', 'n/deleted'])

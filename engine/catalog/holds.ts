@@ -7,7 +7,7 @@ import { memoized } from '#engine/kernel/caches'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { childKey, keyPrefix, siblingKey } from '#machine'
 import { apiCodec } from '#proto'
-import { clusterPauseOf, endOfPause } from './cluster-pause.ts'
+import { readClusterPause, endOfPause } from './cluster-pause.ts'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceRecord } from './resource-table.ts'
 import { type Refresh, UnknownQueues } from './unknown-queues.ts'
@@ -51,7 +51,7 @@ export class Holds {
     if (!this.isCurrent()) return clusterScope
     const unknown = this.unknownQueues?.holdIfUnknown(taskKey, queue)
     if (unknown !== undefined) return unknown
-    const scopes = this.current()
+    const scopes = this.getPausedScopes()
     if (scopes.size === 0) return undefined
     if (scopes.has(clusterScope)) return clusterScope
     const namespace = siblingKey(taskKey, '')
@@ -65,12 +65,12 @@ export class Holds {
 
   isHeld(scope: PausedScope): boolean {
     if (this.unknownQueues?.isHeld(scope) === true) return true
-    return this.current().has(scope) || (scope === clusterScope && !this.isCurrent())
+    return this.getPausedScopes().has(scope) || (scope === clusterScope && !this.isCurrent())
   }
 
   /** The wall-clock time at which the next timed pause ends, or Infinity if there is none. */
   get nextEndMs(): number {
-    this.current()
+    this.getPausedScopes()
     return this.endsMs
   }
 
@@ -78,11 +78,11 @@ export class Holds {
    * The wall-clock time at which the last cluster pause ended, or 0 if none has or one is active.
    */
   get clusterResumedMs(): number {
-    this.current()
+    this.getPausedScopes()
     return this.clusterEndedMs
   }
 
-  private current(): ReadonlySet<PausedScope> {
+  private getPausedScopes(): ReadonlySet<PausedScope> {
     const table = this.table()
     // Read the clock only if there is a timed pause. This runs for every due task, and a reading is
     // costly because it is checked against the other nodes' clocks.
@@ -100,7 +100,7 @@ export class Holds {
     for (const record of table.list('namespace')) add(keyPrefix(record.key), pausedUntilMs(record))
     for (const record of table.list('queue')) add(record.key, pausedUntilMs(record))
     for (const record of table.list('key')) add(record.key, pausedUntilMs(record))
-    const pause = clusterPauseOf(table)
+    const pause = readClusterPause(table)
     const endMs = pause === undefined ? 0 : endOfPause(pause)
     // An explicit resume takes effect whatever this node's clock shows.
     if (pause?.resumedMs === 0) add(clusterScope, endMs)

@@ -5,7 +5,7 @@ import { timestampMs } from '#engine/kernel/wire-time'
 import { childKey, joinKey, keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
-import { removalsOf, type ResourceChange } from './resource-table.ts'
+import { buildRemovals, type ResourceChange } from './resource-table.ts'
 
 export type KeyMessage = MessageOutputs['Key']
 
@@ -27,7 +27,7 @@ export function recordKey({ namespace, queueId, key }: KeyName): string {
   return childKey(joinKey(namespace, queueId), key)
 }
 
-export function keyRecordOf(
+export function readKeyRecord(
   table: ResourceReader,
   name: KeyName,
 ): { readonly message: KeyMessage; readonly version?: number } {
@@ -37,7 +37,10 @@ export function keyRecordOf(
 }
 
 /** Lists the queue's concurrency keys that have a record, in sorted order. */
-export function recordedKeys(table: ResourceReader, { namespace, queueId }: KeyScope): string[] {
+export function listRecordedKeys(
+  table: ResourceReader,
+  { namespace, queueId }: KeyScope,
+): string[] {
   const prefix = keyPrefix(joinKey(namespace, queueId))
   return table.list('key', prefix).map(({ key }) => key.slice(prefix.length))
 }
@@ -54,11 +57,11 @@ const removedMax = 900
 /**
  * Builds the next batch of removals for the keys of a queue or namespace. It is empty at the end.
  */
-export function keyRemovals(
+export function buildKeyRemovals(
   table: ResourceReader,
   { namespace, queueId }: { readonly namespace: string; readonly queueId?: string },
 ): ResourceChange[] {
   const prefix =
     queueId === undefined ? keyPrefix(namespace) : keyPrefix(joinKey(namespace, queueId))
-  return removalsOf(table.list('key', prefix).slice(0, removedMax))
+  return buildRemovals(table.list('key', prefix).slice(0, removedMax))
 }

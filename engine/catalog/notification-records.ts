@@ -12,7 +12,7 @@ export type RuleMessage = MessageOutputs['NotificationRule']
 
 export const ruleCodec = apiCodec('NotificationRule')
 
-export const ruleOf = memoized((record: ResourceRecord) => ruleCodec.decode(record.value))
+export const decodeRule = memoized((record: ResourceRecord) => ruleCodec.decode(record.value))
 
 export const conditions = [
   'DEAD_LETTERS',
@@ -78,20 +78,24 @@ const packr = new Packr({ useRecords: false })
 const formatVersion = 1
 const idle: RuleState = { alerts: [], isPartial: false }
 
-export const stateOf = memoized(
+export const decodeRuleState = memoized(
   (record: ResourceRecord) => (packr.unpack(record.value) as [number, RuleState])[1],
 )
 
 export function readState(table: ResourceReader, key: string): RuleState {
   const record = table.get('ruleState', key)
-  return record === undefined ? idle : stateOf(record)
+  return record === undefined ? idle : decodeRuleState(record)
 }
 
 /**
  * Builds the changes that store a rule's state, provided that its record has not changed meanwhile.
  * There are none if nothing differs. The record of a rule with nothing to report is deleted.
  */
-export function stateChanges(table: ResourceReader, key: string, to: RuleState): ResourceChange[] {
+export function buildRuleStateChanges(
+  table: ResourceReader,
+  key: string,
+  to: RuleState,
+): ResourceChange[] {
   const record = table.get('ruleState', key)
   if (to.alerts.length === 0 && !to.isPartial) {
     return record ? [{ kind: 'ruleState', key, expected: record.version, value: undefined }] : []

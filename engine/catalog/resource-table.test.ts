@@ -27,7 +27,7 @@ const set = (changes: readonly ResourceChange[], requestHash = 0, atMs = 1) => (
 test('RESOURCE-1: a set that is refused in its last change has changed nothing', () => {
   const table = new ResourceTable()
   assert.equal(table.apply(set([put('a/x', '1', 'absent')])).ok, true)
-  const before = table.stored()
+  const before = table.toStored()
   const refusals = [
     [put('a/y', '2', 'absent'), put('a/x', '2', 'absent')],
     [put('a/y', '2', 'absent'), put('a/z', '2', 'any')],
@@ -41,7 +41,7 @@ test('RESOURCE-1: a set that is refused in its last change has changed nothing',
       ['VERSION_MISMATCH', 1, 1],
     ],
   )
-  assert.deepEqual(table.stored(), before)
+  assert.deepEqual(table.toStored(), before)
 })
 
 test('RESOURCE-2: a repeated request is answered as before, also after its resource is gone', () => {
@@ -117,8 +117,8 @@ test('RESOURCE-3: whatever happened, a table made of what another one stored goe
       if (change.expected === 'absent' && change.value === undefined) continue
       const changes = set([change], prng.range(0, 20), step)
       assert.deepEqual(table.apply(changes), twin.apply(changes), `seed: ${seed}`)
-      if (prng.chance({ numerator: 1, denominator: 5 })) table = new ResourceTable(table.stored())
+      if (prng.chance({ numerator: 1, denominator: 5 })) table = new ResourceTable(table.toStored())
     }
-    assert.deepEqual(table.stored(), twin.stored(), `seed: ${seed}`)
+    assert.deepEqual(table.toStored(), twin.toStored(), `seed: ${seed}`)
   }
 })

@@ -170,7 +170,7 @@ export class ResourceTable {
   }
 
   get(kind: ResourceKind, key: string): ResourceRecord | undefined {
-    return this.#records.get(nameOf(kind, key))
+    return this.#records.get(toMapKey(kind, key))
   }
 
   countOf(kind: ResourceKind): number {
@@ -193,7 +193,7 @@ export class ResourceTable {
   apply(set: ChangeResources): ResourceOutcome {
     const answered = set.requestHash === 0 ? undefined : this.#requests.get(set.requestHash)
     if (answered !== undefined) return { ok: true, repeated: true, versions: answered }
-    const refused = this.#refusal(set)
+    const refused = this.#findRefusal(set)
     if (refused !== undefined) return refused
     const versions = set.changes.map((change) => this.#change(change, set.atMs))
     if (set.requestHash !== 0) {
@@ -209,13 +209,15 @@ export class ResourceTable {
     return this.#requests.get(requestHash)
   }
 
-  stored(): StoredResources {
-    const kinds = [...this.#counts.keys()].sort((a, b) => compareText(nameOf(a, ''), nameOf(b, '')))
+  toStored(): StoredResources {
+    const kinds = [...this.#counts.keys()].sort((a, b) =>
+      compareText(toMapKey(a, ''), toMapKey(b, '')),
+    )
     const records = kinds.flatMap((kind) => this.list(kind))
     return { lastVersion: this.#lastVersion, records, requests: [...this.#requests] }
   }
 
-  #refusal({ changes }: ChangeResources): Refused | undefined {
+  #findRefusal({ changes }: ChangeResources): Refused | undefined {
     const { changesMax, valueBytesMax, tableBytesMax } = resourceLimits
     const refuse = (code: Refused['code'], position: number, limit?: string): Refused => {
       const { kind, key } = changes[position] as ResourceChange
@@ -227,8 +229,8 @@ export class ResourceTable {
     const named = new Set<string>()
     let bytes = this.#bytes
     for (const [position, { kind, key, expected, value }] of changes.entries()) {
-      assert(!named.has(nameOf(kind, key)), 'a set names a resource once', () => key)
-      named.add(nameOf(kind, key))
+      assert(!named.has(toMapKey(kind, key)), 'a set names a resource once', () => key)
+      named.add(toMapKey(kind, key))
       const found = this.get(kind, key)
       if (expected === 'absent' && found !== undefined) return refuse('EXISTS', position)
       if (expected !== 'absent' && found === undefined) return refuse('NOT_FOUND', position)
@@ -259,14 +261,14 @@ export class ResourceTable {
   }
 
   #put(record: ResourceRecord): void {
-    this.#records.set(nameOf(record.kind, record.key), record)
+    this.#records.set(toMapKey(record.kind, record.key), record)
     this.#sorted.delete(record.kind)
     this.#counts.set(record.kind, this.countOf(record.kind) + 1)
     this.#bytes += record.value.length
   }
 
   #remove(record: ResourceRecord): void {
-    this.#records.delete(nameOf(record.kind, record.key))
+    this.#records.delete(toMapKey(record.kind, record.key))
     this.#sorted.delete(record.kind)
     this.#counts.set(record.kind, this.countOf(record.kind) - 1)
     this.#bytes -= record.value.length
@@ -274,7 +276,7 @@ export class ResourceTable {
 }
 
 /** Builds changes that remove these records, unless they have changed meanwhile. */
-export function removalsOf(records: readonly ResourceRecord[]): ResourceChange[] {
+export function buildRemovals(records: readonly ResourceRecord[]): ResourceChange[] {
   return records.map(({ kind, key, version }) => ({
     kind,
     key,
@@ -283,6 +285,6 @@ export function removalsOf(records: readonly ResourceRecord[]): ResourceChange[]
   }))
 }
 
-function nameOf(kind: ResourceKind, key: string): string {
+function toMapKey(kind: ResourceKind, key: string): string {
   return `${kind} ${key}`
 }

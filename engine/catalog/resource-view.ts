@@ -23,16 +23,16 @@ export interface Resource<Message> {
 }
 
 /** Creates a decoder that caches its result for each record. */
-function decoder<Name extends MessageName>(
+function createDecoder<Name extends MessageName>(
   name: Name,
 ): (record: ResourceRecord) => Resource<MessageOutputs[Name]> {
   return memoized((record) => ({ record, message: apiCodec(name).decode(record.value) }))
 }
 
-const queueOf = decoder('Queue')
-const namespaceOf = decoder('Namespace')
-const calendarOf = decoder('Calendar')
-const connectionOf = decoder('Connection')
+const decodeQueue = createDecoder('Queue')
+const decodeNamespace = createDecoder('Namespace')
+const decodeCalendar = createDecoder('Calendar')
+const decodeConnection = createDecoder('Connection')
 
 const implicitNamespace: Resource<NamespaceMessage> = {
   record: undefined,
@@ -80,33 +80,33 @@ export class ResourceView {
 
   #findQueue(namespace: string, id: string): Resource<QueueMessage> | undefined {
     const record = this.#source.table.get('queue', joinKey(namespace, id))
-    if (record !== undefined) return queueOf(record)
+    if (record !== undefined) return decodeQueue(record)
     return id === defaultQueue ? this.#implicitQueue(namespace) : undefined
   }
 
   /** Finds a namespace. The namespace `default` always exists. */
   namespace(id: string): Resource<NamespaceMessage> | undefined {
     const record = this.#source.table.get('namespace', id)
-    if (record !== undefined) return namespaceOf(record)
+    if (record !== undefined) return decodeNamespace(record)
     return id === defaultNamespace ? implicitNamespace : undefined
   }
 
   calendar(namespace: string, id: string): Resource<CalendarMessage> | undefined {
     const record = this.#source.table.get('calendar', joinKey(namespace, id))
-    return record && calendarOf(record)
+    return record && decodeCalendar(record)
   }
 
   connection(namespace: string, id: string): Resource<ConnectionMessage> | undefined {
     const record = this.#source.table.get('connection', joinKey(namespace, id))
-    return record && connectionOf(record)
+    return record && decodeConnection(record)
   }
 
   connections(namespace: string): Resource<ConnectionMessage>[] {
-    return this.#source.table.list('connection', keyPrefix(namespace)).map(connectionOf)
+    return this.#source.table.list('connection', keyPrefix(namespace)).map(decodeConnection)
   }
 
   queues(namespace: string): Resource<QueueMessage>[] {
-    const all = this.#source.table.list('queue', keyPrefix(namespace)).map(queueOf)
+    const all = this.#source.table.list('queue', keyPrefix(namespace)).map(decodeQueue)
     if (all.some(({ message }) => message.queueId === defaultQueue)) return all
     all.push(this.#implicitQueue(namespace))
     return all.sort((a, b) => (a.message.queueId < b.message.queueId ? -1 : 1))
@@ -114,20 +114,20 @@ export class ResourceView {
 
   /** Lists the queues of all namespaces, without the implicit ones. */
   storedQueues(): Resource<QueueMessage>[] {
-    return this.#source.table.list('queue').map(queueOf)
+    return this.#source.table.list('queue').map(decodeQueue)
   }
 
   calendars(namespace: string): Resource<CalendarMessage>[] {
-    return this.#source.table.list('calendar', keyPrefix(namespace)).map(calendarOf)
+    return this.#source.table.list('calendar', keyPrefix(namespace)).map(decodeCalendar)
   }
 
   /** Lists the calendars of all namespaces. */
   everyCalendar(): Resource<CalendarMessage>[] {
-    return this.#source.table.list('calendar').map(calendarOf)
+    return this.#source.table.list('calendar').map(decodeCalendar)
   }
 
   namespaces(): Resource<NamespaceMessage>[] {
-    const all = this.#source.table.list('namespace').map(namespaceOf)
+    const all = this.#source.table.list('namespace').map(decodeNamespace)
     if (all.some(({ message }) => message.namespace === defaultNamespace)) return all
     all.push(implicitNamespace)
     return all.sort((a, b) => (a.message.namespace < b.message.namespace ? -1 : 1))

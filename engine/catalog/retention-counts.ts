@@ -23,7 +23,7 @@ export class RetentionCounts {
   }
 
   /** Returns the scope's limit, or Infinity. For a schedule, `own` is its retention policy. */
-  maxOf({ type, namespace, id }: RetentionScope, own?: Policy): number {
+  getLimit({ type, namespace, id }: RetentionScope, own?: Policy): number {
     const queue = type === 'schedule' ? undefined : this.view.queue(namespace, id)?.message
     if (type === 'dead') {
       return Number(queue?.deadLetterPolicy?.maxCount ?? 0) || apiLimits.deadLetterCountDefault

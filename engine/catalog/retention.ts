@@ -9,14 +9,16 @@ type Policy = Pick<MessageOutputs['RetentionPolicy'], 'byState'> | null
 type DeadLetters = Pick<MessageOutputs['DeadLetterPolicy'], 'disabled' | 'retention'> | null
 
 /** Raises an age to the minimum, so that a retried creation still finds the first record. */
-export function atLeastMinimum(age: WireTimestamp | null | undefined): WireTimestamp | null {
+export function clampToMinimumRetention(
+  age: WireTimestamp | null | undefined,
+): WireTimestamp | null {
   const ms = durationMs(age)
   if (ms === undefined) return null
   return ms >= apiLimits.retentionMsMin ? (age ?? null) : toDuration(apiLimits.retentionMsMin)
 }
 
 /** Merges the retentions. `own` wins, then the dead-letter policy, then `policies` in order. */
-export function retentionsOf(
+export function resolveRetentions(
   own: readonly StateRetention[],
   { deadLetters, policies }: { deadLetters: DeadLetters; policies: readonly Policy[] },
 ): StateRetention[] {

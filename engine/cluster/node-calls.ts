@@ -9,8 +9,8 @@ import type { ShardCoverage, ShardSteps } from '#engine/shard/history/node-histo
 import type { Call } from '#engine/scheduler/local-shard'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import type { RevokedLease } from '#machine'
-import type { ArchiveReach } from './backup/archive-progress.ts'
-import type { PartOrder, PartState } from './backup/backup-writer.ts'
+import type { ArchiveProgressReport } from './backup/archive-progress.ts'
+import type { PartRequest, PartState } from './backup/backup-writer.ts'
 import type { NodeReport } from './metadata/node-status.ts'
 import type { RecoveryOrder } from './recovery/recovery-order.ts'
 import type { ScrubState } from './scrub-jobs.ts'
@@ -40,11 +40,11 @@ export interface NodeCallTable {
   historyCoverage: Call<{ tier: number }, { shards: readonly ShardCoverage[] }>
   history: Call<{ query: HistoryQuery; shards: readonly ShardSteps[] }, HistoryPart>
   /** Starts writing one replica's snapshot into a backup, or polls its progress. */
-  backup: Call<{ order: PartOrder }, PartState>
+  backup: Call<{ order: PartRequest }, PartState>
   /** Checks that the node can see the backup's folder and write to it (BACKUP-19). */
   probeBackup: Call<{ location: string; backupId: string }, { problem?: string | undefined }>
   /** Sends the caller's progress of continuous backup, and returns the node's own. */
-  archived: Call<ArchiveReach, ArchiveReach>
+  archived: Call<ArchiveProgressReport, ArchiveProgressReport>
   /** Returns the backup and time that the node was restored from, or '' (BACKUP-18). */
   restoredPoint: Call<object, { point: string }>
   /** Starts verifying all of the node's files, or polls the result. */
@@ -141,11 +141,11 @@ export class NodeCalls {
   async serve(body: Uint8Array): Promise<Uint8Array> {
     const { type, ...request } = unpack(body) as { type: string }
     const name = namesByWire.get(type) ?? type
-    if (!Object.hasOwn(this.handlers, name)) throw unknownCall()
+    if (!Object.hasOwn(this.handlers, name)) throw createUnknownCallError()
     return pack((await this.call(this.self, name as Name, request)) ?? {})
   }
 }
 
-export function unknownCall(): SchedulerError {
+export function createUnknownCallError(): SchedulerError {
   return new SchedulerError('UNIMPLEMENTED', 'this node is of an older version')
 }

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { NodeCalls } from './node-calls.ts'
-import { remoteShards, serveCall } from './peer-calls.ts'
+import { createRemoteShardCaller, serveCall } from './peer-calls.ts'
 import type { WireCall } from './transport/wire.ts'
 
 const [one, two] = [1, 2] as [NodeId, NodeId]
@@ -35,7 +35,7 @@ function connect() {
 test('shard calls keep their released names, and every answer has both record lists', async () => {
   const { wire, transport } = connect()
   for (const name of ['steal', 'retained'] as const) {
-    await remoteShards(transport, one)(
+    await createRemoteShardCaller(transport, one)(
       two,
       raftGroup,
       { name, request: { count: 1 } as never },

@@ -19,7 +19,7 @@ import {
 import type { ScheduleRecord, TaskRecord } from '#machine'
 import { serveCheckIn } from './membership/admission-handler.ts'
 import type { MetadataClient } from './metadata/metadata-client.ts'
-import { type NodeCalls, unknownCall } from './node-calls.ts'
+import { type NodeCalls, createUnknownCallError } from './node-calls.ts'
 import { answerLocally, type RemoteCall, type ShardRequest } from './router.ts'
 import { callPeer, errorToWire } from './transport/peer-call.ts'
 import type { PeerNetwork } from './transport/peer-transport.ts'
@@ -79,37 +79,37 @@ export async function serveCall(call: WireCall, services: Services): Promise<Wir
   try {
     if (kind === 'cluster') return { body: await node.serve(body) }
     if (kind === 'directory' || kind === 'admission') {
-      if (metadata === undefined) throw notServed('the metadata group')
+      if (metadata === undefined) throw createNotServedError('the metadata group')
       if (kind === 'admission') return { body: await serveCheckIn(metadata, call) }
       return { body: await metadata.serve(body, deadlineMs) }
     }
     const local = shards?.get(call.shard as RaftGroupId)
-    if (local === undefined) throw notServed(`shard ${call.shard}`)
+    if (local === undefined) throw createNotServedError(`shard ${call.shard}`)
     return { body: encodeAnswer(await answerLocally(local, decodeRequest(body), deadlineMs)) }
   } catch (error) {
     return { error: errorToWire(error) }
   }
 }
 
-export function notServed(raftGroup: string): SchedulerError {
+export function createNotServedError(raftGroup: string): SchedulerError {
   return new SchedulerError('NO_LEADER', `${raftGroup} is not served by this node`)
 }
 
-export function remoteShards(transport: PeerNetwork, from: NodeId): RemoteCall {
+export function createRemoteShardCaller(transport: PeerNetwork, from: NodeId): RemoteCall {
   return async (to, shard, { name, request }, timeoutMs) => {
     const kind = wireNames[name]
     const body = pack({ type: kind, [kind]: request })
-    const isBrief = name === 'write' && isOfOneRecord(request as WriteRequest)
+    const isBrief = name === 'write' && returnsAtMostOneRecord(request as WriteRequest)
     const call = { kind, from, to, shard, body, timeoutMs, isBrief }
     try {
       return decodeAnswer(await callPeer(transport, call))
     } catch (error) {
-      throw isUnknownToFirstRelease(error) ? unknownCall() : error
+      throw isUnknownToFirstRelease(error) ? createUnknownCallError() : error
     }
   }
 }
 
-function isOfOneRecord({ returnTasks, returnSchedules }: WriteRequest): boolean {
+function returnsAtMostOneRecord({ returnTasks, returnSchedules }: WriteRequest): boolean {
   return returnTasks.length + returnSchedules.length <= 1
 }
 
@@ -125,7 +125,7 @@ function isUnknownToFirstRelease(error: unknown): boolean {
 export function decodeRequest(body: Uint8Array): ShardRequest {
   const wire = unpack(body) as { type: string; [wireName: string]: unknown }
   const name = namesByWire.get(wire.type)
-  if (name === undefined) throw unknownCall()
+  if (name === undefined) throw createUnknownCallError()
   return { name, request: wire[wire.type] } as ShardRequest
 }
 

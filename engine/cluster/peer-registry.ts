@@ -37,7 +37,7 @@ export class PeerRegistry {
   }
 
   /** Records a ping answer. Returns whether the peer's process has changed. */
-  heard(peer: NodeId, pong: WirePong, receivedMs: number): 'same' | 'first' | 'restarted' {
+  recordPong(peer: NodeId, pong: WirePong, receivedMs: number): 'same' | 'first' | 'restarted' {
     const before = this.states.get(peer)
     this.failures.delete(peer)
     const { sessionId, version, draining: isDraining, commandLevel } = pong
@@ -51,7 +51,7 @@ export class PeerRegistry {
    * Records why a ping failed. A failure because of an old version is not overwritten by other
    * failures: such a peer may crash at once, and its version explains more than its closed port.
    */
-  failed(peer: NodeId, failure: PeerFailure): void {
+  recordFailure(peer: NodeId, failure: PeerFailure): void {
     const isExplained = this.failures.get(peer)?.version !== undefined
     if (!isExplained || failure.version !== undefined) this.failures.set(peer, failure)
   }
@@ -62,12 +62,12 @@ export class PeerRegistry {
   }
 
   /** Returns the reason of each peer's current failure, keyed by node. */
-  reasons(): Readonly<Record<number, string>> {
+  listFailureReasons(): Readonly<Record<number, string>> {
     return Object.fromEntries([...this.failures].map(([peer, { reason }]) => [peer, reason]))
   }
 
   /** Returns when each peer last answered, converted to this node's current wall clock. */
-  lastHeard(): (readonly [node: NodeId, atMs: number])[] {
+  listLastSeen(): (readonly [node: NodeId, atMs: number])[] {
     const beganMs = this.clock.wallMs() - this.clock.monotonicMs()
     const states = [...this.states]
     return states.map(([node, { lastSeenMs }]) => [node, Math.round(beganMs + lastSeenMs)])

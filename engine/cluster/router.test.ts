@@ -7,7 +7,7 @@ import type { RaftGroupId, NodeId } from '#base/brand'
 import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
 import type { LocalShard, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { nextTurn, StandingClock, until } from '#engine/testing/solo-raft-group'
+import { nextTurn, FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import { StateDamageError } from '#storage'
 import {
@@ -43,8 +43,8 @@ function routerTo(
   answers: (asked: Asked, count: number) => WriteAnswer | SchedulerError,
   locals: ReadonlyMap<RaftGroupId, LocalShard> = new Map(),
   more: Pick<RouterOptions, 'level'> = {},
-): { router: Router; asked: Asked[]; clock: StandingClock } {
-  const clock = new StandingClock()
+): { router: Router; asked: Asked[]; clock: FrozenClock } {
+  const clock = new FrozenClock()
   const asked: Asked[] = []
   const remote: RemoteCall = async (node, _raftGroup, request, timeoutMs) => {
     clock.pass(1)
@@ -155,7 +155,7 @@ test('nodes that point at each other are not asked in a ring', async () => {
 
 test('errors that are ours, not the shard’s, are not retried', async () => {
   const broken = new Error('a bug')
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   let calls = 0
   const remote: RemoteCall = () => {
     calls += 1
@@ -264,14 +264,14 @@ test('an order is under way while somebody may grant it, and not between two tri
   // Otherwise a shard without a leader would keep a node from confirming a pause.
   const sizes: number[] = []
   const { router, asked, clock } = routerTo((_, count) => {
-    sizes.push(router.orders.size)
+    sizes.push(router.leaseRequests.size)
     return count === 1 ? new SchedulerError('NO_LEADER', 'none') : answer
   })
   const ordered = router.call(shard, 'steal', {} as never, clock.monotonicMs() + 1_000)
   await until(() => asked.length === 1)
   await nextTurn()
-  assert.equal(router.orders.size, 0)
+  assert.equal(router.leaseRequests.size, 0)
   clock.pass(500)
   await ordered
-  assert.deepEqual([sizes, router.orders.size], [[1, 1], 0])
+  assert.deepEqual([sizes, router.leaseRequests.size], [[1, 1], 0])
 })

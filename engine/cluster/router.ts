@@ -54,7 +54,7 @@ export class Router {
   private readonly hints = new Map<RaftGroupId, NodeId>()
   private stopped = false
   /** The lease requests in flight. Each may still start attempts when its response arrives. */
-  readonly orders = new Set<object>()
+  readonly leaseRequests = new Set<object>()
   /** The number of client writes that this node has routed since it started. */
   callCount = 0
 
@@ -106,17 +106,17 @@ export class Router {
     for (;;) {
       const leftMs = deadlineMs - this.options.clock.monotonicMs()
       // A node that was stalled must not perform a write that its client has long given up on.
-      if (leftMs <= 0 && call.name === 'write') throw maybeDone ?? tooLate(raftGroup)
+      if (leftMs <= 0 && call.name === 'write') throw maybeDone ?? createDeadlineError(raftGroup)
       try {
         const send = (): Promise<AnswerOf<N>> => this.callOnce(raftGroup, call, { leftMs, attempt })
-        const answer = await (grantsLeases ? this.order(send) : send())
+        const answer = await (grantsLeases ? this.trackLeaseRequest(send) : send())
         return maybeDone === undefined ? answer : { ...answer, isResent: true }
       } catch (thrown) {
         if (!(thrown instanceof SchedulerError)) throw thrown
         const isBehind = call.name === 'write' && thrown.code === 'UPGRADE_NOT_FINALIZED'
         const error = isBehind ? createLeaderBehindError(raftGroup) : thrown
         attempt += 1
-        const again = this.learn(raftGroup, error)
+        const again = this.updateLeaderHint(raftGroup, error)
         if (call.name === 'write' && error.tryAgain === 'sameRequestId') maybeDone = error
         const failure = error.tryAgain === 'no' ? error : (maybeDone ?? error)
         if (!isRetriable(error) || this.stopped) throw failure
@@ -136,13 +136,13 @@ export class Router {
    * Counts `act` as one lease request in flight until it ends. A caller that collects several
    * grants before it starts any of them wraps them all in one call.
    */
-  async order<T>(act: () => Promise<T>): Promise<T> {
+  async trackLeaseRequest<T>(act: () => Promise<T>): Promise<T> {
     const order = {}
-    this.orders.add(order)
+    this.leaseRequests.add(order)
     try {
       return await act()
     } finally {
-      this.orders.delete(order)
+      this.leaseRequests.delete(order)
     }
   }
 
@@ -153,14 +153,14 @@ export class Router {
   ): Promise<AnswerOf<N>> {
     const timeoutMs = Math.max(1, Math.min(options.leftMs, callTimeoutMaxMs))
     const local = this.options.shards.get(raftGroup)
-    const target = this.targetOf(raftGroup, local, options.attempt)
+    const target = this.chooseTarget(raftGroup, local, options.attempt)
     if (target === this.options.self && local !== undefined)
       return answerLocally(local, call, timeoutMs)
     if (target === undefined) throw notLeaderError(raftGroup, 0)
     return this.options.remote(target, raftGroup, call, timeoutMs)
   }
 
-  private targetOf(
+  private chooseTarget(
     raftGroup: RaftGroupId,
     local: LocalShard | undefined,
     attempt: number,
@@ -177,7 +177,7 @@ export class Router {
   }
 
   /** Stores the leader hint from an error. Returns true if it names a new node to try at once. */
-  private learn(raftGroup: RaftGroupId, error: SchedulerError): boolean {
+  private updateLeaderHint(raftGroup: RaftGroupId, error: SchedulerError): boolean {
     const leader = Number(error.metadata['leader'] ?? 0) as NodeId
     const before = this.hints.get(raftGroup)
     if (leader === 0) {
@@ -198,7 +198,7 @@ function createLeaderBehindError(raftGroup: RaftGroupId): SchedulerError {
   return new SchedulerError('NO_LEADER', message)
 }
 
-function tooLate(raftGroup: RaftGroupId): SchedulerError {
+function createDeadlineError(raftGroup: RaftGroupId): SchedulerError {
   const message = `the deadline passed before the call reached shard ${raftGroup}; nothing happened`
   return new SchedulerError('PROPOSAL_DROPPED', message)
 }

@@ -28,7 +28,7 @@ export class ScrubJobs {
   }
 
   /** Starts a scrub, or returns its state. A failure is reported once. */
-  order(job: string): ScrubState {
+  startOrPoll(job: string): ScrubState {
     const known = this.jobs.get(job)
     if (known === undefined) {
       const begun = { isDone: false, damage: [] }
@@ -41,7 +41,7 @@ export class ScrubJobs {
     return known
   }
 
-  private nextReading(): Promise<readonly DiskDamage[]> {
+  private queueScrub(): Promise<readonly DiskDamage[]> {
     this.next ??= this.last.then(() => {
       this.next = undefined
       return this.read()
@@ -52,7 +52,7 @@ export class ScrubJobs {
 
   private async run(job: string): Promise<void> {
     try {
-      this.jobs.set(job, { isDone: true, damage: await this.nextReading() })
+      this.jobs.set(job, { isDone: true, damage: await this.queueScrub() })
     } catch (error) {
       this.jobs.set(job, { isDone: false, damage: [], problem: String(error) })
     }

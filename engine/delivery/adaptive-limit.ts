@@ -69,17 +69,17 @@ export class AdaptiveLimit {
     this.max = max
     this.limit = this.initial
     // Skip the first responses. They are the quickest ones, and would set too low a baseline.
-    this.round = roundAfter(2 * this.initial)
+    this.round = createRound(2 * this.initial)
   }
 
-  throttled(tookMs: number, nowMs: number): void {
+  recordThrottled(tookMs: number, nowMs: number): void {
     if (nowMs - tookMs <= this.halvedMs) return
     this.halvedMs = nowMs
     this.throttledAt = this.limit
     this.moveTo(Math.floor(this.limit / 2))
   }
 
-  answered(tookMs: number, nowMs: number): void {
+  recordResponse(tookMs: number, nowMs: number): void {
     const { round } = this
     const { slackMs, samplesMin, roundMsMin } = adaptiveLimits
     if (round.skipped > 0) {
@@ -93,13 +93,13 @@ export class AdaptiveLimit {
     round.logSum += log
     round.logSquareSum += log * log
     if (round.count < Math.max(samplesMin, this.limit) || nowMs - round.fromMs < roundMsMin) return
-    this.moveTo(this.afterRound(nowMs))
+    this.moveTo(this.computeNextLimit(nowMs))
   }
 
-  private afterRound(nowMs: number): number {
+  private computeNextLimit(nowMs: number): number {
     const { limit, initial, round } = this
     const { floor, usedShare, shrinkage, calmRatio, queuedRatio } = adaptiveLimits
-    const { lowMs, highMs } = latencyOf(round)
+    const { lowMs, highMs } = estimateLatency(round)
     // By Little's law, this is the average number of requests in flight.
     const busy = round.busyMs / (nowMs - round.fromMs)
     const isUnloaded = limit <= floor || (busy <= floor && limit <= initial)
@@ -114,12 +114,12 @@ export class AdaptiveLimit {
   }
 
   private moveTo(limit: number): void {
-    this.round = roundAfter(this.limit)
+    this.round = createRound(this.limit)
     this.limit = Math.max(1, Math.min(limit, this.max))
   }
 }
 
-function roundAfter(skipped: number): Round {
+function createRound(skipped: number): Round {
   return { skipped, fromMs: 0, count: 0, busyMs: 0, logSum: 0, logSquareSum: 0 }
 }
 
@@ -127,7 +127,10 @@ function roundAfter(skipped: number): Round {
  * Returns the geometric mean of the latencies, minus and plus two standard errors. The margin keeps
  * random variation from moving the limit.
  */
-function latencyOf({ count, logSum, logSquareSum }: Round): { lowMs: number; highMs: number } {
+function estimateLatency({ count, logSum, logSquareSum }: Round): {
+  lowMs: number
+  highMs: number
+} {
   const mean = logSum / count
   const margin = 2 * Math.sqrt(Math.max(0, logSquareSum / count - mean * mean) / count)
   return { lowMs: Math.exp(mean - margin), highMs: Math.exp(mean + margin) }

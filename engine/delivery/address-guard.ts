@@ -92,7 +92,7 @@ export function createAddressGuard(allowNetworks: readonly string[]): AddressGua
   return {
     refuses(address, port = 0) {
       // Strip an IPv6 zone, as in fe80::1%eth0. It only names a local interface.
-      const plain = unmapped(address.split('%', 1)[0] ?? '')
+      const plain = unwrapMappedIpv4(address.split('%', 1)[0] ?? '')
       if (isIP(plain) === 0) return true
       return (refused.has(plain) || refusedPorts.includes(port)) && !allowed.has(plain)
     },
@@ -103,7 +103,7 @@ export function createAddressGuard(allowNetworks: readonly string[]): AddressGua
  * Creates a guard that rebuilds itself whenever a configuration reload replaces the list of allowed
  * networks.
  */
-export function followingGuard(allowNetworks: () => readonly string[]): AddressGuard {
+export function createReloadingGuard(allowNetworks: () => readonly string[]): AddressGuard {
   let networks = allowNetworks()
   let guard = createAddressGuard(networks)
   return {
@@ -142,7 +142,7 @@ class Networks {
 }
 
 /** Unwraps an IPv4-mapped address (::ffff:127.0.0.1, ::ffff:7f00:1); returns others as is. */
-function unmapped(address: string): string {
+function unwrapMappedIpv4(address: string): string {
   if (isIP(address) !== 6) return address
   // The URL parser normalizes the address, so every spelling of it gives the same result
   // (EGRESS-3).

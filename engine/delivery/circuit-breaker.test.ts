@@ -44,8 +44,8 @@ test('however many hosts hang, another one finds room (LIMIT-7)', () => {
   for (let host = 0; host < 20; host += 1) fill(all, `hangs-${host}`, 0)
   assert.ok(all.roomAt('another', 0) >= 1)
   assert.equal(all.roomAt('hangs-0', 0), 0)
-  assert.deepEqual(all.waitAt('hangs-0', 0), { reason: 'BUSY', untilMs: 0 })
-  assert.equal(all.waitAt('another', 0), undefined)
+  assert.deepEqual(all.explainWait('hangs-0', 0), { reason: 'BUSY', untilMs: 0 })
+  assert.equal(all.explainWait('another', 0), undefined)
 })
 
 test('one that answers fast soon has all there is; one that is slow never (LIMIT-6)', () => {
@@ -80,11 +80,11 @@ test('a host that is gone is tried one by one, less and less; its first answer o
   const all = breakers()
   end(all, 'SILENT', [0, 0], hostLimits.failureThreshold)
   const since = { reason: 'SILENT', untilMs: hostLimits.pauseMs, sinceMs: 0 }
-  assert.deepEqual(all.waitAt('h', 0), since)
+  assert.deepEqual(all.explainWait('h', 0), since)
   const pauses: number[] = []
   let nowMs = 0
   for (let tries = 0; tries < 8; tries += 1) {
-    const wait = defined(all.waitAt('h', nowMs))
+    const wait = defined(all.explainWait('h', nowMs))
     pauses.push(wait.untilMs - nowMs)
     assert.equal(all.enter('h', wait.untilMs - 1), undefined)
     nowMs = wait.untilMs
@@ -93,7 +93,7 @@ test('a host that is gone is tried one by one, less and less; its first answer o
     all.leave(defined(pass), 'SILENT', nowMs)
   }
   assert.deepEqual(pauses, [100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000])
-  nowMs = defined(all.waitAt('h', nowMs)).untilMs
+  nowMs = defined(all.explainWait('h', nowMs)).untilMs
   all.leave(defined(all.enter('h', nowMs)), 'ANSWERED', nowMs)
   assert.ok(all.roomAt('h', nowMs) >= perHostMax)
   assert.deepEqual(all.openHosts(), [])
@@ -104,11 +104,11 @@ test('three attempts that hung open the breaker, and a probe costs at most half 
   const hung = fill(all, 'h', 0)
   assert.equal(hung.length, perHostMax)
   for (const pass of hung) all.leave(pass, 'SILENT', 30_000)
-  const { untilMs } = defined(all.waitAt('h', 30_000))
+  const { untilMs } = defined(all.explainWait('h', 30_000))
   assert.equal(untilMs, 60_100, 'as long as the last one took, and the pause')
   // The pause doubles only once: attempts in flight when the breaker opened do not lengthen it.
   all.leave(defined(all.enter('h', untilMs)), 'SILENT', untilMs + 10_000)
-  assert.equal(defined(all.waitAt('h', untilMs + 10_000)).untilMs, untilMs + 20_200)
+  assert.equal(defined(all.explainWait('h', untilMs + 10_000)).untilMs, untilMs + 20_200)
 })
 
 test('a task that always fails does not block the others of its host', () => {
@@ -130,7 +130,7 @@ test('a host that asks for less gets half; with each round of answers one more (
   const after = all.roomAt('h', 2)
   assert.ok(after >= 20 && after < 24, `${after}: halved once, not for each of the ten`)
   const second = fill(all, 'h', 3)
-  assert.equal(all.waitAt('h', 3)?.reason, 'THROTTLED')
+  assert.equal(all.explainWait('h', 3)?.reason, 'THROTTLED')
   for (const pass of second) all.leave(pass, 'ANSWERED', 4)
   assert.equal(all.roomAt('h', 4), after + 1)
 })
@@ -144,13 +144,13 @@ test('what a host asks for is honoured, within bounds, if it asks again and agai
   all.leave(defined(b), 'THROTTLED', 10, 7_000)
   all.leave(defined(c), 'THROTTLED', 10, 7_000)
   const open = { reason: 'THROTTLED', untilMs: 7_010, sinceMs: 10 }
-  assert.deepEqual(all.waitAt('h', 10), open)
+  assert.deepEqual(all.explainWait('h', 10), open)
   all.leave(defined(d), 'ANSWERED', 20)
-  assert.deepEqual(all.waitAt('h', 20), open, 'that one had begun before')
+  assert.deepEqual(all.explainWait('h', 20), open, 'that one had begun before')
   const pass = defined(all.enter('h', 7_010))
   all.leave(pass, 'THROTTLED', 7_020, 86_400_000)
   all.leave(defined(e), 'SILENT', 7_020)
-  const wait = defined(all.waitAt('h', 7_020))
+  const wait = defined(all.explainWait('h', 7_020))
   assert.equal(wait.untilMs, 7_020 + hostLimits.retryAfterMsMax)
 })
 

@@ -123,8 +123,8 @@ interface Host {
   answered: number
   answeredBefore: number
   /** The concurrency limit after throttling; Infinity if there is none. */
-  share: number
-  sharedAtMs: number
+  throttleLimit: number
+  halvedAtMs: number
   failures: number
   /** Undefined while the breaker is closed. */
   open: OpenState | undefined
@@ -158,8 +158,8 @@ export class CircuitBreakers {
    */
   enter(name: string, nowMs: number): HostPermit | undefined {
     const known = this.hosts.get(name)
-    if (this.roomOf(name, known, nowMs) < 1) return undefined
-    const host = known ?? this.added(name, nowMs)
+    if (this.computeRoom(name, known, nowMs) < 1) return undefined
+    const host = known ?? this.addHost(name, nowMs)
     if (host.inFlight === 0) host.busySinceMs = nowMs
     host.inFlight += 1
     this.inFlight += 1
@@ -175,7 +175,7 @@ export class CircuitBreakers {
    * Records that another node runs the attempt. It still counts for its host, but no longer uses
    * this node's capacity.
    */
-  moveAway(permit: HostPermit): void {
+  markRemote(permit: HostPermit): void {
     if (permit.isElsewhere) return
     permit.isElsewhere = true
     this.inFlight -= 1
@@ -183,7 +183,7 @@ export class CircuitBreakers {
 
   /** Returns the number of attempts to the host that could be admitted now. */
   roomAt(name: string, nowMs: number): number {
-    return this.roomOf(name, this.hosts.get(name), nowMs)
+    return this.computeRoom(name, this.hosts.get(name), nowMs)
   }
 
   /**
@@ -193,22 +193,22 @@ export class CircuitBreakers {
   isFresh(name: string, nowMs: number): boolean {
     const host = this.hosts.get(name)
     if (host === undefined || host.open !== undefined || host.failures > 0) return false
-    return nowMs - host.busySinceMs < hostLimits.freshMs && answeredLately(host, nowMs) === 0
+    return nowMs - host.busySinceMs < hostLimits.freshMs && countRecentResponses(host, nowMs) === 0
   }
 
   /** Returns the number of responses from the host within the last second. */
-  answersOf(name: string, nowMs: number): number {
+  countResponses(name: string, nowMs: number): number {
     const host = this.hosts.get(name)
-    return host === undefined ? 0 : answeredLately(host, nowMs)
+    return host === undefined ? 0 : countRecentResponses(host, nowMs)
   }
 
   /** Returns why attempts to the host have to wait, or undefined if it has capacity. */
-  waitAt(name: string, nowMs: number): HostWait | undefined {
+  explainWait(name: string, nowMs: number): HostWait | undefined {
     const host = this.hosts.get(name)
-    if (this.roomOf(name, host, nowMs) >= 1) return undefined
+    if (this.computeRoom(name, host, nowMs) >= 1) return undefined
     const open = host?.open
     if (open === undefined) {
-      const reason = (host?.share ?? 0) === Infinity ? 'BUSY' : 'THROTTLED'
+      const reason = (host?.throttleLimit ?? 0) === Infinity ? 'BUSY' : 'THROTTLED'
       return { reason, untilMs: 0 }
     }
     const { reason, untilMs, sinceMs } = open
@@ -264,10 +264,10 @@ export class CircuitBreakers {
     const tookMs = Math.min(nowMs - permit.atMs, hostLimits.tookMsMax)
     const pauseMs =
       signal === 'SILENT' ? tookMs : Math.min(retryAfterMs, hostLimits.retryAfterMsMax)
-    failed(host, signal, pauseMs, nowMs)
+    recordFailure(host, signal, pauseMs, nowMs)
   }
 
-  private roomOf(name: string, host: Host | undefined, nowMs: number): number {
+  private computeRoom(name: string, host: Host | undefined, nowMs: number): number {
     const { concurrency, perHostMax } = this.options
     const open = host?.open
     if (open !== undefined) {
@@ -278,26 +278,26 @@ export class CircuitBreakers {
     const pool = this.options.poolOf?.(name)
     const connections = pool?.ownLimit ?? perHostMax
     const inFlight = host?.inFlight ?? 0
-    const lately = host === undefined ? 0 : answeredLately(host, nowMs)
+    const lately = host === undefined ? 0 : countRecentResponses(host, nowMs)
     let max = inFlightMax(connections, lately, pool)
     if (connections > perHostMax) {
       const spare = concurrency * raisedShare - (this.inFlight - inFlight)
       max = Math.max(inFlightMax(perHostMax, lately, pool), Math.min(max, spare))
     }
     if (lately === 0) max = Math.min(max, Math.max(1, free * unknownShare))
-    return Math.max(0, Math.floor(Math.min(max, host?.share ?? Infinity)) - inFlight)
+    return Math.max(0, Math.floor(Math.min(max, host?.throttleLimit ?? Infinity)) - inFlight)
   }
 
-  private added(name: string, nowMs: number): Host {
-    if (this.hosts.size >= hostLimits.hostsMax) this.forget(nowMs)
+  private addHost(name: string, nowMs: number): Host {
+    if (this.hosts.size >= hostLimits.hostsMax) this.evictHosts(nowMs)
     const host: Host = {
       inFlight: 0,
       busySinceMs: nowMs,
       windowFromMs: nowMs,
       answered: 0,
       answeredBefore: 0,
-      share: Infinity,
-      sharedAtMs: -Infinity,
+      throttleLimit: Infinity,
+      halvedAtMs: -Infinity,
       failures: 0,
       open: undefined,
     }
@@ -306,13 +306,13 @@ export class CircuitBreakers {
   }
 
   /** Evicts idle hosts with a closed breaker; if that is not enough, all with none in flight. */
-  private forget(nowMs: number): void {
+  private evictHosts(nowMs: number): void {
     const drop = (isIt: (host: Host) => boolean): void => {
       for (const [name, host] of this.hosts) {
         if (host.inFlight === 0 && isIt(host)) this.hosts.delete(name)
       }
     }
-    drop((host) => host.open === undefined && answeredLately(host, nowMs) === 0)
+    drop((host) => host.open === undefined && countRecentResponses(host, nowMs) === 0)
     if (this.hosts.size >= hostLimits.hostsMax) drop(() => true)
   }
 }
@@ -335,31 +335,37 @@ function recordResponse(host: Host, permit: HostPermit, nowMs: number): void {
   if (host.open?.reason === 'THROTTLED' && !permit.isProbe) return
   host.failures = 0
   host.open = undefined
-  if (host.share === Infinity) return
-  host.share += 1 / host.share
-  if (host.share > 2 * answeredLately(host, nowMs) + wideShare) host.share = Infinity
+  if (host.throttleLimit === Infinity) return
+  host.throttleLimit += 1 / host.throttleLimit
+  if (host.throttleLimit > 2 * countRecentResponses(host, nowMs) + throttleLiftMargin)
+    host.throttleLimit = Infinity
 }
 
 /**
  * The limit from throttling is lifted once it exceeds twice the recent responses by this margin.
  */
-const wideShare = 32
+const throttleLiftMargin = 32
 
 /**
  * Halves the host's concurrency limit. Attempts that were already in flight at the last halving do
  * not halve it again (LIMIT-9).
  */
 function halve(host: Host, permit: HostPermit, nowMs: number): void {
-  if (permit.atMs <= host.sharedAtMs) return
-  host.share = Math.max(1, Math.floor(Math.min(host.share, host.inFlight + 1) / 2))
-  host.sharedAtMs = nowMs
+  if (permit.atMs <= host.halvedAtMs) return
+  host.throttleLimit = Math.max(1, Math.floor(Math.min(host.throttleLimit, host.inFlight + 1) / 2))
+  host.halvedAtMs = nowMs
 }
 
 /**
  * Counts a failure, and opens the breaker or extends its pause. `pauseMs` is the duration of a
  * SILENT attempt, or the delay that a THROTTLED one requested.
  */
-function failed(host: Host, signal: OpenState['reason'], pauseMs: number, nowMs: number): void {
+function recordFailure(
+  host: Host,
+  signal: OpenState['reason'],
+  pauseMs: number,
+  nowMs: number,
+): void {
   const { open } = host
   const { failureThreshold, failureWeightMax, slowFailureMs } = hostLimits
   const slow = 1 + Math.floor(pauseMs / slowFailureMs)
@@ -375,7 +381,7 @@ function failed(host: Host, signal: OpenState['reason'], pauseMs: number, nowMs:
   host.open = { reason: signal, sinceMs, untilMs, pauses, isProbing: false }
 }
 
-function answeredLately(host: Host, nowMs: number): number {
+function countRecentResponses(host: Host, nowMs: number): number {
   advanceWindow(host, nowMs)
   return host.answered + host.answeredBefore
 }

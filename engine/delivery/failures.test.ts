@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { AddressRefused } from './address-guard.ts'
-import { failureOf } from './failures.ts'
+import { classifyNetworkError } from './failures.ts'
 
 const place = 'receiver.example:443'
 
@@ -17,7 +17,7 @@ test('of several addresses the first one is the reason', () => {
     coded('ENETUNREACH', 'connect ENETUNREACH 2001:db8::1:443'),
     coded('ECONNREFUSED', 'connect ECONNREFUSED 192.0.2.1:443'),
   ])
-  assert.deepEqual(failureOf(error, { place, wasSent: false }), {
+  assert.deepEqual(classifyNetworkError(error, { place, wasSent: false }), {
     outcome: 'FAILED_RETRYABLE',
     kind: 'CONNECT',
     error: `never sent: no connection to ${place} (connect ENETUNREACH 2001:db8::1:443)`,
@@ -35,7 +35,7 @@ test('certificates fail for now, and are named', () => {
     'INVALID_PURPOSE',
     'ERR_SSL_WRONG_VERSION_NUMBER',
   ]) {
-    const failure = failureOf(coded(code, 'why'), { place, wasSent: false })
+    const failure = classifyNetworkError(coded(code, 'why'), { place, wasSent: false })
     assert.equal(failure.outcome, 'FAILED_RETRYABLE')
     assert.equal(failure.kind, 'TLS')
     assert.match(failure.error, /^never sent: the TLS handshake with receiver\.example:443 failed/)
@@ -46,19 +46,19 @@ test('certificates fail for now, and are named', () => {
 // If it broke, tasks would be dead letters a minute before their network is allowed on every node.
 test('a refused address fails for now, a request that can not be made for good', () => {
   const refused = new AddressRefused('inner.example', ['10.0.0.1'])
-  const { outcome, kind, error } = failureOf(refused, { place, wasSent: false })
+  const { outcome, kind, error } = classifyNetworkError(refused, { place, wasSent: false })
   assert.deepEqual([outcome, kind], ['FAILED_RETRYABLE', 'BLOCKED'])
   assert.match(error, /^never sent: inner\.example is 10\.0\.0\.1: .*webhook\.allowNetworks$/)
   const unmade = coded('UND_ERR_INVALID_ARG', 'invalid method')
-  assert.equal(failureOf(unmade, { place, wasSent: false }).outcome, 'FAILED_PERMANENT')
+  assert.equal(classifyNetworkError(unmade, { place, wasSent: false }).outcome, 'FAILED_PERMANENT')
 })
 
 // If it broke, a wait that was too long would be counted as an answer of the receiver.
 test('time-outs of the system are time-outs once something was sent', () => {
   const error = coded('ETIMEDOUT', 'connect ETIMEDOUT 192.0.2.1:443')
   // What was not sent has no unknown outcome.
-  assert.equal(failureOf(error, { place, wasSent: false }).outcome, 'FAILED_RETRYABLE')
-  const sent = failureOf(error, { place, wasSent: true })
+  assert.equal(classifyNetworkError(error, { place, wasSent: false }).outcome, 'FAILED_RETRYABLE')
+  const sent = classifyNetworkError(error, { place, wasSent: true })
   assert.equal(sent.outcome, 'TIMED_OUT')
   assert.match(sent.error, /^outcome unknown: .*ETIMEDOUT.* before its answer$/)
 })

@@ -16,7 +16,7 @@ export interface Failure {
  * Classifies an error that occurred before the response began. `wasSent` says whether at least part
  * of the request was sent.
  */
-export function failureOf(
+export function classifyNetworkError(
   error: Error,
   context: { readonly place: string; readonly wasSent: boolean },
 ): Failure {
@@ -24,21 +24,21 @@ export function failureOf(
   const cause = firstCause(error)
   const code = codeOf(cause)
   if (!context.wasSent) {
-    const why = `never sent: ${whyUnsent(place, code, cause)}`
-    return { outcome: outcomeUnsent(code), kind: kindUnsent(code), error: why }
+    const why = `never sent: ${explainUnsent(place, code, cause)}`
+    return { outcome: chooseUnsentOutcome(code), kind: classifyUnsent(code), error: why }
   }
   const outcome = isTimeout(code) ? 'TIMED_OUT' : 'BROKEN_OFF'
-  const why = `outcome unknown: ${whyUnanswered(place, code, cause)} before its answer`
+  const why = `outcome unknown: ${explainUnanswered(place, code, cause)} before its answer`
   return { outcome, kind: outcome === 'TIMED_OUT' ? 'TIMEOUT' : 'CONNECT', error: why }
 }
 
 /** Describes a failure to connect, for requests that are not task attempts. */
-export function unreachable(error: Error, place: string): string {
+export function describeConnectFailure(error: Error, place: string): string {
   const cause = firstCause(error)
-  return whyUnsent(place, codeOf(cause), cause)
+  return explainUnsent(place, codeOf(cause), cause)
 }
 
-function kindUnsent(code: string): FailureKind {
+function classifyUnsent(code: string): FailureKind {
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return 'DNS'
   if (code === 'ERR_ADDRESS_REFUSED') return 'BLOCKED'
   if (code === 'UND_ERR_INVALID_ARG') return 'CONFIGURATION'
@@ -49,7 +49,7 @@ function kindUnsent(code: string): FailureKind {
  * A refused address is retryable: an operator may allow its network, node by node, and DNS may
  * change. Only an invalid request fails permanently.
  */
-function outcomeUnsent(code: string): Outcome {
+function chooseUnsentOutcome(code: string): Outcome {
   return code === 'UND_ERR_INVALID_ARG' ? 'FAILED_PERMANENT' : 'FAILED_RETRYABLE'
 }
 
@@ -57,7 +57,7 @@ function isTimeout(code: string): boolean {
   return code === 'ETIMEDOUT' || code.endsWith('_TIMEOUT')
 }
 
-function whyUnsent(place: string, code: string, cause: Error): string {
+function explainUnsent(place: string, code: string, cause: Error): string {
   if (code === 'ECONNREFUSED') return `${place} refused the connection (${code})`
   if (code === 'ENOTFOUND') return `the name in ${place} does not exist (${code})`
   if (code === 'EAI_AGAIN') return `no name server answered for ${place} (${code})`
@@ -65,15 +65,15 @@ function whyUnsent(place: string, code: string, cause: Error): string {
   if (code === 'ERR_ADDRESS_REFUSED') return cause.message
   if (code === 'UND_ERR_INVALID_ARG') return `the request can not be made (${cause.message})`
   if (isTls(code)) return `the TLS handshake with ${place} failed (${code}: ${cause.message})`
-  return `no connection to ${place} (${described(code, cause)})`
+  return `no connection to ${place} (${formatWithCode(code, cause)})`
 }
 
-function whyUnanswered(place: string, code: string, cause: Error): string {
+function explainUnanswered(place: string, code: string, cause: Error): string {
   // Use the parser error's message. Only some versions of undici name the violated rule in the
   // error code.
   if (cause.name === 'HTTPParserError') return `${place} sent invalid HTTP/1.1 (${cause.message})`
   if (code === 'UND_ERR_HEADERS_OVERFLOW') return `${place} sent too many headers (${code})`
-  return `${place} ended the connection (${described(code, cause)})`
+  return `${place} ended the connection (${formatWithCode(code, cause)})`
 }
 
 /** Matches Node's TLS error codes, and OpenSSL's codes for rejected certificates. */
@@ -81,7 +81,7 @@ function isTls(code: string): boolean {
   return /CERT|^ERR_(TLS|SSL)|^EPROTO$|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^HOSTNAME_/.test(code)
 }
 
-function described(code: string, cause: Error): string {
+function formatWithCode(code: string, cause: Error): string {
   if (code === '') return cause.message
   return cause.message.includes(code) ? cause.message : `${code}: ${cause.message}`
 }

@@ -137,8 +137,8 @@ test('it names the limit that binds', () => {
   const scenes = [scene(undefined), scene(fixed), scene(auto), scene(fixed, { concurrency: 400 })]
   const found = scenes.map(({ run, connections }) => {
     run(150, steady)
-    const { source, limit } = connections.useOf('h') ?? {}
-    return `${source} ${limit}, ${connections.rateOf('h')}/s`
+    const { source, limit } = connections.describeUse('h') ?? {}
+    return `${source} ${limit}, ${connections.estimateRateMax('h')}/s`
   })
   assert.deepEqual(found, [
     'DEFAULT 64, 640/s',

@@ -70,29 +70,29 @@ export class HostConnections {
   }
 
   begin(name: string): ConnectionTicket {
-    const host = this.hosts.get(name) ?? this.added(name)
-    const ownLimit = this.ownLimitOf(name, host)
+    const host = this.hosts.get(name) ?? this.addHost(name)
+    const ownLimit = this.resolveOwnLimit(name, host)
     host.inFlight += 1
     this.inFlight += 1
-    return { ownLimit, end: (report) => this.ended(host, report) }
+    return { ownLimit, end: (report) => this.recordEnd(host, report) }
   }
 
   poolOf(name: string): HostPool {
     const host = this.hosts.get(name)
     const latencyMs = host === undefined || host.responses === 0 ? undefined : host.latencyMs
-    return { ownLimit: this.ownLimitOf(name, host), latencyMs }
+    return { ownLimit: this.resolveOwnLimit(name, host), latencyMs }
   }
 
   /**
    * Describes the use of the connections to a host. Returns undefined if this node has not sent it
    * a webhook.
    */
-  useOf(name: string): ConnectionUse | undefined {
+  describeUse(name: string): ConnectionUse | undefined {
     const host = this.hosts.get(name)
     if (host === undefined) return undefined
-    const own = this.ownLimitOf(name, host)
+    const own = this.resolveOwnLimit(name, host)
     const wanted = own ?? this.options.limits().connectionsPerOrigin
-    const limit = this.withinSlots(wanted, this.inFlight - host.inFlight)
+    const limit = this.capToFreeSlots(wanted, this.inFlight - host.inFlight)
     const kind = own === undefined ? 'DEFAULT' : host.adaptive ? 'ADAPTIVE' : 'FIXED'
     const source = limit < wanted ? 'SLOTS' : kind
     return { host: name, limit, source, isFull: host.inFlight >= limit, latencyMs: host.latencyMs }
@@ -102,19 +102,19 @@ export class HostConnections {
    * Estimates the most webhooks per second that the limit allows. Returns undefined if the host has
    * not responded yet.
    */
-  rateOf(name: string): number | undefined {
+  estimateRateMax(name: string): number | undefined {
     const latencyMs = this.hosts.get(name)?.latencyMs ?? 0
     const max = this.options.settingOf(name)?.max ?? this.options.limits().connectionsPerOrigin
-    return latencyMs === 0 ? undefined : (this.withinSlots(max, 0) * 1_000) / latencyMs
+    return latencyMs === 0 ? undefined : (this.capToFreeSlots(max, 0) * 1_000) / latencyMs
   }
 
-  private withinSlots(wanted: number, ofOthers: number): number {
+  private capToFreeSlots(wanted: number, ofOthers: number): number {
     const { concurrency, connectionsPerOrigin } = this.options.limits()
     const spare = Math.floor(concurrency * raisedShare) - ofOthers
     return Math.min(wanted, Math.max(connectionsPerOrigin, spare))
   }
 
-  private ownLimitOf(name: string, host: Host | undefined): number | undefined {
+  private resolveOwnLimit(name: string, host: Host | undefined): number | undefined {
     const { settingOf, limits, clock } = this.options
     const setting = settingOf(name)
     if (setting?.isAdaptive !== true) {
@@ -131,23 +131,23 @@ export class HostConnections {
     return host.adaptive.finder.limit
   }
 
-  private ended(host: Host, { outcome, startedAtMs, endedAtMs }: AttemptReport): void {
+  private recordEnd(host: Host, { outcome, startedAtMs, endedAtMs }: AttemptReport): void {
     host.inFlight -= 1
     this.inFlight -= 1
     host.endedMs = this.options.clock.monotonicMs()
     const tookMs = endedAtMs - startedAtMs
     const finder = host.adaptive?.finder
-    if (outcome === 'THROTTLED') finder?.throttled(tookMs, host.endedMs)
-    if (outcome === 'TIMED_OUT') finder?.answered(tookMs, host.endedMs)
+    if (outcome === 'THROTTLED') finder?.recordThrottled(tookMs, host.endedMs)
+    if (outcome === 'TIMED_OUT') finder?.recordResponse(tookMs, host.endedMs)
     // Ignore the latency of errors. They often come immediately, and would make the receiver appear
     // to have spare capacity.
     if (outcome !== 'SUCCEEDED' && outcome !== 'ACCEPTED') return
-    finder?.answered(tookMs, host.endedMs)
+    finder?.recordResponse(tookMs, host.endedMs)
     host.responses = Math.min(host.responses + 1, responsesAveraged)
     host.latencyMs += (tookMs - host.latencyMs) / host.responses
   }
 
-  private added(name: string): Host {
+  private addHost(name: string): Host {
     const host = { inFlight: 0, endedMs: 0, responses: 0, latencyMs: 0, adaptive: undefined }
     setBounded(this.hosts, name, host, hostLimits.hostsMax)
     return host

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { encodeSpec, type Spec } from '#engine/shard/codec/task-spec'
 import type { AttemptRecord, FailureKind } from '#machine'
 import { hostOfTask } from '#engine/shard/task-host'
-import { signalOf } from './host-of.ts'
+import { toHostSignal } from './host-of.ts'
 
 const attempt = (
   outcome: AttemptRecord['outcome'],
@@ -55,7 +55,7 @@ test('a host answers, asks for less, is silent, or nothing is known of it', () =
     ['NONE', undefined],
   ] as const
   for (const [sign, record] of signs) {
-    assert.equal(signalOf(record), sign, `${record?.outcome} ${record?.details?.kind}`)
+    assert.equal(toHostSignal(record), sign, `${record?.outcome} ${record?.details?.kind}`)
   }
 })
 

@@ -7,7 +7,7 @@ import type { HostSignal } from './circuit-breaker.ts'
  * `attempt` is the stored attempt, after the retry rules have been applied. It is undefined if the
  * record has been deleted.
  */
-export function signalOf(attempt: AttemptRecord | undefined): HostSignal {
+export function toHostSignal(attempt: AttemptRecord | undefined): HostSignal {
   switch (attempt?.outcome) {
     case 'SUCCEEDED':
       return 'ANSWERED'
@@ -20,13 +20,13 @@ export function signalOf(attempt: AttemptRecord | undefined): HostSignal {
       return 'SILENT'
     case 'FAILED_RETRYABLE':
     case 'FAILED_PERMANENT':
-      return signOfKind(attempt.details?.kind ?? 'NONE')
+      return failureKindToSignal(attempt.details?.kind ?? 'NONE')
     default:
       return 'NONE'
   }
 }
 
-function signOfKind(kind: FailureKind): HostSignal {
+function failureKindToSignal(kind: FailureKind): HostSignal {
   if (['CONNECT', 'DNS', 'TLS', 'TIMEOUT'].includes(kind)) return 'SILENT'
   return ['HTTP_STATUS', 'BROKER'].includes(kind) ? 'ANSWERED' : 'NONE'
 }

@@ -34,7 +34,7 @@ export function createResolver(options: {
   const waiting = new Map<string, Resolved[]>()
   const answers = new Map<string, Answer>()
 
-  function ask(hostname: string): void {
+  function startLookup(hostname: string): void {
     options.resolve(hostname, (error, addresses) => {
       const asked = waiting.get(hostname) ?? []
       waiting.delete(hostname)
@@ -60,6 +60,6 @@ export function createResolver(options: {
       return
     }
     waiting.set(hostname, [resolved])
-    ask(hostname)
+    startLookup(hostname)
   }
 }

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FailureKind } from '#machine'
 import type { AttemptReport } from './attempt.ts'
-import { type AttemptRules, judge, type RetryAction } from './retry-rules.ts'
+import { type AttemptRules, evaluateRetryRules, type RetryAction } from './retry-rules.ts'
 
 const plain: AttemptRules = {
   rules: [],
@@ -50,7 +50,7 @@ function ruled(action: RetryAction, backoffMs?: number): AttemptRules {
 test('without a rule: throttled, gone for good, or as it was', () => {
   const outcomes = [200, 302, 400, 410, 429, 500, 502, 503, 504].map((status) => [
     status,
-    judge(plain, answered(status)).outcome,
+    evaluateRetryRules(plain, answered(status)).outcome,
   ])
   assert.deepEqual(outcomes, [
     [200, 'SUCCEEDED'],
@@ -75,7 +75,7 @@ test('the first rule that matches decides, before the default ones', () => {
   }
   for (const [action, outcome] of Object.entries(expected)) {
     for (const status of [204, 404, 503]) {
-      const judged = judge(ruled(action as RetryAction, 700), answered(status))
+      const judged = evaluateRetryRules(ruled(action as RetryAction, 700), answered(status))
       assert.equal(judged.outcome, outcome, `${action} ${status}`)
       assert.equal(judged.error === '', outcome === 'SUCCEEDED', 'a failure has words')
       assert.equal(judged.backoffMs, 700)
@@ -83,18 +83,30 @@ test('the first rule that matches decides, before the default ones', () => {
   }
   const first = ruled('FAIL').rules
   const both = { ...plain, rules: [...first, ...ruled('SUCCEED').rules] }
-  assert.equal(judge(both, answered(503)).outcome, 'FAILED_PERMANENT')
+  assert.equal(evaluateRetryRules(both, answered(503)).outcome, 'FAILED_PERMANENT')
   const elsewhere = { statuses: [{ first: 500, last: 500 }], kinds: [], errorTypes: [] }
   const missed = { ...elsewhere, action: 'FAIL' as const, backoffMs: undefined }
-  assert.equal(judge({ ...plain, rules: [missed] }, answered(503)).outcome, 'THROTTLED')
+  assert.equal(
+    evaluateRetryRules({ ...plain, rules: [missed] }, answered(503)).outcome,
+    'THROTTLED',
+  )
 })
 
 test('rules by kind and by type of error', () => {
   const rule = { statuses: [], kinds: ['DNS' as const], errorTypes: ['Busy'], backoffMs: undefined }
   const rules = { ...plain, rules: [{ ...rule, action: 'FAIL' as const }] }
-  assert.equal(judge(rules, report('FAILED_RETRYABLE', 0, 'DNS')).outcome, 'FAILED_PERMANENT')
-  assert.equal(judge(rules, report('FAILED_RETRYABLE', 0, 'WORKER')).outcome, 'FAILED_PERMANENT')
-  assert.equal(judge(rules, report('FAILED_RETRYABLE', 0, 'CONNECT')).outcome, 'FAILED_RETRYABLE')
+  assert.equal(
+    evaluateRetryRules(rules, report('FAILED_RETRYABLE', 0, 'DNS')).outcome,
+    'FAILED_PERMANENT',
+  )
+  assert.equal(
+    evaluateRetryRules(rules, report('FAILED_RETRYABLE', 0, 'WORKER')).outcome,
+    'FAILED_PERMANENT',
+  )
+  assert.equal(
+    evaluateRetryRules(rules, report('FAILED_RETRYABLE', 0, 'CONNECT')).outcome,
+    'FAILED_RETRYABLE',
+  )
 })
 
 test('what nobody knows stays so unless it is ended; what never began is not judged (DELIVERY-7)', () => {
@@ -103,33 +115,39 @@ test('what nobody knows stays so unless it is ended; what never began is not jud
     return { ...plain, rules: [{ ...kinds, action, backoffMs: undefined }] }
   }
   const unknown = report('TIMED_OUT', 0, 'TIMEOUT')
-  assert.equal(judge(by('RETRY'), unknown).outcome, 'TIMED_OUT')
-  assert.equal(judge(by('THROTTLE'), unknown).outcome, 'TIMED_OUT')
-  assert.equal(judge(by('FAIL'), unknown).outcome, 'FAILED_PERMANENT')
-  assert.equal(judge(by('SUCCEED'), unknown).outcome, 'SUCCEEDED')
-  assert.equal(judge(by('SUCCEED'), report('NOT_SENT', 0, 'NONE')).outcome, 'NOT_SENT')
+  assert.equal(evaluateRetryRules(by('RETRY'), unknown).outcome, 'TIMED_OUT')
+  assert.equal(evaluateRetryRules(by('THROTTLE'), unknown).outcome, 'TIMED_OUT')
+  assert.equal(evaluateRetryRules(by('FAIL'), unknown).outcome, 'FAILED_PERMANENT')
+  assert.equal(evaluateRetryRules(by('SUCCEED'), unknown).outcome, 'SUCCEEDED')
+  assert.equal(evaluateRetryRules(by('SUCCEED'), report('NOT_SENT', 0, 'NONE')).outcome, 'NOT_SENT')
 })
 
 test('a wait that the receiver asks for is honoured up to a bound, or not at all', () => {
   const asks = { ...answered(503), retryAfterMs: 90_000 }
-  assert.equal(judge(plain, asks).retryAfterMs, 60_000)
-  assert.equal(judge({ ...plain, retryAfterMaxMs: 600_000 }, asks).retryAfterMs, 90_000)
-  assert.equal(judge({ ...plain, honoursRetryAfter: false }, asks).retryAfterMs, 0)
+  assert.equal(evaluateRetryRules(plain, asks).retryAfterMs, 60_000)
+  assert.equal(
+    evaluateRetryRules({ ...plain, retryAfterMaxMs: 600_000 }, asks).retryAfterMs,
+    90_000,
+  )
+  assert.equal(evaluateRetryRules({ ...plain, honoursRetryAfter: false }, asks).retryAfterMs, 0)
 })
 
 test('a worker that says when to come again is honoured as it is', () => {
   const asks = { ...report('FAILED_RETRYABLE', 0, 'WORKER'), retryAfterMs: 6 * 3_600_000 }
   for (const rules of [plain, { ...plain, honoursRetryAfter: false }]) {
-    assert.equal(judge(rules, asks).retryAfterMs, asks.retryAfterMs)
+    assert.equal(evaluateRetryRules(rules, asks).retryAfterMs, asks.retryAfterMs)
   }
 })
 
 test('a receiver that puts its task off is no failure, unless a rule says what it is', () => {
   const asks = { ...answered(503), snoozeMs: 600_000 }
-  const { outcome, backoffMs, agesAnew } = judge(plain, asks)
+  const { outcome, backoffMs, agesAnew } = evaluateRetryRules(plain, asks)
   assert.deepEqual([outcome, backoffMs, agesAnew], ['SNOOZED', 600_000, true])
-  assert.equal(judge({ ...plain, snoozeMaxMs: 60_000 }, asks).backoffMs, 60_000)
-  assert.equal(judge(plain, { ...answered(404), snoozeMs: 1_000 }).outcome, 'SNOOZED')
-  assert.equal(judge(ruled('FAIL'), asks).outcome, 'FAILED_PERMANENT')
-  assert.equal(judge({ ...plain, honoursRetryAfter: false }, asks).outcome, 'THROTTLED')
+  assert.equal(evaluateRetryRules({ ...plain, snoozeMaxMs: 60_000 }, asks).backoffMs, 60_000)
+  assert.equal(evaluateRetryRules(plain, { ...answered(404), snoozeMs: 1_000 }).outcome, 'SNOOZED')
+  assert.equal(evaluateRetryRules(ruled('FAIL'), asks).outcome, 'FAILED_PERMANENT')
+  assert.equal(
+    evaluateRetryRules({ ...plain, honoursRetryAfter: false }, asks).outcome,
+    'THROTTLED',
+  )
 })

@@ -31,18 +31,18 @@ const throttling: readonly number[] = [429, 502, 503, 504]
 const gone = 410
 
 /** Applies the retry rules to a report, and returns the report that is to be stored. */
-export function judge(policy: AttemptRules, report: AttemptReport): AttemptReport {
+export function evaluateRetryRules(policy: AttemptRules, report: AttemptReport): AttemptReport {
   // The attempt never started, or is still running.
   if (report.outcome === 'NOT_SENT' || report.outcome === 'ACCEPTED') return report
   // A shutdown interrupted the attempt. The target has not failed, so no rule applies.
   if (report.isInterrupted === true) return { ...report, backoffMs: report.retryAfterMs }
   const rule = policy.rules.find((each) => matches(each, report))
-  const requested = requestedMs(report, policy)
+  const requested = capRequestedDelayMs(report, policy)
   const capped = requested === report.retryAfterMs ? report : { ...report, retryAfterMs: requested }
   if (rule === undefined) {
     const { snoozeMs = 0 } = policy.honoursRetryAfter ? report : {}
-    if (snoozeMs > 0) return snoozed(report, Math.min(snoozeMs, policy.snoozeMaxMs))
-    return byDefault(capped)
+    if (snoozeMs > 0) return toSnoozed(report, Math.min(snoozeMs, policy.snoozeMaxMs))
+    return applyDefaultRules(capped)
   }
   const judged = withAction(capped, rule.action)
   return rule.backoffMs === undefined ? judged : { ...judged, backoffMs: rule.backoffMs }
@@ -52,7 +52,7 @@ export function judge(policy: AttemptRules, report: AttemptReport): AttemptRepor
  * Returns the retry delay that the response asked for, within the policy's cap. The cap does not
  * apply to a worker, because it belongs to the task's owner.
  */
-function requestedMs(
+function capRequestedDelayMs(
   { retryAfterMs, details }: AttemptReport,
   { honoursRetryAfter, retryAfterMaxMs }: AttemptRules,
 ): number {
@@ -69,11 +69,11 @@ function matches(rule: RetryRule, { status, details }: AttemptReport): boolean {
 }
 
 /** A snooze is not a failure and does not count as an attempt. */
-function snoozed(report: AttemptReport, backoffMs: number): AttemptReport {
+function toSnoozed(report: AttemptReport, backoffMs: number): AttemptReport {
   return { ...report, outcome: 'SNOOZED', backoffMs, agesAnew: true }
 }
 
-function byDefault(report: AttemptReport): AttemptReport {
+function applyDefaultRules(report: AttemptReport): AttemptReport {
   const { outcome, status } = report
   if (outcome === 'FAILED_RETRYABLE' && throttling.includes(status)) {
     return { ...report, outcome: 'THROTTLED' }
@@ -90,16 +90,16 @@ function withAction(report: AttemptReport, action: RetryAction): AttemptReport {
     case 'SUCCEED':
       return { ...report, outcome: 'SUCCEEDED', error: '' }
     case 'FAIL':
-      return { ...report, outcome: 'FAILED_PERMANENT', error: errorOf(report) }
+      return { ...report, outcome: 'FAILED_PERMANENT', error: ensureErrorMessage(report) }
     case 'DISABLE_TARGET':
-      return { ...report, outcome: 'TARGET_DISABLED', error: errorOf(report) }
+      return { ...report, outcome: 'TARGET_DISABLED', error: ensureErrorMessage(report) }
     case 'RETRY':
     case 'THROTTLE':
       if (isUnknown) return report
       return {
         ...report,
         outcome: action === 'RETRY' ? 'FAILED_RETRYABLE' : 'THROTTLED',
-        error: errorOf(report),
+        error: ensureErrorMessage(report),
       }
   }
 }
@@ -108,7 +108,7 @@ function withAction(report: AttemptReport, action: RetryAction): AttemptReport {
  * Returns the report's error message, or makes one for a successful status that a rule has turned
  * into a failure.
  */
-function errorOf({ error, status }: AttemptReport): string {
+function ensureErrorMessage({ error, status }: AttemptReport): string {
   return error === ''
     ? `the receiver answered ${status}, which a retry rule treats as a failure`
     : error

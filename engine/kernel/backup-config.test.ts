@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { bucketOf } from './backup-config.ts'
+import { parseBucketLocation } from './backup-config.ts'
 import { parseConfig } from './config.ts'
 
 function parse(backup: object) {
@@ -37,11 +37,11 @@ test('mistakes are named with their fix, and secrets are not repeated', () => {
 })
 
 test('a prefix stays below its bucket', () => {
-  assert.deepEqual(bucketOf('s3://bkt'), { bucket: 'bkt', prefix: '' })
-  assert.deepEqual(bucketOf('s3://bkt/a/b.c/'), { bucket: 'bkt', prefix: 'a/b.c/' })
+  assert.deepEqual(parseBucketLocation('s3://bkt'), { bucket: 'bkt', prefix: '' })
+  assert.deepEqual(parseBucketLocation('s3://bkt/a/b.c/'), { bucket: 'bkt', prefix: 'a/b.c/' })
   const piece = fc.constantFrom('/', '/', '.', '..', 'a', '=', '?', '#', '%2e', ' ', '\\', '\n')
   const property = fc.property(fc.array(piece), (pieces) => {
-    const found = bucketOf(`s3://bkt/${pieces.join('')}`)
+    const found = parseBucketLocation(`s3://bkt/${pieces.join('')}`)
     if (found === undefined) return
     const path = `/bkt/${found.prefix}`
     assert.equal(new URL(`http://127.0.0.1${path}`).pathname, path)

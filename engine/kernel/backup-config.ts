@@ -13,7 +13,9 @@ const everyMsMax = 366 * 86_400_000
 const bucketLocation = /^s3:\/\/([a-z0-9][a-z0-9._-]{1,61}[a-z0-9])((?:\/[\w=-][\w.=-]*)*)\/?$/
 
 /** Parses an `s3://` location, or returns undefined. The prefix is empty or ends with a slash. */
-export function bucketOf(location: string): { bucket: string; prefix: string } | undefined {
+export function parseBucketLocation(
+  location: string,
+): { bucket: string; prefix: string } | undefined {
   const [, bucket, path = ''] = bucketLocation.exec(location) ?? []
   return bucket === undefined ? undefined : { bucket, prefix: `${path}/`.slice(1) }
 }
@@ -24,7 +26,7 @@ export function bucketOf(location: string): { bucket: string; prefix: string } |
  */
 export function locationProblem(location: string): string | undefined {
   if (location.length > locationCharsMax) return `has more than ${locationCharsMax} characters`
-  if (isAbsolute(location) || bucketOf(location) !== undefined) return undefined
+  if (isAbsolute(location) || parseBucketLocation(location) !== undefined) return undefined
   return location.startsWith('s3:')
     ? 'must be s3://BUCKET or s3://BUCKET/PREFIX, with a prefix of letters, digits and . _ - = /'
     : 'must be an absolute path, or s3://BUCKET/PREFIX'
@@ -38,7 +40,7 @@ export function endpointProblem(endpoint: string): string | undefined {
 
 function durationProblem(text: string, minMs: number): string | undefined {
   const reading = readDuration(text)
-  if (!reading.ok) return `${reading.wrong}; ${reading.mend}`
+  if (!reading.ok) return `${reading.wrong}; ${reading.howToFix}`
   if (reading.value >= minMs && reading.value <= everyMsMax) return undefined
   return `must be between ${minMs / 1_000}s and 366d`
 }
@@ -54,7 +56,7 @@ function recipientProblem(recipient: string): string | undefined {
   }
 }
 
-function checked(problemOf: (text: string) => string | undefined): z.ZodString {
+function createCheckedString(problemOf: (text: string) => string | undefined): z.ZodString {
   return z.string().superRefine((text, context) => {
     const message = problemOf(text)
     if (message !== undefined) context.addIssue({ code: 'custom', message })
@@ -63,7 +65,7 @@ function checked(problemOf: (text: string) => string | undefined): z.ZodString {
 
 const s3Schema = z
   .strictObject({
-    endpoint: checked(endpointProblem)
+    endpoint: createCheckedString(endpointProblem)
       .optional()
       .describe('The URL of the S3 server; without it, AWS_ENDPOINT_URL.'),
     region: z
@@ -112,17 +114,17 @@ const s3Schema = z
 
 export const backupSchema = z
   .strictObject({
-    location: checked(locationProblem)
+    location: createCheckedString(locationProblem)
       .optional()
       .describe('Where backups go: a directory that all nodes share, or s3://BUCKET/PREFIX.'),
-    every: checked((text) => durationProblem(text, everyMsMin))
+    every: createCheckedString((text) => durationProblem(text, everyMsMin))
       .optional()
       .describe('The time between scheduled backups, such as 6h; without it there are none.'),
     continuous: z
       .boolean()
       .default(false)
       .describe('Whether every change is archived within seconds, between the scheduled backups.'),
-    offset: checked((text) => durationProblem(text, 0))
+    offset: createCheckedString((text) => durationProblem(text, 0))
       .default('0s')
       .describe('Shifts the schedule: every 1d with offset 3h is at 03:00 UTC.'),
     keepLast: z
@@ -143,7 +145,7 @@ export const backupSchema = z
       .default(0)
       .describe('The rate at which a scheduled backup is written; 0 is no limit.'),
     encryptTo: z
-      .array(checked(recipientProblem))
+      .array(createCheckedString(recipientProblem))
       .max(16)
       .default([])
       .describe('Public age keys; every backup is encrypted so that each of them opens it.'),
@@ -164,7 +166,7 @@ export type BackupConfig = z.infer<typeof backupSchema>
 export type S3Config = BackupConfig['s3']
 
 /** Converts a validated duration setting to milliseconds. An absent one is 0. */
-export function configuredMs(duration: string | undefined): number {
+export function parseConfiguredMs(duration: string | undefined): number {
   const reading = readDuration(duration ?? '0s')
   return reading.ok ? reading.value : 0
 }

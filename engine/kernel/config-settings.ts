@@ -18,16 +18,21 @@ export interface Setting {
 
 /** Lists all settings. Sections are listed too, each before its settings. */
 export function allSettings(): Setting[] {
-  return settingsIn(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }), '')
+  return flattenSettings(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }), '')
 }
 
-function settingsIn({ properties = {}, required = [] }: SettingSchema, prefix: string): Setting[] {
+function flattenSettings(
+  { properties = {}, required = [] }: SettingSchema,
+  prefix: string,
+): Setting[] {
   return Object.entries(properties).flatMap(([name, schema]) => {
     if (typeof schema === 'boolean') return []
     const path = `${prefix}${name}`
     const { items } = schema
     const isList = typeof items === 'object' && !Array.isArray(items)
-    const inner = isList ? settingsIn(items, `${path}[].`) : settingsIn(schema, `${path}.`)
+    const inner = isList
+      ? flattenSettings(items, `${path}[].`)
+      : flattenSettings(schema, `${path}.`)
     const isSecret = schema['isSecret'] === true
     return [{ path, schema, isRequired: required.includes(name), isSecret }, ...inner]
   })

@@ -27,11 +27,11 @@ export class ConfigError extends Error {
 export function parseConfig(value: unknown, source: string): NodeConfig {
   const parsed = configSchema.safeParse(value, { reportInput: true })
   if (!parsed.success) {
-    const lineOf = (issue: Issue): string =>
-      `${issue.path.join('.') || '(top level)'}: ${remedyOf(issue)}${quotesHintOf(issue)}`
-    throw new ConfigError(source, parsed.error.issues.map(lineOf))
+    const formatIssue = (issue: Issue): string =>
+      `${issue.path.join('.') || '(top level)'}: ${describeFix(issue)}${suggestRemovingQuotes(issue)}`
+    throw new ConfigError(source, parsed.error.issues.map(formatIssue))
   }
-  const problems = relationProblems(parsed.data)
+  const problems = findCrossFieldProblems(parsed.data)
   if (problems.length > 0) throw new ConfigError(source, problems)
   return Object.freeze(parsed.data)
 }
@@ -40,18 +40,18 @@ type Issue = z.core.$ZodIssue
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** Words a validation issue so that it says how to fix the setting. */
-function remedyOf(issue: Issue): string {
+function describeFix(issue: Issue): string {
   switch (issue.code) {
     case 'invalid_type':
       return issue.message.endsWith('received undefined')
-        ? `is missing; give ${articleOf(issue.expected)}`
-        : `must be ${articleOf(issue.expected)} (${issue.message})`
+        ? `is missing; give ${describeType(issue.expected)}`
+        : `must be ${describeType(issue.expected)} (${issue.message})`
     case 'unrecognized_keys':
       return `there is no setting ${issue.keys.join(', ')} here; remove it or correct its name`
     case 'too_small':
-      return `must be at least ${issue.minimum}${unitOf(issue.origin)}`
+      return `must be at least ${issue.minimum}${describeUnit(issue.origin)}`
     case 'too_big':
-      return `must be at most ${issue.maximum}${unitOf(issue.origin)}`
+      return `must be at most ${issue.maximum}${describeUnit(issue.origin)}`
     case 'invalid_value':
       return `must be one of ${issue.values.map(String).join(', ')}`
     default:
@@ -63,7 +63,7 @@ function remedyOf(issue: Issue): string {
  * Returns a hint for a number or boolean that was written in quotes. Without it, "must be 1, 3 or
  * 5" would make no sense to someone who has written "1".
  */
-function quotesHintOf(issue: Issue): string {
+function suggestRemovingQuotes(issue: Issue): string {
   const { input } = issue
   if (typeof input !== 'string' || !/^(-?\d+(\.\d+)?|true|false)$/.test(input)) return ''
   const meant: unknown = /\d/.test(input) ? Number(input) : input === 'true'
@@ -75,18 +75,18 @@ function quotesHintOf(issue: Issue): string {
   return wouldFit(issue) ? `; write ${input} without quotes` : ''
 }
 
-function articleOf(expected: string): string {
+function describeType(expected: string): string {
   if (expected === 'object') return 'a section with settings'
   if (expected === 'int') return 'a whole number'
   return expected === 'array' ? 'a list' : `a ${expected}`
 }
 
-function unitOf(origin: string): string {
+function describeUnit(origin: string): string {
   if (origin === 'string') return ' character(s)'
   return origin === 'array' ? ' entries' : ''
 }
 
-function relationProblems(config: NodeConfig): string[] {
+function findCrossFieldProblems(config: NodeConfig): string[] {
   const problems: string[] = []
   const { nodes, replicationFactor } = config.cluster
   const ids = nodes.map((node) => node.id)
@@ -149,7 +149,8 @@ export function readConfigFile(path: string): unknown {
   const read = readText(bytes)
   const text = (read.ok ? read.value : new TextDecoder().decode(bytes)).replaceAll(/\r\n?/g, '\n')
   // Invalid UTF-8 is harmless in a comment, but a value would silently lose characters.
-  if (!read.ok && hasLostLetters(text)) throw new ConfigError(path, [`${read.wrong}; ${read.mend}`])
+  if (!read.ok && hasReplacementCharacter(text))
+    throw new ConfigError(path, [`${read.wrong}; ${read.howToFix}`])
   try {
     return parseYaml(text)
   } catch (error) {
@@ -161,7 +162,7 @@ export function readConfigFile(path: string): unknown {
 }
 
 /** Whether a key or a value contains the Unicode replacement character. */
-function hasLostLetters(yaml: string): boolean {
+function hasReplacementCharacter(yaml: string): boolean {
   let has = false
   visit(parseDocument(yaml), {
     Scalar: (_, { value }) => {

@@ -7,17 +7,17 @@ import type { NodeConfig } from './config.ts'
 /** Nodes report these to each other, so the names are a wire format. */
 export type Exposure = 'noAccessControl' | 'plainClients' | 'plainPeers'
 
-export function exposuresOf(config: NodeConfig): Exposure[] {
+export function findExposures(config: NodeConfig): Exposure[] {
   const { access, tls, node, cluster, insecure } = config
   const own = cluster.nodes.find(({ id }) => id === node.id)
   if (insecure || own === undefined) return []
-  const isCalled = (['client', 'admin'] as const).some((port) => {
+  const isReachable = (['client', 'admin'] as const).some((port) => {
     const { listenHost } = config[port]
     return !isLoopback(listenHost === undefined ? own[port] : `${listenHost}:0`)
   })
   const exposures: Exposure[] = []
-  if (isCalled && access === undefined) exposures.push('noAccessControl')
-  if (isCalled && (tls?.clients ?? 'accepted') === 'accepted') exposures.push('plainClients')
+  if (isReachable && access === undefined) exposures.push('noAccessControl')
+  if (isReachable && (tls?.clients ?? 'accepted') === 'accepted') exposures.push('plainClients')
   if (!isLoopback(own.peer) && tls?.peers !== 'required') exposures.push('plainPeers')
   return exposures
 }

@@ -20,37 +20,37 @@ export function hash53(text: string): number {
  * ignores the order of map keys, which clients do not control, and timestamps, which a retrying
  * client may recompute from the current time.
  */
-export function contentBits(...parts: readonly unknown[]): number {
+export function hashContent(...parts: readonly unknown[]): number {
   let bits = 0x811c9dc5 | 0
-  for (const part of parts) bits = digested(bits, part)
+  for (const part of parts) bits = hashValue(bits, part)
   return mix(bits) & 0x1fffff
 }
 
-function digested(bits: number, value: unknown): number {
-  if (typeof value === 'string') return digestedScalar(bits, 'string', value)
+function hashValue(bits: number, value: unknown): number {
+  if (typeof value === 'string') return hashScalar(bits, 'string', value)
   if (typeof value !== 'object' || value === null) {
-    return digestedScalar(bits, typeof value, String(value))
+    return hashScalar(bits, typeof value, String(value))
   }
-  if (value instanceof Uint8Array) return digestedBytes(bits, value)
+  if (value instanceof Uint8Array) return hashBytes(bits, value)
   let h = Math.imul(bits ^ 0x7b, 0x01000193)
   const parts = value as Readonly<Record<string, unknown>>
-  for (const key of countedKeys(parts)) h = digested(digestedScalar(h, 'string', key), parts[key])
+  for (const key of listHashedKeys(parts)) h = hashValue(hashScalar(h, 'string', key), parts[key])
   return h
 }
 
 /** Hashes the text `${type} ${text}` without building it. */
-function digestedScalar(bits: number, type: string, text: string): number {
+function hashScalar(bits: number, type: string, text: string): number {
   const h = Math.imul(bits ^ (type.length + 1 + text.length), 0x01000193)
-  return digestedText(Math.imul(digestedText(h, type) ^ 0x20, 0x01000193), text)
+  return hashText(Math.imul(hashText(h, type) ^ 0x20, 0x01000193), text)
 }
 
-function digestedText(bits: number, text: string): number {
+function hashText(bits: number, text: string): number {
   let h = bits | 0
   for (let i = 0; i < text.length; i += 1) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193)
   return h
 }
 
-function digestedBytes(bits: number, bytes: Uint8Array): number {
+function hashBytes(bits: number, bytes: Uint8Array): number {
   const { length } = bytes
   let h = Math.imul(bits ^ length, 0x01000193)
   for (let i = 0; i < length; i += 1) h = Math.imul(h ^ (bytes[i] ?? 0), 0x01000193)
@@ -65,7 +65,7 @@ const ordersMax = 1_000
 const orders = new Map<string, { readonly of: readonly string[]; readonly order: string[] }>()
 
 /** Returns the keys that are hashed, in canonical order. */
-function countedKeys(value: object): readonly string[] {
+function listHashedKeys(value: object): readonly string[] {
   const of = Object.keys(value)
   const first = of[0]
   if (first === undefined || Array.isArray(value)) return of

@@ -21,7 +21,7 @@ export function parseSelector(v: Violations, field: string, text: string): Selec
     return []
   }
   const selector: Requirement[] = []
-  for (const part of partsOf(text)) {
+  for (const part of splitRequirements(text)) {
     const requirement = parsePart(part)
     if (requirement !== undefined && namePatterns.labelKey.test(requirement.key)) {
       selector.push(requirement)
@@ -37,7 +37,7 @@ export function parseSelector(v: Violations, field: string, text: string): Selec
 }
 
 /** Splits a selector into requirements at the commas that are outside parentheses. */
-function partsOf(text: string): string[] {
+function splitRequirements(text: string): string[] {
   const parts: string[] = []
   let part = ''
   let depth = 0

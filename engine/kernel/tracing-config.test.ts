@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { tracingSchema, tracingSettings } from './tracing-config.ts'
+import { tracingSchema, resolveTracingSettings } from './tracing-config.ts'
 
 const endpoint = 'http://collector.test:4318'
 const settings = (section: object | undefined, env: Record<string, string> = {}) =>
-  tracingSettings(tracingSchema.parse(section), env)
+  resolveTracingSettings(tracingSchema.parse(section), env)
 
 test('tracing is off without an endpoint, and where a variable says so', () => {
   assert.equal(settings(undefined, { OTEL_TRACES_SAMPLER: 'nonsense' }), undefined)

@@ -54,7 +54,7 @@ type Variables = (name: string) => string | undefined
  * message if it is off because a variable is invalid. That must not keep the node from starting,
  * since platforms set these variables for every process.
  */
-export function tracingSettings(
+export function resolveTracingSettings(
   config: TracingConfig,
   env: Environment,
 ): TracingSettings | string | undefined {
@@ -76,7 +76,7 @@ export function tracingSettings(
   if (protocol?.startsWith('http/') === false) {
     return 'OTEL_EXPORTER_OTLP_PROTOCOL must be http/json or http/protobuf, usually on port 4318'
   }
-  const sampling = samplingOf(config, read)
+  const sampling = resolveSampling(config, read)
   if (typeof sampling === 'string') return sampling
   return {
     url: exact ?? `${endpoint.replace(/\/(v1\/traces\/?)?$/, '')}/v1/traces`,
@@ -86,7 +86,7 @@ export function tracingSettings(
   }
 }
 
-function samplingOf(
+function resolveSampling(
   config: TracingConfig,
   read: Variables,
 ): Pick<TracingSettings, 'sampleRatio' | 'followsParent'> | string {

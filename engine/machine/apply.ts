@@ -8,7 +8,7 @@ import { advanceClock, isKnownStale } from './timers/clock.ts'
 import { collectEvent } from './tasks/digest-commands.ts'
 import type { Command, CommandBatch, Outcome } from './command.ts'
 import { mix } from './state-hash.ts'
-import { settleEnded } from './tasks/task-ends.ts'
+import { processEndedTasks } from './tasks/task-ends.ts'
 import { endWaits, expireTasks, grantLeases } from './attempts/grants.ts'
 import { addChildren, createGroup } from './groups/group-commands.ts'
 import { raiseLevel } from './level.ts'
@@ -54,7 +54,7 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   mix(state.stateHash, entry.index)
   const outcomes = batch.commands.map((command) => {
     const outcome = applyCommand(state, command)
-    settleEnded(state)
+    processEndedTasks(state)
     return outcome
   })
   // An idle shard must not keep its last entry in memory.
@@ -73,7 +73,7 @@ export function loadNeeded(state: State, batch: CommandBatch): number | undefine
   for (const command of batch.commands) {
     if (command.type === 'AdvanceClock') {
       reached = Math.max(reached ?? state.clockMs, command.clockMs)
-    } else if (command.type === 'GrantLeases' && isOrdered(state, command.keys)) {
+    } else if (command.type === 'GrantLeases' && needsOrderLoaded(state, command.keys)) {
       reached ??= state.clockMs
     }
   }
@@ -85,7 +85,7 @@ export function loadNeeded(state: State, batch: CommandBatch): number | undefine
  * Returns whether one of the tasks has an ordering key while due timers are still on disk, as
  * happens after a restart. The order is known only once all due timers are loaded (ORDER-8).
  */
-function isOrdered(state: State, keys: readonly string[]): boolean {
+function needsOrderLoaded(state: State, keys: readonly string[]): boolean {
   if (state.clockMs < state.timers.loadedUntilMs) return false
   return keys.some((key) => state.tasks.read(key)?.definition.extra?.orderingKey !== undefined)
 }

@@ -82,8 +82,10 @@ function checkLeases(state: State): void {
  * in a timing wheel or is already queued as due (WHEEL-6).
  */
 function checkTimers(state: State): void {
-  const expiry = new Set(state.timers.expiry.rows().concat(state.timers.removal.rows()).map(nameOf))
-  const fire = new Set(state.timers.fire.rows().map(nameOf))
+  const expiry = new Set(
+    state.timers.expiry.rows().concat(state.timers.removal.rows()).map(formatTimerId),
+  )
+  const fire = new Set(state.timers.fire.rows().map(formatTimerId))
   const rows = [
     ...state.tasks.inMemory().map(timerOfTask),
     ...state.reservations.inMemory().map(timerOfReservation),
@@ -99,12 +101,12 @@ function checkTimers(state: State): void {
     const collected = row.kind === 'FIRE' ? state.ready : state.dueSchedules
     const isSet =
       row.kind === 'FIRE' || row.kind === 'SCHEDULE'
-        ? fire.has(nameOf(row)) || collected.has(row.key)
-        : expiry.has(nameOf(row))
+        ? fire.has(formatTimerId(row)) || collected.has(row.key)
+        : expiry.has(formatTimerId(row))
     assert(isSet, 'WHEEL-6: a timer in the window is in its wheel', () => row)
   }
 }
 
-function nameOf(row: DueRow): string {
+function formatTimerId(row: DueRow): string {
   return `${row.kind} ${row.dueMs} ${row.number}`
 }

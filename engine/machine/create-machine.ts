@@ -18,8 +18,8 @@ import type {
   RevokedLease,
 } from './machine.ts'
 import type { Measurement } from './effects/measurements.ts'
-import { restoreHolder, taskAhead } from './dispatch/ordering-waits.ts'
-import { readAheadOf } from './store/read-ahead.ts'
+import { restoreHolder, findTaskAhead } from './dispatch/ordering-waits.ts'
+import { createReadAhead } from './store/read-ahead.ts'
 import type { DueSample, LongestWaiting } from './dispatch/ready.ts'
 import type {
   QueueCounts,
@@ -56,7 +56,7 @@ class ShardMachine implements Machine {
 
   constructor(state: State) {
     this.#state = state
-    this.ahead = readAheadOf(state)
+    this.ahead = createReadAhead(state)
   }
 
   get appliedIndex(): number {
@@ -145,7 +145,7 @@ class ShardMachine implements Machine {
   }
 
   leasesOf(sessionId: number): LeasedTask[] {
-    return this.#state.leases.of(sessionId)
+    return this.#state.leases.listBySession(sessionId)
   }
 
   leases(): Iterable<LeasedTask> {
@@ -247,8 +247,8 @@ class ShardMachine implements Machine {
     return this.#state.ready.waitListOf(key)
   }
 
-  aheadOf(task: TaskRecord): string | undefined {
-    return taskAhead(this.#state, task)
+  findOrderBlocker(task: TaskRecord): string | undefined {
+    return findTaskAhead(this.#state, task)
   }
 
   waitLists(): string[] {
@@ -267,13 +267,13 @@ class ShardMachine implements Machine {
     return this.#state.ready.wasReleased(key)
   }
 
-  weighBy(weightOf: (queue: string, key: string) => number): void {
+  setWeightOverrides(weightOf: (queue: string, key: string) => number): void {
     this.#state.ready.weightOf = weightOf
   }
 
   firstHeld(waitList: string): TaskRecord | undefined {
     const [lane] = this.#state.ready.lanes(waitList)
-    return lane === undefined ? undefined : leader.firstOf(this.#state, lane, waitList)
+    return lane === undefined ? undefined : leader.peekLane(this.#state, lane, waitList)
   }
 
   takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[] {
@@ -325,7 +325,7 @@ class ShardMachine implements Machine {
   }
 
   meta(): ShardMeta {
-    return behind.metaOf(this.#state)
+    return behind.buildMeta(this.#state)
   }
 
   checkInvariants(): void {

@@ -1,6 +1,6 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
-export { ancestorsOf, keeperOf } from './groups/ancestors.ts'
+export { ancestorsOf, findRemovalBlocker } from './groups/ancestors.ts'
 export { hasFailedWaiting } from './groups/barriers.ts'
 export {
   isBufferedRun,
@@ -8,7 +8,7 @@ export {
   readTaskOrBufferedRun,
 } from './schedules/buffered-runs.ts'
 export * from './records/family-records.ts'
-export { cutText, logBytes, newestLines } from './attempts/attempt-output.ts'
+export { cutText, logBytes, keepNewestLines } from './attempts/attempt-output.ts'
 export { type DigestRoom, measureRoom, placeEvent } from './tasks/digest-commands.ts'
 export type * from './command.ts'
 export { createMachine } from './create-machine.ts'
@@ -20,7 +20,7 @@ export { latestLevel } from './level.ts'
 export { limits } from './limits.ts'
 export { TallyRecount } from './groups/recount.ts'
 export { backoffMs } from './attempts/retry.ts'
-export { requestName, requestSpan } from './tasks/idempotency.ts'
+export { buildRequestKey, requestSpan } from './tasks/idempotency.ts'
 export * from './machine.ts'
 export { TimingWheel } from './timers/timing-wheel.ts'
 export type { MachineEvent, MachineEventType } from './effects/events.ts'
@@ -33,17 +33,17 @@ export {
   collectedBytes,
   contentBytes,
   countedAttempts,
-  deadRowOf,
+  buildDeadLetterRow,
   ageBeginsMs,
   dueAtMs,
-  dueExtraOf,
+  buildDueExtra,
   isSnoozed,
   hasEnded,
   isWaiting,
-  isHolder,
+  holdsLeaseOrOrderingKey,
   isTooOld,
   levelsGained,
-  missedStart,
+  hasMissedStartDeadline,
   plainDefinition,
   plainTask,
   retainedUntilMs,
@@ -51,7 +51,7 @@ export {
   stateAt,
   waitDeadlineMs,
   scheduleDueMs,
-  initialTask,
+  buildInitialTask,
 } from './tasks/task-rules.ts'
 export * from './qualified-name.ts'
 export * from './records/states.ts'

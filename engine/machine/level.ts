@@ -18,7 +18,7 @@ interface State {
   readonly stateHash: StateHash
 }
 
-export function follows(state: State, rule: keyof typeof rulesSince): boolean {
+export function isRuleActive(state: State, rule: keyof typeof rulesSince): boolean {
   return state.level >= rulesSince[rule]
 }
 

@@ -264,7 +264,7 @@ export interface Machine {
   /** The wait list that holds a task, if any. */
   heldAt(key: string): string | undefined
   /** The key of the task with the same ordering key that blocks this one. */
-  aheadOf(task: TaskRecord): string | undefined
+  findOrderBlocker(task: TaskRecord): string | undefined
   waitLists(): string[]
   /** Counts the tasks on a wait list, optionally only those of one `namespace/queue`. */
   heldCount(waitList: string, queue?: string): number
@@ -276,7 +276,7 @@ export interface Machine {
    * Sets the function that returns the operator's override of the weight of a fairness key in a
    * `namespace/queue`, or 0 if there is no override.
    */
-  weighBy(weightOf: (queue: string, key: string) => number): void
+  setWeightOverrides(weightOf: (queue: string, key: string) => number): void
   /** The task that `takeHeld` would look at first. */
   firstHeld(waitList: string): TaskRecord | undefined
   /** Takes up to `limit` ready tasks from a wait list. */

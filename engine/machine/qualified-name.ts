@@ -50,7 +50,7 @@ export class QueueNamer {
   #queue: string | undefined
   #names: QueueNames = ['', '']
 
-  of(key: string, queue: string): QueueNames {
+  buildNames(key: string, queue: string): QueueNames {
     if (queue === this.#queue && this.#names[0] !== '' && key.startsWith(this.#names[0])) {
       return this.#names
     }

@@ -18,7 +18,7 @@ import {
 } from './effects/events.ts'
 import { type Family, isBlocked, noFamily, reviseBarrier } from './records/family-records.ts'
 import { LeaseIndex } from './attempts/leases.ts'
-import { follows } from './level.ts'
+import { isRuleActive } from './level.ts'
 import type { limits } from './limits.ts'
 import type { DueRow, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
 import { measureChanged, measureCreated, type Measurement } from './effects/measurements.ts'
@@ -122,8 +122,8 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
       {
         type: 'task',
         timerOf: tasks.timerOfTask,
-        partOf: tasks.storedPartOf,
-        bytesOf: bytesOfTask,
+        partOf: tasks.pickIndexedFields,
+        bytesOf: estimateTaskBytes,
         readStored: (key) => reader.readTask(key),
         keep: (task) => cacheIfNear(task, { untilMs: timers.boundMs, slab }),
       },
@@ -134,7 +134,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
         type: 'schedule',
         timerOf: tasks.timerOfSchedule,
         partOf: () => undefined,
-        bytesOf: bytesOfSchedule,
+        bytesOf: estimateScheduleBytes,
         readStored: (key) => reader.readSchedule(key),
         keep: (schedule) => cacheIfActive(schedule, timers.boundMs),
       },
@@ -174,8 +174,8 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
   }
 }
 
-function bytesOfSchedule({ spec, template, life }: ScheduleRecord): number {
-  const bytes = recordBytes + spec.length + bytesOfDefinition(template)
+function estimateScheduleBytes({ spec, template, life }: ScheduleRecord): number {
+  const bytes = recordBytes + spec.length + estimateDefinitionBytes(template)
   if (life === undefined) return bytes
   const waiting = life.buffer.length * bufferedRunBytes + bufferedBytes(life.buffer)
   return bytes + life.skippedSpec.length + life.runs.length * numberBytes + waiting
@@ -188,15 +188,16 @@ export function bufferedBytes(buffer: readonly BufferedRun[]): number {
   return bytes
 }
 
-function bytesOfDefinition({ spec, extra }: TaskDefinition): number {
+function estimateDefinitionBytes({ spec, extra }: TaskDefinition): number {
   let bytes = spec.length
   if (extra !== undefined) for (const one of extra.callbacks) bytes += one.definition.spec.length
   return bytes
 }
 
-function bytesOfTask(task: TaskRecord): number {
+function estimateTaskBytes(task: TaskRecord): number {
   const event = task.extra?.cause?.task.definition.spec.length ?? 0
-  let bytes = recordBytes + bytesOfDefinition(task.definition) + event + tasks.collectedBytes(task)
+  let bytes =
+    recordBytes + estimateDefinitionBytes(task.definition) + event + tasks.collectedBytes(task)
   for (const { response, output } of task.attempts) bytes += response.length + logBytes(output)
   return bytes + logBytes(task.lease?.output)
 }
@@ -210,18 +211,22 @@ export function changeTask(
   to: TaskState,
   change: (task: TaskRecord) => void,
 ): void {
-  assert(tasks.isLegal(task.state, to), 'a legal transition', () => [task.key, task.state, to])
+  assert(tasks.isLegalTransition(task.state, to), 'a legal transition', () => [
+    task.key,
+    task.state,
+    to,
+  ])
   const was = state.tasks.beforeChange(task)
   const { lease: wasLease, state: wasState, attempts, nextAttemptAtMs, extra } = task
   const wasQueue = task.definition.queue
-  const wasOrder = tasks.orderOf(task)
+  const wasOrder = tasks.qualifyOrderingKey(task)
   const copy = state.transitions && { ...task }
   change(task)
   task.state = to
   if (task.extra !== undefined) holdAtBarrier(state, task)
   task.version += 1
   task.updatedAtMs = state.atMs
-  const order = tasks.orderOf(task)
+  const order = tasks.qualifyOrderingKey(task)
   if (wasLease !== task.lease || wasOrder !== order) {
     if (wasLease !== undefined) state.leases.remove(task.number)
     if (task.lease !== undefined) state.leases.add(task)
@@ -234,7 +239,7 @@ export function changeTask(
   }
   const timer = state.tasks.afterChange(task)
   mixTask(state, task)
-  touch(state, task.key)
+  noteWatchedChange(state, task.key)
   const before = { state: wasState, lease: wasLease, attempts, nextAttemptAtMs, extra }
   emitChanged(state, task, before)
   measureChanged(state, task, before)
@@ -260,7 +265,7 @@ export function changeTask(
  */
 function holdAtBarrier(state: State, task: TaskRecord): void {
   const before = reviseBarrier(task, nowMs(state))
-  if (before !== undefined && follows(state, 'retriesWaitAgain')) addFamily(task, { before })
+  if (before !== undefined && isRuleActive(state, 'retriesWaitAgain')) addFamily(task, { before })
   if (task.state === 'PENDING' && isBlocked(task)) task.nextAttemptAtMs = 0
 }
 
@@ -276,8 +281,8 @@ export function dropLease(state: State, task: TaskRecord): void {
   state.stopped.push(task)
   setTimer(state, state.tasks.afterChange(task))
   mixTask(state, task)
-  touch(state, task.key)
-  wakeNext(state, tasks.orderOf(task))
+  noteWatchedChange(state, task.key)
+  wakeNext(state, tasks.qualifyOrderingKey(task))
 }
 
 /** Moves a lease's deadline. The task itself is unchanged, so it keeps its etag. */
@@ -303,14 +308,14 @@ export function recordLateSuccess(state: State, task: TaskRecord, attempt: Attem
   if (task.state === 'FAILED') task.version += 1
   state.tasks.afterChange(task)
   mixTask(state, task)
-  touch(state, task.key)
+  noteWatchedChange(state, task.key)
 }
 
 /**
  * Updates a task's links to its relatives, or its counts of them. This can happen a million times
  * to one parent, so it emits no event and keeps the task's etag.
  */
-export function amendTask(state: State, task: TaskRecord, change: Partial<Family>): void {
+export function amendFamily(state: State, task: TaskRecord, change: Partial<Family>): void {
   const was = state.tasks.beforeChange(task)
   addFamily(task, change)
   const timer = state.tasks.afterChange(task)
@@ -333,7 +338,7 @@ export interface NewTask extends tasks.InitialFields {
 
 export function insertTask(state: State, fresh: NewTask): TaskRecord {
   assertDefinition(fresh.definition)
-  const task = tasks.initialTask(fresh, { number: takeNumber(state), atMs: state.atMs })
+  const task = tasks.buildInitialTask(fresh, { number: takeNumber(state), atMs: state.atMs })
   if (fresh.extra !== undefined) task.extra = fresh.extra
   if (fresh.version !== undefined) task.version = fresh.version
   if (isBlocked(task)) task.nextAttemptAtMs = 0
@@ -348,7 +353,7 @@ export function insertSkipped(
 ): void {
   assertDefinition(fresh.definition)
   const stamp = { number: takeNumber(state), atMs: state.atMs }
-  const task = tasks.initialTask({ ...fresh, requests: [] }, stamp)
+  const task = tasks.buildInitialTask({ ...fresh, requests: [] }, stamp)
   task.state = 'SKIPPED'
   markEnded(state, task, 'SKIPPED')
   addTask(state, task)
@@ -360,7 +365,7 @@ function addTask(state: State, task: TaskRecord): void {
   state.taskCount += 1
   state.counts.add(task, task.definition.queue, task.state)
   mixTask(state, task)
-  touch(state, task.key)
+  noteWatchedChange(state, task.key)
   emitCreated(state, task)
   measureCreated(state, task)
   state.transitions?.push({ was: undefined, task: { ...task } })
@@ -375,12 +380,12 @@ export function removeTask(state: State, task: TaskRecord): void {
   state.tasks.remove(task)
   state.taskCount -= 1
   state.counts.remove(task, task.definition.queue, task.state)
-  touch(state, task.key)
+  noteWatchedChange(state, task.key)
   mix(state.stateHash, task.number)
   mix(state.stateHash, 0)
 }
 
-function touch(state: State, key: string): void {
+function noteWatchedChange(state: State, key: string): void {
   if (state.watched.size > 0 && state.watched.has(key)) state.touched.push(key)
 }
 

@@ -4,7 +4,7 @@
 
 import type { RequestListener } from 'node:http'
 import { defined } from '#base/assert'
-import { richStatusOf } from '#engine/api/request/status'
+import { toRichStatus } from '#engine/api/request/status'
 import { errorAnswer } from '#engine/api/rest/rest-error'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
@@ -51,7 +51,7 @@ const answerWhileStarting: RequestListener = ({ url = '/' }, response) => {
   }
   if (url.startsWith('/v1/')) {
     // The code NO_LEADER makes clients retry at another node.
-    const error = errorAnswer(richStatusOf(new SchedulerError('NO_LEADER', starting)))
+    const error = errorAnswer(toRichStatus(new SchedulerError('NO_LEADER', starting)))
     send(error.status, error.body, 'application/json')
   } else if (url.split('?', 1)[0] === '/livez') send(200, 'ok')
   else send(503, starting)

@@ -17,7 +17,7 @@ import { hostAndPort } from '#engine/kernel/addresses'
 import { Dashboard } from './dashboard.ts'
 import type { HealthMonitor } from './health-monitor.ts'
 import type { NodeLog } from './log.ts'
-import { metricsCollector } from './metrics.ts'
+import { createMetricsCollector } from './metrics.ts'
 import type { SchedNode } from './node.ts'
 
 /** Timeout of the reverse DNS lookup of this node; a browser waits for it. */
@@ -36,13 +36,13 @@ export interface AdminOptions {
   readonly security: PortSecurity | undefined
 }
 
-export function adminRoutes(
+export function createAdminRoutes(
   node: SchedNode,
   { log, health, api, signIn, security, refusals }: AdminOptions,
 ): RequestListener {
   const dashboard = new Dashboard()
-  const collectMetrics = metricsCollector(node, { log, health, refusals, security })
-  const pages = refusals === undefined ? ownNamesOf(node, security) : undefined
+  const collectMetrics = createMetricsCollector(node, { log, health, refusals, security })
+  const pages = refusals === undefined ? createHostCheck(node, security) : undefined
   const route = async (request: IncomingMessage): Promise<Reply> => {
     const { url = '/', method, headers, socket } = request
     const isApi = url.startsWith('/v1/')
@@ -51,7 +51,10 @@ export function adminRoutes(
     // Check the host name only for the API and the metrics, because the dashboard's files contain
     // no data. Over TLS the browser has already checked it.
     if (pages !== undefined && (isApi || path === '/metrics') && !(socket instanceof TLSSocket)) {
-      const message = await pages.refusalOf({ headers, localAddress: socket.localAddress ?? '' })
+      const message = await pages.findRefusalReason({
+        headers,
+        localAddress: socket.localAddress ?? '',
+      })
       // Respond in the API's error format, so that the dashboard shows the reason.
       const code = status.PERMISSION_DENIED
       if (message !== undefined) return json(errorAnswer({ code, message, details: [] }))
@@ -61,10 +64,10 @@ export function adminRoutes(
     if (path === joinPath) return json(await serveJoin(node, request, refusals))
     if (method !== 'GET' && method !== 'HEAD')
       return text(405, 'only GET and HEAD are answered here\n')
-    if (path === '/livez') return verdict(undefined)
-    if (path === '/readyz') return verdict(node.isReady ? undefined : 'not ready')
-    if (path === '/servingz') return verdict(health.whyNotServing())
-    if (path === '/caughtupz') return verdict(await health.whyNotCaughtUp())
+    if (path === '/livez') return toHealthReply(undefined)
+    if (path === '/readyz') return toHealthReply(node.isReady ? undefined : 'not ready')
+    if (path === '/servingz') return toHealthReply(health.whyNotServing())
+    if (path === '/caughtupz') return toHealthReply(await health.whyNotCaughtUp())
     if (path === '/metrics') {
       return await collectMetrics().then(
         (body) => text(200, body, 'text/plain; version=0.0.4'),
@@ -96,7 +99,7 @@ function text(code: number, body: string, type = 'text/plain'): Reply {
   return { status: code, headers: { 'content-type': type, 'cache-control': 'no-store' }, body }
 }
 
-function verdict(whyNot: string | undefined): Reply {
+function toHealthReply(whyNot: string | undefined): Reply {
   return whyNot === undefined ? text(200, 'ok\n') : text(503, `${whyNot}\n`)
 }
 
@@ -105,7 +108,10 @@ function json(answer: Reply<string>): Reply {
   return { ...reply, headers: { ...reply.headers, ...answer.headers } }
 }
 
-function ownNamesOf({ config, clock }: SchedNode, security: PortSecurity | undefined): OwnNames {
+function createHostCheck(
+  { config, clock }: SchedNode,
+  security: PortSecurity | undefined,
+): OwnNames {
   const dns = new Resolver({ timeout: reverseTimeoutMs, tries: 1 })
   const addresses = config.cluster.nodes.flatMap(({ client, peer, admin }) => [client, peer, admin])
   return new OwnNames({

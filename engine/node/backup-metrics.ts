@@ -1,14 +1,14 @@
 // The metrics of scheduled backups. All but the archive's age come from the replicated record, so
 // every node reports the same values, also after a restart or a failover.
 
-import { backupScheduleOf } from '#engine/catalog/backup-schedule'
-import { configuredMs } from '#engine/kernel/backup-config'
+import { readBackupSchedule } from '#engine/catalog/backup-schedule'
+import { parseConfiguredMs } from '#engine/kernel/backup-config'
 import type { MetricsPage } from './metrics-page.ts'
 import type { SchedNode } from './node.ts'
 
 export function addBackupMetrics(page: MetricsPage, node: SchedNode): void {
   const { config, resources, archiver, clock } = node
-  const schedule = backupScheduleOf(resources.table)
+  const schedule = readBackupSchedule(resources.table)
   const { every, continuous } = config.backup
   page.gauge(
     'schedd_backup_last_success_timestamp_seconds',
@@ -18,7 +18,7 @@ export function addBackupMetrics(page: MetricsPage, node: SchedNode): void {
   page.gauge(
     'schedd_backup_interval_seconds',
     'The time between scheduled backups',
-    every === undefined ? [] : configuredMs(every) / 1_000,
+    every === undefined ? [] : parseConfiguredMs(every) / 1_000,
   )
   page.gauge(
     'schedd_backup_archive_age_seconds',

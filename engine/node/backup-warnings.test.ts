@@ -4,18 +4,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { backupSchema } from '#engine/kernel/backup-config'
-import { backupFileWarnings, recipientWarnings } from './backup-warnings.ts'
+import { listBackupFileWarnings, listRecipientWarnings } from './backup-warnings.ts'
 
 test('keys that no restore opens, and keys that weaken others, are named', () => {
   const of = (...encryptTo: string[]): string =>
-    recipientWarnings({ ...backupSchema.parse({}), encryptTo }).join()
+    listRecipientWarnings({ ...backupSchema.parse({}), encryptTo }).join()
   assert.equal(of() + of('age1xy', 'age1tag1xy') + of('age1pq1xy', 'age1tagpq1xy'), '')
   assert.match(of('age1tag1xy'), /only hardware keys/)
   assert.match(of('age1pq1xy', 'age1xy'), /mixes post-quantum/)
 })
 
 test('a missing location or secret is named', () => {
-  const of = (backup: object): string => backupFileWarnings(backupSchema.parse(backup)).join()
+  const of = (backup: object): string => listBackupFileWarnings(backupSchema.parse(backup)).join()
   const s3 = { accessKeyId: 'id', secretAccessKeyFile: import.meta.filename }
   assert.equal(of({ location: 's3://bucket', s3 }), '')
   assert.match(of({ location: '/no/such/place' }), /backup.location, .* \(ENOENT\)/)

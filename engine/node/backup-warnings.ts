@@ -2,9 +2,9 @@
 // starting.
 
 import { accessSync, constants, statSync } from 'node:fs'
-import { type BackupConfig, bucketOf } from '#engine/kernel/backup-config'
+import { type BackupConfig, parseBucketLocation } from '#engine/kernel/backup-config'
 
-export function recipientWarnings({ encryptTo }: BackupConfig): string[] {
+export function listRecipientWarnings({ encryptTo }: BackupConfig): string[] {
   const warnings: string[] = []
   // An age key is Bech32. Its type is the prefix before the last "1", a character that the rest of
   // the key never contains.
@@ -27,20 +27,20 @@ export function recipientWarnings({ encryptTo }: BackupConfig): string[] {
  * Checks that the backup directory and the S3 files are accessible. It is not called at startup,
  * because a hung mount would block the start.
  */
-export function backupFileWarnings({ location, s3 }: BackupConfig): string[] {
+export function listBackupFileWarnings({ location, s3 }: BackupConfig): string[] {
   const warnings: string[] = []
   const check = (setting: string, path: string | undefined, isFolder: boolean): void => {
     if (path === undefined) return
-    const problem = problemOf(path, isFolder)
+    const problem = findAccessProblem(path, isFolder)
     if (problem !== undefined) warnings.push(`backups will fail: ${setting}, ${path}, ${problem}`)
   }
-  if (bucketOf(location ?? '') === undefined) check('backup.location', location, true)
+  if (parseBucketLocation(location ?? '') === undefined) check('backup.location', location, true)
   check('backup.s3.secretAccessKeyFile', s3.secretAccessKeyFile, false)
   check('backup.s3.authorityFile', s3.authorityFile, false)
   return warnings
 }
 
-function problemOf(path: string, isFolder: boolean): string | undefined {
+function findAccessProblem(path: string, isFolder: boolean): string | undefined {
   try {
     if (statSync(path).isDirectory() !== isFolder) return `is no ${isFolder ? 'directory' : 'file'}`
     accessSync(path, isFolder ? constants.W_OK : constants.R_OK)

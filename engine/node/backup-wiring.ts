@@ -1,14 +1,14 @@
 // Connects a node to its backup location, and creates the archiver that copies its Raft logs there
 // between backups.
 
-import { backupScheduleOf } from '#engine/catalog/backup-schedule'
+import { readBackupSchedule } from '#engine/catalog/backup-schedule'
 import { Archiver } from '#engine/cluster/backup/archiver'
 import { openBackupStore, type OpenStore } from '#engine/cluster/backup/open-store'
-import { recipientWarnings } from './backup-warnings.ts'
+import { listRecipientWarnings } from './backup-warnings.ts'
 import type { NodeContext } from './node-context.ts'
 import type { NodeParts } from './shard-set.ts'
 
-export function storeOpenerOf(node: NodeContext): OpenStore {
+export function createStoreOpener(node: NodeContext): OpenStore {
   return (location, retryForMs) =>
     node.environment.backups?.open(location) ??
     openBackupStore(location, node.config.backup.s3, retryForMs)
@@ -16,7 +16,7 @@ export function storeOpenerOf(node: NodeContext): OpenStore {
 
 export function createArchiver(node: NodeParts): Archiver {
   const { self, store, environment, warn, onFatal } = node
-  for (const message of recipientWarnings(node.config.backup)) warn(message, {})
+  for (const message of listRecipientWarnings(node.config.backup)) warn(message, {})
   return new Archiver({
     self,
     store,
@@ -26,7 +26,7 @@ export function createArchiver(node: NodeParts): Archiver {
     random: environment.random,
     nodeBytesMax: environment.backups?.unarchivedBytesMax,
     config: () => node.config.backup,
-    schedule: () => node.startedMetadata && backupScheduleOf(node.resources.table),
+    schedule: () => node.startedMetadata && readBackupSchedule(node.resources.table),
     replicas: () => [
       { handle: node.metadata.handle },
       ...[...node.shards.locals.values()].map(({ handle, replica: { stateHashes } }) => ({
@@ -36,6 +36,6 @@ export function createArchiver(node: NodeParts): Archiver {
     ],
     peers: () => node.nodeIds().filter((id) => id !== self),
     exchange: (peer, reach) => node.cluster.tryCall(peer, 'archived', reach),
-    openStore: storeOpenerOf(node),
+    openStore: createStoreOpener(node),
   })
 }

@@ -19,11 +19,11 @@ import {
 } from '#engine/cluster/backup/backup-folder'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { partName, type PartSummary, readPart, writePart } from '#engine/cluster/backup/part-file'
-import { membershipOf } from '#engine/cluster/membership/member-record'
+import { createMembership } from '#engine/cluster/membership/member-record'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { parseConfig } from '#engine/kernel/config'
 import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
-import { snapshotOf } from '#engine/shard/shard-snapshot'
+import { openShardSnapshot } from '#engine/shard/shard-snapshot'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { emptyShardMeta } from '#machine'
 import { keys, openStateStore, openWal, type StateStore } from '#storage'
@@ -31,7 +31,7 @@ import { indexRaise, restoreBackup } from './restore-backup.ts'
 
 const backupId = '20261127T132600Z-1a2b3c4d'
 const begun = { backupId, clusterName: 'old', shards: 2, version: 't', createdMs: 5 }
-const old = membershipOf([1, 2, 3] as NodeId[])
+const old = createMembership([1, 2, 3] as NodeId[])
 const storeAt = (location: string) => new DirectoryStore(location)
 const placeOf = (location: string, raftGroup: number) => ({
   store: storeAt(location),
@@ -74,7 +74,7 @@ async function backUp(
       index: logIndex(raftGroup === 0 ? 40 : 70 + raftGroup),
       term: (raftGroup === 0 ? 3 : 6) as Term,
     }
-    const cut = snapshotOf({ store, group: raftGroup, meta: { ...at, membership: old } })
+    const cut = openShardSnapshot({ store, group: raftGroup, meta: { ...at, membership: old } })
     parts.push(await writePart(placeOf(location, raftGroup), { ...plain, chunks: cut.chunks(0) }))
     await cut.close()
   }

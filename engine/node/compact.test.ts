@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { NodeCalls } from '#engine/cluster/node-calls'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { nodeCallHandlers } from './node-call-handlers.ts'
 
 const self = 1 as NodeId
@@ -15,7 +15,7 @@ function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[
   const node = {
     self,
     config: { backup: {} },
-    clock: new StandingClock(),
+    clock: new FrozenClock(),
     shards: { locals: new Map([[2 as RaftGroupId, shard as never]]) },
     host: { write: async () => void done.push('log') },
   }

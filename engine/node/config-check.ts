@@ -7,7 +7,7 @@ import { dirname, resolve } from 'node:path'
 import { Document, isMap, isScalar, isSeq, type Node } from 'yaml'
 import { systemClock } from '#base/clock'
 import { readRootKey } from '#engine/api/access/callers'
-import { startWarnings } from '#engine/api/access/start-warnings'
+import { listStartupWarnings } from '#engine/api/access/start-warnings'
 import { Tokens } from '#engine/api/access/tokens'
 import { IdentityProvider } from '#engine/api/sign-in/identity-provider'
 import { Keyring } from '#engine/catalog/secrets/keyring'
@@ -19,8 +19,8 @@ import {
   readConfigFile,
 } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
-import { tracingSettings } from '#engine/kernel/tracing-config'
-import { backupFileWarnings, recipientWarnings } from './backup-warnings.ts'
+import { resolveTracingSettings } from '#engine/kernel/tracing-config'
+import { listBackupFileWarnings, listRecipientWarnings } from './backup-warnings.ts'
 import { realEnvironment } from './environment.ts'
 import { checkSecurity } from './port-security.ts'
 
@@ -46,7 +46,7 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
     const details = Object.entries(fields).map(([name, value]) => `${name}: ${String(value)}`)
     warnings.push([message, ...details].join('; '))
   }
-  const problems = fileChecks(config, warn).flatMap((check) => {
+  const problems = listFileChecks(config, warn).flatMap((check) => {
     try {
       check()
       return []
@@ -55,14 +55,14 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
       throw error
     }
   })
-  for (const { message, ...fields } of startWarnings(config)) warn(message, fields)
+  for (const { message, ...fields } of listStartupWarnings(config)) warn(message, fields)
   const authorities = env['NODE_EXTRA_CA_CERTS']
   if (authorities && !existsSync(authorities)) {
     warn('NODE_EXTRA_CA_CERTS names no file', { file: authorities })
   }
-  warnings.push(...recipientWarnings(config.backup), ...backupFileWarnings(config.backup))
-  let inForce = annotated(config, readConfigFile(path), env)
-  const tracing = tracingSettings(config.tracing, env)
+  warnings.push(...listRecipientWarnings(config.backup), ...listBackupFileWarnings(config.backup))
+  let inForce = formatAnnotatedConfig(config, readConfigFile(path), env)
+  const tracing = resolveTracingSettings(config.tracing, env)
   if (typeof tracing === 'string') warn(`tracing is off: ${tracing}`, {})
   else if (Object.keys(env).some((name) => name.startsWith('OTEL_'))) {
     const effect = tracing ? `spans go to ${tracing.url}, ratio ${tracing.sampleRatio}` : 'no spans'
@@ -72,7 +72,7 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
 }
 
 /** Returns a separate check for each section's files, so that a single run reports all errors. */
-function fileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
+function listFileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
   const { access, secrets } = config
   const clock = systemClock
   const readFile = (file: string): string => readFileSync(file, 'utf8')
@@ -102,7 +102,7 @@ function checkDataDirectory(path: string, warn: Warn): void {
   }
 }
 
-function annotated(config: NodeConfig, written: unknown, env: Environment): string {
+function formatAnnotatedConfig(config: NodeConfig, written: unknown, env: Environment): string {
   const secrets = new Set(allSettings().flatMap(({ path, isSecret }) => (isSecret ? [path] : [])))
   const variables = Object.entries(environmentSettings).filter(([name]) => env[name] !== undefined)
   const document = new Document(config, { aliasDuplicateObjects: false })

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { PluginBuild } from 'esbuild'
-import { meantByPath } from '#proto'
+import { listValueKinds } from '#proto'
 import { fieldRows } from '#proto/fields'
 
 const folder = join(import.meta.dirname, '..', '..', 'web')
@@ -27,7 +27,7 @@ export async function loadBundle(): Promise<Bundle> {
  * Returns a value that changes whenever a source file does, so that a developer only has to reload
  * the page.
  */
-export async function sourceStamp(): Promise<number> {
+export async function readSourceStamp(): Promise<number> {
   if (isBuilt) return 0
   const names = await readdir(folder, { recursive: true })
   const stats = await Promise.all(names.map((name) => stat(join(folder, name))))
@@ -50,7 +50,7 @@ async function compile(): Promise<(readonly [string, Buffer])[]> {
     const { outputFiles } = await esbuild.build({
       absWorkingDir: folder,
       entryPoints: ['./main', './style.css', './settings/resource-file'],
-      define: { meantInResources: JSON.stringify(meantByPath('Resource')) },
+      define: { meantInResources: JSON.stringify(listValueKinds('Resource')) },
       plugins: [{ name: 'field-table', setup: omitCommandHelp }],
       external: ['/ui/*'],
       outdir: '.',

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import { extname } from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { loadBundle, sourceStamp } from './dashboard-bundle.ts'
+import { loadBundle, readSourceStamp } from './dashboard-bundle.ts'
 
 export interface DashboardFile {
   readonly headers: Readonly<Record<string, string>>
@@ -65,14 +65,14 @@ export class Dashboard {
   }
 
   private async load(): Promise<Loaded> {
-    const stamp = await sourceStamp()
+    const stamp = await readSourceStamp()
     if (this.loaded?.stamp === stamp) return this.loaded
     const files = new Map<string, Encodings>()
     for (const [name, body] of await loadBundle()) {
       const compressed = await promisify(gzip)(body, { level: 9 })
       files.set(name, {
-        identity: fileOf(name, body, {}),
-        gzip: fileOf(name, compressed, { 'content-encoding': 'gzip' }),
+        identity: buildFileResponse(name, body, {}),
+        gzip: buildFileResponse(name, compressed, { 'content-encoding': 'gzip' }),
       })
     }
     this.loaded = { stamp, files }
@@ -80,7 +80,11 @@ export class Dashboard {
   }
 }
 
-function fileOf(name: string, body: Buffer, more: DashboardFile['headers']): DashboardFile {
+function buildFileResponse(
+  name: string,
+  body: Buffer,
+  more: DashboardFile['headers'],
+): DashboardFile {
   const headers = {
     'content-type': types[extname(name)] ?? '',
     // Files change with the node's version, so browsers must revalidate.

@@ -39,7 +39,7 @@ export class DiskHealth {
   private writingSinceMs: number | undefined
   private slow = false
   private lastSlowMs = Number.NEGATIVE_INFINITY
-  private wellSinceMs = Number.NEGATIVE_INFINITY
+  private recoveredAtMs = Number.NEGATIVE_INFINITY
   private restMs = restMsMin
 
   /** A write that takes longer than `slowWriteMs` is slow. */
@@ -60,7 +60,7 @@ export class DiskHealth {
         try {
           await log.write(round)
         } finally {
-          this.wrote(this.clock.monotonicMs() - this.writingSinceMs)
+          this.recordWrite(this.clock.monotonicMs() - this.writingSinceMs)
           this.writingSinceMs = undefined
         }
       },
@@ -71,12 +71,12 @@ export class DiskHealth {
 
   isSlow(): boolean {
     const nowMs = this.clock.monotonicMs()
-    const { slowMs, allMs } = this.sums(nowMs)
+    const { slowMs, allMs } = this.sumWriteTimes(nowMs)
     if (slowMs > 0) this.lastSlowMs = nowMs
     if (!this.slow && slowMs >= slowMsMin && 2 * slowMs > allMs) this.becomeSlow(nowMs)
     else if (this.slow && nowMs - this.lastSlowMs >= this.restMs) {
       this.slow = false
-      this.wellSinceMs = nowMs
+      this.recoveredAtMs = nowMs
     }
     return this.slow
   }
@@ -87,12 +87,12 @@ export class DiskHealth {
   }
 
   private becomeSlow(nowMs: number): void {
-    const isRelapse = nowMs - this.wellSinceMs < this.restMs
+    const isRelapse = nowMs - this.recoveredAtMs < this.restMs
     this.restMs = isRelapse ? Math.min(2 * this.restMs, restMsMax) : restMsMin
     this.slow = true
   }
 
-  private wrote(tookMs: number): void {
+  private recordWrite(tookMs: number): void {
     this.times.add(tookMs)
     const number = Math.floor(this.clock.monotonicMs() / bucketMs)
     const bucket = this.buckets[number % bucketCount] as Bucket
@@ -105,7 +105,7 @@ export class DiskHealth {
    * Returns the time spent in slow writes and in all writes during the window, including the
    * pending write.
    */
-  private sums(nowMs: number): { readonly slowMs: number; readonly allMs: number } {
+  private sumWriteTimes(nowMs: number): { readonly slowMs: number; readonly allMs: number } {
     const first = Math.floor(nowMs / bucketMs) - bucketCount + 1
     const recent = this.buckets.filter(({ number }) => number >= first)
     const underWayMs = this.writingSinceMs === undefined ? 0 : nowMs - this.writingSinceMs

@@ -9,7 +9,7 @@ import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
-import { diskReport, type DiskReport } from '#engine/cluster/metadata/node-status'
+import { measureDisk, type DiskReport } from '#engine/cluster/metadata/node-status'
 import {
   type PeerNetwork,
   PeerTransport,
@@ -94,7 +94,7 @@ export const realEnvironment: NodeEnvironment = {
     openStateStore(state, { metadataCopyFile, node: nodeId }),
   openLog: (directory) => openWal({ directory: directory.wal }),
   historyFile: ({ path }) => recordFile(join(path, 'history')),
-  measure: (directory) => diskReport(directory.path),
+  measure: (directory) => measureDisk(directory.path),
   connectPeers: (options) => new PeerTransport(options),
   readKeyFile: (path) => readFileSync(path, 'utf8'),
   createExecutor: (config, clock, secrets, source) =>

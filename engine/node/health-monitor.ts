@@ -5,15 +5,20 @@
 import type { Logger } from 'pino'
 import { type RaftGroupId, nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
-import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
+import { metadataGroupId, getWantedMembers } from '#engine/cluster/metadata/topology'
 import { retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { RaftGroupHandle } from '#raft/host'
 import { logEvent } from './log.ts'
-import { addressDifferences, addressesInUse, peersOf, storeOwnAddresses } from './node-addresses.ts'
+import {
+  listAddressDifferences,
+  addressesInUse,
+  toPeerAddresses,
+  storeOwnAddresses,
+} from './node-addresses.ts'
 import type { SchedNode } from './node.ts'
 import { OutageWatch } from './outage-watch.ts'
 
-const lookEveryMs = 500
+const checkEveryMs = 500
 /** A replica has this long to show that it has caught up. */
 const catchUpMsMax = 2_000
 
@@ -25,7 +30,7 @@ export class HealthMonitor {
   private readonly node: SchedNode
   private readonly logger: Logger
   private readonly outages: OutageWatch
-  private toldDifferences = ''
+  private loggedDifferences = ''
   private wasServing = false
   private isStopped = false
   private timer: Timer | undefined
@@ -39,7 +44,7 @@ export class HealthMonitor {
       peers: () => {
         const { cluster } = node.config
         const { nodes } = node.topology.clusterName === '' ? cluster : node.topology
-        return addressesInUse(cluster, peersOf(nodes))
+        return addressesInUse(cluster, toPeerAddresses(nodes))
       },
       isAlive: (peer) => node.isAlive(peer),
       failureOf: (peer) => node.peers.failureOf(peer)?.reason,
@@ -52,23 +57,23 @@ export class HealthMonitor {
   start(onChange: (isServing: boolean) => void): void {
     this.node.background.add({
       name: 'store changed addresses',
-      everyMs: lookEveryMs,
+      everyMs: checkEveryMs,
       isEnabled: () =>
         this.node.metadata.isCurrent && this.node.config.cluster.addressesFrom === 'file',
       run: () => this.storeChangedAddresses().catch(retryAtNextRun),
     })
-    this.look(onChange)
+    this.checkHealth(onChange)
   }
 
   /** This has its own timer, because it must report a fatal error, which ends background jobs. */
-  private look(onChange: (isServing: boolean) => void): void {
+  private checkHealth(onChange: (isServing: boolean) => void): void {
     const { clock } = this.node
-    this.outages.look(clock.monotonicMs())
-    this.lookAtAddresses()
+    this.outages.check(clock.monotonicMs())
+    this.checkAddresses()
     const isServing = this.whyNotServing() === undefined
     if (isServing !== this.wasServing) onChange(isServing)
     this.wasServing = isServing
-    this.timer = clock.after(lookEveryMs, () => this.look(onChange))
+    this.timer = clock.after(checkEveryMs, () => this.checkHealth(onChange))
   }
 
   stop(): void {
@@ -105,7 +110,9 @@ export class HealthMonitor {
     const { self, topology } = this.node
     // Require a vote only if the replica is meant to have one. In a large cluster, some nodes
     // remain learners of the metadata group.
-    const wanted = wantedIn(topology, raftGroup).voters.find((member) => nodeOf(member) === self)
+    const wanted = getWantedMembers(topology, raftGroup).voters.find(
+      (member) => nodeOf(member) === self,
+    )
     if (replica === undefined || (wanted !== undefined && !replica.voters.includes(wanted))) {
       return Promise.resolve(false)
     }
@@ -121,21 +128,21 @@ export class HealthMonitor {
 
   private async storeChangedAddresses(): Promise<void> {
     const { node, logger } = this
-    if (addressDifferences([node.ownAddress()], node.topology).length === 0) return
+    if (listAddressDifferences([node.ownAddress()], node.topology).length === 0) return
     if (!(await storeOwnAddresses(node))) return
     const { client, peer, admin } = node.ownAddress()
     logger.info({ event: 'addressesStored', client, peer, admin }, 'its addresses are stored')
   }
 
-  private lookAtAddresses(): void {
+  private checkAddresses(): void {
     const { node, logger } = this
     // Wait until the metadata replica has caught up. Before that, its topology may be out of date.
     if (!node.metadata.isCurrent) return
     const { nodes, addressesFrom } = node.config.cluster
     if (addressesFrom === 'file') return
-    const differences = addressDifferences(nodes, node.topology)
-    if (differences.join() === this.toldDifferences) return
-    this.toldDifferences = differences.join()
+    const differences = listAddressDifferences(nodes, node.topology)
+    if (differences.join() === this.loggedDifferences) return
+    this.loggedDifferences = differences.join()
     if (differences.length > 0) logger.warn({ event: 'addressesDiffer', differences }, movedAdvice)
   }
 }

@@ -27,7 +27,7 @@ export function createNodeLog(config: NodeConfig, sink: LogSink = stdoutSink()):
     },
     sink,
   )
-  sink.onTakenAgain = (lines) => {
+  sink.onResumed = (lines) => {
     logger.warn({ event: 'logDropped', lines }, `${lines} lines of the log were dropped`)
   }
   return {
@@ -42,7 +42,7 @@ export function createNodeLog(config: NodeConfig, sink: LogSink = stdoutSink()):
 class LogSink {
   droppedLines = 0
   /** Called when a line is accepted after some were dropped. */
-  onTakenAgain: (droppedLines: number) => void = () => {}
+  onResumed: (droppedLines: number) => void = () => {}
   private unreportedLines = 0
   private readonly tryWrite: (line: string) => boolean
 
@@ -58,7 +58,7 @@ class LogSink {
     }
     const lines = this.unreportedLines
     this.unreportedLines = 0
-    if (lines > 0) this.onTakenAgain(lines)
+    if (lines > 0) this.onResumed(lines)
   }
 }
 
@@ -146,7 +146,7 @@ export function logEvent(logger: Logger, event: NodeEvent): void {
     case 'leadersBack':
       // The end of an outage is also logged as a warning. Otherwise a log at that level would show
       // outages that never end.
-      logger.warn({ event: type, ...fields }, outageText(event))
+      logger.warn({ event: type, ...fields }, describeOutage(event))
       return
     case 'backupCompleted':
     case 'recovered':
@@ -157,7 +157,7 @@ export function logEvent(logger: Logger, event: NodeEvent): void {
   }
 }
 
-function outageText(event: OutageEvent): string {
+function describeOutage(event: OutageEvent): string {
   switch (event.type) {
     case 'peerLost':
       return `node ${event.peer} at ${event.address} is lost: ${event.error}`

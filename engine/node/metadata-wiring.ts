@@ -3,7 +3,7 @@
 import type { NodeId } from '#base/brand'
 import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
-import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
+import { CalendarRefresher } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
 import { createRebalanceJob } from '#engine/api/cluster/auto-rebalance'
 import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
@@ -13,7 +13,7 @@ import { OperationRunner } from '#engine/api/operations/operation-runner'
 import { AcknowledgementSweeper } from '#engine/api/problems/acknowledgement-sweeper'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
 import { Trimmer } from '#engine/api/queues/trimmer'
-import { allWorkers } from '#engine/api/workers/list-workers'
+import { listAllWorkers } from '#engine/api/workers/list-workers'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
 import { reportedRaftGroupStatus } from '#engine/cluster/metadata/raft-group-status'
@@ -22,7 +22,7 @@ import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topolog
 import { callPeer } from '#engine/cluster/transport/peer-call'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LoggedEvent } from '#engine/shard/event-log'
-import { storeOpenerOf } from './backup-wiring.ts'
+import { createStoreOpener } from './backup-wiring.ts'
 import type { RunningMember } from './replica-manager.ts'
 import type { NodeParts } from './shard-set.ts'
 
@@ -76,11 +76,14 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     random: node.environment.random,
     allowNetworks: () => node.config.webhook.allowNetworks,
     route: node.environment.route,
-    openStore: storeOpenerOf(node),
+    openStore: createStoreOpener(node),
     isChainEnded: () => node.archiver.isChainEnded,
     shardCount: () => raftGroup.state.shards,
     workers: () =>
-      allWorkers({ cluster, nodeIds: () => raftGroup.state.nodes.map(({ id }) => id as NodeId) }),
+      listAllWorkers({
+        cluster,
+        nodeIds: () => raftGroup.state.nodes.map(({ id }) => id as NodeId),
+      }),
     emit: (event: LoggedEvent) => raftGroup.journal.event(event),
   }
   const steps = operationSteps({
@@ -99,7 +102,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
   const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
   const forecast = new ForecastWatch({ ...context, mayEmit })
   const downloads = new IcalDownloads(context)
-  const calendars = new CalendarFollower({ ...context, downloads })
+  const calendars = new CalendarRefresher({ ...context, downloads })
   const [evaluator, dispatcher] = notificationJobs({
     ...context,
     keyring: node.keyring,

@@ -48,7 +48,7 @@ function increase<Key>(counts: Map<Key, number>, key: Key, by: number): void {
   counts.set(key, (counts.get(key) ?? 0) + by)
 }
 
-const untouched = new QueueCounters()
+const zeroCounters = new QueueCounters()
 
 export class TaskCounters {
   electionsWon = 0
@@ -90,7 +90,7 @@ export class TaskCounters {
     this.#forgetDeleted(new Set(existing), nowMs)
     const series = new Map(this.#active)
     for (const name of existing) {
-      if (series.size < this.#queuesMax && !series.has(name)) series.set(name, untouched)
+      if (series.size < this.#queuesMax && !series.has(name)) series.set(name, zeroCounters)
     }
     return series.set(otherQueues, this.#others)
   }

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { DiskReport } from '#engine/cluster/metadata/node-status'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { DiskMetrics } from './metrics-disk.ts'
 import { MetricsPage } from './metrics-page.ts'
 
 test('a disk that hangs is asked once, and scrapes report its last answer', async () => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   let asked = 0
   const measure = (): Promise<DiskReport> => {
     asked += 1

@@ -31,7 +31,7 @@ export class MetricsPage {
   readonly #registry = new Registry()
 
   gauge(name: string, help: string, samples: Samples): void {
-    this.#add({ name, help, type: 'gauge', values: linesOf(samples) })
+    this.#add({ name, help, type: 'gauge', values: toLines(samples) })
   }
 
   /**
@@ -39,7 +39,7 @@ export class MetricsPage {
    * misses the first increment of a series that did not exist before.
    */
   counter(name: `${string}_total`, help: string, samples: Samples): void {
-    this.#add({ name, help, type: 'counter', values: linesOf(samples) })
+    this.#add({ name, help, type: 'counter', values: toLines(samples) })
   }
 
   histogram(name: `${string}_seconds`, help: string, samples: readonly Sample<Histogram>[]): void {
@@ -75,7 +75,7 @@ export class MetricsPage {
   }
 }
 
-function linesOf(samples: Samples): Line[] {
+function toLines(samples: Samples): Line[] {
   if (typeof samples === 'number') return [{ labels: {}, value: samples }]
   return samples.map(([sharedLabels, value]) => ({ labels: {}, sharedLabels, value }))
 }

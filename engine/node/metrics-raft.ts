@@ -48,7 +48,7 @@ function addShards(page: MetricsPage, node: NodeParts): void {
   page.gauge(
     'schedd_shard_replicas_missing',
     'Voters that are absent, unreachable or far behind, as the leader sees it',
-    by(led, (raftGroup) => missingReplicas(node, raftGroup)),
+    by(led, (raftGroup) => countMissingReplicas(node, raftGroup)),
   )
   page.gauge(
     'schedd_shard_clock_lag_seconds',
@@ -72,7 +72,7 @@ function addShards(page: MetricsPage, node: NodeParts): void {
   )
 }
 
-function missingReplicas(node: NodeParts, { group, members, last }: RaftGroupReport): number {
+function countMissingReplicas(node: NodeParts, { group, members, last }: RaftGroupReport): number {
   const voters = members.filter(({ votes }) => votes)
   const healthy = voters.filter(
     (voter) =>

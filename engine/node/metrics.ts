@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { Refusals } from '#engine/api/access/refusals'
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
-import type { Material } from '#engine/cluster/tls/node-certificate'
+import type { TlsMaterial } from '#engine/cluster/tls/node-certificate'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import { version } from '#engine/kernel/version'
 import { addBackupMetrics } from './backup-metrics.ts'
@@ -29,7 +29,7 @@ export interface MetricsSources {
 }
 
 /** Returns the function that answers a scrape. */
-export function metricsCollector(
+export function createMetricsCollector(
   node: SchedNode,
   { log, health, refusals, security }: MetricsSources,
 ): () => Promise<string> {
@@ -63,7 +63,7 @@ export function metricsCollector(
     page.gauge(
       'schedd_certificate_expiry_timestamp_seconds',
       'When the certificate of the node, or of its authority, expires',
-      security === undefined ? [] : expiries(security.certificate.material),
+      security === undefined ? [] : readCertificateExpiries(security.certificate.material),
     )
     addAliases(page, node, { droppedLines, refused })
     return await page.text()
@@ -159,7 +159,7 @@ function addProcess(page: MetricsPage, node: SchedNode): void {
  * Returns the expiry times of the node's certificate and of its CA. During a rotation the file
  * holds several CAs, and the one that issued the node's certificate is reported.
  */
-function expiries({ certificate, authority, endsMs }: Material): Sample[] {
+function readCertificateExpiries({ certificate, authority, endsMs }: TlsMaterial): Sample[] {
   const own = new X509Certificate(certificate)
   const blocks = String(authority).match(
     /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g,

@@ -14,18 +14,18 @@ type Cluster = Pick<NodeConfig['cluster'], 'nodes' | 'addressesFrom'>
 const ports = ['client', 'peer', 'admin'] as const
 const storeTimeoutMs = 5_000
 
-export function peersOf(nodes: readonly Pick<ClusterNode, 'id' | 'peer'>[]): PeerAddress[] {
+export function toPeerAddresses(nodes: readonly Pick<ClusterNode, 'id' | 'peer'>[]): PeerAddress[] {
   return nodes.map(({ id, peer }) => ({ node: id as NodeId, address: peer }))
 }
 
 /** Returns the addresses at which this node contacts its peers. */
 export function addressesInUse(cluster: Cluster, stored: readonly PeerAddress[]): PeerAddress[] {
-  const preferred = cluster.addressesFrom === 'file' ? peersOf(cluster.nodes) : []
+  const preferred = cluster.addressesFrom === 'file' ? toPeerAddresses(cluster.nodes) : []
   return stored.map((peer) => preferred.find(({ node }) => node === peer.node) ?? peer)
 }
 
 /** Describes each address in the file that differs from the one in the topology. */
-export function addressDifferences(
+export function listAddressDifferences(
   listed: Cluster['nodes'],
   { nodes }: Pick<Topology, 'nodes'>,
 ): string[] {
@@ -47,7 +47,7 @@ export async function storeOwnAddresses(node: NodeContext): Promise<boolean> {
   const own = node.ownAddress()
   const stored = node.topology.nodes.find(({ id }) => id === node.self)
   if (stored === undefined || drainOf(node.topology, node.self)?.leaves === true) return false
-  if (addressDifferences([own], node.topology).length === 0) return false
+  if (listAddressDifferences([own], node.topology).length === 0) return false
   const moved = { ...stored, client: own.client, peer: own.peer, admin: own.admin }
   await node.resources.propose({ type: 'PutNode', node: moved }, storeTimeoutMs)
   return true

@@ -3,7 +3,7 @@
 
 import { type RaftGroupId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import { missingKeyIds } from '#engine/catalog/secrets/secret-records'
+import { findMissingKeyIds } from '#engine/catalog/secrets/secret-records'
 import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
 import {
   type DiskReport,
@@ -17,16 +17,16 @@ import {
   type NodeCallHandlers,
   transferTimeoutMs,
 } from '#engine/cluster/node-calls'
-import { notServed } from '#engine/cluster/peer-calls'
+import { createNotServedError } from '#engine/cluster/peer-calls'
 import { storeOrder } from '#engine/cluster/recovery/recovery-order'
 import { ScrubJobs } from '#engine/cluster/scrub-jobs'
 import { SchedulerError } from '#engine/kernel/errors'
-import { exposuresOf } from '#engine/kernel/exposures'
+import { findExposures } from '#engine/kernel/exposures'
 import type { StateHashRing, IndexedStateHash } from '#engine/shard/state-hash-ring'
 import { keyPrefix } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
-import { storeOpenerOf } from './backup-wiring.ts'
+import { createStoreOpener } from './backup-wiring.ts'
 import { pauseBarrier } from './pause-barrier.ts'
 import { restoredPointOf } from './restored-start.ts'
 import { scrubBytesPerSecondMax } from './scrub.ts'
@@ -47,10 +47,10 @@ interface DiskUsage {
 
 export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
   const { self, clock, shards } = node
-  const backups = new BackupWriter(self, clock, storeOpenerOf(node))
+  const backups = new BackupWriter(self, clock, createStoreOpener(node))
   const scrubs = new ScrubJobs(
     () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
-    () => node.scrubber.hasten(),
+    () => node.scrubber.scheduleSoon(),
   )
   const replicaOf = (raftGroup: number) => shards.locals.get(raftGroup as RaftGroupId)?.replica
   let measured: { atMs: number; usage: Promise<DiskUsage> } | undefined
@@ -60,28 +60,29 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
       if (measured === undefined || nowMs - measured.atMs > diskEveryMs) {
         measured = { atMs: nowMs, usage: measureDisk(node) }
       }
-      return nodeReport(node, await measured.usage)
+      return buildNodeReport(node, await measured.usage)
     },
-    transfer: ({ group, target }) => transfer(sourceOf(node, group).handle, target, clock),
+    transfer: ({ group, target }) =>
+      transfer(findSnapshotSource(node, group).handle, target, clock),
     digests: async ({ group, from }) => {
       await shards.locals.get(group as RaftGroupId)?.handle.catchUp()
       return listStateHashes(replicaOf(group)?.stateHashes, from)
     },
     activity: ({ groups, from }) =>
-      summedActivity(groups, (raftGroup, sums) =>
+      sumActivity(groups, (raftGroup, sums) =>
         replicaOf(raftGroup)?.rates.activity.addTo(sums, from),
       ),
     namespaceActivity: ({ groups, from, namespace }) =>
-      summedActivity(groups, (raftGroup, sums) =>
+      sumActivity(groups, (raftGroup, sums) =>
         replicaOf(raftGroup)?.rates.namespaceActivity.addTo(sums, keyPrefix(namespace), from),
       ),
-    historyCoverage: ({ tier }) => ({ shards: shards.history.coverageOf(tier) }),
+    historyCoverage: ({ tier }) => ({ shards: shards.history.getCoverage(tier) }),
     history: ({ query, shards: steps }) => shards.history.read(query, steps),
-    backup: ({ order }) => backups.order(order, sourceOf(node, order.group)),
+    backup: ({ order }) => backups.startOrPoll(order, findSnapshotSource(node, order.group)),
     probeBackup: ({ location, backupId }) => backups.probe(location, backupId),
-    archived: (reach) => node.archiver.hear(reach),
+    archived: (reach) => node.archiver.mergePeerProgress(reach),
     restoredPoint: () => ({ point: restoredPointOf(node) }),
-    scrub: ({ job }) => scrubs.order(job),
+    scrub: ({ job }) => scrubs.startOrPoll(job),
     compact: ({ group }) => compact(node, group),
     workers: () => ({ workers: node.cluster.workersHere() }),
     recover: ({ order }) => storeOrder(node.store, order),
@@ -91,13 +92,13 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
   }
 }
 
-function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeReport {
+function buildNodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeReport {
   const { self, shards, leaderships } = node
   const raftGroups = [raftGroupReport(self, node.metadata.handle)]
   for (const shard of shards.locals.values())
     raftGroups.push(raftGroupReport(self, shard.handle, shard))
   const warnings = leaderships.warnings()
-  for (const id of missingKeyIds(node.keyring, node.resources.table)) {
+  for (const id of findMissingKeyIds(node.keyring, node.resources.table)) {
     warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
   }
   const drain = drainOf(node.topology, self)
@@ -108,7 +109,7 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
     ...disk,
     tzdataVersion: process.versions['tz'] ?? '',
     rootKeyId: node.cluster.rootKeyId,
-    exposures: exposuresOf(node.config),
+    exposures: findExposures(node.config),
     backup: {
       isScheduled: node.config.backup.every !== undefined,
       ...(node.config.backup.continuous && { archivedMs: node.archiver.completeMs }),
@@ -116,7 +117,7 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
     warnings,
     attempts: shards.executing.status(),
     writeP99Ms: leaderships.disk.times.p99Ms(),
-    heard: node.peers.lastHeard(),
+    heard: node.peers.listLastSeen(),
     groups: raftGroups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
   }
 }
@@ -135,12 +136,12 @@ async function measureDisk({ environment, files, shards, store }: NodeParts): Pr
   return { disk, stateBytes: new Map(sizes) }
 }
 
-function sourceOf(node: NodeParts, raftGroup: number): BackupSource {
+function findSnapshotSource(node: NodeParts, raftGroup: number): BackupSource {
   if (raftGroup === metadataGroupId) {
     return { handle: node.metadata.handle, cutSnapshot: () => node.metadata.machine.cutSnapshot() }
   }
   const shard = node.shards.locals.get(raftGroup as RaftGroupId)
-  if (shard === undefined) throw notServed(`shard ${raftGroup}`)
+  if (shard === undefined) throw createNotServedError(`shard ${raftGroup}`)
   return { handle: shard.handle, cutSnapshot: () => shard.replica.cutSnapshot() }
 }
 
@@ -149,7 +150,7 @@ function sourceOf(node: NodeParts, raftGroup: number): BackupSource {
  * up from the entries in memory (raft/host/raft-group.ts), as after any flush.
  */
 async function compact(node: NodeParts, raftGroup: number): Promise<{ index: number }> {
-  const cut = await sourceOf(node, raftGroup).cutSnapshot()
+  const cut = await findSnapshotSource(node, raftGroup).cutSnapshot()
   if (cut === undefined) {
     const message = `the replica of shard ${raftGroup} is being replaced by a snapshot; try again`
     throw new SchedulerError('NO_LEADER', message, { retryAfterMs: 1_000 })
@@ -199,7 +200,7 @@ function listStateHashes(ring: StateHashRing | undefined, from: number): StateHa
   return { applied, digests: stateHashes }
 }
 
-function summedActivity(
+function sumActivity(
   raftGroups: readonly number[],
   addTo: (raftGroup: number, sums: Map<number, Uint32Array>) => void,
 ): ActivityAnswer {

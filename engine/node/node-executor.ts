@@ -64,7 +64,7 @@ export class NodeExecutor {
         0,
         Math.min(wanted, executor.room - this.reserved, allowed - this.reserved),
       )
-      if (taken < wanted && allowed < executor.room) slowStart.heldBack()
+      if (taken < wanted && allowed < executor.room) slowStart.recordHeldBack()
       this.reserved += taken
       return taken
     },
@@ -167,13 +167,13 @@ export class NodeExecutor {
     router.call(raftGroup, 'write', write, deadlineMs).then(
       ({ outcomes }) => {
         stopWaiting()
-        session.reported(report, outcomes)
+        session.settleReport(report, outcomes)
         if (session.hasResults) this.reportSoon(raftGroup)
       },
       () => {
         // The next call of `reportToLeaders` retries.
         stopWaiting()
-        session.reported(report, undefined)
+        session.settleReport(report, undefined)
       },
     )
   }

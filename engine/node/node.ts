@@ -4,30 +4,30 @@
 import { defined } from '#base/assert'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { withinAllowedHosts } from '#engine/api/access/allowed-hosts'
+import { restrictToAllowedHosts } from '#engine/api/access/allowed-hosts'
 import { Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
 import type { Archiver } from '#engine/cluster/backup/archiver'
 import { awaitAdmission, PeerIncarnations } from '#engine/cluster/membership/admission'
-import { checkInSender, type SendCheckIn } from '#engine/cluster/membership/admission-handler'
-import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
+import { createCheckInSender, type SendCheckIn } from '#engine/cluster/membership/admission-handler'
+import { MemberRecords, createMembership } from '#engine/cluster/membership/member-record'
 import { MembershipDriver } from '#engine/cluster/membership/membership-driver'
 import { restoreRaftGroup } from '#engine/cluster/membership/restore-raft-group'
 import { allowsAt, oldestLevel, type ShardFeature } from '#engine/cluster/metadata/feature-levels'
-import { rememberUnlistedPeers, unlistedPeers } from '#engine/cluster/membership/unlisted-peers'
+import { rememberUnlistedPeers, readUnlistedPeers } from '#engine/cluster/membership/unlisted-peers'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
-import { type Propose, storedTopology } from '#engine/cluster/metadata/metadata-machine'
+import { type Propose, readStoredTopology } from '#engine/cluster/metadata/metadata-machine'
 import {
   drainOf,
   metadataGroupId,
-  metadataMembers,
+  chooseMetadataMembers,
   shareMachine,
   type Topology,
-  wantedIn,
+  getWantedMembers,
 } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
-import { remoteShards } from '#engine/cluster/peer-calls'
+import { createRemoteShardCaller } from '#engine/cluster/peer-calls'
 import { PeerRegistry } from '#engine/cluster/peer-registry'
 import { Router } from '#engine/cluster/router'
 import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
@@ -47,12 +47,12 @@ import type { NodeEnvironment } from './environment.ts'
 import { shutDownGracefully } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
 import { createLeaderWork, type LeaderWork, startMetadataGroup } from './metadata-wiring.ts'
-import { addressesInUse, peersOf } from './node-addresses.ts'
+import { addressesInUse, toPeerAddresses } from './node-addresses.ts'
 import { nodeCallHandlers } from './node-call-handlers.ts'
 import type { NodeEvent } from './node-events.ts'
 import { listNodeJobs } from './node-jobs.ts'
 import { ReplicaManager } from './replica-manager.ts'
-import { introduceIfAlike } from './restored-start.ts'
+import { introduceIfSameRestore } from './restored-start.ts'
 import { Scrubber } from './scrub.ts'
 import { type NodeParts, ShardSet } from './shard-set.ts'
 import { connectPeers } from './transport-wiring.ts'
@@ -68,7 +68,7 @@ export class SchedNode implements NodeParts {
   readonly clock: Clock
   readonly clocks: ClockQuorum
   readonly quorumBoundedClock: Clock
-  private known = { of: [] as readonly unknown[], ids: [] as readonly NodeId[] }
+  private nodeIdCache = { of: [] as readonly unknown[], ids: [] as readonly NodeId[] }
   readonly router: Router
   readonly shards: ShardSet
   readonly executor: Executor
@@ -156,7 +156,7 @@ export class SchedNode implements NodeParts {
     this.incarnations = new PeerIncarnations(store, onFatal)
     const transport = connectPeers(this, incarnation, this.incarnations)
     this.transport = transport
-    this.checkIn = checkInSender({
+    this.checkIn = createCheckInSender({
       transport,
       node: self,
       incarnation,
@@ -186,7 +186,7 @@ export class SchedNode implements NodeParts {
   private createExecutor(secrets: StoredSecrets): Executor {
     const { config, environment, connections, quorumBoundedClock: clock } = this
     const executor = environment.createExecutor(config, clock, secrets, connections)
-    return withinAllowedHosts(executor, { resources: () => this.resources, clock })
+    return restrictToAllowedHosts(executor, { resources: () => this.resources, clock })
   }
 
   private createReplicaManager(): ReplicaManager {
@@ -217,7 +217,7 @@ export class SchedNode implements NodeParts {
   }
 
   private hasReplicaElsewhere(raftGroup: RaftGroupId): boolean {
-    const state = this.startedMetadata?.state ?? storedTopology(this.store)
+    const state = this.startedMetadata?.state ?? readStoredTopology(this.store)
     if (state === undefined || state.clusterName === '') return this.isReplicated
     if (raftGroup === metadataGroupId) return state.nodes.some(({ id }) => id !== this.self)
     return (state.placement[raftGroup - 1] ?? []).some((node) => node !== this.self)
@@ -237,7 +237,7 @@ export class SchedNode implements NodeParts {
     return new MembershipDriver({
       self: this.self,
       clock: this.clock,
-      wanted: (raftGroup) => wantedIn(this.topology, raftGroup),
+      wanted: (raftGroup) => getWantedMembers(this.topology, raftGroup),
       shareMachine: (one, other) => shareMachine(this.topology, one, other),
       onStep: (raftGroup, step) => this.emit({ type: 'members', group: raftGroup, step }),
       leaving: () => this.topology.leaving ?? [],
@@ -289,7 +289,7 @@ export class SchedNode implements NodeParts {
       level: this.level,
       shards: this.shards.locals,
       replicasOf: (raftGroup) => this.replicasOf(raftGroup),
-      remote: remoteShards(this.transport, this.self),
+      remote: createRemoteShardCaller(this.transport, this.self),
     })
   }
 
@@ -307,23 +307,25 @@ export class SchedNode implements NodeParts {
     const isKnown = state !== undefined && state.clusterName !== ''
     const nodes = isKnown ? state.nodes : this.config.cluster.nodes
     // The list is cached, because the quorum-bounded clock calls this for every timestamp.
-    if (nodes !== this.known.of)
-      this.known = { of: nodes, ids: nodes.map(({ id }) => id as NodeId) }
-    return this.known.ids
+    if (nodes !== this.nodeIdCache.of)
+      this.nodeIdCache = { of: nodes, ids: nodes.map(({ id }) => id as NodeId) }
+    return this.nodeIdCache.ids
   }
 
   readonly replicaCount = (): number =>
     this.startedMetadata?.state.replicationFactor || this.config.cluster.replicationFactor
 
   private peerIds(): NodeId[] {
-    const unlisted = this.wasBootstrapped ? [] : unlistedPeers(this.store).map(({ node }) => node)
+    const unlisted = this.wasBootstrapped
+      ? []
+      : readUnlistedPeers(this.store).map(({ node }) => node)
     return [...new Set([...this.nodeIds(), ...unlisted])].filter((id) => id !== this.self)
   }
 
   async start(): Promise<void> {
     const { joinToken } = this.config.node
     const invited = joinToken === undefined ? {} : { joinToken }
-    await this.replicas.noteDamage([
+    await this.replicas.recordDamage([
       ...this.log.damagedRaftGroups(),
       ...this.store.damagedRaftGroups,
     ])
@@ -335,15 +337,15 @@ export class SchedNode implements NodeParts {
         records: this.records,
         self: this.self,
         peers: this.peerIds(),
-        introduce: (peer) => introduceIfAlike(this, peer),
+        introduce: (peer) => introduceIfSameRestore(this, peer),
         readmit: this.isReplicated
           ? (replaces) => this.checkIn({ isNew: true, replaces, ...invited, lost: [] })
           : undefined,
         joins: joinToken !== undefined,
-        say: (message) => this.warn(message, { errors: this.peers.reasons() }),
+        say: (message) => this.warn(message, { errors: this.peers.listFailureReasons() }),
       })
-      const { voters, learners } = metadataMembers(this.config.cluster.nodes)
-      await this.replicas.startMetadata(membershipOf(voters, learners), async (member) => {
+      const { voters, learners } = chooseMetadataMembers(this.config.cluster.nodes)
+      await this.replicas.startMetadata(createMembership(voters, learners), async (member) => {
         this.startedMetadata = await startMetadataGroup(this, member, (state) =>
           this.topologyChanged(state),
         )
@@ -351,7 +353,7 @@ export class SchedNode implements NodeParts {
       let entries = 0
       for (const raftGroup of this.recovered.values()) entries += raftGroup.entries.length
       this.emit({ type: 'recovered', groups: this.recovered.size, entries })
-      await this.follow(this.topology)
+      await this.reconcileTopology(this.topology)
       this.host.start()
       this.leaderWork = createLeaderWork(this)
       this.background.add(...listNodeJobs(this, this.leaderWork))
@@ -392,18 +394,18 @@ export class SchedNode implements NodeParts {
       this.wasBootstrapped = true
       this.emit({ type: 'bootstrapped', shards: state.shards })
     }
-    this.follow(state).catch(this.onFatal)
+    this.reconcileTopology(state).catch(this.onFatal)
   }
 
   /** Reconciles peers and local replicas with the topology. */
-  private async follow(state: Topology): Promise<void> {
+  private async reconcileTopology(state: Topology): Promise<void> {
     if (state.clusterName === '') return
     this.wasBootstrapped = true
-    this.transport.setPeers(addressesInUse(this.config.cluster, peersOf(state.nodes)))
-    await this.incarnations.learn(state.admissions ?? [], this.self)
-    const listed = peersOf(this.config.cluster.nodes)
-    await rememberUnlistedPeers(this.store, { all: peersOf(state.nodes), listed })
-    await this.replicas.follow(
+    this.transport.setPeers(addressesInUse(this.config.cluster, toPeerAddresses(state.nodes)))
+    await this.incarnations.adopt(state.admissions ?? [], this.self)
+    const listed = toPeerAddresses(this.config.cluster.nodes)
+    await rememberUnlistedPeers(this.store, { all: toPeerAddresses(state.nodes), listed })
+    await this.replicas.reconcile(
       () => this.topology,
       () => this.metadata.machine.appliedIndex,
     )

@@ -1,10 +1,10 @@
 // Opens a node's files in order and starts the node; closes everything if a step fails.
 
 import type { NodeId } from '#base/brand'
-import { assertRestored, ownIncarnation } from '#engine/cluster/membership/node-identity'
+import { assertRestored, getOrCreateIncarnation } from '#engine/cluster/membership/node-identity'
 import { assertNotGone } from '#engine/cluster/membership/removal-tombstone'
 import { forceRecovery } from '#engine/cluster/recovery/force-recovery'
-import { storedOrder } from '#engine/cluster/recovery/recovery-order'
+import { readRecoveryOrder } from '#engine/cluster/recovery/recovery-order'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import type { LogStore } from '#raft/host/ports'
 import { discardStaged, readDataIdentity, recoverInstalls, type StateStore } from '#storage'
@@ -43,14 +43,14 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
     const { staged } = await recoverInstalls(store)
     for (const { group } of staged) await discardStaged(store, group)
     log = await environment.openLog(directory)
-    const order = storedOrder(store)
+    const order = readRecoveryOrder(store)
     if (order !== undefined) {
       const self = config.node.id as NodeId
       await forceRecovery({ self, clock: environment.clock, store, log }, order)
       await log.close()
       log = await environment.openLog(directory)
     }
-    const incarnation = await ownIncarnation(store, environment.random)
+    const incarnation = await getOrCreateIncarnation(store, environment.random)
     const node = new SchedNode({ ...options, environment, directory, store, log, incarnation })
     await node.start()
     return node

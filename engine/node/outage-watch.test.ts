@@ -34,7 +34,7 @@ function watched() {
   let nowMs = 0
   /** Advances the time and returns the events that occurred. */
   const pass = (ms: number): OutageEvent[] => {
-    for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 500) watch.look(nowMs)
+    for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 500) watch.check(nowMs)
     return events.splice(0)
   }
   return { watch, leaders, down, pass }

@@ -17,7 +17,7 @@ export const remindEveryMs = 60_000
 
 export type RaftGroupView = Pick<RaftGroupHandle, 'leader' | 'voters'>
 
-export interface Watched {
+export interface OutageWatchOptions {
   readonly self: NodeId
   readonly topology: () => Topology
   /** Returns the cluster's nodes, with the addresses at which this node contacts them. */
@@ -32,55 +32,55 @@ export interface Watched {
 
 interface Outage {
   readonly sinceMs: number
-  toldMs: number | undefined
+  reportedMs: number | undefined
 }
 
 export class OutageWatch {
-  private readonly options: Watched
+  private readonly options: OutageWatchOptions
   private readonly silentPeers = new Map<NodeId, Outage>()
   private leaderlessSinceMs = new Map<RaftGroupId, number>()
   /** The current outage of leaders, with the Raft groups that its last event named. */
-  private told: (Outage & { readonly groups: string }) | undefined
+  private reportedOutage: (Outage & { readonly groups: string }) | undefined
   /**
    * True if the node reaches the leaders of most Raft groups. Not all are required, because one
    * lost shard must not take every node out of service.
    */
   hasMajority = true
 
-  constructor(watched: Watched) {
+  constructor(watched: OutageWatchOptions) {
     this.options = watched
   }
 
   /** Checks for outages. It is called several times a second, with the monotonic time. */
-  look(nowMs: number): void {
-    this.lookAtPeers(nowMs)
-    this.lookAtRaftGroups(nowMs)
+  check(nowMs: number): void {
+    this.checkPeers(nowMs)
+    this.checkRaftGroups(nowMs)
   }
 
-  private lookAtPeers(nowMs: number): void {
+  private checkPeers(nowMs: number): void {
     const { self, peers, topology, isAlive, failureOf, emit } = this.options
     const expected = peers().filter(({ node }) => node !== self && !invitationOf(topology(), node))
     for (const peer of this.silentPeers.keys()) {
       if (!expected.some(({ node }) => node === peer)) this.silentPeers.delete(peer)
     }
     for (const { node: peer, address } of expected) {
-      const outage = this.silentPeers.get(peer) ?? { sinceMs: nowMs, toldMs: undefined }
-      const seconds = secondsOf(outage, nowMs)
+      const outage = this.silentPeers.get(peer) ?? { sinceMs: nowMs, reportedMs: undefined }
+      const seconds = elapsedSeconds(outage, nowMs)
       if (isAlive(peer)) {
         this.silentPeers.delete(peer)
-        if (outage.toldMs !== undefined) emit({ type: 'peerBack', peer, address, seconds })
+        if (outage.reportedMs !== undefined) emit({ type: 'peerBack', peer, address, seconds })
         continue
       }
       this.silentPeers.set(peer, outage)
       if (!isDue(outage, nowMs)) continue
-      outage.toldMs = nowMs
+      outage.reportedMs = nowMs
       // gRPC appends "Resolution note:" to its message even when there is no note.
       const error = failureOf(peer)?.replace(/\s*Resolution note: $/, '') ?? 'no answer'
       emit({ type: 'peerLost', peer, address, seconds, error })
     }
   }
 
-  private lookAtRaftGroups(nowMs: number): void {
+  private checkRaftGroups(nowMs: number): void {
     const { topology, emit } = this.options
     const all = Array.from(
       { length: topology().shards + 1 },
@@ -93,19 +93,23 @@ export class OutageWatch {
     const lasting = [...this.leaderlessSinceMs].filter(([, ms]) => nowMs - ms >= outageAfterMs)
     const raftGroups = lasting.map(([raftGroup]) => raftGroup)
     this.hasMajority = 2 * raftGroups.length < all.length
-    const { told } = this
+    const { reportedOutage: told } = this
     if (raftGroups.length === 0) {
-      this.told = undefined
-      if (told !== undefined) emit({ type: 'leadersBack', seconds: secondsOf(told, nowMs) })
+      this.reportedOutage = undefined
+      if (told !== undefined) emit({ type: 'leadersBack', seconds: elapsedSeconds(told, nowMs) })
       return
     }
     // Limit the rate of events. Leaders are lost and elected one by one, and a line for each would
     // flood the log.
     const waitMs = told?.groups === raftGroups.join() ? remindEveryMs : outageAfterMs
-    if (nowMs - (told?.toldMs ?? Number.NEGATIVE_INFINITY) < waitMs) return
+    if (nowMs - (told?.reportedMs ?? Number.NEGATIVE_INFINITY) < waitMs) return
     const sinceMs = told?.sinceMs ?? Math.min(...lasting.map(([, ms]) => ms))
-    this.told = { sinceMs, toldMs: nowMs, groups: raftGroups.join() }
-    emit({ type: 'leadersLost', groups: raftGroups, seconds: secondsOf(this.told, nowMs) })
+    this.reportedOutage = { sinceMs, reportedMs: nowMs, groups: raftGroups.join() }
+    emit({
+      type: 'leadersLost',
+      groups: raftGroups,
+      seconds: elapsedSeconds(this.reportedOutage, nowMs),
+    })
   }
 
   private isLed(raftGroup: RaftGroupId): boolean {
@@ -136,9 +140,9 @@ function isMajorityAlive(members: readonly NodeId[], isAlive: (node: NodeId) => 
   return 2 * members.filter((member) => isAlive(nodeOf(member))).length > members.length
 }
 
-function isDue({ sinceMs, toldMs }: Outage, nowMs: number): boolean {
+function isDue({ sinceMs, reportedMs: toldMs }: Outage, nowMs: number): boolean {
   return toldMs === undefined ? nowMs - sinceMs >= outageAfterMs : nowMs - toldMs >= remindEveryMs
 }
 
-const secondsOf = ({ sinceMs }: Outage, nowMs: number): number =>
+const elapsedSeconds = ({ sinceMs }: Outage, nowMs: number): number =>
   Math.round((nowMs - sinceMs) / 1_000)

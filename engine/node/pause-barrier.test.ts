@@ -25,7 +25,7 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered bef
       machine: { flush: async () => void done.push('on disk') },
     } as never,
     shards: { shards: new Map([[1, { scheduler }]]) },
-    router: { orders },
+    router: { leaseRequests: orders },
   }
   const pass = (): Promise<unknown> => pauseBarrier(node, 60_000).then(() => done.push('passed'))
   await createWork(shard, 'a')

@@ -24,9 +24,12 @@ export interface BarrierNode {
   readonly clock: Clock
   readonly metadata: Pick<MetadataGroup, 'client' | 'machine'>
   readonly shards: {
-    readonly shards: ReadonlyMap<unknown, { readonly scheduler: Pick<LeaderScheduler, 'underWay'> }>
+    readonly shards: ReadonlyMap<
+      unknown,
+      { readonly scheduler: Pick<LeaderScheduler, 'entryInFlight'> }
+    >
   }
-  readonly router: Pick<Router, 'orders'>
+  readonly router: Pick<Router, 'leaseRequests'>
 }
 
 /** Resolves when the node obeys every pause acknowledged before the call. */
@@ -37,10 +40,12 @@ export async function pauseBarrier(node: BarrierNode, timeoutMs: number): Promis
   await metadata.machine.flush()
   // Wait only for the work that is in flight now, because a busy leader never becomes idle.
   const planned = [...shards.shards.values()].flatMap(({ scheduler }) => {
-    const { underWay } = scheduler
-    return underWay === undefined ? [] : [until(() => scheduler.underWay !== underWay)]
+    const { entryInFlight: underWay } = scheduler
+    return underWay === undefined ? [] : [until(() => scheduler.entryInFlight !== underWay)]
   })
-  const ordered = [...router.orders].map((order) => until(() => !router.orders.has(order)))
+  const ordered = [...router.leaseRequests].map((order) =>
+    until(() => !router.leaseRequests.has(order)),
+  )
   await Promise.all([...planned, ...ordered])
 
   async function until(isSo: () => boolean): Promise<void> {

@@ -28,8 +28,8 @@ export async function openSecurity(
   environment: Environment,
 ): Promise<NodeSecurity> {
   const { tls } = config
-  if (tls?.authorityKeyFile === undefined) return securityOf(config, environment)
-  return securityOf(config, {
+  if (tls?.authorityKeyFile === undefined) return buildNodeSecurity(config, environment)
+  return buildNodeSecurity(config, {
     ...environment,
     issuer: await openIssuer(config, tls, environment.clock),
   })
@@ -37,11 +37,11 @@ export async function openSecurity(
 
 /** Throws what `openSecurity` would reject with. */
 export function checkSecurity(config: NodeConfig, environment: Environment): void {
-  if (config.tls?.authorityKeyFile === undefined) securityOf(config, environment).close()
+  if (config.tls?.authorityKeyFile === undefined) buildNodeSecurity(config, environment).close()
   else readAuthority(config.tls)
 }
 
-function securityOf(
+function buildNodeSecurity(
   config: NodeConfig,
   environment: Environment & { readonly issuer?: Issuer },
 ): NodeSecurity {

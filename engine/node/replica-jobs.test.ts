@@ -6,13 +6,13 @@ import { test } from 'node:test'
 import { peakLimits } from '#engine/kernel/background/peak'
 import { creationIndexFormat, lacksEntries } from '#engine/shard/creation-index'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
 import { createBackfillJob } from './replica-jobs.ts'
 
 test('a backfill stops for a peak, and goes on after it', async (t) => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   const { replica } = driven
   const { background } = replica
@@ -22,7 +22,7 @@ test('a backfill stops for a peak, and goes on after it', async (t) => {
   driven.stateFormat = 2
   append(log, [{ type: 'CreateTask', key: 'default/a', definition: anyDefinition, requestHash: 0 }])
   await driven.follow(log)
-  await replica.written()
+  await replica.waitUntilFlushed()
   assert.equal(job.isEnabled?.(), false)
 
   driven.stateFormat = creationIndexFormat

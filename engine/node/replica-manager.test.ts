@@ -5,10 +5,14 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { type RaftGroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
-import { MemberRecords, membershipOf, noMembership } from '#engine/cluster/membership/member-record'
+import {
+  MemberRecords,
+  createMembership,
+  noMembership,
+} from '#engine/cluster/membership/member-record'
 import { emptyTopology, type Topology } from '#engine/cluster/metadata/topology'
 import { createTicker } from '#engine/testing/job-ticker'
-import { StandingClock, until } from '#engine/testing/solo-raft-group'
+import { FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import type { RecoveredRaftGroup } from '#raft/host/ports'
 import { ReplicaManager, type RunningMember } from './replica-manager.ts'
@@ -53,7 +57,7 @@ async function open(t: TestContext) {
   })
   const replicas = new ReplicaManager({
     self,
-    clock: new StandingClock(),
+    clock: new FrozenClock(),
     store,
     records,
     recovered,
@@ -74,7 +78,7 @@ async function open(t: TestContext) {
   let current = stateOf([])
   const follow = (state: Topology): Promise<void> => {
     current = state
-    return replicas.follow(
+    return replicas.reconcile(
       () => current,
       () => 1,
     )
@@ -115,7 +119,7 @@ test('TOPOLOGY-14: a late founder bootstraps with the original members', async (
   const { started, follow } = await open(t)
   await follow(stateOf([[3]], { founders: [{ group: shard, nodes: [2, 1, 3] }] }))
   const all = [1, 2, 3] as NodeId[]
-  assert.deepEqual(started, [{ id: self, bootstrap: membershipOf(all) }])
+  assert.deepEqual(started, [{ id: self, bootstrap: createMembership(all) }])
 })
 
 test('TOPOLOGY-9: a replica that is leaving runs on, since a majority may need it', async (t) => {

@@ -11,7 +11,7 @@ import type { CheckIn } from '#engine/cluster/membership/admission-handler'
 import {
   type MemberPlan,
   type MemberRecords,
-  membershipOf,
+  createMembership,
   noMembership,
   planMember,
 } from '#engine/cluster/membership/member-record'
@@ -20,7 +20,7 @@ import { replacedError } from '#engine/cluster/membership/removal-tombstone'
 import {
   beginRaftGroup,
   DataLossError,
-  unrebuildable,
+  createUnrebuildableError,
   type WriteLog,
 } from '#engine/cluster/membership/restore-raft-group'
 import {
@@ -28,7 +28,7 @@ import {
   foundersOf,
   isLeaving,
   metadataGroupId,
-  numberIn,
+  getMemberNumber,
   type Topology,
 } from '#engine/cluster/metadata/topology'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
@@ -99,7 +99,7 @@ export class ReplicaManager {
    * The function that repeats the reconciliation. It is set while some replica cannot be discarded
    * yet.
    */
-  private again: (() => Promise<void>) | undefined
+  private retryReconcile: (() => Promise<void>) | undefined
   /** True once the local topology is known to be at least as new as everything on this disk. */
   private isConfirmed = false
 
@@ -111,21 +111,21 @@ export class ReplicaManager {
    * Records damaged replicas as lost before anything else uses them, so that they never run under
    * their old member number again (NODE-3).
    */
-  async noteDamage(damaged: readonly DamagedRaftGroup[]): Promise<void> {
+  async recordDamage(damaged: readonly DamagedRaftGroup[]): Promise<void> {
     const { records, canRebuild } = this.options
     const onlyHere = damaged.filter(({ group }) => !canRebuild(group))
-    if (onlyHere.length > 0) throw unrebuildable(onlyHere)
+    if (onlyHere.length > 0) throw createUnrebuildableError(onlyHere)
     for (const { group, reason } of damaged) {
       const record = records.find(group)
       if (record?.state === 'lost') continue
-      await this.lose(group, record?.number ?? 0, reason)
+      await this.markLost(group, record?.number ?? 0, reason)
     }
   }
 
-  private async lose(raftGroup: RaftGroupId, number: number, reason: string): Promise<void> {
+  private async markLost(raftGroup: RaftGroupId, number: number, reason: string): Promise<void> {
     const { records, recovered, canRebuild, warn } = this.options
-    if (!canRebuild(raftGroup)) throw unrebuildable([{ group: raftGroup, reason }])
-    await records.lose([{ group: raftGroup, number, reason }])
+    if (!canRebuild(raftGroup)) throw createUnrebuildableError([{ group: raftGroup, reason }])
+    await records.markLost([{ group: raftGroup, number, reason }])
     recovered.delete(raftGroup)
     this.lost.set(raftGroup, number)
     this.lostCount += 1
@@ -170,13 +170,13 @@ export class ReplicaManager {
   // --------------------------------------------------------------------------------------- shards
 
   /** Reconciles the local replicas with the topology, at the start and after each change. */
-  follow(state: () => Topology, appliedIndex: () => number): Promise<void> {
+  reconcile(state: () => Topology, appliedIndex: () => number): Promise<void> {
     this.isDirty = true
-    this.again = undefined
+    this.retryReconcile = undefined
     this.starting ??= this.startAll(state, appliedIndex).then(() => {
       this.starting = undefined
       // The topology may have changed since the last pass.
-      return this.isDirty ? this.follow(state, appliedIndex) : undefined
+      return this.isDirty ? this.reconcile(state, appliedIndex) : undefined
     })
     return this.starting
   }
@@ -195,8 +195,8 @@ export class ReplicaManager {
         if (!isWanted && this.options.records.find(raftGroup)?.state !== 'live') continue
         await this.startShard(state(), raftGroup, isMetadataCurrent)
       }
-      const areGone = await this.dismiss(state())
-      if (!areGone) this.again = () => this.follow(state, appliedIndex)
+      const areGone = await this.discardDeparted(state())
+      if (!areGone) this.retryReconcile = () => this.reconcile(state, appliedIndex)
     }
   }
 
@@ -204,7 +204,7 @@ export class ReplicaManager {
    * Discards the replicas that have left their Raft groups (TOPOLOGY-9). Returns false if some
    * could not be discarded yet.
    */
-  private async dismiss(state: Topology): Promise<boolean> {
+  private async discardDeparted(state: Topology): Promise<boolean> {
     const { recovered, endShard, isStopping } = this.options
     // Discard nothing until the topology is confirmed. While the metadata log is being replayed, it
     // may show the removal of a replica that has since returned.
@@ -236,7 +236,7 @@ export class ReplicaManager {
     const number = this.running.get(raftGroup) ?? records.find(raftGroup)?.number ?? 0
     // Record the replica as lost, so that it needs a new member number if the shard returns to this
     // node (NODE-3).
-    await records.lose([{ group: raftGroup, number, reason: 'it was moved to another node' }])
+    await records.markLost([{ group: raftGroup, number, reason: 'it was moved to another node' }])
     this.running.delete(raftGroup)
     await beginRaftGroup({ group: raftGroup, afresh: true, write, store })
     recovered.delete(raftGroup)
@@ -255,20 +255,20 @@ export class ReplicaManager {
   ): Promise<void> {
     const plan = this.plan(
       raftGroup,
-      numberIn(state, raftGroup, this.options.self),
+      getMemberNumber(state, raftGroup, this.options.self),
       isMetadataCurrent,
     )
     if (plan.type === 'wait') return
     if (plan.type === 'lost') {
       const reason = `this node has it as an older member than number ${plan.number}`
       if (this.options.records.find(raftGroup)?.state === 'live')
-        await this.lose(raftGroup, plan.number, reason)
+        await this.markLost(raftGroup, plan.number, reason)
       this.lost.set(raftGroup, plan.number)
       return
     }
     const nodes = state.placement[raftGroup - 1] as NodeId[]
     const founders = foundersOf(state, raftGroup) as NodeId[]
-    const bootstrap = plan.number === 0 ? membershipOf(founders) : noMembership
+    const bootstrap = plan.number === 0 ? createMembership(founders) : noMembership
     await this.tryStart(raftGroup, plan, bootstrap, (member) =>
       this.options.startShard(raftGroup, nodes, member),
     )
@@ -301,7 +301,7 @@ export class ReplicaManager {
       await start({ id: memberId(self, number), bootstrap: first })
     } catch (error) {
       if (!(error instanceof DataLossError)) throw error
-      await this.lose(raftGroup, number, error.message)
+      await this.markLost(raftGroup, number, error.message)
       return false
     }
     this.lost.delete(raftGroup)
@@ -322,9 +322,13 @@ export class ReplicaManager {
    */
   private async assertCurrent(state: Topology): Promise<void> {
     for (const [raftGroup, number] of this.running) {
-      const wanted = numberIn(state, raftGroup, this.options.self)
+      const wanted = getMemberNumber(state, raftGroup, this.options.self)
       if (wanted <= number) continue
-      await this.lose(raftGroup, wanted, `it runs under number ${number}, and ${wanted} is wanted`)
+      await this.markLost(
+        raftGroup,
+        wanted,
+        `it runs under number ${number}, and ${wanted} is wanted`,
+      )
       throw new DataLossError(
         `group ${raftGroup} runs here under an old number: the data directory is an old copy. ` +
           'Start the node again: the replica is then rebuilt from its peers',
@@ -338,10 +342,13 @@ export class ReplicaManager {
     return [
       {
         name: 'confirm the topology',
-        isEnabled: () => this.again !== undefined && !this.isConfirmed,
+        isEnabled: () => this.retryReconcile !== undefined && !this.isConfirmed,
         run: () => this.confirm().catch(retryAtNextRun),
       },
-      { name: 'discard moved replicas', run: () => this.again?.().catch(this.options.onFatal) },
+      {
+        name: 'discard moved replicas',
+        run: () => this.retryReconcile?.().catch(this.options.onFatal),
+      },
       {
         name: 'check in',
         everyMs: checkInEveryMs,

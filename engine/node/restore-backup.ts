@@ -19,13 +19,17 @@ import { ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { type Manifest, verifyPart } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
-import { withOverdueEnded } from '#engine/cluster/backup/overdue-tasks'
-import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
+import { mixCutoffIntoHash } from '#engine/cluster/backup/overdue-tasks'
+import { MemberRecords, createMembership } from '#engine/cluster/membership/member-record'
 import { writeValues } from '#engine/cluster/membership/node-identity'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
-import { restoredMetadata } from '#engine/cluster/metadata/metadata-machine'
+import { buildRestoredMetadata } from '#engine/cluster/metadata/metadata-machine'
 import { initialTopology } from '#engine/cluster/metadata/placement'
-import { metadataGroupId, metadataMembers, type Topology } from '#engine/cluster/metadata/topology'
+import {
+  metadataGroupId,
+  chooseMetadataMembers,
+  type Topology,
+} from '#engine/cluster/metadata/topology'
 import type { NodeConfig } from '#engine/kernel/config'
 import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
 import type { SnapshotMeta } from '#raft/core'
@@ -46,10 +50,14 @@ import {
   type PointRequest,
   RestoreError,
   type RestorePoint,
-  timeText,
+  formatIsoTime,
 } from './restore/restore-point.ts'
-import { keysLackedBy, lackedKeysError, restoredResources } from './restore/restored-resources.ts'
-import { passOverTasks, type TaskOutlook } from './restore/restored-tasks.ts'
+import {
+  findMissingSecretKeys,
+  missingKeysError,
+  adjustResourcesForRestore,
+} from './restore/restored-resources.ts'
+import { scanRestoredTasks, type RestoredTaskCounts } from './restore/restored-tasks.ts'
 
 /**
  * The amount that is added to log indexes and terms (BACKUP-6). It leaves room for two million
@@ -94,7 +102,7 @@ export interface RestoreRequest extends PointRequest {
    * Called with a summary before the restore takes effect. If it rejects, no node can start from
    * the directory.
    */
-  readonly onOutlook?: (outlook: Outlook) => Promise<void>
+  readonly onOutlook?: (outlook: RestorePreview) => Promise<void>
   /** Called with each batch of rows, exactly as they are in the backup. */
   readonly onRows?: (raftGroup: RaftGroupId, rows: readonly Row[]) => void
   /** Receives progress messages. */
@@ -102,17 +110,17 @@ export interface RestoreRequest extends PointRequest {
   readonly clock?: Clock
 }
 
-export interface Outlook {
+export interface RestorePreview {
   readonly point: RestorePoint
   /** The metadata group and this node's shards. */
   readonly groups: readonly number[]
   /** The effect of the restore on the tasks of this node's shards. */
-  readonly tasks: TaskOutlook
+  readonly tasks: RestoredTaskCounts
   /** The ids of the keys that secrets are encrypted with, but that the configuration lacks. */
   readonly lackedKeys: readonly string[]
 }
 
-export interface Restored extends Outlook {
+export interface Restored extends RestorePreview {
   readonly clusterName: string
   readonly rows: number
   /** The number of log entries that were applied from the archive. */
@@ -152,7 +160,7 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
     await writeValues(store, { restoring: point.manifest.backupId })
     log = await openWal({ directory: directory.wal })
     const restored = await restoreInto(restore, store, log)
-    await writeValues(store, { restoring: undefined, restoreAudit: auditOf(restore) })
+    await writeValues(store, { restoring: undefined, restoreAudit: buildAuditRecord(restore) })
     finishRestore(directory)
     return restored
   } finally {
@@ -174,16 +182,16 @@ async function prepare(request: RestoreRequest): Promise<Restore> {
   const point = await choosePoint(source, request)
   const { manifest, archive } = point
   const nowMs = clock.wallMs()
-  refuseUnfit(config, manifest)
-  refuseTimes(request, point, nowMs)
-  await refuseWrongKey(source, manifest, identities)
+  assertConfigMatchesBackup(config, manifest)
+  assertValidTimes(request, point, nowMs)
+  await assertCanDecrypt(source, manifest, identities)
   const reader = archive && new ArchiveReader(source, archive, identities)
   await reader?.assertReadable()
   request.onPoint?.(point)
   // Start from a fresh topology. The old cluster's node admissions, drains and lost replicas do not
   // carry over.
   const founded = initialTopology(config.cluster, manifest.completedMs)
-  const topology = { ...founded, restoredPoint: nameOf(request, point, founded) }
+  const topology = { ...founded, restoredPoint: describeRestorePoint(request, point, founded) }
   return { ...request, source, point, reader, topology, nowMs }
 }
 
@@ -191,14 +199,18 @@ async function prepare(request: RestoreRequest): Promise<Restore> {
  * Describes the restore point with a fingerprint, which differs whenever two nodes would restore
  * different data. The nodes compare it at their first start (BACKUP-18).
  */
-function nameOf(request: RestoreRequest, point: RestorePoint, topology: Topology): string {
+function describeRestorePoint(
+  request: RestoreRequest,
+  point: RestorePoint,
+  topology: Topology,
+): string {
   const { expireUntilMs, stoppedMs, isPaused = false } = request
   const { manifest, archive, toMs, completeMs } = point
   const reach = archive?.groups.map(({ last, highest }) => [last, highest])
-  const members = [topology.placement, metadataMembers(topology.nodes)]
+  const members = [topology.placement, chooseMetadataMembers(topology.nodes)]
   const inputs = [toMs, expireUntilMs, stoppedMs, isPaused, reach, archive?.endMs, members]
   const fingerprint = hash('sha256', JSON.stringify(inputs)).slice(0, 8)
-  return `backup ${manifest.backupId} to ${timeText(completeMs)} (fingerprint ${fingerprint})`
+  return `backup ${manifest.backupId} to ${formatIsoTime(completeMs)} (fingerprint ${fingerprint})`
 }
 
 async function restoreInto(restore: Restore, store: StateStore, log: LogStore): Promise<Restored> {
@@ -208,8 +220,8 @@ async function restoreInto(restore: Restore, store: StateStore, log: LogStore): 
   )
   const raftGroups = [metadataGroupId, ...shards]
   const checkKeys = async (): Promise<string[]> => {
-    const lacked = await keysLackedBy(config.secrets, store)
-    if (lacked.length > 0 && !restore.allowsLackedKeys) throw lackedKeysError(lacked)
+    const lacked = await findMissingSecretKeys(config.secrets, store)
+    if (lacked.length > 0 && !restore.allowsLackedKeys) throw missingKeysError(lacked)
     return lacked
   }
   let rows = await copyPart(restore, metadataGroupId, store)
@@ -222,16 +234,23 @@ async function restoreInto(restore: Restore, store: StateStore, log: LogStore): 
   const lackedKeys = await checkKeys()
   const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0 }
   const pass = { store, nowMs, lostUntilMs: restore.stoppedMs ?? nowMs, expireUntilMs, outlook }
-  for (const shard of shards) await passOverTasks(shard, pass)
+  for (const shard of shards) await scanRestoredTasks(shard, pass)
   const found = { point, groups: raftGroups, tasks: outlook, lackedKeys }
   await restore.onOutlook?.(found)
-  for (const raftGroup of raftGroups) await foundRaftGroup(restore, raftGroup, { store, log })
+  for (const raftGroup of raftGroups) await bootstrapRaftGroup(restore, raftGroup, { store, log })
   return { ...found, clusterName: config.cluster.name, rows, entries }
 }
 
-function auditOf({ config, point, nowMs, actor = '', location, isPaused }: Restore): string {
+function buildAuditRecord({
+  config,
+  point,
+  nowMs,
+  actor = '',
+  location,
+  isPaused,
+}: Restore): string {
   const { backupId, clusterName: fromCluster } = point.manifest
-  const lostAfter = timeText(point.completeMs)
+  const lostAfter = formatIsoTime(point.completeMs)
   const record: AuditRecord = {
     id: `${nowMs.toString(36)}-restore-${config.node.id}`,
     atMs: nowMs,
@@ -257,7 +276,7 @@ function auditOf({ config, point, nowMs, actor = '', location, isPaused }: Resto
  * Throws unless one of the identities decrypts the backup. It runs before the data directory is
  * created, so that the next try finds the directory empty.
  */
-async function refuseWrongKey(
+async function assertCanDecrypt(
   source: BackupStore,
   manifest: Manifest,
   identities: readonly string[] | undefined,
@@ -271,7 +290,7 @@ async function refuseWrongKey(
   )
 }
 
-function refuseUnfit({ node, cluster }: NodeConfig, manifest: Manifest): void {
+function assertConfigMatchesBackup({ node, cluster }: NodeConfig, manifest: Manifest): void {
   // A node with a join token would ask to be admitted, instead of comparing its restore with its
   // peers' (BACKUP-18).
   if (node.joinToken !== undefined) {
@@ -296,24 +315,24 @@ function refuseUnfit({ node, cluster }: NodeConfig, manifest: Manifest): void {
   }
 }
 
-function refuseTimes(request: RestoreRequest, point: RestorePoint, nowMs: number): void {
+function assertValidTimes(request: RestoreRequest, point: RestorePoint, nowMs: number): void {
   const { expireUntilMs, stoppedMs } = request
   const { manifest, archive } = point
-  const now = `now (${timeText(nowMs)})`
+  const now = `now (${formatIsoTime(nowMs)})`
   if (
     expireUntilMs !== undefined &&
     (expireUntilMs < manifest.createdMs || expireUntilMs > nowMs)
   ) {
     throw new RestoreError(
-      `tasks can not expire until ${timeText(expireUntilMs)}: give a time between the backup ` +
-        `(${timeText(manifest.createdMs)}) and ${now}`,
+      `tasks can not expire until ${formatIsoTime(expireUntilMs)}: give a time between the backup ` +
+        `(${formatIsoTime(manifest.createdMs)}) and ${now}`,
     )
   }
   const aliveMs = Math.max(manifest.completedMs, archive?.endMs ?? 0)
   if (stoppedMs !== undefined && (stoppedMs < aliveMs || stoppedMs > nowMs)) {
     throw new RestoreError(
-      `the old cluster can not have stopped at ${timeText(stoppedMs)}: give a time between its ` +
-        `last write to the location (${timeText(aliveMs)}) and ${now}`,
+      `the old cluster can not have stopped at ${formatIsoTime(stoppedMs)}: give a time between its ` +
+        `last write to the location (${formatIsoTime(aliveMs)}) and ${now}`,
     )
   }
 }
@@ -343,7 +362,7 @@ async function copyPart(
 }
 
 /** Makes the restored state the first snapshot of the new cluster's Raft group. */
-async function foundRaftGroup(
+async function bootstrapRaftGroup(
   restore: Restore,
   id: RaftGroupId,
   { store, log }: { readonly store: StateStore; readonly log: LogStore },
@@ -360,19 +379,19 @@ async function foundRaftGroup(
   // applied, but their indexes were still used as fencing tokens.
   const index = point.archive?.groups[id]?.highest ?? part.index
   const term = Math.max(part.term, replayedTerm)
-  const { voters, learners } = metadataMembers(state.nodes)
+  const { voters, learners } = chooseMetadataMembers(state.nodes)
   const placed = state.placement[id - 1] as NodeId[]
-  const membership = isMetadata ? membershipOf(voters, learners) : membershipOf(placed)
+  const membership = isMetadata ? createMembership(voters, learners) : createMembership(placed)
   const meta: SnapshotMeta = {
     index: (index + indexRaise) as LogIndex,
     term: (term + indexRaise) as Term,
     membership,
   }
   const head = isMetadata
-    ? restoredMetadata(stored, { meta, state }, (old) =>
-        restoredResources(old, point, { isPaused }),
+    ? buildRestoredMetadata(stored, { meta, state }, (old) =>
+        adjustResourcesForRestore(old, point, { isPaused }),
       )
-    : restoredShard(stored, meta, restore)
+    : buildRestoredShardMeta(stored, meta, restore)
   const batch = store.batch()
   batch.put(key, head)
   await store.write(batch)
@@ -381,14 +400,14 @@ async function foundRaftGroup(
   await new MemberRecords(store).begin(id, 0, membership)
 }
 
-function restoredShard(
+function buildRestoredShardMeta(
   stored: Uint8Array,
   { index, term, membership }: SnapshotMeta,
   { expireUntilMs, stoppedMs = 0 }: RestoreRequest,
 ): Uint8Array {
   // Drop the stored totals of payload sizes. The node recomputes them at startup.
   const { shard: old, payloadBytes: _, ...kept } = decodeMeta(stored)
-  const shard = expireUntilMs === undefined ? old : withOverdueEnded(old, expireUntilMs)
+  const shard = expireUntilMs === undefined ? old : mixCutoffIntoHash(old, expireUntilMs)
   const lostPeriod = { belowNumber: old.nextNumber, untilMs: stoppedMs }
   const restored = { ...shard, appliedIndex: index, appliedTerm: term, lostPeriod }
   return encodeMeta({ ...kept, shard: restored, membership })

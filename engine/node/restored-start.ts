@@ -9,7 +9,7 @@ import { readValue, writeValues } from '#engine/cluster/membership/node-identity
 import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
 import { DataLossError } from '#engine/cluster/membership/restore-raft-group'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
-import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
+import { readStoredTopology } from '#engine/cluster/metadata/metadata-machine'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { NodeContext } from './node-context.ts'
 
@@ -20,14 +20,17 @@ const noteTimeoutMs = 5_000
  * restored.
  */
 export function restoredPointOf({ startedMetadata, store }: NodeContext): string {
-  return (startedMetadata?.state ?? storedTopology(store))?.restoredPoint ?? ''
+  return (startedMetadata?.state ?? readStoredTopology(store))?.restoredPoint ?? ''
 }
 
 /**
  * Introduces this node to a peer. Throws if the peer was not restored to the same point
  * (BACKUP-18).
  */
-export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise<Introduction> {
+export async function introduceIfSameRestore(
+  node: NodeContext,
+  peer: NodeId,
+): Promise<Introduction> {
   const own = pointToCompare(node)
   if (own === '') return await node.transport.introduce(peer)
   const theirs = (await node.cluster.tryCall(peer, 'restoredPoint', {}))?.point
@@ -45,7 +48,7 @@ export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise
  * Rejects unless the peer was restored to the same point, so that its incarnation may be recorded
  * (BACKUP-18).
  */
-export async function assertAlike(node: NodeContext, peer: NodeId): Promise<void> {
+export async function assertSameRestore(node: NodeContext, peer: NodeId): Promise<void> {
   const own = pointToCompare(node)
   if (own === '' || (await node.cluster.tryCall(peer, 'restoredPoint', {}))?.point === own) return
   throw new Error(`node ${node.self} was restored from ${own}, and node ${peer} must be too`)

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { createTicker } from '#engine/testing/job-ticker'
-import { nextTurn, StandingClock, until } from '#engine/testing/solo-raft-group'
+import { nextTurn, FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { keys, openStateStore, StateDamageError } from '#storage'
 import { Scrubber } from './scrub.ts'
 
@@ -31,7 +31,7 @@ test('a flipped bit in a table ends the node at the next scrub, and not before',
     await store.close()
   }
   const store = await openStateStore(state)
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const damage: unknown[] = []
   const scrubber = new Scrubber({ store, clock })
   const tick = createTicker(clock, scrubber.backgroundJobs(), (error) => damage.push(error))
@@ -70,12 +70,12 @@ test('a flipped bit in a table ends the node at the next scrub, and not before',
 
 test('reported damage stops the node soon, but not before it is recorded', async () => {
   // If this breaks, a node goes on serving what an operator was told is damaged.
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   let scrubs = 0
   const store = { scrub: async () => void (scrubs += 1) }
   const scrubber = new Scrubber({ store: store as never, clock })
   const tick = createTicker(clock, scrubber.backgroundJobs())
-  scrubber.hasten()
+  scrubber.scheduleSoon()
   clock.pass(4_000)
   tick()
   assert.equal(scrubs, 0)
@@ -83,7 +83,7 @@ test('reported damage stops the node soon, but not before it is recorded', async
   tick()
   assert.equal(scrubs, 1)
   // Damage is reported during a scrub, which may already have passed the damaged place.
-  scrubber.hasten()
+  scrubber.scheduleSoon()
   await nextTurn()
   clock.pass(5_000)
   tick()

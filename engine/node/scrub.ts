@@ -35,7 +35,7 @@ export class Scrubber {
     this.dueMs = options.clock.monotonicMs() + scrubFirstMs
   }
 
-  /** The job has no fixed interval, because `hasten` brings its next run forward. */
+  /** The job has no fixed interval, because `scheduleSoon` brings its next run forward. */
   backgroundJobs(): BackgroundJob[] {
     const isEnabled = () => this.options.clock.monotonicMs() >= this.dueMs
     return [{ name: 'scrub', waitsForPeak: true, isEnabled, run: () => this.scrub() }]
@@ -46,8 +46,8 @@ export class Scrubber {
     const { store, clock } = this.options
     this.dueMs = Number.POSITIVE_INFINITY
     await store.scrub({ bytesPerSecondMax: scrubBytesPerSecondMax })
-    // Keep an earlier time that `hasten` has set meanwhile, because this scrub may have read the
-    // damaged data before the damage occurred.
+    // Keep an earlier time that `scheduleSoon` has set meanwhile, because this scrub may have read
+    // the damaged data before the damage occurred.
     this.dueMs = Math.min(this.dueMs, clock.monotonicMs() + scrubIntervalMs)
   }
 
@@ -55,7 +55,7 @@ export class Scrubber {
    * Schedules a scrub soon. It is called when an on-demand scrub has reported damage, so that this
    * job finds the damage too and stops the node.
    */
-  hasten(): void {
+  scheduleSoon(): void {
     this.dueMs = Math.min(this.dueMs, this.options.clock.monotonicMs() + scrubAfterReportMs)
   }
 }

@@ -8,10 +8,10 @@ export {
   decodeJoinToken,
   encodeJoinToken,
   type JoinToken,
-  pinOf,
+  computeCertificatePin,
 } from '#engine/cluster/tls/join-token'
-export { certificatesIn, readAuthority } from '#engine/cluster/tls/own-issuer'
-export { newKey, pemOf, signAuthority } from '#engine/cluster/tls/x509'
+export { parseCertificates, readAuthority } from '#engine/cluster/tls/own-issuer'
+export { newKey, toPem, signAuthority } from '#engine/cluster/tls/x509'
 export { hostAndPort } from '#engine/kernel/addresses'
 export { readConfigFile } from '#engine/kernel/config'
 export { openDataDirectory } from '#storage'

@@ -26,7 +26,7 @@ import {
 import { LocalShard } from '#engine/scheduler/local-shard'
 import type { Prefetcher } from '#engine/scheduler/prefetcher'
 import { Proposer } from '#engine/scheduler/proposer'
-import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
 import type { WaitReasons } from '#engine/scheduler/backlog/task-hold'
 import { isWorkerSession } from '#engine/scheduler/work-calls'
 import { chooseStepGapMsMax } from '#engine/scheduler/stall-watch'
@@ -92,7 +92,7 @@ export class ShardSet {
   readonly counters: TaskCounters
   readonly history: NodeHistory
   private readonly flushScheduler = new FlushScheduler()
-  private slotsCame = false
+  private isWakeScheduled = false
 
   constructor(options: NodeContext) {
     this.options = options
@@ -123,7 +123,7 @@ export class ShardSet {
     )
     this.holds = holds
     const view = (): ResourceView => new ResourceView(options.resources)
-    this.schedules = new ScheduleCache(sourcesOf(view, options.environment.random))
+    this.schedules = new ScheduleCache(createTimeSources(view, options.environment.random))
     this.prefetcher = createPrefetcher(options, this.locals, this.schedules)
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
     this.slowStart = slowStart
@@ -161,7 +161,7 @@ export class ShardSet {
       isLedHere: (raftGroup) => this.locals.get(raftGroup)?.handle.isLeader === true,
       isSettled: (raftGroup) => this.shards.get(raftGroup)?.scheduler.isSettled !== false,
       isBusy: () => options.stopping || options.isDrained() || this.waitingCount() > 0,
-      newest: (raftGroup, task) => this.newest(raftGroup, task),
+      newest: (raftGroup, task) => this.readLatestTask(raftGroup, task),
       onFatal: options.onFatal,
     })
     this.limits = new LimitView({ table })
@@ -199,7 +199,7 @@ export class ShardSet {
     const countTerm = this.counters.watch(replica)
     const handle = options.host.addRaftGroup({
       id: raftGroup,
-      core: this.coreOf(id, restored),
+      core: this.createRaftCore(id, restored),
       machine: replica,
       followsLazily: true,
       mayPostpone: () => replica.isPostponed && !this.executing.sessionWith(raftGroup).hasWork,
@@ -215,12 +215,12 @@ export class ShardSet {
         pump()
       },
     })
-    const proposer = this.proposerOf(handle, replica)
+    const proposer = this.createProposer(handle, replica)
     const session = this.executing.sessionWith(raftGroup)
-    const grants = this.limitsOf(raftGroup, replica, pump)
-    const hosts = this.queuesFor(this.hostBreakers)
-    const keys = this.queuesFor(this.keyBreakers, concurrencyKeys)
-    const sources = this.workSourcesOf(handle, replica, { pump, limits: grants, keys })
+    const grants = this.createGrantLimits(raftGroup, replica, pump)
+    const hosts = this.createResourceQueues(this.hostBreakers)
+    const keys = this.createResourceQueues(this.keyBreakers, concurrencyKeys)
+    const sources = this.createWorkSources(handle, replica, { pump, limits: grants, keys })
     const scheduler = new LeaderScheduler({
       ...sources,
       handle,
@@ -257,12 +257,12 @@ export class ShardSet {
       clock,
       ...sources,
       limits: this.limits,
-      timeSources: sourcesOf(() => this.queues, options.environment.random),
+      timeSources: createTimeSources(() => this.queues, options.environment.random),
       isSlowStart: (atMs) => this.slowStart.rateAt(atMs) < Infinity,
-      hostRateOf: (host) => this.connections.rateOf(host),
+      hostRateOf: (host) => this.connections.estimateRateMax(host),
       nodeId: options.self,
       bounds: new RetentionCounts(this.queues),
-      reasons: this.reasonsOf(replica, grants, hosts),
+      reasons: this.createWaitReasons(replica, grants, hosts),
     })
     this.locals.set(raftGroup, local)
     this.shards.set(raftGroup, { local, scheduler, session, stealing: sources.stealing })
@@ -293,7 +293,7 @@ export class ShardSet {
    * heartbeat. That is soon enough, because the leader answers the calls and sends lease
    * revocations itself.
    */
-  private coreOf(self: RunningMember['id'], restored: RestoredState) {
+  private createRaftCore(self: RunningMember['id'], restored: RestoredState) {
     const seed = this.options.environment.random(0, 2 ** 31)
     return createRaftNode(
       { ...this.options.raftConfig, self, seed, announcesCommits: false },
@@ -306,7 +306,7 @@ export class ShardSet {
     this.history.follow(replica, () => handle.isLeader && replica.appliedTerm === replica.ledTerm)
   }
 
-  private proposerOf(handle: RaftGroupHandle, replica: ShardReplica): Proposer {
+  private createProposer(handle: RaftGroupHandle, replica: ShardReplica): Proposer {
     // After a restart, the shard may know of a higher feature level than this node's metadata
     // replica has applied.
     const level = (): number => Math.max(this.options.level(), replica.machine.level)
@@ -331,7 +331,11 @@ export class ShardSet {
     return true
   }
 
-  private limitsOf(raftGroup: RaftGroupId, replica: ShardReplica, pump: () => void): GrantLimits {
+  private createGrantLimits(
+    raftGroup: RaftGroupId,
+    replica: ShardReplica,
+    pump: () => void,
+  ): GrantLimits {
     const { options } = this
     const { clock } = options
     return new GrantLimits({
@@ -354,7 +358,7 @@ export class ShardSet {
    * Creates the components that hand a shard's due tasks to workers and to the executors of other
    * nodes.
    */
-  private workSourcesOf(
+  private createWorkSources(
     handle: RaftGroupHandle,
     replica: ShardReplica,
     of: Pick<WorkerMatcherOptions, 'pump' | 'limits' | 'keys'>,
@@ -415,7 +419,7 @@ export class ShardSet {
    * Returns the latest known version of a task that another leader granted to this node. Returns
    * undefined if the local replica shows that the lease has already ended.
    */
-  private newest(raftGroup: RaftGroupId, granted: TaskRecord): TaskRecord | undefined {
+  private readLatestTask(raftGroup: RaftGroupId, granted: TaskRecord): TaskRecord | undefined {
     const token = granted.lease?.token ?? 0
     const replica = this.shards.get(raftGroup)?.local.replica
     if (replica === undefined || replica.appliedIndex < token) return granted
@@ -429,7 +433,7 @@ export class ShardSet {
     leases: readonly RevokedLease[],
   ): void {
     const raftGroup = handle.id
-    work.revoked(leases.map(({ sessionId }) => sessionId))
+    work.notifyRevoked(leases.map(({ sessionId }) => sessionId))
     this.executing.revoke(raftGroup, leases)
     if (!handle.isLeader) return
     // Notify the executors on other nodes directly. Those nodes may have no replica of the shard,
@@ -457,17 +461,17 @@ export class ShardSet {
 
   private onSlotFree(): void {
     // Wake the shards only once for all slots that come free in this event loop turn.
-    if (this.slotsCame) return
-    this.slotsCame = true
+    if (this.isWakeScheduled) return
+    this.isWakeScheduled = true
     this.options.clock.soon(() => {
-      this.slotsCame = false
+      this.isWakeScheduled = false
       for (const { scheduler, local } of this.shards.values()) {
         if (local.replica.machine.readyCount > 0) this.options.wakeups.soon(scheduler)
       }
     })
   }
 
-  private reasonsOf(
+  private createWaitReasons(
     replica: ShardReplica,
     limits: GrantLimits,
     hosts: ResourceQueues,
@@ -479,14 +483,16 @@ export class ShardSet {
         return untilMs <= nowMs ? 0 : this.options.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitKindAt: (scope) => limits.waitReasonAt(scope),
-      connectionsAt: (host) => this.connections.useOf(host),
+      connectionsAt: (host) => this.connections.describeUse(host),
       hostReasonAt: (host) => hosts.reasonAt(host),
-      receiversOf: (name) => hosts.receiversOf(replica.machine, name, this.options.clock.wallMs()),
-      hostDelaysOf: (queue) => hosts.delaysOf(replica.machine, queue, this.options.clock.wallMs()),
+      receiversOf: (name) =>
+        hosts.listReceivers(replica.machine, name, this.options.clock.wallMs()),
+      hostDelaysOf: (queue) =>
+        hosts.listHostDelays(replica.machine, queue, this.options.clock.wallMs()),
     }
   }
 
-  private queuesFor(breakers: CircuitBreakers, of?: LimitedResource): ResourceQueues {
+  private createResourceQueues(breakers: CircuitBreakers, of?: LimitedResource): ResourceQueues {
     const monotonicMs = (): number => this.options.clock.monotonicMs()
     const options = { breakers, monotonicMs, onRoom: () => this.onRoom() }
     return new ResourceQueues(of === undefined ? options : { ...options, of })
@@ -551,14 +557,14 @@ export class ShardSet {
   sweepLeases(): void {
     for (const [raftGroup, { scheduler, session, local }] of this.shards) {
       if (scheduler.active) scheduler.sweep()
-      else if (session.hasIdleLease(local.replica.machine)) this.stealer.doubt(raftGroup)
+      else if (session.hasIdleLease(local.replica.machine)) this.stealer.checkIdleLeases(raftGroup)
     }
   }
 
   async stop(): Promise<void> {
     this.stealer.stop()
     for (const { local } of this.shards.values()) await local.replica.stop()
-    await this.history.saved()
+    await this.history.saveNow()
   }
 }
 

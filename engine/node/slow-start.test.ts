@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { SlowStart, slowStartMs, slowStartPerSecond } from './slow-start.ts'
 
 test('behind a pause attempts begin slowly, twice as many each second, then as they can', () => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   let resumedMs = 0
   const rate = new SlowStart(clock, () => resumedMs)
   assert.equal(rate.room(clock.monotonicMs()), Infinity)
@@ -32,7 +32,7 @@ test('behind a pause attempts begin slowly, twice as many each second, then as t
   assert.ok(first >= slowStartPerSecond * 0.9, `${first} in the first second`)
   const next = second()
   assert.ok(Math.abs(next / first - 2) < 0.2, `${first}, then ${next}`)
-  rate.heldBack()
+  rate.recordHeldBack()
   assert.equal(rate.endStep(), 100, 'it is looked at again')
   assert.equal(rate.endStep(), 0, 'unless nothing was held back')
   clock.pass(slowStartMs)

@@ -9,7 +9,7 @@ export const slowStartMs = 10_000
 /** The number of attempts that a node may start in the first second. */
 export const slowStartPerSecond = 200
 /** Unused rate accumulates for at most this long. */
-const savedMs = 100
+const burstMs = 100
 /**
  * The scheduler waits until about this many attempts may start, because a small batch costs nearly
  * as much as a large one.
@@ -23,9 +23,9 @@ export class SlowStart {
    * paused.
    */
   private readonly resumedMs: () => number
-  private saved = 0
-  private savedAtMs = 0
-  /** While true, each start takes a token from `saved`. */
+  private tokens = 0
+  private refilledAtMs = 0
+  /** While true, each start takes a token from `tokens`. */
   private isSlow = false
   private isHeld = false
 
@@ -55,21 +55,21 @@ export class SlowStart {
     this.isSlow = rate !== Number.POSITIVE_INFINITY
     if (!this.isSlow) return rate
     if (!wasSlow) {
-      this.saved = 0
-      this.savedAtMs = nowMs
+      this.tokens = 0
+      this.refilledAtMs = nowMs
     }
-    const earned = ((nowMs - this.savedAtMs) * rate) / 1_000
-    this.saved = Math.min(this.saved + earned, (rate * savedMs) / 1_000)
-    this.savedAtMs = nowMs
-    return Math.max(0, Math.floor(this.saved))
+    const earned = ((nowMs - this.refilledAtMs) * rate) / 1_000
+    this.tokens = Math.min(this.tokens + earned, (rate * burstMs) / 1_000)
+    this.refilledAtMs = nowMs
+    return Math.max(0, Math.floor(this.tokens))
   }
 
   started(): void {
-    if (this.isSlow) this.saved -= 1
+    if (this.isSlow) this.tokens -= 1
   }
 
   /** Records that the limit held back attempts that were ready to start. */
-  heldBack(): void {
+  recordHeldBack(): void {
     this.isHeld = true
   }
 
@@ -80,6 +80,6 @@ export class SlowStart {
   endStep(): number {
     const { isHeld } = this
     this.isHeld = false
-    return isHeld ? Math.min(savedMs, (startsPerStep * 1_000) / this.rate) : 0
+    return isHeld ? Math.min(burstMs, (startsPerStep * 1_000) / this.rate) : 0
   }
 }

@@ -8,7 +8,7 @@ import { BurstPace } from './burst-pace.ts'
 import type { NodeContext } from './node-context.ts'
 import type { SlowStart } from './slow-start.ts'
 
-interface Paced {
+interface PacingOptions {
   readonly slots: Slots
   readonly slowStart: SlowStart
   readonly locals: ReadonlyMap<unknown, LocalShard>
@@ -17,7 +17,7 @@ interface Paced {
   readonly wakeWaiting: () => void
 }
 
-export function paceSteps(node: NodeContext, paced: Paced): BurstPace {
+export function paceSteps(node: NodeContext, paced: PacingOptions): BurstPace {
   const { clock, wakeups } = node
   const { slots, slowStart, locals, areHostsFull, wakeWaiting } = paced
   const pace = new BurstPace({

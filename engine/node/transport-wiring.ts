@@ -1,15 +1,15 @@
 // Connects the peer transport to the node's parts.
 
 import type { PeerIncarnations } from '#engine/cluster/membership/admission'
-import { acceptTombstone, tombstoneFor } from '#engine/cluster/membership/removal-tombstone'
-import { unlistedPeers } from '#engine/cluster/membership/unlisted-peers'
-import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
-import { versionRefusal } from '#engine/cluster/metadata/version-in-force'
+import { acceptTombstone, findTombstone } from '#engine/cluster/membership/removal-tombstone'
+import { readUnlistedPeers } from '#engine/cluster/membership/unlisted-peers'
+import { readStoredTopology } from '#engine/cluster/metadata/metadata-machine'
+import { checkNodeVersion } from '#engine/cluster/metadata/version-in-force'
 import { serveCall } from '#engine/cluster/peer-calls'
 import type { PeerNetwork, RemovalTombstone } from '#engine/cluster/transport/peer-transport'
 import { version } from '#engine/kernel/version'
-import { peersOf } from './node-addresses.ts'
-import { assertAlike } from './restored-start.ts'
+import { toPeerAddresses } from './node-addresses.ts'
+import { assertSameRestore } from './restored-start.ts'
 import type { NodeParts } from './shard-set.ts'
 
 export function connectPeers(
@@ -18,7 +18,7 @@ export function connectPeers(
   incarnations: PeerIncarnations,
 ): PeerNetwork {
   const { self, config, clock, sessionId, store, warn, onFatal } = node
-  const stored = storedTopology(store)
+  const stored = readStoredTopology(store)
   const listed = config.cluster.nodes
   let leaving: Promise<void> | undefined
   const leave = async (tombstone: RemovalTombstone): Promise<void> => {
@@ -38,12 +38,12 @@ export function connectPeers(
     clusterId: config.cluster.name,
     listen: node.ownAddress().peer,
     peers: [
-      ...peersOf(listed.filter(({ id }) => id !== self)),
-      ...unlistedPeers(store).filter((peer) => !listed.some(({ id }) => id === peer.node)),
+      ...toPeerAddresses(listed.filter(({ id }) => id !== self)),
+      ...readUnlistedPeers(store).filter((peer) => !listed.some(({ id }) => id === peer.node)),
     ],
     isDraining: () => node.stopping || node.leaderships.isGivingWay,
     admit: async (peer, theirs) => {
-      if (!incarnations.knows(peer)) await assertAlike(node, peer)
+      if (!incarnations.knows(peer)) await assertSameRestore(node, peer)
       return await incarnations.admit(peer, theirs)
     },
     onCall: (call) => {
@@ -53,17 +53,17 @@ export function connectPeers(
     },
     backlogged: () => node.shards.backlogged(),
     tombstoneFor: (peer, theirs) =>
-      tombstoneFor(node.startedMetadata?.state ?? stored, peer, theirs),
+      findTombstone(node.startedMetadata?.state ?? stored, peer, theirs),
     onTombstone: (tombstone) => {
       leaving ??= leave(tombstone).catch(onFatal)
     },
     versionRefusal: (peer, theirs) =>
-      node.startedMetadata && versionRefusal(node.startedMetadata.client, peer, theirs),
-    onPingFailed: (peer, failure) => node.peers.failed(peer, failure),
+      node.startedMetadata && checkNodeVersion(node.startedMetadata.client, peer, theirs),
+    onPingFailed: (peer, failure) => node.peers.recordFailure(peer, failure),
     onPong: (peer, pong, times) => {
       node.clocks.observe(peer, { ...times, peerWallMs: pong.wallMs })
-      node.shards.stealer.hear(pong.surplusShards) // released name
-      const process = node.peers.heard(peer, pong, times.receivedMs)
+      node.shards.stealer.recordBacklogs(pong.surplusShards) // released name
+      const process = node.peers.recordPong(peer, pong, times.receivedMs)
       if (process !== 'same') node.shards.sessionsChanged()
       if (process === 'restarted') node.emit({ type: 'peerRestarted', peer })
     },

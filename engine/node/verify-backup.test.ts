@@ -8,26 +8,26 @@ import { type RaftGroupId, logIndex, type Term } from '#base/brand'
 import { beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { partName, type PartSummary, writePart } from '#engine/cluster/backup/part-file'
-import { membershipOf } from '#engine/cluster/membership/member-record'
+import { createMembership } from '#engine/cluster/membership/member-record'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
-import { snapshotOf } from '#engine/shard/shard-snapshot'
+import { openShardSnapshot } from '#engine/shard/shard-snapshot'
 import { anyDefinition, temporaryDirectory } from '#engine/testing/solo-shard'
 import {
   emptyShardMeta,
-  initialTask,
+  buildInitialTask,
   noFamily,
   plainTask,
   type ShardMeta,
   TaskCounts,
 } from '#machine'
 import { keys, openStateStore } from '#storage'
-import { wholeBackup } from './restore/restore-point.ts'
+import { readCompleteManifest } from './restore/restore-point.ts'
 import { verifyByRestoring } from './verify-backup.ts'
 
 const shard = 1 as RaftGroupId
 const made = { key: 'default/a', definition: anyDefinition, requests: [], origin: undefined }
-const task = initialTask(made, { number: 1, atMs: 1 })
+const task = buildInitialTask(made, { number: 1, atMs: 1 })
 
 function countsIn(queue: string): ShardMeta['counts'] {
   const counts = new TaskCounts([])
@@ -38,7 +38,7 @@ function countsIn(queue: string): ShardMeta['counts'] {
 /** Backs up a shard with one task row, and verifies that backup. */
 async function verify(t: TestContext, head: Partial<ShardMeta>, row = encodeTask(task)) {
   const store = await openStateStore(temporaryDirectory(t))
-  const meta = { index: logIndex(9), term: 2 as Term, membership: membershipOf([]) }
+  const meta = { index: logIndex(9), term: 2 as Term, membership: createMembership([]) }
   const counted = { ...emptyShardMeta, taskCount: 1, counts: countsIn(anyDefinition.queue) }
   const batch = store.batch()
   batch.put(keys.metaKey(0 as RaftGroupId), pack({ ...meta, state: emptyTopology }))
@@ -51,7 +51,7 @@ async function verify(t: TestContext, head: Partial<ShardMeta>, row = encodeTask
   await beginBackup(source, begun)
   const parts: PartSummary[] = []
   for (const raftGroup of [0 as RaftGroupId, shard]) {
-    const cut = snapshotOf({ store, group: raftGroup, meta })
+    const cut = openShardSnapshot({ store, group: raftGroup, meta })
     const content = { chunks: cut.chunks(0), writer: 'n', recipients: [], wrote: async () => {} }
     parts.push(await writePart({ store: source, backupId, file: partName(raftGroup) }, content))
     await cut.close()
@@ -93,6 +93,6 @@ test('a backup is found under the name that its folder was given', async (t) => 
   const begun = { backupId, clusterName: 'c', shards: 1, version: 't', createdMs: 5 }
   await beginBackup(source, begun)
   await completeBackup(source, { ...begun, completedMs: 8, parts: [] })
-  assert.equal((await wholeBackup(source, backupId)).backupId, backupId)
-  await assert.rejects(wholeBackup(source, 'latest'), /no backup latest .*backup list/)
+  assert.equal((await readCompleteManifest(source, backupId)).backupId, backupId)
+  await assert.rejects(readCompleteManifest(source, 'latest'), /no backup latest .*backup list/)
 })

@@ -12,8 +12,12 @@ import { systemClock } from '#base/clock'
 import { surveyArchive } from '#engine/cluster/backup/archive-reader'
 import type { Manifest } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
-import { BackupDamageError, flaw, type PartSummary } from '#engine/cluster/backup/part-file'
-import { membershipOf } from '#engine/cluster/membership/member-record'
+import {
+  BackupDamageError,
+  createDamageError,
+  type PartSummary,
+} from '#engine/cluster/backup/part-file'
+import { createMembership } from '#engine/cluster/membership/member-record'
 import { assertRestored } from '#engine/cluster/membership/node-identity'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { S3Config } from '#engine/kernel/backup-config'
@@ -25,7 +29,7 @@ import type { LogStore } from '#raft/host/ports'
 import { keys, type Row, type StateStore } from '#storage'
 import { realEnvironment } from './environment.ts'
 import { openMetadataMachine } from './restore/offline-raft-group.ts'
-import { timeText } from './restore/restore-point.ts'
+import { formatIsoTime } from './restore/restore-point.ts'
 import { indexRaise, restoreBackup, type RestoreRequest } from './restore-backup.ts'
 
 export interface VerifyRequest {
@@ -85,7 +89,7 @@ export async function verifyByRestoring(request: VerifyRequest): Promise<Verifie
   if (problems.length > 0) {
     throw new BackupDamageError(`backup ${backupId} is intact, but ${problems.join('; ')}`)
   }
-  const archive = { entries, completeTime: timeText(point.completeMs) }
+  const archive = { entries, completeTime: formatIsoTime(point.completeMs) }
   return { ...contents, uncheckedKeys, archive }
 }
 
@@ -121,7 +125,7 @@ async function verifyParts(
         loggedIndex: logged.get(raftGroup),
       }
       await compareRaftGroup(store, expected, contents).catch((error: Error) => {
-        throw flaw(`group ${raftGroup} of backup ${backupId}`, error.message)
+        throw createDamageError(`group ${raftGroup} of backup ${backupId}`, error.message)
       })
     }
     return { ...contents, uncheckedKeys: lackedKeys }
@@ -199,7 +203,7 @@ async function scanRaftGroup(store: StateStore, raftGroup: RaftGroupId, contents
       } else if (type === 'reservation') decodeReservation(value)
     }
   }
-  const fault = tallies.fault()
+  const fault = tallies.describeMismatch()
   if (fault !== undefined) throw new Error(fault)
   const [rows, tasks] = [contents.rows - before.rows, contents.tasks - before.tasks]
   return { rows, tasks, counts, checksum: sum.value }
@@ -208,7 +212,7 @@ async function scanRaftGroup(store: StateStore, raftGroup: RaftGroupId, contents
 async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<ShardReplica> {
   const failures: unknown[] = []
   const onFatal = (error: unknown): void => void failures.push(error)
-  const bootstrap = membershipOf([])
+  const bootstrap = createMembership([])
   const replica = await ShardReplica.open({
     group: raftGroup,
     store,

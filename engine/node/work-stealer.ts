@@ -24,7 +24,7 @@ export const stealLimits = {
   /** The minimum interval between requests to one shard. */
   orderEveryMs: 20,
   /** An advertised backlog is assumed to last this long. */
-  heardForMs: 1_500,
+  backlogTtlMs: 1_500,
   orderTimeoutMs: 3_000,
 } as const
 
@@ -54,9 +54,9 @@ export class WorkStealer {
   private readonly options: WorkStealerOptions
   /** When each advertised backlog expires. */
   private readonly backlogs = new Map<RaftGroupId, number>()
-  private readonly doubts = new Set<RaftGroupId>()
+  private readonly needsLeaseCheck = new Set<RaftGroupId>()
   private readonly looping = new Set<RaftGroupId>()
-  private readonly ordering = new Set<RaftGroupId>()
+  private readonly requesting = new Set<RaftGroupId>()
   private isStopped = false
   /** The number of attempts stolen since the node started. */
   takenCount = 0
@@ -66,8 +66,8 @@ export class WorkStealer {
   }
 
   /** Records the shards in which a peer advertises a backlog, and starts stealing from them. */
-  hear(raftGroups: readonly number[]): void {
-    const untilMs = this.options.clock.monotonicMs() + stealLimits.heardForMs
+  recordBacklogs(raftGroups: readonly number[]): void {
+    const untilMs = this.options.clock.monotonicMs() + stealLimits.backlogTtlMs
     for (const raftGroup of raftGroups as readonly RaftGroupId[]) {
       this.backlogs.set(raftGroup, untilMs)
       this.startLoop(raftGroup)
@@ -78,9 +78,9 @@ export class WorkStealer {
    * Schedules a check for idle leases on a shard. It does nothing while a request is in flight,
    * because that request may have been granted the leases.
    */
-  doubt(raftGroup: RaftGroupId): void {
-    if (this.ordering.has(raftGroup)) return
-    this.doubts.add(raftGroup)
+  checkIdleLeases(raftGroup: RaftGroupId): void {
+    if (this.requesting.has(raftGroup)) return
+    this.needsLeaseCheck.add(raftGroup)
     this.startLoop(raftGroup)
   }
 
@@ -103,14 +103,14 @@ export class WorkStealer {
   private async stealLoop(raftGroup: RaftGroupId): Promise<void> {
     while (!this.isStopped && !this.options.isLedHere(raftGroup)) {
       const hasBacklog = (this.backlogs.get(raftGroup) ?? 0) > this.options.clock.monotonicMs()
-      const isInDoubt = this.doubts.has(raftGroup) && this.options.isSettled(raftGroup)
+      const isInDoubt = this.needsLeaseCheck.has(raftGroup) && this.options.isSettled(raftGroup)
       if (!hasBacklog) this.backlogs.delete(raftGroup)
       if (!hasBacklog && !isInDoubt) return
       const count = hasBacklog ? this.room : 0
-      if (count > 0 || isInDoubt) await this.order(raftGroup, count, isInDoubt)
+      if (count > 0 || isInDoubt) await this.requestTasks(raftGroup, count, isInDoubt)
       await pause(this.options.clock, stealLimits.orderEveryMs)
     }
-    this.doubts.delete(raftGroup)
+    this.needsLeaseCheck.delete(raftGroup)
   }
 
   /** The share of free slots for one shard with a backlog. */
@@ -121,7 +121,11 @@ export class WorkStealer {
     return Math.min(Math.ceil(spare / Math.max(1, this.backlogs.size)), stealLimits.orderMax)
   }
 
-  private async order(raftGroup: RaftGroupId, wanted: number, isInDoubt: boolean): Promise<void> {
+  private async requestTasks(
+    raftGroup: RaftGroupId,
+    wanted: number,
+    isInDoubt: boolean,
+  ): Promise<void> {
     const { nodeId, sessionId, ttlMs, clock, router, executor } = this.options
     const { slots } = executor
     const session = executor.sessionWith(raftGroup)
@@ -130,13 +134,13 @@ export class WorkStealer {
     const askedAtMs = clock.monotonicMs()
     const deadlineMs = askedAtMs + stealLimits.orderTimeoutMs
     const order = { nodeId, sessionId, ttlMs, count, isInDoubt }
-    this.ordering.add(raftGroup)
+    this.requesting.add(raftGroup)
     try {
       const answer = await router().call(raftGroup, 'steal', order, deadlineMs)
-      if (answer.tasks.length > 0) session.renewed(askedAtMs)
+      if (answer.tasks.length > 0) session.recordRenewal(askedAtMs)
       if (session.settledCount === settledCount) {
-        this.begin(raftGroup, answer)
-        if (isInDoubt) this.doubts.delete(raftGroup)
+        this.startGranted(raftGroup, answer)
+        if (isInDoubt) this.needsLeaseCheck.delete(raftGroup)
       } else {
         // This node became the shard's leader during the request, and may have released these
         // leases as idle. Their attempts must not start (STEAL-2).
@@ -147,16 +151,16 @@ export class WorkStealer {
     } catch (error) {
       if (!(error instanceof SchedulerError)) throw error
       this.backlogs.delete(raftGroup)
-      if (error.tryAgain === 'sameRequestId') this.doubts.add(raftGroup)
+      if (error.tryAgain === 'sameRequestId') this.needsLeaseCheck.add(raftGroup)
       // After a final refusal, idle leases are left to expire.
-      else if (error.tryAgain === 'no') this.doubts.delete(raftGroup)
+      else if (error.tryAgain === 'no') this.needsLeaseCheck.delete(raftGroup)
     } finally {
-      this.ordering.delete(raftGroup)
+      this.requesting.delete(raftGroup)
       slots.release(count)
     }
   }
 
-  private begin(raftGroup: RaftGroupId, { tasks, standing, clockMs }: StealAnswer): void {
+  private startGranted(raftGroup: RaftGroupId, { tasks, standing, clockMs }: StealAnswer): void {
     const session = this.options.executor.sessionWith(raftGroup)
     for (const { task, token } of standing) {
       if (!session.isRunning(task, token)) session.releaseLease(task, token)

@@ -47,7 +47,7 @@ const unlimited = {
   scopesOf: () => [],
   hostScopeOf: () => undefined,
   weightOf: () => 0,
-  blockedAt: () => undefined,
+  findBlockingLimit: () => undefined,
   take: () => undefined,
   roomAt: () => Number.POSITIVE_INFINITY,
   requestAllowances: () => Number.POSITIVE_INFINITY,
@@ -221,7 +221,7 @@ async function createTasks(fixture: Fixture, ids: readonly string[], more = {}):
   assert.equal(error, undefined)
 }
 
-const hear = ({ taker }: Fixture): void => taker.hear([soloRaftGroup])
+const hear = ({ taker }: Fixture): void => taker.recordBacklogs([soloRaftGroup])
 
 test('what its leader has no room for is run elsewhere, and its result counts', async (t) => {
   const fixture = await start(t)
@@ -496,7 +496,7 @@ function sourceOf(
   const order = async (nodeId: number, count: number): Promise<number | string> => {
     const session = { sessionId: nodeId + 4, nodeId, ttlMs, isInDoubt: false }
     try {
-      return (await source.order({ ...session, count }, 60_000)).tasks.length
+      return (await source.enqueueRequest({ ...session, count }, 60_000)).tasks.length
     } catch (error) {
       return error instanceof SchedulerError ? error.code : String(error)
     }

@@ -5,14 +5,14 @@ import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 import type { Clock } from '#base/clock'
 import { Histogram } from './metrics-histogram.ts'
 
-const stretchMs = 10_000
+const intervalMs = 10_000
 /** The last minute is kept as six complete intervals, plus the one that is being filled. */
-const stretchCount = 7
+const intervalCount = 7
 /** Durations are recorded in microseconds, up to an hour, with a precision of 1%. */
 const range = { lowest: 1, highest: 3_600_000_000, figures: 2 }
 
-interface Stretch {
-  /** The interval that this histogram covers, as monotonic time divided by `stretchMs`. */
+interface Interval {
+  /** The interval that this histogram covers, as monotonic time divided by `intervalMs`. */
   number: number
   readonly times: RecordableHistogram
 }
@@ -22,18 +22,18 @@ const boundsMs = [0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_00
 export class WriteTimes {
   readonly sinceStart: Histogram = new Histogram(boundsMs)
   private readonly clock: Clock
-  private readonly stretches: readonly Stretch[]
+  private readonly intervals: readonly Interval[]
 
   constructor(clock: Clock) {
     this.clock = clock
     const times = (): RecordableHistogram => createHistogram(range)
-    this.stretches = Array.from({ length: stretchCount }, () => ({ number: -1, times: times() }))
+    this.intervals = Array.from({ length: intervalCount }, () => ({ number: -1, times: times() }))
   }
 
   add(tookMs: number): void {
     this.sinceStart.observe(tookMs)
     const { number } = this
-    const stretch = this.stretches[number % stretchCount] as Stretch
+    const stretch = this.intervals[number % intervalCount] as Interval
     if (stretch.number !== number) {
       stretch.number = number
       stretch.times.reset()
@@ -43,13 +43,13 @@ export class WriteTimes {
 
   /** Returns the 99th percentile of the last minute, or undefined if there were no writes. */
   p99Ms(): number | undefined {
-    const first = this.number - stretchCount + 1
+    const first = this.number - intervalCount + 1
     const all = createHistogram(range)
-    for (const { number, times } of this.stretches) if (number >= first) all.add(times)
+    for (const { number, times } of this.intervals) if (number >= first) all.add(times)
     return all.count === 0 ? undefined : all.percentile(99) / 1_000
   }
 
   private get number(): number {
-    return Math.floor(this.clock.monotonicMs() / stretchMs)
+    return Math.floor(this.clock.monotonicMs() / intervalMs)
   }
 }

@@ -37,7 +37,7 @@ export class DayRules {
 
   constructor(zone: Zone, uses: readonly CalendarUse[]) {
     const testsOf = (mode: CalendarMode): DayTest[] =>
-      uses.filter((use) => use.mode === mode).map(({ calendar }) => dayTest(calendar))
+      uses.filter((use) => use.mode === mode).map(({ calendar }) => createDayTest(calendar))
     this.zone = zone
     this.excluded = testsOf('EXCLUDE')
     this.required = testsOf('ONLY')
@@ -61,7 +61,7 @@ export class DayRules {
   }
 
   /** Finds the first day from `from` on that is not closed. Gives up after `closedDaysMax` days. */
-  openDay(from: number): number | undefined {
+  findOpenDay(from: number): number | undefined {
     for (let day = from; day <= from + closedDaysMax; day += 1) {
       if (!this.isClosed(day)) return day
     }
@@ -77,18 +77,18 @@ export class DayRules {
     return days
   }
 
-  dayOf(timeMs: number): number {
-    return Math.floor(this.wallOf(timeMs) / daySeconds)
+  toLocalDay(timeMs: number): number {
+    return Math.floor(this.toWallTime(timeMs) / daySeconds)
   }
 
   /** Converts an instant to local wall-clock seconds since 1970, including the fraction. */
-  wallOf(timeMs: number): number {
+  toWallTime(timeMs: number): number {
     return timeMs / 1000 + this.zone.at(Math.floor(timeMs / 1000)).offset
   }
 
   /** The instant of a wall time: the first in a DST overlap, shifted forward in a DST gap. */
-  timeOf(wall: number): number {
-    return timesOfWall(this.zone, wall)[0] as number
+  toInstant(wall: number): number {
+    return findInstantsOfWallTime(this.zone, wall)[0] as number
   }
 }
 
@@ -96,7 +96,7 @@ export class DayRules {
  * Returns the instants at which a wall time occurs, in ascending order. For a time in a DST gap, it
  * returns the instant that the time is shifted to.
  */
-export function timesOfWall(zone: Zone, wall: number): number[] {
+export function findInstantsOfWallTime(zone: Zone, wall: number): number[] {
   const second = Math.floor(wall)
   const offsetBefore = zone.at(second - daySeconds).offset
   const offsetAfter = zone.at(second + daySeconds).offset
@@ -106,7 +106,7 @@ export function timesOfWall(zone: Zone, wall: number): number[] {
   return times.map((time) => Math.round((time + wall - second) * 1000))
 }
 
-function dayTest({ days, annualDays, weekdays }: PlainCalendar): DayTest {
+function createDayTest({ days, annualDays, weekdays }: PlainCalendar): DayTest {
   const single = new Set(days.map((day) => Date.parse(`${day}T00:00:00Z`) / (daySeconds * 1000)))
   const annual = new Set(annualDays.map((day) => Number(day.slice(0, 2)) * 100 + +day.slice(3)))
   const weekly = new Set(weekdays.map((day) => day % 7))

@@ -131,7 +131,7 @@ test('the times of a closed day keep their wall time, over a clock change too', 
     's',
   )
   const moved = single.next(march) as number
-  assert.equal(single.noteOf(moved), 'moved by a calendar from a day before')
+  assert.equal(single.explainMove(moved), 'moved by a calendar from a day before')
 })
 
 test('a calendar without end leaves a schedule without times, in bounded work', () => {

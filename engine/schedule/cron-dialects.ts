@@ -7,7 +7,7 @@ const dayNames = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
  * The error message, with a translation, for an expression of another scheduler; undefined if none
  * is recognised. `text` is trimmed and in upper case.
  */
-export function foreignFault(text: string): string | undefined {
+export function describeForeignSyntax(text: string): string | undefined {
   const rate = /^RATE\(\s*(\d+)\s+(MINUTE|HOUR|DAY)S?\s*\)$/.exec(text)
   if (rate !== null) {
     const every = `${rate[1]}${(rate[2] ?? '').charAt(0).toLowerCase()}`
@@ -31,7 +31,7 @@ export function foreignFault(text: string): string | undefined {
 function fromEventBridge(fields: readonly string[]): string {
   const [minute = '', hour = '', day = '', month = '', weekday = '', year = ''] = fields
   const star = (field: string): string => (field === '?' ? '*' : field)
-  const plain = [minute, hour, star(day), month, namedDays(star(weekday), 1)]
+  const plain = [minute, hour, star(day), month, replaceWeekdayNumbers(star(weekday), 1)]
   return (year === '*' ? plain : ['0', ...plain, year]).join(' ')
 }
 
@@ -39,14 +39,14 @@ function fromEventBridge(fields: readonly string[]): string {
  * The error message if the weekday numbers are ambiguous. Quartz counts Sunday as 1, others as 0,
  * and an expression with "?" or a year mostly comes from Quartz. Only new definitions are checked.
  */
-export function ambiguousWeekdays(text: string): string | undefined {
+export function describeAmbiguousWeekdays(text: string): string | undefined {
   const fields = text.trim().toUpperCase().split(/\s+/)
   const looksLikeQuartz = fields.length === 7 || fields.includes('?')
   const weekday = fields[fields.length === 5 ? 4 : 5] ?? ''
-  const numbers = numbersOf(weekday)
+  const numbers = findWeekdayNumbers(weekday)
   // Quartz has no day 0, so an expression with one is unambiguous.
   if (!looksLikeQuartz || numbers.length === 0 || numbers.includes(0)) return undefined
-  const [there, here] = [namedDays(weekday, 1), namedDays(weekday, 0)]
+  const [there, here] = [replaceWeekdayNumbers(weekday, 1), replaceWeekdayNumbers(weekday, 0)]
   return (
     `day of week "${weekday}": is ${there} in Quartz, whose expressions look like this one, and ` +
     `${here} elsewhere; write "${there}" or "${here}"`
@@ -56,10 +56,10 @@ export function ambiguousWeekdays(text: string): string | undefined {
 /** Matches the weekday numbers in a field, but not steps or the "3" of "6#3". */
 const weekdayNumber = /(?<![#/\d])\d(?!\d)/g
 
-function numbersOf(field: string): number[] {
+function findWeekdayNumbers(field: string): number[] {
   return [...field.matchAll(weekdayNumber)].map(([digit]) => Number(digit))
 }
 
-function namedDays(field: string, sunday: number): string {
+function replaceWeekdayNumbers(field: string, sunday: number): string {
   return field.replace(weekdayNumber, (digit) => dayNames[(Number(digit) + 7 - sunday) % 7] ?? '')
 }

@@ -4,7 +4,7 @@
 //       cron-parser itself takes '' for every minute, '0' for every minute on Sundays and '*/90'
 //       for every hour.
 
-import { foreignFault } from './cron-dialects.ts'
+import { describeForeignSyntax } from './cron-dialects.ts'
 import { yearMax, yearMin } from './months.ts'
 
 export const cronTextMax = 256
@@ -104,7 +104,7 @@ function splitFields(text: string): string[] {
     throw new CronError('has a time zone in front; put it in the field time_zone of the schedule')
   }
   if (trimmed.startsWith('@')) return expandAlias(trimmed).split(' ')
-  const foreign = foreignFault(trimmed)
+  const foreign = describeForeignSyntax(trimmed)
   if (foreign !== undefined) throw new CronError(foreign)
   const atoms = trimmed.split(/\s+/)
   if (atoms.length < 5 || atoms.length > 7) {
@@ -141,7 +141,7 @@ function checkField(field: Field, atom: string): CheckedField {
   const last = new Set<string>()
   for (const item of items) {
     if (item.endsWith('L') && !field.names.includes(item)) last.add(checkLast(field, item))
-    else for (const value of itemValues(field, item)) values.add(value)
+    else for (const value of expandItem(field, item)) values.add(value)
   }
   const sorted = [...values].sort((a, b) => a - b)
   return {
@@ -151,29 +151,29 @@ function checkField(field: Field, atom: string): CheckedField {
 }
 
 /** The values of `*`, `5`, `MON`, `1-5`, `0/10`, `1-30/10` or `5/10`. */
-function itemValues(field: Field, item: string): number[] {
+function expandItem(field: Field, item: string): number[] {
   const match = /^([^/]*)(?:\/(.*))?$/.exec(item)
   const base = match?.[1] ?? ''
   const step = match?.[2]
   if (base === '') refuse(field, item, 'has an empty item', `remove the extra "," or "/"`)
-  const [from, until] = rangeOf(field, item, base, step !== undefined)
-  const by = step === undefined ? 1 : stepOf(field, item, step, [from, until])
+  const [from, until] = parseRange(field, item, base, step !== undefined)
+  const by = step === undefined ? 1 : parseStep(field, item, step, [from, until])
   const values = []
   for (let value = from; value <= until; value += by)
     values.push(field === dayOfWeek ? value % 7 : value)
   return values
 }
 
-function rangeOf(field: Field, item: string, base: string, stepped: boolean): [number, number] {
+function parseRange(field: Field, item: string, base: string, stepped: boolean): [number, number] {
   const max = field === dayOfWeek ? 6 : field.max
   if (base === '*') return [field.min, max]
   if (base === '?')
     refuse(field, item, '"?" must be the whole field, and is only for days', 'write "*"')
   const ends = base.split('-')
   if (ends.length > 2) refuse(field, item, 'is not a range', 'write for example "1-5"')
-  const from = valueOf(field, item, ends[0] ?? '')
+  const from = parseValue(field, item, ends[0] ?? '')
   if (ends.length === 1) return [from, stepped ? Math.max(max, from) : from]
-  let until = valueOf(field, item, ends[1] ?? '')
+  let until = parseValue(field, item, ends[1] ?? '')
   // At the end of a range such as "FRI-SUN", Sunday is day 7.
   if (field === dayOfWeek && until === 0 && from > 0) until = 7
   if (from <= until) return [from, until]
@@ -181,7 +181,7 @@ function rangeOf(field: Field, item: string, base: string, stepped: boolean): [n
   return refuse(field, item, 'runs backwards', `write "${corrected}"`)
 }
 
-function stepOf(field: Field, item: string, text: string, range: [number, number]): number {
+function parseStep(field: Field, item: string, text: string, range: [number, number]): number {
   const step = /^\d{1,4}$/.test(text) ? Number(text) : 0
   if (step === 0) refuse(field, item, `has the step "${text}"`, 'write a step of 1 or more')
   const [from, until] = range
@@ -191,7 +191,7 @@ function stepOf(field: Field, item: string, text: string, range: [number, number
   return refuse(field, item, `a step of ${step} leaves only ${from}`, advice)
 }
 
-function valueOf(field: Field, item: string, text: string): number {
+function parseValue(field: Field, item: string, text: string): number {
   const named = field.names.indexOf(text)
   if (named !== -1) return named + field.min
   const range = `${field.min} to ${field.max}`
@@ -218,7 +218,7 @@ function checkLast(field: Field, item: string): string {
   if (item === 'L') {
     refuse(field, item, '"L" needs a weekday', 'write "FRIL" for the last Friday, or "SAT"')
   }
-  const value = valueOf(field, item, item.slice(0, -1))
+  const value = parseValue(field, item, item.slice(0, -1))
   return `${value % 7}L`
 }
 
@@ -234,7 +234,7 @@ function checkNth(field: Field, atom: string): CheckedField {
     )
   }
   const [day, nth, more] = atom.split('#')
-  const value = valueOf(field, atom, day ?? '')
+  const value = parseValue(field, atom, day ?? '')
   if (more !== undefined || !/^[1-5]$/.test(nth ?? '')) {
     refuse(field, atom, `has no such week of the month`, 'write "MON#1" to "MON#5"')
   }
@@ -254,8 +254,8 @@ function checkHash(field: Field, atom: string): CheckedField {
   const [, inner, step] = match
   const base = inner ?? `${field.min}-${field === dayOfWeek ? 6 : field.max}`
   if (!base.includes('-')) refuse(field, atom, 'has no range in "()"', 'write for example "H(1-5)"')
-  const range = rangeOf(field, atom, base, false)
-  const suffix = step === undefined ? '' : `/${stepOf(field, atom, step, range)}`
+  const range = parseRange(field, atom, base, false)
+  const suffix = step === undefined ? '' : `/${parseStep(field, atom, step, range)}`
   const plain = inner === undefined && step === undefined
   const text = plain ? field.hash : `H(${range[0]}-${range[1]})${suffix}`
   return { text, values: undefined }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import fc from 'fast-check'
-import { cronWords } from './cron-words.ts'
+import { describeCronExpression } from './cron-words.ts'
 import { compileSpec, SpecError } from './index.ts'
 
 const examples = {
@@ -26,7 +26,8 @@ const examples = {
 }
 
 test('usual and unusual expressions in words', () => {
-  for (const [text, words] of Object.entries(examples)) assert.equal(cronWords(text, 'id'), words)
+  for (const [text, words] of Object.entries(examples))
+    assert.equal(describeCronExpression(text, 'id'), words)
 })
 
 const weekdays = 'Monday Tuesday Wednesday Thursday Friday Saturday Sunday'.split(' ')
@@ -152,7 +153,7 @@ test('CRON-2: whoever follows the words arrives at the times of the evaluator', 
   const property = fc.property(expression, fc.noBias(offsets), (text, seconds) => {
     const evaluator = evaluatorOf(text)
     fc.pre(evaluator !== undefined)
-    const words = cronWords(text, 'id')
+    const words = describeCronExpression(text, 'id')
     for (const second of seconds) {
       let afterMs: number | undefined = fromMs + second * 1_000
       for (let run = 0; run < 3 && afterMs !== undefined; run += 1) {

@@ -43,13 +43,13 @@ const knownMax = 2_000
 export function parseCron(text: string, seed = ''): CronFields {
   const found = known.get(text)
   if (found !== undefined && (!found.fields.isHashed || found.seed === seed)) return found.fields
-  const fields = parseAnew(text, seed)
+  const fields = parseUncached(text, seed)
   if (known.size >= knownMax) known.clear()
   known.set(text, { fields, seed })
   return fields
 }
 
-function parseAnew(text: string, seed: string): CronFields {
+function parseUncached(text: string, seed: string): CronFields {
   const syntax = checkCron(text)
   if (syntax.hashed && seed === '') {
     throw new CronError('has "H", whose value comes from the schedule\'s id, but no id was given')

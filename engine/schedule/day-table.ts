@@ -22,18 +22,18 @@ export const everyDay: DayTable = {
 
 export function createDayTable(fields: CronFields): DayTable {
   const sets: DaySets = {
-    daysOfMonth: bitsOf(fields.daysOfMonth),
-    daysOfWeek: bitsOf(fields.daysOfWeek),
-    lastDaysOfWeek: bitsOf(fields.lastDaysOfWeek),
+    daysOfMonth: toBitSet(fields.daysOfMonth),
+    daysOfWeek: toBitSet(fields.daysOfWeek),
+    lastDaysOfWeek: toBitSet(fields.lastDaysOfWeek),
   }
   const masks = new Int32Array(7 * 4)
   for (let weekday = 0; weekday < 7; weekday += 1) {
     for (let length = shortestMonth; length <= 31; length += 1) {
       const kind = { firstWeekday: weekday, length }
-      masks[weekday * 4 + length - shortestMonth] = maskOfKind(fields, sets, kind)
+      masks[weekday * 4 + length - shortestMonth] = computeMonthMask(fields, sets, kind)
     }
   }
-  const months = bitsOf(fields.months)
+  const months = toBitSet(fields.months)
   const years = fields.years === undefined ? undefined : new Set(fields.years)
   const yearFrom = fields.years?.[0] ?? yearOf(0)
   const yearUntil = (fields.years?.at(-1) ?? yearOf(monthCount - 1)) + 1
@@ -56,7 +56,7 @@ interface DaySets {
   readonly lastDaysOfWeek: number
 }
 
-function maskOfKind(
+function computeMonthMask(
   fields: CronFields,
   sets: DaySets,
   kind: { readonly firstWeekday: number; readonly length: number },
@@ -78,7 +78,7 @@ function maskOfKind(
   return mask
 }
 
-function bitsOf(values: readonly number[]): number {
+function toBitSet(values: readonly number[]): number {
   let bits = 0
   for (const value of values) bits |= 1 << value
   return bits

@@ -21,9 +21,9 @@ export interface TimesOfDay {
 
 /** The times of a cron expression: every combination of its hours, minutes and seconds. */
 export function createProduct(fields: TimesOfDay): DayTimes {
-  const hours = atOrAfter(fields.hours, 24)
-  const minutes = atOrAfter(fields.minutes, 60)
-  const seconds = atOrAfter(fields.seconds, 60)
+  const hours = buildNextValueTable(fields.hours, 24)
+  const minutes = buildNextValueTable(fields.minutes, 60)
+  const seconds = buildNextValueTable(fields.seconds, 60)
   const firstMinute = (minutes[0] as number) * 60
   const firstSecond = seconds[0] as number
 
@@ -119,7 +119,7 @@ export class SecondSet implements DayTimes {
 }
 
 /** Builds a table that maps each n in [0, size] to the smallest value at or after n, or to -1. */
-function atOrAfter(values: readonly number[], size: number): Int8Array {
+function buildNextValueTable(values: readonly number[], size: number): Int8Array {
   const table = new Int8Array(size + 1).fill(none)
   const present = new Set(values)
   for (let value = size - 1; value >= 0; value -= 1) {

@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CronError } from './cron-syntax.ts'
 import { parseCron } from './cron.ts'
-import { definitionFaults } from './definition-faults.ts'
+import { validateNewDefinition } from './definition-faults.ts'
 
-const of = (more: object): Parameters<typeof definitionFaults>[0] => {
+const of = (more: object): Parameters<typeof validateNewDefinition>[0] => {
   return { cron: [], excludeCron: [], rrules: [], ...more }
 }
 
@@ -20,7 +20,7 @@ test('weekdays that Quartz numbers otherwise are refused, with the names to writ
     ['0 9 ? * 2-6/2', 'MON-FRI/2', 'TUE-SAT/2'],
   ]
   for (const [text, there, here] of refused) {
-    const [fault, ...more] = definitionFaults(of({ cron: [text] }))
+    const [fault, ...more] = validateNewDefinition(of({ cron: [text] }))
     assert.deepEqual([fault?.field, more], ['cron[0]', []], text)
     assert.ok(fault?.description.endsWith(`write "${there}" or "${here}"`), fault?.description)
     // Both interpretations can be written unambiguously with the weekdays' names.
@@ -29,12 +29,15 @@ test('weekdays that Quartz numbers otherwise are refused, with the names to writ
     assert.deepEqual(parseCron(names(here)), parseCron(text), text)
   }
   const clear = ['0 9 * * 2-6', '0 0 9 * * 2-6', '0 0 9 ? * MON-FRI', '0 0 9 ? * 0-4', '0 9 1 * ?']
-  assert.deepEqual(definitionFaults(of({ cron: clear, excludeCron: clear })), [])
-  assert.equal(definitionFaults(of({ excludeCron: ['* * ? * 2'] }))[0]?.field, 'exclude_cron[0]')
+  assert.deepEqual(validateNewDefinition(of({ cron: clear, excludeCron: clear })), [])
+  assert.equal(
+    validateNewDefinition(of({ excludeCron: ['* * ? * 2'] }))[0]?.field,
+    'exclude_cron[0]',
+  )
 })
 
 test('a rule ends on a day that exists', () => {
-  const faults = definitionFaults(of({ rrules: ['FREQ=DAILY;UNTIL=20270230', 'FREQ=DAILY'] }))
+  const faults = validateNewDefinition(of({ rrules: ['FREQ=DAILY;UNTIL=20270230', 'FREQ=DAILY'] }))
   assert.deepEqual(faults, [
     {
       field: 'rrules[0]',
@@ -42,14 +45,18 @@ test('a rule ends on a day that exists', () => {
     },
   ])
   for (const until of ['20280229', '20270228T120000Z', '20271231']) {
-    assert.deepEqual(definitionFaults(of({ rrules: [`FREQ=DAILY;UNTIL=${until}`] })), [], until)
+    assert.deepEqual(
+      validateNewDefinition(of({ rrules: [`FREQ=DAILY;UNTIL=${until}`] })),
+      [],
+      until,
+    )
   }
 })
 
 test('what is there already is not asked again', () => {
   const known = of({ cron: ['0 0 9 ? * 2-6'], rrules: ['FREQ=DAILY;UNTIL=20270230'] })
-  assert.deepEqual(definitionFaults(known, known), [])
-  const faults = definitionFaults({ ...known, cron: [...known.cron, '0 0 8 ? * 2-6'] }, known)
+  assert.deepEqual(validateNewDefinition(known, known), [])
+  const faults = validateNewDefinition({ ...known, cron: [...known.cron, '0 0 8 ? * 2-6'] }, known)
   assert.deepEqual(
     faults.map(({ field }) => field),
     ['cron[1]'],

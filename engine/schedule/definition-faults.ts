@@ -1,8 +1,8 @@
 // Validation that applies only to new schedule definitions. A schedule that is already running must
 // not stop because a later version is stricter.
 
-import { ambiguousWeekdays } from './cron-dialects.ts'
-import { untilFault } from './rrule-syntax.ts'
+import { describeAmbiguousWeekdays } from './cron-dialects.ts'
+import { describeInvalidUntil } from './rrule-syntax.ts'
 import type { SpecViolation } from './spec.ts'
 
 /** The texts of a spec, as the API names them. */
@@ -13,16 +13,16 @@ interface SpecTexts {
 }
 
 const checks = [
-  { name: 'cron', field: 'cron', faultOf: ambiguousWeekdays },
-  { name: 'excludeCron', field: 'exclude_cron', faultOf: ambiguousWeekdays },
-  { name: 'rrules', field: 'rrules', faultOf: untilFault },
+  { name: 'cron', field: 'cron', faultOf: describeAmbiguousWeekdays },
+  { name: 'excludeCron', field: 'exclude_cron', faultOf: describeAmbiguousWeekdays },
+  { name: 'rrules', field: 'rrules', faultOf: describeInvalidUntil },
 ] as const
 
 /**
  * Lists a spec's violations. Expressions that are already in `known`, the definition being
  * replaced, are not checked.
  */
-export function definitionFaults(spec: SpecTexts, known?: SpecTexts): SpecViolation[] {
+export function validateNewDefinition(spec: SpecTexts, known?: SpecTexts): SpecViolation[] {
   return checks.flatMap(({ name, field, faultOf }) =>
     spec[name].flatMap((text, at) => {
       const description = known?.[name].includes(text) === true ? undefined : faultOf(text)

@@ -9,7 +9,7 @@ import { createPrng, type Prng } from '#base/prng'
 import { compileSpec } from './evaluator.ts'
 import {
   checkWindow,
-  everyPlace,
+  listTestPoints,
   from2026,
   newTally,
   strangeZones,
@@ -114,7 +114,7 @@ test('walking for two years passes every change of every strange zone, always fo
 
 test('the places are every clock change of every zone, and each zone that has none', () => {
   // If this breaks, `npm run fuzz:times` covers fewer zones and clock changes than it reports.
-  const places = everyPlace()
+  const places = listTestPoints()
   const zones = new Set(places.map(({ zone }) => zone))
   assert.deepEqual([...zones], Intl.supportedValuesOf('timeZone'))
   const changesOf = (wanted: string): number =>

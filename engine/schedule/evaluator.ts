@@ -10,7 +10,7 @@
 import { closedDaysMax, DayRules } from './calendar-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
 import { RruleError } from './rrule-syntax.ts'
-import { type Rule, rulesOf, type WallRule } from './spec-rules.ts'
+import { type Rule, buildRules, type WallRule } from './spec-rules.ts'
 import { checkSpec, type PlainSpec, SpecError } from './spec.ts'
 import { type Budget, createWallPattern, Exclusions, searchBudget } from './wall-times.ts'
 
@@ -98,7 +98,7 @@ export class Evaluator {
     const exclusions = new Exclusions(checked.excludeCron.map(createWallPattern))
     this.startMs = spec.startMs ?? 0
     this.anchorMs = spec.anchorMs ?? this.startMs
-    const { walls, others, isAnchored } = rulesOf(spec, checked, exclusions)
+    const { walls, others, isAnchored } = buildRules(spec, checked, exclusions)
     this.isAnchored = isAnchored
     this.isShareable = ![...checked.cron, ...checked.excludeCron].some(({ isHashed }) => isHashed)
     this.hasFixedHours =
@@ -151,19 +151,19 @@ export class Evaluator {
 
   /** Moves to the next window only after every rule has searched the current one completely. */
   private searchFrom(askedMs: number): Search {
-    const beganMs = this.pastEmpty(askedMs)
+    const beganMs = this.skipKnownEmptyRange(askedMs)
     let fromMs = beganMs
     let windowMs = firstWindowMs
     let left = searchBudget
     while (fromMs < this.untilMs) {
-      const look = this.look(Math.min(fromMs + windowMs, this.untilMs), ruleBudget)
-      const timeMs = this.open(fromMs - 1, look)
-      left -= spentOf(look)
-      if (isWhole(look)) {
+      const look = this.createWindow(Math.min(fromMs + windowMs, this.untilMs), ruleBudget)
+      const timeMs = this.findNextRunnable(fromMs - 1, look)
+      left -= sumSpentBudget(look)
+      if (hasBudgetLeft(look)) {
         if (timeMs !== undefined && timeMs < look.untilMs) {
           return { timeMs, isComplete: true, searchedMs: timeMs }
         }
-        fromMs = this.pastEmpty(look.untilMs)
+        fromMs = this.skipKnownEmptyRange(look.untilMs)
         windowMs *= 2
       } else windowMs = Math.max(Math.floor(windowMs / windowShrink), windowMinMs)
       const isStuck = windowMs === windowMinMs
@@ -174,12 +174,12 @@ export class Evaluator {
     return { timeMs: undefined, isComplete: fromMs >= this.untilMs, searchedMs: fromMs }
   }
 
-  private pastEmpty(fromMs: number): number {
+  private skipKnownEmptyRange(fromMs: number): number {
     const { empty } = this
     return fromMs >= empty.fromMs && fromMs < empty.untilMs ? empty.untilMs : fromMs
   }
 
-  private look(untilMs: number, budget: number): SearchWindow {
+  private createWindow(untilMs: number, budget: number): SearchWindow {
     const ofRules = this.rules.map(() => ({ left: budget }))
     return { untilMs, days: { left: budget }, ofRules }
   }
@@ -237,20 +237,20 @@ export class Evaluator {
     const skipped = inGaps.slice(0, limit).map((timeMs): SkippedTime => {
       return { timeMs, reason: 'DST_GAP' }
     })
-    const look = this.look(untilMs, searchBudget)
-    let timeMs = this.days.leavesOut ? this.listed(fromMs - 1, look) : undefined
+    const look = this.createWindow(untilMs, searchBudget)
+    let timeMs = this.days.leavesOut ? this.findNextListed(fromMs - 1, look) : undefined
     for (let left = limit; timeMs !== undefined && timeMs < untilMs && left > 0; ) {
-      if (this.days.isLeftOut(this.days.dayOf(timeMs))) {
+      if (this.days.isLeftOut(this.days.toLocalDay(timeMs))) {
         skipped.push({ timeMs, reason: 'CALENDAR' })
         left -= 1
       }
-      timeMs = this.listed(timeMs, look)
+      timeMs = this.findNextListed(timeMs, look)
     }
     return skipped.sort((a, b) => a.timeMs - b.timeMs)
   }
 
   /** Explains why an occurrence was moved; empty if it was not. */
-  noteOf(timeMs: number): string {
+  explainMove(timeMs: number): string {
     if (this.wallRules.some((rule) => rule.isShifted(timeMs))) return 'moved out of the DST gap'
     if (!this.days.moves || this.isListed(timeMs)) return ''
     return 'moved by a calendar from a day before'
@@ -264,16 +264,16 @@ export class Evaluator {
    * Converts an instant to the wall-clock time of the schedule's zone, encoded as if it were UTC.
    */
   toLocal(timeMs: number): number {
-    return Math.round(this.days.wallOf(timeMs) * 1000)
+    return Math.round(this.days.toWallTime(timeMs) * 1000)
   }
 
   fromLocal(localMs: number): number {
-    return this.days.timeOf(localMs / 1000)
+    return this.days.toInstant(localMs / 1000)
   }
 
   /** Whether a rule names a time after `afterMs` and up to `lastMs`, ignoring calendars. */
   listsBetween(afterMs: number, lastMs: number): boolean {
-    return this.listed(afterMs, this.look(lastMs + 1, ruleBudget)) !== undefined
+    return this.findNextListed(afterMs, this.createWindow(lastMs + 1, ruleBudget)) !== undefined
   }
 
   /**
@@ -282,11 +282,11 @@ export class Evaluator {
    */
   placeMovedRun(plannedMs: number): number | undefined {
     const { days } = this
-    const day = days.dayOf(plannedMs)
-    const open = days.openDay(day)
+    const day = days.toLocalDay(plannedMs)
+    const open = days.findOpenDay(day)
     if (this.isListed(plannedMs) || open === undefined || days.isLeftOut(open)) return undefined
-    const wall = days.wallOf(plannedMs)
-    const timeOn = (other: number): number => days.timeOf(wall + (other - day) * daySeconds)
+    const wall = days.toWallTime(plannedMs)
+    const timeOn = (other: number): number => days.toInstant(wall + (other - day) * daySeconds)
     if (timeOn(open) >= this.untilMs) return undefined
     for (let source = day - 1; source >= day - closedDaysMax; source -= 1) {
       if (this.isListed(timeOn(source))) return timeOn(open)
@@ -296,24 +296,24 @@ export class Evaluator {
 
   /** Whether a rule names this time, ignoring calendars. */
   isListed(timeMs: number): boolean {
-    return this.listed(timeMs - 1, this.look(timeMs + 1, ruleBudget)) === timeMs
+    return this.findNextListed(timeMs - 1, this.createWindow(timeMs + 1, ruleBudget)) === timeMs
   }
 
   // ------------------------------------------------------------------------------ with calendars
 
   /** Finds the first time after `afterMs` that runs once all calendars are applied. */
-  private open(afterMs: number, look: SearchWindow): number | undefined {
+  private findNextRunnable(afterMs: number, look: SearchWindow): number | undefined {
     const { days } = this
-    let timeMs = this.placed(afterMs, look)
+    let timeMs = this.findNextAfterMoves(afterMs, look)
     while (timeMs !== undefined && days.leavesOut) {
-      const day = days.dayOf(timeMs)
+      const day = days.toLocalDay(timeMs)
       if (!days.isLeftOut(day)) return timeMs
       look.days.left -= dayCost
       if (look.days.left <= 0) return undefined
       // Skip the rest of the day; if a clock change distorts its end, step time by time.
-      const endMs = days.timeOf((day + 1) * daySeconds)
-      const isPlain = days.dayOf(endMs) === day + 1 && endMs > timeMs
-      timeMs = this.placed(isPlain ? endMs - 1 : timeMs, look)
+      const endMs = days.toInstant((day + 1) * daySeconds)
+      const isPlain = days.toLocalDay(endMs) === day + 1 && endMs > timeMs
+      timeMs = this.findNextAfterMoves(isPlain ? endMs - 1 : timeMs, look)
     }
     return timeMs
   }
@@ -321,19 +321,19 @@ export class Evaluator {
   /**
    * Finds the first listed time after `afterMs`, with the times of closed days moved to open days.
    */
-  private placed(afterMs: number, look: SearchWindow): number | undefined {
-    if (!this.days.moves) return this.listed(afterMs, look)
+  private findNextAfterMoves(afterMs: number, look: SearchWindow): number | undefined {
+    if (!this.days.moves) return this.findNextListed(afterMs, look)
     const { days } = this
-    const today = days.dayOf(afterMs + 1)
-    let day = days.openDay(today)
+    const today = days.toLocalDay(afterMs + 1)
+    let day = days.findOpenDay(today)
     while (day !== undefined && look.days.left > 0) {
-      const found = this.firstOn(day, { afterMs, isToday: day === today, look })
+      const found = this.findFirstOnDay(day, { afterMs, isToday: day === today, look })
       if (found !== undefined) return found < this.untilMs ? found : undefined
       look.days.left -= dayCost
-      const laterMs = this.listed(days.timeOf((day + 1) * daySeconds) - 1, look)
+      const laterMs = this.findNextListed(days.toInstant((day + 1) * daySeconds) - 1, look)
       if (laterMs === undefined) return undefined
-      const later = Math.max(days.dayOf(laterMs), day + 1)
-      day = days.openDay(later)
+      const later = Math.max(days.toLocalDay(laterMs), day + 1)
+      day = days.findOpenDay(later)
     }
     return undefined
   }
@@ -342,26 +342,26 @@ export class Evaluator {
    * Finds the first time on an open day, including times moved there from the closed days before
    * it.
    */
-  private firstOn(
+  private findFirstOnDay(
     day: number,
     of: { readonly afterMs: number; readonly isToday: boolean; readonly look: SearchWindow },
   ): number | undefined {
     const { days } = this
     const { afterMs, isToday, look } = of
     let earliestMs: number | undefined
-    const fromWall = isToday ? days.wallOf(afterMs + 1) - day * daySeconds : 0
+    const fromWall = isToday ? days.toWallTime(afterMs + 1) - day * daySeconds : 0
     for (const source of [day, ...days.closedBefore(day)]) {
       look.days.left -= dayCost
-      let timeMs = this.listed(days.timeOf(source * daySeconds + fromWall) - 1, look)
-      while (timeMs !== undefined && days.dayOf(timeMs) === source && look.days.left > 0) {
-        const wall = days.wallOf(timeMs) + (day - source) * daySeconds
-        const placedMs = source === day ? timeMs : days.timeOf(wall)
+      let timeMs = this.findNextListed(days.toInstant(source * daySeconds + fromWall) - 1, look)
+      while (timeMs !== undefined && days.toLocalDay(timeMs) === source && look.days.left > 0) {
+        const wall = days.toWallTime(timeMs) + (day - source) * daySeconds
+        const placedMs = source === day ? timeMs : days.toInstant(wall)
         if (placedMs > afterMs) {
           earliestMs = Math.min(earliestMs ?? placedMs, placedMs)
           break
         }
         look.days.left -= 1
-        timeMs = this.listed(timeMs, look)
+        timeMs = this.findNextListed(timeMs, look)
       }
     }
     return earliestMs
@@ -370,7 +370,7 @@ export class Evaluator {
   // ---------------------------------------------------------------------------- without calendars
 
   /** The first listed time after `afterMs` that is not excluded. */
-  private listed(afterMs: number, look: SearchWindow): number | undefined {
+  private findNextListed(afterMs: number, look: SearchWindow): number | undefined {
     let fromMs = Math.max(Math.floor(afterMs) + 1, this.startMs)
     // Each iteration passes one excluded time, so their number bounds the loop.
     for (;;) {
@@ -407,9 +407,9 @@ export class Evaluator {
   }
 
   private isLeftOut(timeMs: number): boolean {
-    const wall = Math.floor(this.days.wallOf(timeMs))
+    const wall = Math.floor(this.days.toWallTime(timeMs))
     if (this.excludedMs.has(timeMs) || this.exclusions.covers(wall)) return true
-    const day = this.days.dayOf(timeMs)
+    const day = this.days.toLocalDay(timeMs)
     return this.days.isLeftOut(day) || this.days.isClosed(day)
   }
 }
@@ -424,10 +424,10 @@ export function compileSpec(spec: PlainSpec, seed: string): Evaluator {
   }
 }
 
-function isWhole({ days, ofRules }: SearchWindow): boolean {
+function hasBudgetLeft({ days, ofRules }: SearchWindow): boolean {
   return days.left > 0 && ofRules.every(({ left }) => left > 0)
 }
 
-function spentOf({ days, ofRules }: SearchWindow): number {
+function sumSpentBudget({ days, ofRules }: SearchWindow): number {
   return [days, ...ofRules].reduce((spent, { left }) => spent + ruleBudget - left, 0)
 }

@@ -51,7 +51,7 @@ export class IntervalRule {
     this.exclusions = options.exclusions
     this.openAlways = createOpenTimes(1, 0, this.exclusions)
     const wholeSeconds = interval.everyMs % 1000 === 0
-    this.stepSeconds = wholeSeconds ? greatestDivisor(interval.everyMs / 1000, daySeconds) : 1
+    this.stepSeconds = wholeSeconds ? greatestCommonDivisor(interval.everyMs / 1000, daySeconds) : 1
   }
 
   /** The first time in [fromMs, untilMs), or undefined. */
@@ -95,7 +95,7 @@ export class IntervalRule {
 }
 
 /** The wall times `origin + n * every`, in seconds, where `every` is a whole number of days. */
-export function wholeDays(
+export function createWholeDaySource(
   { every, origin }: { readonly every: number; readonly origin: number },
   exclusions: Exclusions,
 ): WallSource {
@@ -141,6 +141,6 @@ function createOpenTimes(step: number, remainder: number, exclusions: Exclusions
   return new WallTimes({ days: everyDay, times: createResidue(step, remainder) }, exclusions)
 }
 
-function greatestDivisor(a: number, b: number): number {
-  return b === 0 ? a : greatestDivisor(b, a % b)
+function greatestCommonDivisor(a: number, b: number): number {
+  return b === 0 ? a : greatestCommonDivisor(b, a % b)
 }

@@ -3,15 +3,15 @@
 
 /** An offset in [0, maxMs) that is different for each occurrence of a schedule. */
 export function jitterMs(seed: string, nominalMs: number, maxMs: number): number {
-  return offsetOf(hashText(`${seed}@${nominalMs}`), maxMs)
+  return scaleHash(hashText(`${seed}@${nominalMs}`), maxMs)
 }
 
 /** An offset in [0, maxMs) shared by all occurrences of a schedule, which keeps their spacing. */
 export function stableJitterMs(seed: string, maxMs: number): number {
-  return offsetOf(hashText(seed), maxMs)
+  return scaleHash(hashText(seed), maxMs)
 }
 
-function offsetOf(hash: number, maxMs: number): number {
+function scaleHash(hash: number, maxMs: number): number {
   return maxMs <= 0 ? 0 : Math.floor((hash / 2 ** 32) * maxMs)
 }
 

@@ -87,12 +87,12 @@ export class RruleDays {
     if (first === undefined) return []
     switch (this.rule.frequency) {
       case 'DAILY':
-        return this.isDay(first) ? [first] : []
+        return this.matchesDay(first) ? [first] : []
       case 'WEEKLY': {
         const days = this.rule.days.map(({ weekday }) => weekday)
         const wanted = days.length > 0 ? days : [weekdayOf(this.anchorDay)]
-        const week = spanOf(first, 7)
-        return week.filter((day) => wanted.includes(weekdayOf(day)) && this.isMonth(day))
+        const week = listRange(first, 7)
+        return week.filter((day) => wanted.includes(weekdayOf(day)) && this.matchesMonth(day))
       }
       case 'MONTHLY':
         return this.daysOfMonth(period)
@@ -101,18 +101,18 @@ export class RruleDays {
     }
   }
 
-  private isMonth(day: number): boolean {
+  private matchesMonth(day: number): boolean {
     const { months } = this.rule
     return months.length === 0 || months.includes(monthOf(monthIndexOf(day)))
   }
 
-  private isDay(day: number): boolean {
+  private matchesDay(day: number): boolean {
     const { days } = this.rule
     const isOf = days.length === 0 || days.some(({ weekday }) => weekday === weekdayOf(day))
-    return isOf && this.isMonth(day) && this.isMonthDay(day)
+    return isOf && this.matchesMonth(day) && this.matchesMonthDay(day)
   }
 
-  private isMonthDay(day: number): boolean {
+  private matchesMonthDay(day: number): boolean {
     const { monthDays, usesLastDay } = this.rule
     if (monthDays.length === 0) return true
     const month = monthIndexOf(day)
@@ -126,14 +126,14 @@ export class RruleDays {
     const { months, days, monthDays } = this.rule
     if (months.length > 0 && !months.includes(monthOf(month))) return []
     const first = firstDayOf(month)
-    const span = spanOf(first, monthLengthOf(month))
+    const span = listRange(first, monthLengthOf(month))
     if (days.length === 0 && monthDays.length === 0) {
       const date = this.anchorDay - firstDayOf(monthIndexOf(this.anchorDay))
       if (date < span.length) return [first + date]
       return this.rule.usesLastDay === true ? span.slice(-1) : []
     }
-    const byDay = days.length === 0 ? span : nthDays(span, days)
-    return byDay.filter((day) => this.isMonthDay(day))
+    const byDay = days.length === 0 ? span : selectByWeekday(span, days)
+    return byDay.filter((day) => this.matchesMonthDay(day))
   }
 
   private daysOfYear(year: number): number[] {
@@ -142,22 +142,22 @@ export class RruleDays {
       // Without BYMONTH, an nth weekday is counted within the year. BYMONTHDAY then filters the
       // result.
       const first = firstDayOf(year * 12)
-      const span = spanOf(first, firstDayOf(year * 12 + 12) - first)
-      return nthDays(span, days).filter((day) => this.isMonthDay(day))
+      const span = listRange(first, firstDayOf(year * 12 + 12) - first)
+      return selectByWeekday(span, days).filter((day) => this.matchesMonthDay(day))
     }
     const anchorMonth = monthOf(monthIndexOf(this.anchorDay))
-    const otherwise = monthDays.length > 0 ? spanOf(1, 12) : [anchorMonth]
+    const otherwise = monthDays.length > 0 ? listRange(1, 12) : [anchorMonth]
     const wanted = months.length > 0 ? months : otherwise
     return wanted.flatMap((month) => this.daysOfMonth(year * 12 + month - 1))
   }
 }
 
-function spanOf(first: number, length: number): number[] {
+function listRange(first: number, length: number): number[] {
   return Array.from({ length }, (_, at) => first + at)
 }
 
 /** Selects the days of a month or year that match BYDAY, including entries for an nth weekday. */
-function nthDays(span: readonly number[], days: Rrule['days']): number[] {
+function selectByWeekday(span: readonly number[], days: Rrule['days']): number[] {
   const found = new Set<number>()
   for (const { weekday, nth } of days) {
     const same = span.filter((day) => weekdayOf(day) === weekday)

@@ -3,7 +3,7 @@
 //       depends on the previous one. Parts that a rule omits come from the anchor's wall time.
 //   RRULE-2. DST changes are handled as for a cron expression with fixed hours (DST-3).
 
-import { timesOfWall } from './calendar-days.ts'
+import { findInstantsOfWallTime } from './calendar-days.ts'
 import { everyDay } from './day-table.ts'
 import { createProduct, type TimesOfDay } from './day-times.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
@@ -28,7 +28,7 @@ export class RruleRule {
   constructor(options: RruleOptions) {
     this.options = options
     this.anchor = Math.ceil(options.anchorMs / 1000)
-    this.zoned = this.rule(options.exclusions)
+    this.zoned = this.createZonedRule(options.exclusions)
     this.last = options.rule.count > 0 ? undefined : this.until()
   }
 
@@ -49,7 +49,7 @@ export class RruleRule {
     return second >= this.anchor && second < this.end(Infinity) && this.zoned.isShifted(second)
   }
 
-  private rule(exclusions: Exclusions): ZonedRule {
+  private createZonedRule(exclusions: Exclusions): ZonedRule {
     const { rule, zone, anchorMs, gap, overlap } = this.options
     const second = Math.floor(anchorMs / 1000)
     const walls = new RruleWalls(rule, second + zone.at(second).offset, exclusions)
@@ -57,7 +57,7 @@ export class RruleRule {
   }
 
   private end(until: number): number {
-    this.last ??= this.countedLast()
+    this.last ??= this.findLastCountedTime()
     return Math.min(until, this.last + 1)
   }
 
@@ -65,15 +65,17 @@ export class RruleRule {
     const { until } = this.options.rule
     if (until === undefined) return timeMaxSeconds
     const wall = until.ms / 1000
-    const ms = until.isUtc ? until.ms : (timesOfWall(this.options.zone, wall).at(-1) as number)
+    const ms = until.isUtc
+      ? until.ms
+      : (findInstantsOfWallTime(this.options.zone, wall).at(-1) as number)
     return Math.floor(ms / 1000)
   }
 
   /**
    * Finds the last time that COUNT allows by counting from the anchor. Excluded times count too.
    */
-  private countedLast(): number {
-    const all = this.rule(new Exclusions([]))
+  private findLastCountedTime(): number {
+    const all = this.createZonedRule(new Exclusions([]))
     // No budget is needed. Each search ends by the last supported year, and COUNT limits their
     // number.
     const budget: Budget = { left: Infinity }
@@ -102,7 +104,7 @@ class RruleWalls implements WallSource {
     this.rule = rule
     this.days = new RruleDays(rule, anchorDay)
     this.exclusions = exclusions
-    this.seconds = secondsOf(times)
+    this.seconds = listSecondsOfDay(times)
     this.open = new WallTimes({ days: everyDay, times: createProduct(times) }, exclusions)
   }
 
@@ -114,13 +116,15 @@ class RruleWalls implements WallSource {
       const firstDay = days.firstDayOf(period)
       if (firstDay === undefined || firstDay * daySeconds >= until) return undefined
       budget.left -= days.periodCost
-      const found = isChosen ? this.chosenIn(period, from) : this.openIn(period, from, budget)
+      const found = isChosen
+        ? this.findBySetPosition(period, from)
+        : this.findInPeriod(period, from, budget)
       if (found !== undefined) return found < until ? found : undefined
     }
     return undefined
   }
 
-  private openIn(period: number, from: number, budget: Budget): number | undefined {
+  private findInPeriod(period: number, from: number, budget: Budget): number | undefined {
     for (const day of this.days.daysOf(period)) {
       const wall = day * daySeconds
       if (wall + daySeconds <= from) continue
@@ -134,7 +138,7 @@ class RruleWalls implements WallSource {
    * Finds the period's first time from `from` on that BYSETPOS selects, without listing all its
    * times.
    */
-  private chosenIn(period: number, from: number): number | undefined {
+  private findBySetPosition(period: number, from: number): number | undefined {
     const { seconds } = this
     const days = this.days.daysOf(period)
     const count = days.length * seconds.length
@@ -165,7 +169,7 @@ function timesOfDay(rule: Rrule, anchorSecond: number): TimesOfDay {
   return { hours, minutes, seconds }
 }
 
-function secondsOf({ hours, minutes, seconds }: TimesOfDay): number[] {
+function listSecondsOfDay({ hours, minutes, seconds }: TimesOfDay): number[] {
   return hours.flatMap((hour) =>
     minutes.flatMap((minute) => seconds.map((second) => hour * 3600 + minute * 60 + second)),
   )

@@ -50,22 +50,22 @@ export function parseRrule(text: string): Rrule {
   if (text.length > rruleTextMax) {
     throw new RruleError(`is ${text.length} characters long; at most ${rruleTextMax}`)
   }
-  const parts = partsOf(text)
-  const frequency = frequencyOf(parts)
-  const list = (name: string, range: Range): number[] => numbersOf(parts, name, range)
+  const parts = splitParts(text)
+  const frequency = parseFrequency(parts)
+  const list = (name: string, range: Range): number[] => parseNumbers(parts, name, range)
   const rule: Rrule = {
     frequency,
     interval: list('INTERVAL', { min: 1, max: intervalMax, single: true })[0] ?? 1,
     count: list('COUNT', { min: 1, max: rruleCountMax, single: true })[0] ?? 0,
-    until: untilOf(parts),
+    until: parseUntil(parts),
     months: list('BYMONTH', { min: 1, max: 12 }),
     monthDays: list('BYMONTHDAY', { min: 1, max: 31, negative: true }),
-    days: daysOf(parts, frequency),
+    days: parseByDay(parts, frequency),
     hours: list('BYHOUR', { min: 0, max: 23 }),
     minutes: list('BYMINUTE', { min: 0, max: 59 }),
     seconds: list('BYSECOND', { min: 0, max: 59 }),
     positions: list('BYSETPOS', { min: 1, max: 366, negative: true }),
-    weekStart: weekStartOf(parts),
+    weekStart: parseWeekStart(parts),
   }
   if (parts.has('RSCALE') || parts.has('SKIP')) {
     const advice = 'for the last day of months that are too short, set short_months to LAST_DAY'
@@ -86,7 +86,7 @@ export function parseRrule(text: string): Rrule {
   return rule
 }
 
-function partsOf(text: string): Map<string, string> {
+function splitParts(text: string): Map<string, string> {
   const trimmed = text.trim().replace(/^RRULE:/i, '')
   if (trimmed === '') throw new RruleError('is empty; write for example "FREQ=WEEKLY;BYDAY=MO"')
   const parts = new Map<string, string>()
@@ -104,7 +104,7 @@ function partsOf(text: string): Map<string, string> {
   return parts
 }
 
-function frequencyOf(parts: Map<string, string>): Frequency {
+function parseFrequency(parts: Map<string, string>): Frequency {
   const text = take(parts, 'FREQ')
   if (text === undefined) {
     return refuse('FREQ', 'is missing', 'write FREQ=DAILY, WEEKLY, MONTHLY or YEARLY')
@@ -123,7 +123,7 @@ interface Range {
   readonly single?: boolean
 }
 
-function numbersOf(parts: Map<string, string>, name: string, range: Range): number[] {
+function parseNumbers(parts: Map<string, string>, name: string, range: Range): number[] {
   const text = take(parts, name)
   if (text === undefined) return []
   const { min, max, negative = false, single = false } = range
@@ -139,7 +139,7 @@ function numbersOf(parts: Map<string, string>, name: string, range: Range): numb
   return [...new Set(values)].sort((a, b) => a - b)
 }
 
-function daysOf(parts: Map<string, string>, frequency: Frequency): ByDay[] {
+function parseByDay(parts: Map<string, string>, frequency: Frequency): ByDay[] {
   const text = take(parts, 'BYDAY')
   if (text === undefined) return []
   return text.split(',').map((item) => {
@@ -159,7 +159,7 @@ function daysOf(parts: Map<string, string>, frequency: Frequency): ByDay[] {
   })
 }
 
-function untilOf(parts: Map<string, string>): Rrule['until'] {
+function parseUntil(parts: Map<string, string>): Rrule['until'] {
   const text = take(parts, 'UNTIL')
   if (text === undefined) return undefined
   const match = /^(\d{4})(\d{2})(\d{2})(?:T(\d{2})(\d{2})(\d{2})(Z?))?$/.exec(text)
@@ -176,7 +176,7 @@ function untilOf(parts: Map<string, string>): Rrule['until'] {
  * The error message if UNTIL names a day that does not exist: Date.parse reads 30 February as 2
  * March. Only new definitions are checked.
  */
-export function untilFault(rule: string): string | undefined {
+export function describeInvalidUntil(rule: string): string | undefined {
   const text = /UNTIL=(\d{8})/i.exec(rule)?.[1]
   if (text === undefined) return undefined
   const [year, month, day] = [text.slice(0, 4), text.slice(4, 6), text.slice(6)]
@@ -186,7 +186,7 @@ export function untilFault(rule: string): string | undefined {
   return `UNTIL: ${year}-${month}-${day} does not exist; ${last}`
 }
 
-function weekStartOf(parts: Map<string, string>): number {
+function parseWeekStart(parts: Map<string, string>): number {
   const text = take(parts, 'WKST')
   if (text === undefined) return 1
   const day = weekdays.indexOf(text)

@@ -13,12 +13,12 @@ interface SpecTexts {
  * Returns a warning for each expression of a valid spec that skips short months. `anchor` is the
  * wall time from which rules count, encoded as UTC. `seed` determines the values of `H` in cron.
  */
-export function shortMonthGaps(spec: SpecTexts, anchor: Date, seed: string): SpecViolation[] {
+export function findShortMonthGaps(spec: SpecTexts, anchor: Date, seed: string): SpecViolation[] {
   const gap = (field: string, description: string | undefined): SpecViolation[] =>
     description === undefined ? [] : [{ field, description }]
   return [
-    ...spec.cron.flatMap((text, at) => gap(`cron[${at}]`, ofCron(text, seed))),
-    ...spec.rrules.flatMap((text, at) => gap(`rrules[${at}]`, ofRule(text, anchor))),
+    ...spec.cron.flatMap((text, at) => gap(`cron[${at}]`, checkCronDays(text, seed))),
+    ...spec.rrules.flatMap((text, at) => gap(`rrules[${at}]`, checkRuleDays(text, anchor))),
   ]
 }
 
@@ -31,24 +31,24 @@ const shortMonths = [
   { month: 11, name: 'November', length: 30 },
 ]
 
-function ofCron(text: string, seed: string): string | undefined {
+function checkCronDays(text: string, seed: string): string | undefined {
   // Parsing is slow, and few expressions have such a number.
   if (!/\b(?:29|30|31)\b/.test(text)) return undefined
   const { daysOfMonth, lastDayOfMonth, dayRule, months } = parseCron(text, seed)
   if (lastDayOfMonth || dayRule === 'EITHER') return undefined
-  return leftOut(Math.min(...daysOfMonth), months)
+  return describeSkippedMonths(Math.min(...daysOfMonth), months)
 }
 
-function ofRule(text: string, anchor: Date): string | undefined {
+function checkRuleDays(text: string, anchor: Date): string | undefined {
   const { frequency, interval, months, monthDays, days } = parseRrule(text)
   if (frequency !== 'MONTHLY' || days.length > 0) return undefined
   const day = monthDays.length === 0 ? anchor.getUTCDate() : Math.min(...monthDays)
   const reached = everyMonth.map((step) => ((anchor.getUTCMonth() + step * interval) % 12) + 1)
   const meant = reached.filter((month) => months.length === 0 || months.includes(month))
-  return leftOut(day, meant)
+  return describeSkippedMonths(day, meant)
 }
 
-function leftOut(day: number, months: readonly number[]): string | undefined {
+function describeSkippedMonths(day: number, months: readonly number[]): string | undefined {
   const short = shortMonths.filter(({ month, length }) => months.includes(month) && length < day)
   // A schedule for 29 February alone is meant for leap days, so it needs no warning.
   if (short.length === 0 || new Set(months).size === 1) return undefined

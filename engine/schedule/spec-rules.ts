@@ -1,7 +1,7 @@
 // Turns a schedule's cron expressions, recurrence rules, intervals and single times into rules with
 // a common interface in milliseconds. The evaluator merges their times.
 
-import { IntervalRule, ListRule, wholeDays } from './interval-rule.ts'
+import { IntervalRule, ListRule, createWholeDaySource } from './interval-rule.ts'
 import { daySeconds } from './months.ts'
 import { RruleRule } from './rrule-rule.ts'
 import type { CheckedSpec, PlainInterval, PlainSpec } from './spec.ts'
@@ -35,7 +35,7 @@ interface Rules {
 
 const dayMs = daySeconds * 1000
 
-export function rulesOf(
+export function buildRules(
   spec: PlainSpec,
   { cron, rrules, zone }: CheckedSpec,
   exclusions: Exclusions,
@@ -56,18 +56,18 @@ export function rulesOf(
     // Follow the wall clock from the first time on. Otherwise DST would shift the local time of
     // day.
     const { everyMs } = interval
-    const originMs = originOf(interval, anchorMs)
+    const originMs = computeOriginMs(interval, anchorMs)
     const firstMs = originMs + Math.ceil((anchorMs - originMs) / everyMs) * everyMs
     const first = Math.floor(firstMs / 1000)
     const wall = first + zone.at(first).offset
-    const walls = wholeDays({ every: everyMs / 1000, origin: wall }, exclusions)
+    const walls = createWholeDaySource({ every: everyMs / 1000, origin: wall }, exclusions)
     const rule = new ZonedRule({ ...policies, walls, isFixed: true })
     return inMilliseconds(rule, firstMs - first * 1000)
   })
   const fixed = intervals
     .filter((interval) => !countsDays(interval))
     .map((interval) => {
-      const distance = { everyMs: interval.everyMs, originMs: originOf(interval, anchorMs) }
+      const distance = { everyMs: interval.everyMs, originMs: computeOriginMs(interval, anchorMs) }
       return new IntervalRule(distance, { zone, exclusions })
     })
   return {
@@ -78,7 +78,7 @@ export function rulesOf(
   }
 }
 
-function originOf({ anchor, phaseMs }: PlainInterval, anchorMs: number): number {
+function computeOriginMs({ anchor, phaseMs }: PlainInterval, anchorMs: number): number {
   return (anchor === 'START' ? anchorMs : 0) + phaseMs
 }
 

@@ -8,7 +8,7 @@ import type { SpecViolation } from './spec.ts'
  * Checks rules that are known to be valid. `anchor` is the wall time from which they count, encoded
  * as if it were UTC.
  */
-export function unnamedTimes(rrules: readonly string[], anchor: Date): SpecViolation[] {
+export function findImplicitTimeParts(rrules: readonly string[], anchor: Date): SpecViolation[] {
   const [minute, second] = [anchor.getUTCMinutes(), anchor.getUTCSeconds()]
   return rrules.flatMap((text, at) => {
     const { hours, minutes, seconds } = parseRrule(text)

@@ -69,7 +69,7 @@ export class Exclusions {
   }
 
   /** Returns a mask in which bit i is set if exclusion i applies on the given day. */
-  on(monthIndex: number, dayBit: number): number {
+  findActiveOnDay(monthIndex: number, dayBit: number): number {
     let active = 0
     for (let at = 0; at < this.patterns.length; at += 1) {
       if (((this.patterns[at] as WallPattern).days.maskOf(monthIndex) & dayBit) !== 0) {
@@ -158,7 +158,7 @@ export class WallTimes implements WallSource {
   private timesOn(monthIndex: number, dayBit: number, budget: Budget): DayTimes | undefined {
     if (this.exclusions.count === 0) return this.pattern.times
     budget.left -= dayCost
-    const active = this.exclusions.on(monthIndex, dayBit)
+    const active = this.exclusions.findActiveOnDay(monthIndex, dayBit)
     if (active === 0) return this.pattern.times
     if (this.emptySets.has(active)) return undefined
     const known = this.sets.get(active)

@@ -60,7 +60,7 @@ const zones = new Map<string, Zone>()
 export function zoneOf(name: string): Zone {
   const known = zonesByName.get(name)
   if (known !== undefined) return known
-  const format = formatOf(name)
+  const format = createZoneFormat(name)
   const canonical = format.resolvedOptions().timeZone
   const zone = zones.get(canonical) ?? (canonical === 'UTC' ? utc : createZone(canonical, format))
   zones.set(canonical, zone)
@@ -75,7 +75,7 @@ export const utc: Zone = (() => {
   return { name: 'UTC', at: () => always }
 })()
 
-function formatOf(name: string): Intl.DateTimeFormat {
+function createZoneFormat(name: string): Intl.DateTimeFormat {
   const advice = 'write an IANA name such as "Europe/Berlin", or "UTC"'
   // Intl also accepts an offset such as "+05:30". Reject it, because it has no DST rules or
   // history.

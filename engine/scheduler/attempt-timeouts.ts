@@ -18,7 +18,7 @@ export const afterFailoverMs = 3_000
  * Builds the report of a timed-out attempt. If the worker sent a report of its own (`said`), that
  * report's error, response and details are preserved.
  */
-export function timedOut(nowMs: number, said?: AttemptReport): AttemptReport {
+export function buildTimeoutReport(nowMs: number, said?: AttemptReport): AttemptReport {
   const { errorType = '', contentType = '', truncated = false } = said?.details ?? {}
   return {
     outcome: 'TIMED_OUT',
@@ -53,7 +53,7 @@ export class AttemptTimeouts {
   }
 
   /** Makes sure that a scan runs by `atMs`, the shard time at which an attempt may time out. */
-  expect(atMs: number): void {
+  scheduleScan(atMs: number): void {
     this.scanAtMs = Math.min(this.scanAtMs, atMs)
   }
 
@@ -73,7 +73,7 @@ export class AttemptTimeouts {
     let nextMs = Infinity
     for (const lease of this.options.machine().leases()) {
       if (!isWorkerSession(lease.sessionId)) continue
-      const atMs = this.endOf(lease)
+      const atMs = this.computeDeadlineMs(lease)
       // Leases that time out now also count towards the next scan: the entry that ends them may be
       // dropped, and then they must be found again.
       nextMs = Math.min(nextMs, atMs)
@@ -84,7 +84,7 @@ export class AttemptTimeouts {
     return over
   }
 
-  private endOf(lease: LeasedTask): number {
+  private computeDeadlineMs(lease: LeasedTask): number {
     const { token = 0, notBeforeMs = 0 } = this.inherited ?? {}
     return Math.max(timeoutAtMs(lease), lease.token <= token ? notBeforeMs : 0)
   }

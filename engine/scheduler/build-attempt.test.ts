@@ -7,7 +7,7 @@ import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import { encodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { plainDefinition, type TaskRecord } from '#machine'
-import { attemptOf } from './build-attempt.ts'
+import { buildAttempt } from './build-attempt.ts'
 
 function taskWith(message: Omit<SpecMessage, 'connection' | 'headers'>, orderingKey = '') {
   const spec = encodeSpec({
@@ -53,7 +53,7 @@ function taskWith(message: Omit<SpecMessage, 'connection' | 'headers'>, ordering
     requests: [],
     origin: undefined,
   }
-  const attempt = attemptOf(task, splitSpec(spec), { shard: 1 })
+  const attempt = buildAttempt(task, splitSpec(spec), { shard: 1 })
   assert.ok(typeof attempt === 'object')
   return attempt.message
 }

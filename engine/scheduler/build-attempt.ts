@@ -4,10 +4,10 @@
 import { isUtf8 } from 'node:buffer'
 import type { Attempt, MessageDestination } from '#engine/delivery/attempt'
 import type { LeaseDeadline } from '#engine/delivery/lease-deadline'
-import { storedRequest } from '#engine/delivery/webhook/stored-request'
+import { buildStoredRequest } from '#engine/delivery/webhook/stored-request'
 import { decodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/spec-parts'
-import { payloadOf } from '#engine/shard/task-output'
+import { resolvePayload } from '#engine/shard/task-output'
 import type { TraceHeaders } from '#engine/shard/task-tracer'
 import { idOf, namespaceOf, type Tally, type TaskRecord } from '#machine'
 
@@ -19,7 +19,7 @@ interface AttemptContext {
 }
 
 /** Builds the attempt for the task's lease, or returns a message that says why it is impossible. */
-export function attemptOf(
+export function buildAttempt(
   task: TaskRecord,
   spec: SpecParts,
   context: AttemptContext,
@@ -37,30 +37,37 @@ export function attemptOf(
     token: lease.token,
     scheduledMs: origin?.nominalMs ?? definition.fireAtMs,
     scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
-    awaited: tallyText(task.extra?.family?.before),
+    awaited: formatTally(task.extra?.family?.before),
     timeoutMs: definition.attemptTimeoutMs,
     trust: context.trust,
   }
   const { contentType } = spec
-  const payload = payloadOf(task, spec.payload, context.shard)
+  const payload = resolvePayload(task, spec.payload, context.shard)
   const ownTrace = context.trace ?? spec.traceContext
   if (spec.webhook !== undefined) {
     const target = readWebhookTarget(spec.webhook)
-    const body = target.templatePayload ? filledIn(payload, base) : payload
+    const body = target.templatePayload ? fillPlaceholders(payload, base) : payload
     if (body === undefined) return 'the payload is not UTF-8, so that nothing can be filled in'
-    const trace = traceBeside(target.headers, ownTrace)
-    return Object.assign(base, { webhook: storedRequest(target, { body, contentType, trace }) })
+    const trace = selectTraceHeaders(target.headers, ownTrace)
+    return Object.assign(base, {
+      webhook: buildStoredRequest(target, { body, contentType, trace }),
+    })
   }
   const { queue } = decodeSpec(definition.spec).target ?? {}
-  const destination = queue && destinationOf(queue, definition.extra?.orderingKey ?? '')
+  const destination = queue && buildDestination(queue, definition.extra?.orderingKey ?? '')
   if (!queue || !destination) return 'the task has no target that a node delivers to'
   const { connection, headers } = queue
-  const content = { body: payload, contentType, headers, trace: traceBeside(headers, ownTrace) }
+  const content = {
+    body: payload,
+    contentType,
+    headers,
+    trace: selectTraceHeaders(headers, ownTrace),
+  }
   return { ...base, message: { ...content, connection, destination } }
 }
 
 /** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */
-function tallyText(tally: Tally | undefined): string | undefined {
+function formatTally(tally: Tally | undefined): string | undefined {
   if (tally === undefined) return undefined
   const columns = ['completed', 'failed', 'cancelled', 'unfinished'] as const
   return columns.map((column) => `${column}=${tally[column]}`).join(', ')
@@ -70,7 +77,7 @@ function tallyText(tally: Tally | undefined): string | undefined {
  * Returns the trace headers to add, or undefined if the target sets a `traceparent` header itself.
  * Receivers discard both values if a request has two.
  */
-function traceBeside(
+function selectTraceHeaders(
   headers: Readonly<Record<string, string>>,
   trace: TraceHeaders | undefined,
 ): TraceHeaders | undefined {
@@ -84,7 +91,10 @@ function traceBeside(
  * Builds the broker destination of a message. The task's ordering key is the default for Kafka's
  * message key and SQS's message group, so that the broker preserves the order.
  */
-function destinationOf(message: SpecMessage, orderingKey: string): MessageDestination | undefined {
+function buildDestination(
+  message: SpecMessage,
+  orderingKey: string,
+): MessageDestination | undefined {
   const { rabbitmq, nats, redisStream, kafka, sqs } = message
   if (rabbitmq) return { type: 'RABBITMQ', ...rabbitmq }
   if (nats) return { type: 'NATS', ...nats }
@@ -108,7 +118,10 @@ const namePattern = /\{\{(task_id|attempt|schedule_id|scheduled_time)\}\}/g
  * Fills in placeholders such as `{{attempt}}`, and leaves unknown ones as they are. Returns
  * undefined if the payload is not UTF-8. None of the values needs escaping within JSON.
  */
-export function filledIn(payload: Uint8Array, values: TemplateValues): Uint8Array | undefined {
+export function fillPlaceholders(
+  payload: Uint8Array,
+  values: TemplateValues,
+): Uint8Array | undefined {
   if (!isUtf8(payload)) return undefined
   const byName: Readonly<Record<string, () => string>> = {
     task_id: () => values.taskId,

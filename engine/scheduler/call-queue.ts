@@ -27,7 +27,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
 
   add(call: Call, timeoutMs: number): void {
     const { handle, clock, pump } = this.options
-    if (!handle.isLeader) return call.reject(notLeading(handle))
+    if (!handle.isLeader) return call.reject(buildRedirectError(handle))
     const timer = clock.after(timeoutMs, () => {
       this.drop((other) => other === call, `shard ${handle.id} did not process the call in time`)
     })
@@ -70,10 +70,10 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
 
   /** Rejects all waiting calls with a redirect to the new leader. Called when leadership ends. */
   follow(): void {
-    for (const { reject } of this.takeAll()) reject(notLeading(this.options.handle))
+    for (const { reject } of this.takeAll()) reject(buildRedirectError(this.options.handle))
   }
 }
 
-export function notLeading(handle: RaftGroupHandle): SchedulerError {
+export function buildRedirectError(handle: RaftGroupHandle): SchedulerError {
   return notLeaderError(handle.id, handle.isLeader ? 0 : nodeOf(handle.leader))
 }

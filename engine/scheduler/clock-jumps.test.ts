@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { afterAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
+import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 
 const ttlMs = 3_000
 const lossMaxMs = 1_000
@@ -20,7 +20,7 @@ class Model {
 
   advance(toMs: number): void {
     const to = { clockMs: toMs, atMs: this.atMs }
-    const { spares, jumps } = afterAdvance(this.jumps, {
+    const { spares, jumps } = trackAdvance(this.jumps, {
       from: this.clockMs,
       to,
       ttlMs,

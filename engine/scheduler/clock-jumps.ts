@@ -40,12 +40,12 @@ export interface Advance {
 }
 
 /** Decides whether a clock advance must spare the sessions, and returns the updated tracker. */
-export function afterAdvance(
+export function trackAdvance(
   jumps: ClockJumpTracker | undefined,
   { from, to, ttlMs, lossMaxMs, coversStall = false }: Advance,
 ): { readonly spares: boolean; readonly jumps: ClockJumpTracker } {
-  if (jumps === undefined) return { spares: true, jumps: beginAt(to) }
-  const lostMs = leadOf(jumps, to) - Math.min(jumps.leastMs, jumps.leastBeforeMs)
+  if (jumps === undefined) return { spares: true, jumps: createTracker(to) }
+  const lostMs = computeLeadMs(jumps, to) - Math.min(jumps.leastMs, jumps.leastBeforeMs)
   const spares = lostMs > lossMaxMs || coversStall
   const sparedMs = jumps.sparedMs + (spares ? to.clockMs - from : 0)
   return { spares, jumps: withReading({ ...jumps, sparedMs }, to, ttlMs) }
@@ -60,18 +60,18 @@ export function withReading(
   reading: Reading,
   ttlMs: number,
 ): ClockJumpTracker {
-  const leadMs = leadOf(jumps, reading)
+  const leadMs = computeLeadMs(jumps, reading)
   if (reading.atMs - jumps.sinceMs < ttlMs) {
     return { ...jumps, leastMs: Math.min(jumps.leastMs, leadMs) }
   }
   return { ...jumps, leastMs: leadMs, leastBeforeMs: jumps.leastMs, sinceMs: reading.atMs }
 }
 
-function beginAt({ clockMs, atMs }: Reading): ClockJumpTracker {
+function createTracker({ clockMs, atMs }: Reading): ClockJumpTracker {
   const leadMs = clockMs - atMs
   return { sparedMs: 0, leastMs: leadMs, leastBeforeMs: leadMs, sinceMs: atMs }
 }
 
-function leadOf({ sparedMs }: ClockJumpTracker, { clockMs, atMs }: Reading): number {
+function computeLeadMs({ sparedMs }: ClockJumpTracker, { clockMs, atMs }: Reading): number {
   return clockMs - atMs - sparedMs
 }

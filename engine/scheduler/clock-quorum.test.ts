@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { NodeId } from '#base/brand'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import {
   clockErrorMaxMs,
   ClockQuorum,
@@ -50,7 +50,7 @@ const beginMs = 1_000_000
 
 /** Simulates the pings. Afterwards, the observer's clock shows the true time of the last reply. */
 class World {
-  readonly clock = new StandingClock()
+  readonly clock = new FrozenClock()
   readonly quorum = new ClockQuorum(self, this.clock)
   readonly clocks: readonly WorldClock[]
   trueMs = beginMs
@@ -183,7 +183,7 @@ test('a sample that is too old counts no more; without a majority nothing is app
 })
 
 test('a clock that was set back is believed at once', () => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const quorum = new ClockQuorum(self, clock)
   const peer = 2 as NodeId
   const sample = (peerWallMs: number): void => {
@@ -215,7 +215,7 @@ test('the offset of a peer comes from the shortest round trip, with its error', 
 test('CLOCK-3: a clock that is minutes off is kept near to what a majority shows', () => {
   // Regression: a schedule that was updated through such a node skipped five minutes of
   // occurrences.
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const quorum = new ClockQuorum(self, clock)
   const nodes = [1, 2, 3] as NodeId[]
   const kept = quorumBoundedClock(clock, quorum, { nodeIds: () => nodes, replicaCount: () => 3 })
@@ -241,7 +241,7 @@ test('CLOCK-3: pings that a stall has held up move no right clock, and shorten n
   const stallMs = 15_000
   // The peers answer before this node's stall, or after a stall of their own.
   for (const answeredAfterMs of [0, stallMs]) {
-    const clock = new StandingClock()
+    const clock = new FrozenClock()
     const quorum = new ClockQuorum(self, clock)
     const bounded = quorumBoundedClock(clock, quorum, {
       nodeIds: () => nodes,

@@ -73,8 +73,8 @@ export class ClockQuorum {
     // Drop samples that contradict the new one: the peer's clock has been reset since.
     const samples = (this.samples.get(peer) ?? []).filter(
       (old) =>
-        lowestAt(old, ping.receivedMs) <= sample.highestWallMs &&
-        highestAt(old, ping.receivedMs) >= sample.lowestWallMs,
+        lowerBoundAt(old, ping.receivedMs) <= sample.highestWallMs &&
+        upperBoundAt(old, ping.receivedMs) >= sample.lowestWallMs,
     )
     samples.push(sample)
     if (samples.length > samplesKeptMax) samples.shift()
@@ -136,7 +136,7 @@ export class ClockQuorum {
     let lowest: number | undefined
     for (const sample of this.samples.get(peer) ?? []) {
       if (nowMs - sample.atMonotonicMs > sampleAgeMaxMs) continue
-      lowest = Math.min(lowest ?? Number.POSITIVE_INFINITY, highestAt(sample, nowMs))
+      lowest = Math.min(lowest ?? Number.POSITIVE_INFINITY, upperBoundAt(sample, nowMs))
     }
     return lowest
   }
@@ -145,22 +145,22 @@ export class ClockQuorum {
   private lowestWallMs(peer: NodeId, nowMs: number): number | undefined {
     let best = this.best.get(peer)
     if (best === undefined || nowMs - best.atMonotonicMs > sampleAgeMaxMs) {
-      best = this.bestOf(peer, nowMs)
+      best = this.findBestSample(peer, nowMs)
       if (best === undefined) return undefined
       this.best.set(peer, best)
     }
-    return lowestAt(best, nowMs)
+    return lowerBoundAt(best, nowMs)
   }
 
   /**
    * Finds the unexpired sample with the highest lower bound. All lower bounds grow at the same
    * rate, so the result can be cached.
    */
-  private bestOf(peer: NodeId, nowMs: number): Sample | undefined {
+  private findBestSample(peer: NodeId, nowMs: number): Sample | undefined {
     let best: Sample | undefined
     for (const sample of this.samples.get(peer) ?? []) {
       if (nowMs - sample.atMonotonicMs > sampleAgeMaxMs) continue
-      const isBetter = best === undefined || lowestAt(sample, nowMs) > lowestAt(best, nowMs)
+      const isBetter = best === undefined || lowerBoundAt(sample, nowMs) > lowerBoundAt(best, nowMs)
       if (isBetter) best = sample
     }
     return best
@@ -185,13 +185,13 @@ export class ClockQuorum {
 }
 
 /** Returns a lower bound of the peer's clock at this node's monotonic time `nowMs`. */
-function lowestAt(sample: Sample, nowMs: number): number {
+function lowerBoundAt(sample: Sample, nowMs: number): number {
   const ageMs = nowMs - sample.atMonotonicMs
   return sample.lowestWallMs + ageMs * (1 - driftPerMillion / 1_000_000)
 }
 
 /** Returns an upper bound of the peer's clock at this node's monotonic time `nowMs`. */
-function highestAt(sample: Sample, nowMs: number): number {
+function upperBoundAt(sample: Sample, nowMs: number): number {
   const ageMs = nowMs - sample.atMonotonicMs
   return sample.highestWallMs + ageMs * (1 + driftPerMillion / 1_000_000)
 }
@@ -207,7 +207,7 @@ export function quorumBoundedClock(
   quorum: Pick<ClockQuorum, 'approvedMs' | 'possiblyReachedMs' | 'latestMs'>,
   known: { nodeIds(): readonly NodeId[]; replicaCount(): number },
 ): Clock {
-  const nearMs = (ownMs: number): number => {
+  const clampToMajority = (ownMs: number): number => {
     const agreedMs = quorum.approvedMs(known.nodeIds())
     if (agreedMs === undefined) return ownMs
     const limitMs = agreedMs + clockErrorMaxMs
@@ -222,8 +222,8 @@ export function quorumBoundedClock(
   }
   return {
     monotonicMs: () => clock.monotonicMs(),
-    wallMs: () => nearMs(clock.wallMs()),
-    latestMs: () => nearMs(quorum.latestMs(known.nodeIds(), known.replicaCount())),
+    wallMs: () => clampToMajority(clock.wallMs()),
+    latestMs: () => clampToMajority(quorum.latestMs(known.nodeIds(), known.replicaCount())),
     after: (delayMs, act) => clock.after(delayMs, act),
     soon: (act) => clock.soon(act),
   }

@@ -56,7 +56,7 @@ function makeSession(): {
     random: () => 0,
     onResult: () => {},
   })
-  session.renewed(0)
+  session.recordRenewal(0)
   const outcomes = (): string[] =>
     (session.takeReport(false)?.results ?? []).map((result) => result.outcome)
   const end = (report: AttemptReport): void => ends.shift()?.(report)
@@ -145,11 +145,11 @@ test('trust ends before the session does: at the start, and before the first byt
 
   // A renewal restores trust, but not in the earlier leases, because the session may have expired
   // in between.
-  session.renewed(ttlMs)
+  session.recordRenewal(ttlMs)
   assert.equal(canSend(0), false)
   session.start({ ...grantedTask(dueMs), number: 3 }, dueMs)
   assert.equal(canSend(1), true)
-  session.renewed(ttlMs + 1)
+  session.recordRenewal(ttlMs + 1)
   assert.equal(canSend(1), true)
 })
 
@@ -209,7 +209,7 @@ test('trust counts from when a renewal was proposed, not from its answer', () =>
   const renewal = defined(session.takeReport(true), 'a renewal is due')
   assert.equal(renewal.renews, true)
   clock.nowMs = ttlMs / 2
-  session.reported(renewal, [applied])
+  session.settleReport(renewal, [applied])
   clock.nowMs = ttlMs
   assert.equal(canSend(0), true, 'it was renewed')
   clock.nowMs = ttlMs / 3 + ttlMs - clockLagMaxMs
@@ -224,14 +224,14 @@ test('results are resent, in their order, until they are recorded', () => {
   end(report)
   const first = defined(session.takeReport(false), 'two results wait')
   end(report)
-  session.reported(first, undefined)
+  session.settleReport(first, undefined)
   assert.equal(session.hasWork, true)
   const second = defined(session.takeReport(false), 'three results wait')
   assert.deepEqual(
     second.results.map(({ task }) => task),
     [1, 2, 3],
   )
-  session.reported(second, [applied])
+  session.settleReport(second, [applied])
   assert.equal(session.takeReport(false), undefined)
   assert.equal(session.hasWork, false)
 })

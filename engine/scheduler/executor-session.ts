@@ -13,14 +13,14 @@ import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/d
 import type { HostConnections } from '#engine/delivery/host-connections'
 import { hostOfTask } from '#engine/shard/task-host'
 import { SessionDeadline } from '#engine/delivery/lease-deadline'
-import { type AttemptRules, judge } from '#engine/delivery/retry-rules'
+import { type AttemptRules, evaluateRetryRules } from '#engine/delivery/retry-rules'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
-import { attemptOf } from './build-attempt.ts'
-import { defaultRules, rulesOf, snoozeIfUnsent } from './retry-policy.ts'
+import { buildAttempt } from './build-attempt.ts'
+import { defaultRules, buildAttemptRules, snoozeIfUnsent } from './retry-policy.ts'
 
 /** While leases are held, the shard's replicated clock lags by this much at most (LEADER-4). */
 export const clockLagMaxMs = 1_000
@@ -135,7 +135,7 @@ export class ExecutorSession {
   }
 
   /** Extends the trust in the session, after a renewal proposed at `atMonotonicMs` was applied. */
-  renewed(atMonotonicMs: number): void {
+  recordRenewal(atMonotonicMs: number): void {
     this.renewedAtMs = Math.max(this.renewedAtMs, atMonotonicMs)
     // The shard clock may lag by clockLagMaxMs. Leave 1 % for clock drift and 10 % for the network
     // path to the receiver.
@@ -160,33 +160,42 @@ export class ExecutorSession {
     // The task may no longer be due: this node can stall after the grant, while another leader
     // accepts an update that postpones the task.
     const isLater = task.definition.fireAtMs > clockMs
-    if (isLater) return notStarted(clock, 'it was moved to a later time')
+    if (isLater) return buildNotSentReport(clock, 'it was moved to a later time')
     if (!this.trust.isHeld(this.options.clock.monotonicMs())) {
-      return notStarted(clock, 'its session was not renewed in time')
+      return buildNotSentReport(clock, 'its session was not renewed in time')
     }
-    const prepared = this.tryAttemptOf(task)
+    const prepared = this.tryBuildAttempt(task)
     if (typeof prepared === 'string') {
-      return { ...notStarted(clock, prepared), ...failedAs('FAILED_PERMANENT', 'CONFIGURATION') }
+      return {
+        ...buildNotSentReport(clock, prepared),
+        ...buildFailureFields('FAILED_PERMANENT', 'CONFIGURATION'),
+      }
     }
     const target = targetOf(prepared.attempt)
     const disabled = target === undefined ? undefined : this.options.targets?.refusalOf(target)
     if (disabled === undefined) return prepared
-    return { ...notStarted(clock, disabled), ...failedAs('TARGET_DISABLED', 'TARGET_DISABLED') }
+    return {
+      ...buildNotSentReport(clock, disabled),
+      ...buildFailureFields('TARGET_DISABLED', 'TARGET_DISABLED'),
+    }
   }
 
   /**
    * Builds the attempt, or returns an error message. It never throws, because an unreadable
    * definition must fail only its own task and not the node.
    */
-  private tryAttemptOf(task: TaskRecord): PreparedAttempt | string {
+  private tryBuildAttempt(task: TaskRecord): PreparedAttempt | string {
     try {
       const { spec } = task.definition
       const parts = splitSpec(spec)
       const trace = this.options.tracer?.headersOf(task)
       const trust = this.trust.lease()
-      const attempt = attemptOf(task, parts, { shard: this.group, trust, trace })
+      const attempt = buildAttempt(task, parts, { shard: this.group, trust, trace })
       if (typeof attempt === 'string') return attempt
-      return { attempt, rules: parts.hasRetryPolicy ? rulesOf(decodeSpec(spec)) : defaultRules }
+      return {
+        attempt,
+        rules: parts.hasRetryPolicy ? buildAttemptRules(decodeSpec(spec)) : defaultRules,
+      }
     } catch (error) {
       return `its definition can not be read: ${String(error)}`
     }
@@ -199,7 +208,7 @@ export class ExecutorSession {
     const connectionsMax = ticket?.ownLimit
     const limited = connectionsMax === undefined ? attempt : { ...attempt, connectionsMax }
     const run = this.options.executor.start(limited, (report) => {
-      const judged = judge(rules, report)
+      const judged = evaluateRetryRules(rules, report)
       ticket?.end(judged)
       // The lease may have been lost meanwhile and the task granted again. Keep that newer attempt.
       if (this.running.get(number) === running) this.running.delete(number)
@@ -238,7 +247,11 @@ export class ExecutorSession {
   /** Releases a lease that has no attempt, because the answer to its grant was lost. */
   releaseLease(task: number, token: number): void {
     this.settledCount += 1
-    this.finish(task, token, notStarted(this.options.clock, 'the grant was confirmed too late'))
+    this.finish(
+      task,
+      token,
+      buildNotSentReport(this.options.clock, 'the grant was confirmed too late'),
+    )
   }
 
   private finish(task: number, token: number, report: AttemptReport, taskKey?: string): void {
@@ -247,7 +260,7 @@ export class ExecutorSession {
   }
 
   /**
-   * Takes the pending results and, if it is due, a renewal. The caller must call `reported`
+   * Takes the pending results and, if it is due, a renewal. The caller must call `settleReport`
    * afterwards. A renewal counts from the shard clock, so `mayRenew` must be true only if a
    * majority of clocks has approved the current time.
    */
@@ -258,7 +271,8 @@ export class ExecutorSession {
     const { results: taken, bytes } = this.takeResults()
     // If the session may have expired, mark successes as late at once. Otherwise the same entry
     // could refuse a success and grant its task again, before the success can be resent.
-    const results = taken.length === 0 || this.trust.isHeld(nowMs) ? taken : taken.map(allowLate)
+    const results =
+      taken.length === 0 || this.trust.isHeld(nowMs) ? taken : taken.map(markSuccessAsLate)
     if (results.length > 0) {
       commands.push(commandToFields({ type: 'CompleteAttempts', sessionId, results }))
     }
@@ -284,11 +298,11 @@ export class ExecutorSession {
    * Handles the response to a report. If `outcomes` is undefined, the report may not have been
    * applied, so its results are queued again. Resending them is harmless.
    */
-  reported(report: SessionReport, outcomes: readonly Outcome[] | undefined): void {
+  settleReport(report: SessionReport, outcomes: readonly Outcome[] | undefined): void {
     this.reporting.delete(report.results)
     if (outcomes !== undefined) {
       // The renewal fails if the session has expired, and then the trust must not be extended.
-      if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)
+      if (report.renews && outcomes.at(-1)?.ok === true) this.recordRenewal(report.atMonotonicMs)
       this.resendRefusedSuccesses(report, outcomes[0])
       return
     }
@@ -304,12 +318,12 @@ export class ExecutorSession {
     for (const position of outcome.stale ?? []) {
       const result = results[position]
       if (result?.outcome !== 'SUCCEEDED' || result.key !== undefined) continue
-      this.results.push(allowLate(result))
+      this.results.push(markSuccessAsLate(result))
     }
   }
 }
 
-function allowLate(result: PendingResult): PendingResult {
+function markSuccessAsLate(result: PendingResult): PendingResult {
   return result.outcome === 'SUCCEEDED' ? { ...result, key: result.taskKey } : result
 }
 
@@ -318,7 +332,7 @@ interface PreparedAttempt {
   readonly rules: AttemptRules
 }
 
-function failedAs(
+function buildFailureFields(
   outcome: AttemptReport['outcome'],
   kind: FailureKind,
 ): Pick<AttemptReport, 'outcome' | 'details'> {
@@ -333,7 +347,7 @@ function targetOf({ namespace, webhook }: Attempt): TargetName | undefined {
 
 const nothing = new Uint8Array(0)
 
-function notStarted(clock: Clock, why: string): AttemptReport {
+function buildNotSentReport(clock: Clock, why: string): AttemptReport {
   const nowMs = clock.wallMs()
   return {
     outcome: 'NOT_SENT',

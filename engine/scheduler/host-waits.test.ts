@@ -99,7 +99,7 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
       begin: () => {},
       scopesOf: () => [],
       hostScopeOf: () => undefined,
-      blockedAt: () => undefined,
+      findBlockingLimit: () => undefined,
       weightOf: () => 1,
       take: () => {},
       roomAt: () => Number.POSITIVE_INFINITY,
@@ -300,7 +300,7 @@ test('statistics show which host tasks wait for, why, and until when', async (t)
   const fixture = await startHosts(t)
   const { clock, breakers, hostQueues, replica } = fixture
   const told = (queue = 'default/default') =>
-    hostQueues.delaysOf(replica.machine, queue, clock.wallMs())
+    hostQueues.listHostDelays(replica.machine, queue, clock.wallMs())
   await create(fixture, ids('dead', 100))
   await settle(fixture)
   assert.deepEqual(

@@ -8,7 +8,7 @@ import type { LeaderContext } from './work-plan.ts'
 /** The number of timers moved in one batch, which takes about half a millisecond. */
 const collectMax = 500
 /** The pause after a batch, as a multiple of the batch's duration. */
-const restPerTurn = 30
+const pauseFactor = 30
 /** The shortest pause between two batches. */
 export const collectAgainMs = 25
 /**
@@ -39,7 +39,7 @@ export class LaneFiller {
     if (machine().collectDue(collectMax, asOfMs) < collectMax || this.isFilling) return
     this.isFilling = true
     const tookMs = clock.monotonicMs() - beganMs
-    const restMs = Math.min(Math.max(tookMs * restPerTurn, collectAgainMs), collectAgainMsMax)
+    const restMs = Math.min(Math.max(tookMs * pauseFactor, collectAgainMs), collectAgainMsMax)
     clock.after(restMs, () => {
       this.isFilling = false
       if (!isActive()) return

@@ -17,8 +17,14 @@
 
 import { type NodeId, nodeOf } from '#base/brand'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { type Command, type Machine, missedStart, namespaceOf, type TaskRecord } from '#machine'
-import { afterAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
+import {
+  type Command,
+  type Machine,
+  hasMissedStartDeadline,
+  namespaceOf,
+  type TaskRecord,
+} from '#machine'
+import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 import { clockLagMaxMs } from './executor-session.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
@@ -31,12 +37,12 @@ import {
   pauseCondition,
   StartConditions,
 } from './limits/start-conditions.ts'
-import { removalsMaxAt } from './removal-pace.ts'
+import { computeRemovalLimit } from './removal-pace.ts'
 import { ScheduleDriver, scheduleDriverLimits } from './schedules/schedule-driver.ts'
 import { StallWatch } from './stall-watch.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { isWorkerSession } from './work-calls.ts'
-import { joined, planOf, type WorkPlan } from './work-plan.ts'
+import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
 
 /** The maximum number of leases that one log entry grants. */
 export const grantsPerEntryMax = 256
@@ -137,7 +143,7 @@ export class LeaderScheduler {
     this.stalls.lead()
     const { limits, replica, work, stealing } = this.options
     limits.reset()
-    replica.machine.weighBy((queue, key) => limits.weightOf(queue, key))
+    replica.machine.setWeightOverrides((queue, key) => limits.weightOf(queue, key))
     work?.lead(term)
     stealing?.lead()
   }
@@ -161,7 +167,7 @@ export class LeaderScheduler {
   }
 
   /** Identifies the entry in flight, if there is one. */
-  get underWay(): object | undefined {
+  get entryInFlight(): object | undefined {
     return this.inFlight
   }
 
@@ -171,7 +177,8 @@ export class LeaderScheduler {
    */
   get waitsForResources(): boolean {
     return (
-      this.active && this.resources.some((queues) => queues.waits(this.options.replica.machine))
+      this.active &&
+      this.resources.some((queues) => queues.hasWaitingTasks(this.options.replica.machine))
     )
   }
 
@@ -187,10 +194,10 @@ export class LeaderScheduler {
     // Grants need an approved time: a session opened against the clock from before an outage would
     // expire as soon as the clock advances.
     const due = nowMs === undefined ? undefined : this.planDue(nowMs, startedMs)
-    const report = this.mayReportWait(due, startedMs) ? undefined : this.planReport(nowMs)
+    const report = this.shouldDeferReport(due, startedMs) ? undefined : this.planReport(nowMs)
     if (report !== undefined) this.reportedAtMs = startedMs
     this.requestAllowances()
-    const plan = this.withClock(joined([oldSessions, report, due]), nowMs, startedMs)
+    const plan = this.addClockAdvance(mergePlans([oldSessions, report, due]), nowMs, startedMs)
     if (plan === undefined || plan.commands.length === 0) {
       // Callers that requested work still get an empty answer.
       plan?.settle(undefined, [])
@@ -205,7 +212,7 @@ export class LeaderScheduler {
       if (error !== undefined) this.reconcile = true
       if (error !== undefined) this.stalls.noteFailure()
       plan.settle(error, outcomes)
-      for (const queues of this.resources) queues.settled(this.options.replica.machine)
+      for (const queues of this.resources) queues.settleGrants(this.options.replica.machine)
       // An applied entry triggers the next step by itself. After an error, wait briefly, because an
       // immediate retry would be refused again.
       if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
@@ -229,11 +236,11 @@ export class LeaderScheduler {
     const grants = this.planGrants(asOfMs, startedMs)
     const occurrences = this.planOccurrences(asOfMs, startedMs)
     const elsewhere = stealing?.plan(asOfMs, (count) => {
-      const taken = this.takeUnheld(count, asOfMs)
-      hosts?.moveAway(taken)
+      const taken = this.takeStartable(count, asOfMs)
+      hosts?.markRemote(taken)
       return taken
     })
-    return joined([
+    return mergePlans([
       grants,
       occurrences,
       planLevel(replica.machine, clusterLevel),
@@ -266,7 +273,7 @@ export class LeaderScheduler {
    * Returns whether to hold results back for a later entry. This saves work during a load peak,
    * because an entry costs every replica the same for one result as for a hundred.
    */
-  private mayReportWait(due: WorkPlan | undefined, startedMs: number): boolean {
+  private shouldDeferReport(due: WorkPlan | undefined, startedMs: number): boolean {
     const { replica, wakeAt, clock } = this.options
     const leftMs = this.reportedAtMs + resultsWaitMsMax - startedMs
     if (!this.isWaitingItsTurn || leftMs <= 0 || !replica.isPostponed) return false
@@ -294,7 +301,7 @@ export class LeaderScheduler {
       if (session.isRunning(lease.number, lease.token)) continue
       session.releaseLease(lease.number, lease.token)
     }
-    return planOf(closings)
+    return createPlan(closings)
   }
 
   /** Called when a node has restarted, so that the next step releases its old process's leases. */
@@ -316,7 +323,7 @@ export class LeaderScheduler {
     return {
       commands: report.commands,
       bytes: report.bytes,
-      settle: (error, outcomes) => session.reported(report, error ? undefined : outcomes),
+      settle: (error, outcomes) => session.settleReport(report, error ? undefined : outcomes),
     }
   }
 
@@ -325,13 +332,16 @@ export class LeaderScheduler {
    * clock advances when something is due, and ahead of any other command: a session's TTL counts
    * from the shard clock, which must therefore be current (LEADER-4).
    */
-  private withClock(
+  private addClockAdvance(
     others: WorkPlan | undefined,
     nowMs: number | undefined,
     startedMs: number,
   ): WorkPlan | undefined {
     const { machine } = this.options.replica
-    const removalsMax = removalsMaxAt(this.options.replica, Math.max(nowMs ?? 0, machine.clockMs))
+    const removalsMax = computeRemovalLimit(
+      this.options.replica,
+      Math.max(nowMs ?? 0, machine.clockMs),
+    )
     const paced = {
       type: 'AdvanceClock',
       ...(removalsMax !== undefined && { removalsMax }),
@@ -347,7 +357,7 @@ export class LeaderScheduler {
       const stale = machine.sessionLeaseCount > 0 && nowMs - machine.clockMs >= clockLagMaxMs
       if (due || stale || machine.isLostPeriodOpen || hasOthers) {
         this.advancedAtMs = startedMs
-        const { spares, jumps } = afterAdvance(this.jumps, {
+        const { spares, jumps } = trackAdvance(this.jumps, {
           from: machine.clockMs,
           to: { clockMs: nowMs, atMs: startedMs },
           ttlMs: this.ttlMs,
@@ -355,18 +365,21 @@ export class LeaderScheduler {
           coversStall: this.stalls.isRefundDue,
         })
         const advance = { ...paced, clockMs: nowMs, sparesSessions: spares }
-        return joined([planOf([advance], this.tracking(jumps, spares)), others])
+        return mergePlans([createPlan([advance], this.buildTrackerUpdate(jumps, spares)), others])
       }
     } else if (hasOthers && this.jumps !== undefined) {
       // The clock does not advance, so a session that this entry renews counts from the old time.
       // The jump tracker needs that reading too.
       const reading = { clockMs: machine.clockMs, atMs: startedMs }
-      plan = joined([planOf([], this.tracking(withReading(this.jumps, reading, this.ttlMs))), plan])
+      plan = mergePlans([
+        createPlan([], this.buildTrackerUpdate(withReading(this.jumps, reading, this.ttlMs))),
+        plan,
+      ])
     }
     if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
       // One entry fires a bounded number of timers; the rest need another entry (WHEEL-4).
       const { clockMs } = machine
-      return joined([plan, planOf([{ ...paced, clockMs, sparesSessions: false }])])
+      return mergePlans([plan, createPlan([{ ...paced, clockMs, sparesSessions: false }])])
     }
     if (dueMs === undefined) return plan
     const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - startedMs, 1)
@@ -378,7 +391,7 @@ export class LeaderScheduler {
    * Returns a callback that stores the new jump tracker if the entry succeeds. If the outcome is
    * unknown, the old tracker stays, since sparing the sessions again is harmless.
    */
-  private tracking(jumps: ClockJumpTracker, spares = false): WorkPlan['settle'] {
+  private buildTrackerUpdate(jumps: ClockJumpTracker, spares = false): WorkPlan['settle'] {
     return (error) => {
       if (error === undefined) this.jumps = jumps
       if (error === undefined && spares) this.stalls.isRefundDue = false
@@ -422,22 +435,22 @@ export class LeaderScheduler {
     if (slots === 0) return undefined
     const granted: TaskRecord[] = []
     const expired: string[] = []
-    for (const task of this.takeUnheld(slots, asOfMs)) {
+    for (const task of this.takeStartable(slots, asOfMs)) {
       // This check of the start deadline must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
-      if (missedStart(task, asOfMs)) expired.push(task.key)
+      if (hasMissedStartDeadline(task, asOfMs)) expired.push(task.key)
       else granted.push(task)
     }
     // Older versions stored timers without marking those of worker tasks. Such tasks are only
     // recognised when they are taken above, so route them now.
     this.routeWorkerTasks(asOfMs)
     this.options.slots.release(slots - granted.length)
-    return joined([this.planExpiry(expired), this.planLeases(granted, startedMs)])
+    return mergePlans([this.planExpiry(expired), this.planLeases(granted, startedMs)])
   }
 
   private planExpiry(keys: readonly string[]): WorkPlan | undefined {
     if (keys.length === 0) return undefined
-    return planOf([{ type: 'ExpireTasks', keys }], (error) => {
+    return createPlan([{ type: 'ExpireTasks', keys }], (error) => {
       if (error === undefined) return
       for (const key of keys) this.options.replica.machine.putBackReady(key)
     })
@@ -459,7 +472,7 @@ export class LeaderScheduler {
       }
       // Record the renewal only after the check above: a refused grant means that the session has
       // expired.
-      session.renewed(startedMs)
+      session.recordRenewal(startedMs)
       for (const position of outcome.granted ?? []) {
         const task = machine.readTask(keys[position] ?? '')
         if (task !== undefined) session.start(task, machine.clockMs)
@@ -476,7 +489,7 @@ export class LeaderScheduler {
   /**
    * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
    */
-  private takeUnheld(slots: number, asOfMs: number): TaskRecord[] {
+  private takeStartable(slots: number, asOfMs: number): TaskRecord[] {
     const { machine } = this.options.replica
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.options.hosts?.isOverBudget === true

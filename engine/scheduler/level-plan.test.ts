@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { latestLevel, type Machine } from '#machine'
 import { planLevel } from './level-plan.ts'
-import { planOf } from './work-plan.ts'
+import { createPlan } from './work-plan.ts'
 
-const raiseTo = (level: number): unknown => planOf([{ type: 'RaiseLevel', level }]).commands
+const raiseTo = (level: number): unknown => createPlan([{ type: 'RaiseLevel', level }]).commands
 
 test('APPLY-2: a shard is raised to the level in force, and no further', () => {
   const plan = (level: number, inForce: number): unknown =>

@@ -4,11 +4,11 @@
 
 import { latestLevel, shardsSince } from '#base/feature-levels'
 import type { Machine } from '#machine'
-import { planOf, type WorkPlan } from './work-plan.ts'
+import { createPlan, type WorkPlan } from './work-plan.ts'
 
 export function planLevel(machine: Machine, clusterLevel?: () => number): WorkPlan | undefined {
   if (machine.level >= latestLevel || clusterLevel === undefined) return undefined
   const level = Math.min(clusterLevel(), latestLevel)
   if (level < shardsSince.raiseLevel || level <= machine.level) return undefined
-  return planOf([{ type: 'RaiseLevel', level }])
+  return createPlan([{ type: 'RaiseLevel', level }])
 }

@@ -16,7 +16,7 @@ import { GrantLimits } from './limits/grant-limits.ts'
 import { LimitView } from './limits/limit-view.ts'
 import { RateLimiterHome } from './limits/rate-limiter.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
-import { playScopes, taskOfKey } from './testing/limit-simulation.ts'
+import { simulatedScopes, createTaskWithKey } from './testing/limit-simulation.ts'
 
 const taskCount = 3_000
 const attemptMs = 100
@@ -44,7 +44,7 @@ function viewOf({ queue, key, host }: Limits): LimitView {
     assert.ok(table.apply({ changes, requestHash: 0, atMs: 1 }).ok)
   }
   const slowStart = { seconds: '0' }
-  const { queue: queuePlace, key: keyPlace, host: hostPlace } = playScopes
+  const { queue: queuePlace, key: keyPlace, host: hostPlace } = simulatedScopes
   put('queue', queuePlace, apiCodec('Queue').encode({ rateLimit: queue ?? null, slowStart }))
   if (key !== undefined) put('key', keyPlace, apiCodec('Key').encode({ limit: key }))
   if (host !== undefined) put('hostLimit', hostPlace, apiCodec('HostLimit').encode({ limit: host }))
@@ -132,7 +132,7 @@ function schedulerOf(shard: SoloShard, limits: Limits, executor: Executor): Lead
 }
 
 async function createAll({ clock, proposer }: SoloShard): Promise<void> {
-  const { definition } = taskOfKey('k')
+  const { definition } = createTaskWithKey('k')
   const commands = Array.from({ length: taskCount }, (_, i) =>
     commandToFields({
       type: 'CreateTask',

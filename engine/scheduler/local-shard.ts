@@ -20,7 +20,7 @@ import {
   groupFailures,
 } from '#engine/shard/query/failure-groups'
 import { findNewest, type NewestQuery, type NewestTasks } from '#engine/shard/query/newest-tasks'
-import { occurrencePage } from '#engine/shard/query/occurrence-scan'
+import { readOccurrencePage } from '#engine/shard/query/occurrence-scan'
 import {
   type FoundSchedules,
   ScheduleIndex,
@@ -31,10 +31,10 @@ import { type CountedTasks, countTasks, type TaskCountQuery } from '#engine/shar
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { searchTasks } from '#engine/shard/query/task-search'
-import { type Usage, usageOf, type UsageQuery } from '#engine/shard/query/usage'
+import { type Usage, measureShardUsage, type UsageQuery } from '#engine/shard/query/usage'
 import { type EventsRequest, type FoundEvents, readEvents } from '#engine/shard/read-events'
 import type { ShardReplica } from '#engine/shard/replica'
-import { taskViews } from '#engine/shard/task-view'
+import { readTaskViews } from '#engine/shard/task-view'
 import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
 import { childKey, joinKey, type Outcome, type ScheduleRecord, type TaskRecord } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
@@ -49,10 +49,10 @@ import { type Allowance, type AllowanceRequest, RateLimiterHome } from './limits
 import type { ReceiverStats } from './limits/receiver-stats.ts'
 import type { Proposer } from './proposer.ts'
 import type { TimeSources } from './schedules/schedule-times.ts'
-import { queueKeys, type QueueKeys, type QueueKeysQuery } from '#engine/shard/stats/queue-keys'
+import { countQueueKeys, type QueueKeys, type QueueKeysQuery } from '#engine/shard/stats/queue-keys'
 import {
   type QueueStatsQuery,
-  shardQueueStats,
+  computeShardQueueStats,
   type ShardQueueStats,
 } from './backlog/queue-stats.ts'
 import {
@@ -66,9 +66,9 @@ import {
   type ShardConditions,
 } from './backlog/shard-conditions.ts'
 import {
-  explainedHold,
-  heldByReason,
-  holdOf,
+  findHoldWithDetails,
+  countHeldByReason,
+  findHold,
   receiversWithLimits,
   type HoldReason,
   type TaskHold,
@@ -280,7 +280,7 @@ export class LocalShard implements ShardHandlers {
     replica.listen({
       touched: (touched) => this.waits.touched(touched),
       applied: (_entry, _summary, events) => this.conditionReader.note(replica.machine, events),
-      flushed: (changes) => this.scheduleIndex.flushed(changes),
+      flushed: (changes) => this.scheduleIndex.applyFlushedChanges(changes),
     })
   }
 
@@ -309,11 +309,11 @@ export class LocalShard implements ShardHandlers {
 
   async read(request: ReadRequest, timeoutMs: number): Promise<WriteAnswer> {
     await this.prepareRead(request, timeoutMs)
-    if (request.wait !== undefined) await this.waits.until(request.wait)
+    if (request.wait !== undefined) await this.waits.waitUntil(request.wait)
     const { machine } = this.replica
-    const tasks = taskViews(machine, request.tasks, request.dedupeKeys)
+    const tasks = readTaskViews(machine, request.tasks, request.dedupeKeys)
     const areReserved = request.dedupeKeys?.map((key) => machine.readReservation(key) !== undefined)
-    const describe = request.explains === true ? explainedHold : holdOf
+    const describe = request.explains === true ? findHoldWithDetails : findHold
     return {
       outcomes: [],
       tasks,
@@ -340,24 +340,24 @@ export class LocalShard implements ShardHandlers {
 
   async count(request: RequestOf<'count'>, timeoutMs: number): Promise<CountedTasks> {
     await this.prepareRead(request, timeoutMs)
-    return await countTasks(this.source, request, () => this.replica.written())
+    return await countTasks(this.source, request, () => this.replica.waitUntilFlushed())
   }
 
   async deadLetters(query: RequestOf<'deadLetters'>, timeoutMs: number): Promise<DeadLetterAnswer> {
     await this.prepareRead(query, timeoutMs)
-    const found = await findDeadLetters(this.source, query, this.written)
+    const found = await findDeadLetters(this.source, query, this.awaitWritten)
     return { ...found, clockMs: this.replica.machine.clockMs }
   }
 
   async newest(query: RequestOf<'newest'>, timeoutMs: number): Promise<AnswerOf<'newest'>> {
     await this.prepareRead(query, timeoutMs)
-    const found = await findNewest(this.source, query, this.written)
+    const found = await findNewest(this.source, query, this.awaitWritten)
     return { ...found, clockMs: this.replica.machine.clockMs }
   }
 
   async failures(query: RequestOf<'failures'>, timeoutMs: number): Promise<FailureGroups> {
     await this.prepareRead(query, timeoutMs)
-    return await groupFailures(this.source, query, this.written)
+    return await groupFailures(this.source, query, this.awaitWritten)
   }
 
   async schedules(
@@ -365,33 +365,37 @@ export class LocalShard implements ShardHandlers {
     timeoutMs: number,
   ): Promise<AnswerOf<'schedules'>> {
     await this.prepareRead(query, timeoutMs)
-    await this.replica.written()
+    await this.replica.waitUntilFlushed()
     const found = await this.scheduleIndex.search(this.source, query)
     return { ...found, clockMs: this.replica.machine.clockMs }
   }
 
   async receivers({ namespace }: RequestOf<'receivers'>): Promise<AnswerOf<'receivers'>> {
-    this.checkLeads()
+    this.assertIsLeader()
     return { receivers: receiversWithLimits(this.reasons, namespace) }
   }
 
   async queueStats(request: RequestOf<'queueStats'>, timeoutMs: number): Promise<ShardQueueStats> {
     await this.prepareRead(request, timeoutMs)
     const { namespace, queue } = request
-    const due = await this.dueTally.of(namespace, queue)
-    const rates = this.replica.rates.of(namespace, queue, this.options.clock.wallMs())
-    return shardQueueStats(this.replica.machine, request, { due, rates, reasons: this.reasons })
+    const due = await this.dueTally.countQueue(namespace, queue)
+    const rates = this.replica.rates.readRates(namespace, queue, this.options.clock.wallMs())
+    return computeShardQueueStats(this.replica.machine, request, {
+      due,
+      rates,
+      reasons: this.reasons,
+    })
   }
 
   /** Counts the due tasks by `namespace/queue`, and those that are held back by reason. */
   async dueNow(): Promise<DueNow> {
-    const held = heldByReason(this.replica.machine, this.reasons)
-    return { queues: await this.dueTally.look(), held }
+    const held = countHeldByReason(this.replica.machine, this.reasons)
+    return { queues: await this.dueTally.countByQueue(), held }
   }
 
   async queueKeys(request: RequestOf<'queueKeys'>, timeoutMs: number): Promise<QueueKeys> {
     await this.prepareRead(request, timeoutMs)
-    const answer = await queueKeys(this.source, request, () => this.replica.written())
+    const answer = await countQueueKeys(this.source, request, () => this.replica.waitUntilFlushed())
     const scope = joinKey(request.namespace, request.queue)
     for (const counts of answer.found) {
       counts.throttledUntilMs = this.reasons.throttledUntilMs(childKey(scope, counts.key))
@@ -410,7 +414,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async allowances(request: AllowanceRequest): Promise<AnswerOf<'allowances'>> {
-    this.checkLeads()
+    this.assertIsLeader()
     return { allowances: this.limiter.answer(request) }
   }
 
@@ -425,14 +429,14 @@ export class LocalShard implements ShardHandlers {
       nowMs: this.options.clock.wallMs(),
       payloadBytes: durable.payloadBytes ?? [],
     }
-    return usageOf(machine, request, { ...known, scheduleCount })
+    return measureShardUsage(machine, request, { ...known, scheduleCount })
   }
 
   async conditions(query: ConditionsQuery, timeoutMs: number): Promise<ShardConditions> {
     await this.readIndex(timeoutMs)
-    this.checkLeads()
+    this.assertIsLeader()
     const { replica, reasons } = this
-    const known = { rates: replica.rates, reasons, written: () => replica.written() }
+    const known = { rates: replica.rates, reasons, written: () => replica.waitUntilFlushed() }
     return await this.conditionReader.answer({ ...this.source, ...known }, query)
   }
 
@@ -440,9 +444,9 @@ export class LocalShard implements ShardHandlers {
     // A new leader may have committed entries left to apply. Apply them first, because the caller
     // deletes tasks on the basis of these counts.
     await this.handle.catchUp()
-    this.checkLeads()
+    this.assertIsLeader()
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
-    const written = (): Promise<void> => this.replica.written()
+    const written = (): Promise<void> => this.replica.waitUntilFlushed()
     const { clock } = this.options
     const { isPostponed } = this.replica
     return await scan.answer(
@@ -452,7 +456,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async forecast(query: ForecastQuery): Promise<ShardForecast> {
-    this.checkLeads()
+    this.assertIsLeader()
     await this.handle.catchUp()
     return await this.forecaster.answer(query)
   }
@@ -470,7 +474,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   steal(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
-    return defined(this.options.stealing, 'a served shard allows stealing').order(
+    return defined(this.options.stealing, 'a served shard allows stealing').enqueueRequest(
       request,
       timeoutMs,
     )
@@ -492,7 +496,7 @@ export class LocalShard implements ShardHandlers {
   async events(request: EventsRequest, timeoutMs: number): Promise<EventsAnswer> {
     const { after, backwards } = request
     if (backwards || after === undefined) await this.readIndex(timeoutMs)
-    else this.checkLeads()
+    else this.assertIsLeader()
     const found = await readEvents(this.replica.events, this.options.clock, request)
     const { machine } = this.replica
     const tasks = found.events.map(({ key, state }) =>
@@ -501,12 +505,12 @@ export class LocalShard implements ShardHandlers {
     return { ...found, tasks, clockMs: machine.clockMs }
   }
 
-  private readonly written = (isFirst: boolean): Promise<void> =>
-    isFirst ? this.replica.written() : this.replica.writtenBefore()
+  private readonly awaitWritten = (isFirst: boolean): Promise<void> =>
+    isFirst ? this.replica.waitUntilFlushed() : this.replica.flushEarlierTerms()
 
-  private checkLeads(): void {
+  private assertIsLeader(): void {
     const { handle } = this
-    if (!handle.isLeader) throw readRefused(handle, 'notLeader', nodeOf(handle.leader))
+    if (!handle.isLeader) throw buildReadError(handle, 'notLeader', nodeOf(handle.leader))
   }
 
   /**
@@ -521,7 +525,7 @@ export class LocalShard implements ShardHandlers {
     return new Promise((resolve, reject) => {
       this.handle.read(this.options.clock.monotonicMs() + timeoutMs, (outcome) => {
         if (outcome.type === 'ready') resolve()
-        else reject(readRefused(this.handle, outcome.reason, nodeOf(outcome.leader)))
+        else reject(buildReadError(this.handle, outcome.reason, nodeOf(outcome.leader)))
       })
     })
   }
@@ -529,7 +533,7 @@ export class LocalShard implements ShardHandlers {
   private async listTasks(request: ListRequest): Promise<ListAnswer> {
     const { machine } = this.replica
     const query = { ...request, after: request.afterId }
-    const { tasks, next: nextAfterId } = await searchTasks(this.source, query, this.written)
+    const { tasks, next: nextAfterId } = await searchTasks(this.source, query, this.awaitWritten)
     return { tasks, schedules: [], nextAfterId, clockMs: machine.clockMs }
   }
 
@@ -538,7 +542,7 @@ export class LocalShard implements ShardHandlers {
     await this.replica.flush()
     const scheduleKey = joinKey(namespace, filter.scheduleId ?? '')
     const query = { scheduleKey, beforeMs: Number(afterId), limit }
-    const page = await occurrencePage(this.source, query)
+    const page = await readOccurrencePage(this.source, query)
     return { ...page, clockMs: this.replica.machine.clockMs }
   }
 
@@ -551,7 +555,7 @@ export class LocalShard implements ShardHandlers {
   }
 }
 
-function readRefused(handle: RaftGroupHandle, reason: string, leader: number): SchedulerError {
+function buildReadError(handle: RaftGroupHandle, reason: string, leader: number): SchedulerError {
   if (reason !== 'tooManyReads') return notLeaderError(handle.id, leader)
   return overloaded('pendingReadsMax', `shard ${handle.id} has too many reads waiting`, 50)
 }

@@ -2,7 +2,7 @@
 // no worker took in time. The state machine checks each task again when the entry is applied.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { dueAtMs, missedStart, type TaskRecord } from '#machine'
+import { dueAtMs, hasMissedStartDeadline, type TaskRecord } from '#machine'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Minimum time between two scans for missed start deadlines. */
@@ -58,7 +58,7 @@ export class MissedStarts {
       if (keys.length === missedPerEntryMax) return { keys, nextMs: asOfMs }
       this.deadlines.delete(key)
       const task = machine.readTask(key)
-      if (task !== undefined && missedStart(task, asOfMs)) keys.push(key)
+      if (task !== undefined && hasMissedStartDeadline(task, asOfMs)) keys.push(key)
     }
     return { keys, nextMs }
   }

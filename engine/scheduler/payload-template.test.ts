@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { filledIn } from './build-attempt.ts'
+import { fillPlaceholders } from './build-attempt.ts'
 
 const values = { taskId: 'a~b', attempt: 2, scheduleId: '', scheduledMs: 1_790_000_000_123 }
 const fill = (text: string): string | undefined => {
-  const bytes = filledIn(Buffer.from(text), values)
+  const bytes = fillPlaceholders(Buffer.from(text), values)
   return bytes === undefined ? undefined : Buffer.from(bytes).toString()
 }
 
@@ -22,5 +22,5 @@ test('names of an attempt are filled in wherever they stand, others are left', (
 })
 
 test('a payload that is no text has nothing filled in', () => {
-  assert.equal(filledIn(Buffer.from([0xff, 0xfe]), values), undefined)
+  assert.equal(fillPlaceholders(Buffer.from([0xff, 0xfe]), values), undefined)
 })

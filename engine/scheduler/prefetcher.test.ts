@@ -10,7 +10,7 @@ import { anyDefinition } from '#engine/machine/testing/plain-definition'
 import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
 import { commandFromFields } from '#engine/shard/codec/command-codec'
 import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { type Command, createMachine, emptyShardMeta, occurrenceKey } from '#machine'
 import { apiCodec } from '#proto'
 import { Prefetcher, prefetchLimits } from './prefetcher.ts'
@@ -44,7 +44,7 @@ function schedule(key: string, cron = '0 0 * * *') {
   return { ...createPlainSchedule(fields), settledMs: dueMs - 60_000 }
 }
 
-class CountingClock extends StandingClock {
+class CountingClock extends FrozenClock {
   turnCount = 0
 
   override soon(act: () => void): void {

@@ -76,11 +76,11 @@ export class Prefetcher implements BackgroundJob {
       const untilMs = Math.min(nowMs + aheadMs, machine.loadedUntilMs)
       this.progress.set(machine, { untilMs, timers: machine.ahead.timers(fromMs, untilMs) })
     }
-    while (!background.isStopped && this.slice()) await background.nextSlice()
+    while (!background.isStopped && this.runSlice()) await background.nextSlice()
   }
 
   /** Pins records for one time slice. Returns true if work and memory budget both remain. */
-  private slice(): boolean {
+  private runSlice(): boolean {
     const { clock, shards, steps, bytesMax } = this.options
     const [nowMs, endMs] = [clock.wallMs(), clock.monotonicMs() + backgroundLimits.sliceMs]
     let timersLeft: number = prefetchLimits.sliceTimersMax

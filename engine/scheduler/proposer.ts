@@ -88,7 +88,7 @@ export class Proposer {
     }
     const tooMany = this.queuedCommands + commands.length > commandsQueuedMax
     if (!isLeaderCommand && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {
-      settle(this.overloaded(tooMany), [])
+      settle(this.buildOverloadError(tooMany), [])
       return
     }
     if (!isLeaderCommand && !isReport(commands)) this.callCount += 1
@@ -104,7 +104,7 @@ export class Proposer {
     this.handle.beforeRound(this.pump)
   }
 
-  private overloaded(tooMany: boolean): SchedulerError {
+  private buildOverloadError(tooMany: boolean): SchedulerError {
     const what = tooMany ? `${this.queuedCommands} commands` : `${this.queuedBytes} bytes`
     const max = tooMany ? commandsQueuedMax : bytesQueuedMax
     const limit = tooMany ? 'commandsQueuedMax' : 'bytesQueuedMax'
@@ -119,7 +119,7 @@ export class Proposer {
       const full = this.queuedCommands >= batchCommandsMax
       const isLeaderCommand = this.queue[0]?.isLeaderCommand === true
       if (this.clientsInFlight > 0 && !full && !isLeaderCommand) return
-      const batch = this.takeBatch().filter((waiting) => this.isInTime(waiting))
+      const batch = this.takeBatch().filter((waiting) => this.checkDeadline(waiting))
       if (batch.length > 0) this.send(batch)
     }
   }
@@ -128,9 +128,9 @@ export class Proposer {
    * Returns whether the proposal may still be sent. One whose deadline passed in the queue is
    * rejected here, so its caller can be sure that it had no effect.
    */
-  private isInTime(waiting: Waiting): boolean {
+  private checkDeadline(waiting: Waiting): boolean {
     if (waiting.deadlineMs > this.clock.monotonicMs()) return true
-    waiting.settle(proposalError(this.handle, { type: 'dropped' }), [])
+    waiting.settle(toProposalError(this.handle, { type: 'dropped' }), [])
     return false
   }
 
@@ -171,7 +171,7 @@ export class Proposer {
   }
   private settleBatch(batch: readonly Waiting[], outcome: ProposalOutcome): void {
     if (outcome.type !== 'applied') {
-      const error = proposalError(this.handle, outcome)
+      const error = toProposalError(this.handle, outcome)
       for (const waiting of batch) waiting.settle(error, [])
       return
     }
@@ -185,7 +185,7 @@ export class Proposer {
   }
 }
 
-function proposalError(
+function toProposalError(
   { id }: RaftGroupHandle,
   outcome: Exclude<ProposalOutcome, { type: 'applied' }>,
 ): SchedulerError {

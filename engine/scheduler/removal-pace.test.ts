@@ -4,13 +4,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
-import { removalLimits, removalsMaxAt } from './removal-pace.ts'
+import { removalLimits, computeRemovalLimit } from './removal-pace.ts'
 
 test('PEAK-3: removals wait in a peak and come in slices, until they are long overdue', async (t) => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   const log: Entry[] = []
   const task = { key: 'default/a', requestHash: 0 }
@@ -23,7 +23,7 @@ test('PEAK-3: removals wait in a peak and come in slices, until they are long ov
   const { machine } = driven.replica
   const limitsAt = (lagMs: number) =>
     [true, false].map((isPostponed) =>
-      removalsMaxAt({ machine, isPostponed }, clock.wallMs() + 1_000 + lagMs),
+      computeRemovalLimit({ machine, isPostponed }, clock.wallMs() + 1_000 + lagMs),
     )
   const none = [undefined, undefined]
   assert.deepEqual(limitsAt(0), none, 'older nodes would not know the limit')

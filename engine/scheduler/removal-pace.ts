@@ -21,7 +21,7 @@ export const removalLimits = {
  * Returns how many tasks may be removed by an entry that advances the shard clock to `clockMs`, or
  * undefined for no limit.
  */
-export function removalsMaxAt(
+export function computeRemovalLimit(
   { machine, isPostponed }: Pick<ShardReplica, 'machine' | 'isPostponed'>,
   clockMs: number,
 ): number | undefined {

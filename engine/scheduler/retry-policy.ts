@@ -27,19 +27,19 @@ export const defaultRules: AttemptRules = {
   snoozeMaxMs: apiLimits.snoozeMsMax,
 }
 
-export function rulesOf({ retryPolicy }: Spec): AttemptRules {
+export function buildAttemptRules({ retryPolicy }: Spec): AttemptRules {
   if (retryPolicy === null || retryPolicy === undefined) return defaultRules
   const { ignoreRetryAfter, maxRetryAfter, rules } = retryPolicy
   const ownMaxMs = durationMs(maxRetryAfter)
   return {
-    rules: rules.map(ruleOf),
+    rules: rules.map(toRetryRule),
     honoursRetryAfter: !ignoreRetryAfter,
     retryAfterMaxMs: ownMaxMs ?? apiLimits.maxRetryAfterMsDefault,
     snoozeMaxMs: ownMaxMs ?? apiLimits.snoozeMsMax,
   }
 }
 
-function ruleOf(rule: SpecRetry['rules'][number]): RetryRule {
+function toRetryRule(rule: SpecRetry['rules'][number]): RetryRule {
   return {
     statuses: rule.httpStatuses.map(({ first, last }) => ({ first, last: last || first })),
     // The stored numbers are those of sched.v1.FailureKind.

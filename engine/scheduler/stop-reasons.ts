@@ -5,7 +5,7 @@ import type { TaskRecord } from '#machine'
 import type { Stop } from './work-calls.ts'
 
 /** Returns why the attempt with this fencing token must stop, or undefined if it may continue. */
-export function stopOf(task: TaskRecord | undefined, token: number): Stop | undefined {
+export function findStopReason(task: TaskRecord | undefined, token: number): Stop | undefined {
   const isHeld = task?.lease?.token === token
   if (task?.state === 'CANCELLED') {
     return { reason: task.endReason === 'CANCELLED_BY_CLIENT' ? 'CANCELLED' : 'TERMINATED', isHeld }

@@ -10,7 +10,7 @@ import type { SchedulerError } from '#engine/kernel/errors'
 import { CallQueue } from './call-queue.ts'
 import { resultBytesPerEntryMax } from './executor-session.ts'
 import type { Proposer } from './proposer.ts'
-import { joined, type LeaderContext, type WorkPlan } from './work-plan.ts'
+import { mergePlans, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 export class WaitReports {
   private readonly clock: Clock
@@ -28,7 +28,7 @@ export class WaitReports {
 
   plan(): WorkPlan | undefined {
     if (this.calls.size === 0) return undefined
-    return joined(this.calls.plan(resultBytesPerEntryMax, (report) => report))
+    return mergePlans(this.calls.plan(resultBytesPerEntryMax, (report) => report))
   }
 
   follow(): void {

@@ -13,7 +13,7 @@ import {
   dueAtMs,
   isTooOld,
   isWaitList,
-  missedStart,
+  hasMissedStartDeadline,
   type TaskRecord,
   TimingWheel,
 } from '#machine'
@@ -23,7 +23,7 @@ import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 /** The maximum number of tasks that one log entry ends. */
 export const endsPerEntryMax = 256
 /** A task past its maximum age whose host is slow but responding is rechecked after this time. */
-const lookAgainMs = 60_000
+const recheckMs = 60_000
 /** Stale timers are swept above this count, and then whenever the count has doubled. */
 const sweepFrom = 4_096
 
@@ -41,9 +41,11 @@ export class WaitTimeouts {
 
   /** Sets the timer for a task that begins to wait in `waitList`. */
   note(task: TaskRecord, waitList: string, asOfMs: number): void {
-    const endMs = isWaitList(waitList, 'host') ? endOfWait(task, asOfMs) : startDeadlineOf(task)
+    const endMs = isWaitList(waitList, 'host')
+      ? computeWaitDeadline(task, asOfMs)
+      : startDeadlineOf(task)
     if (endMs === Infinity) return
-    this.set(task, endMs + 1)
+    this.setTimer(task, endMs + 1)
     if (this.wheel.size <= this.sweepAt) return
     this.wheel.sweep(({ key }) => this.options.machine().heldAt(key) === undefined)
     this.sweepAt = Math.max(sweepFrom, 2 * this.wheel.size)
@@ -65,27 +67,27 @@ export class WaitTimeouts {
       const task = this.options.machine().readTask(row.key)
       const waitList = this.options.machine().heldAt(row.key)
       if (task === undefined || waitList === undefined) continue
-      const trouble = this.hosts.troubleAt(waitList)
-      if (missedStart(task, asOfMs) || (trouble && isTooOld(task, asOfMs))) {
+      const trouble = this.hosts.describeOpenBreaker(waitList)
+      if (hasMissedStartDeadline(task, asOfMs) || (trouble && isTooOld(task, asOfMs))) {
         ended.push(task)
         notes.push(trouble === undefined ? '' : `it waited for ${trouble || 'its host'}`)
         continue
       }
       if (trouble === undefined) continue
-      const endMs = endOfWait(task, 0)
-      this.set(task, endMs >= asOfMs ? endMs + 1 : asOfMs + lookAgainMs)
+      const endMs = computeWaitDeadline(task, 0)
+      this.setTimer(task, endMs >= asOfMs ? endMs + 1 : asOfMs + recheckMs)
     }
     if (ended.length === 0) return undefined
     return {
       commands: [commandToFields({ type: 'EndWaits', keys: ended.map(({ key }) => key), notes })],
       bytes: ended.length * itemBytes + notes.reduce((sum, note) => sum + note.length, 0),
       settle: (error) => {
-        if (error !== undefined) for (const task of ended) this.set(task, asOfMs)
+        if (error !== undefined) for (const task of ended) this.setTimer(task, asOfMs)
       },
     }
   }
 
-  private set({ key, number }: TaskRecord, dueMs: number): void {
+  private setTimer({ key, number }: TaskRecord, dueMs: number): void {
     this.wheel.insert({ dueMs, number, kind: 'FIRE', priority: 0, key })
   }
 }
@@ -96,7 +98,7 @@ function startDeadlineOf({ definition, state }: TaskRecord): number {
 }
 
 /** Returns the last moment at which the task may still wait for its host, or Infinity. */
-function endOfWait(task: TaskRecord, asOfMs: number): number {
+function computeWaitDeadline(task: TaskRecord, asOfMs: number): number {
   const { retry } = task.definition
   const startMs = startDeadlineOf(task)
   if (retry.maxAgeMs === 0) return startMs

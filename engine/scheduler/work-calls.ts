@@ -121,7 +121,7 @@ export interface TouchWorkRequest {
   readonly results: readonly ReportedTask[]
 }
 
-export interface StandingLease extends HeldTask {
+export interface ActiveLease extends HeldTask {
   /** When the attempt times out (shard time). Only gateways of 0.5.0 read it. */
   readonly timeoutAtMs: number
 }
@@ -132,7 +132,7 @@ export interface TouchWorkAnswer {
   readonly sessions: readonly {
     readonly isAlive: boolean
     readonly ttlMs: number
-    readonly leases: readonly StandingLease[]
+    readonly leases: readonly ActiveLease[]
   }[]
   /**
    * Whether each touch's lease was valid. `results` says the same for results, and is also true for

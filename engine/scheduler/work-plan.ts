@@ -31,12 +31,12 @@ export interface WorkPlan {
 }
 
 /** Creates a plan from commands that are small enough for their size to be ignored. */
-export function planOf(commands: readonly Command[], settle?: WorkPlan['settle']): WorkPlan {
+export function createPlan(commands: readonly Command[], settle?: WorkPlan['settle']): WorkPlan {
   return { commands: commands.map(commandToFields), bytes: 0, settle: settle ?? (() => {}) }
 }
 
 /** Merges plans into one, in order. Returns undefined if there are none. */
-export function joined(parts: readonly (WorkPlan | undefined)[]): WorkPlan | undefined {
+export function mergePlans(parts: readonly (WorkPlan | undefined)[]): WorkPlan | undefined {
   const plans = parts.filter((part) => part !== undefined)
   if (plans.length < 2) return plans[0]
   return {

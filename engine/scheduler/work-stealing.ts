@@ -4,11 +4,23 @@
 //       is the shortest path.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { type Command, contentBytes, type Machine, missedStart, type TaskRecord } from '#machine'
+import {
+  type Command,
+  contentBytes,
+  type Machine,
+  hasMissedStartDeadline,
+  type TaskRecord,
+} from '#machine'
 import { CallQueue, type PendingCall } from './call-queue.ts'
 import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import { WaitReports } from './wait-reports.ts'
-import { itemBytes, joined, type LeaderContext, settleGrant, type WorkPlan } from './work-plan.ts'
+import {
+  itemBytes,
+  mergePlans,
+  type LeaderContext,
+  settleGrant,
+  type WorkPlan,
+} from './work-plan.ts'
 
 export const stealLimits = {
   /** The maximum number of tasks that one log entry grants to other nodes. */
@@ -61,7 +73,7 @@ export class WorkStealingSource {
     )
   }
 
-  order(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
+  enqueueRequest(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
     // A node has one request in flight per shard, so it has given up on any earlier one.
     this.calls.drop((call) => call.request.nodeId === request.nodeId, 'a newer request replaced it')
     return new Promise((resolve, reject) => this.calls.add({ request, resolve, reject }, timeoutMs))
@@ -79,7 +91,7 @@ export class WorkStealingSource {
       const part = wanted === 0 ? 0 : Math.ceil((given * call.request.count) / wanted)
       return this.planGrant(call, this.takeUpTo(part, take), asOfMs)
     })
-    return joined([reports, ...grants])
+    return mergePlans([reports, ...grants])
   }
 
   private takeUpTo(count: number, take: Take): TaskRecord[] {
@@ -99,8 +111,8 @@ export class WorkStealingSource {
     // No scheduler entry is in flight now, so every earlier grant has been applied.
     const held = isInDoubt ? this.options.machine().leasesOf(sessionId) : []
     const standing = held.map(({ number, token }) => ({ task: number, token }))
-    const late = taken.filter((task) => missedStart(task, asOfMs)).map(({ key }) => key)
-    const granted = taken.filter((task) => !missedStart(task, asOfMs))
+    const late = taken.filter((task) => hasMissedStartDeadline(task, asOfMs)).map(({ key }) => key)
+    const granted = taken.filter((task) => !hasMissedStartDeadline(task, asOfMs))
     const commands: Command[] = late.length === 0 ? [] : [{ type: 'ExpireTasks', keys: late }]
     if (granted.length > 0) {
       this.longestTtlMs = Math.max(this.longestTtlMs, ttlMs)

@@ -4,7 +4,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { explain } from '#engine/api/tasks/task-explain'
-import { completed, failed, notBegun, snoozed } from '#engine/api/workers/worker-reports'
+import {
+  buildSuccessReport,
+  buildFailureReport,
+  buildNotStartedReport,
+  buildSnoozeReport,
+} from '#engine/api/workers/worker-reports'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { Violations } from '#engine/kernel/violations'
 import { attemptToWire, leaseToWire } from '#engine/shard/task-output'
@@ -70,13 +75,21 @@ test('LEADER-7: a repeated snooze or release changes nothing', async (t) => {
   const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const first = await leased(shard, 'a')
-  assert.equal(await sendReport(shard, first, notBegun(now, '')), true)
-  assert.equal(await sendReport(shard, first, notBegun(now, '')), true, 'the answer was lost')
+  assert.equal(await sendReport(shard, first, buildNotStartedReport(now, '')), true)
+  assert.equal(
+    await sendReport(shard, first, buildNotStartedReport(now, '')),
+    true,
+    'the answer was lost',
+  )
   const second = await leased(shard, 'a')
   // Another worker has the task by now, but the repeated report is still recognised.
-  assert.equal(await sendReport(shard, first, notBegun(now, '')), true)
-  assert.equal(await sendReport(shard, first, completed({}, now)), false, 'it had given it back')
-  const later = snoozed({ delay: { seconds: '1', nanos: 0 } }, v, now)
+  assert.equal(await sendReport(shard, first, buildNotStartedReport(now, '')), true)
+  assert.equal(
+    await sendReport(shard, first, buildSuccessReport({}, now)),
+    false,
+    'it had given it back',
+  )
+  const later = buildSnoozeReport({ delay: { seconds: '1', nanos: 0 } }, v, now)
   assert.equal(await sendReport(shard, second, later), true)
   assert.equal(await sendReport(shard, second, later), true, 'the answer was lost')
   const task = shard.replica.machine.readTask('default/a')
@@ -94,11 +107,15 @@ test('a worker that puts a task off may have its attempts reset', async (t) => {
     await matcher.await({ interests, leases: [], after: undefined, waitMs: 5_000 })
     return await leased(shard, 'a')
   }
-  await sendReport(shard, await leased(shard, 'a'), failed({}, v, now))
-  await sendReport(shard, await again(), snoozed({ delay: second, resetAttempts: true }, v, now))
-  await sendReport(shard, await again(), failed({}, v, now))
+  await sendReport(shard, await leased(shard, 'a'), buildFailureReport({}, v, now))
+  await sendReport(
+    shard,
+    await again(),
+    buildSnoozeReport({ delay: second, resetAttempts: true }, v, now),
+  )
+  await sendReport(shard, await again(), buildFailureReport({}, v, now))
   assert.equal(shard.replica.machine.readTask('default/a')?.state, 'RETRYING')
-  await sendReport(shard, await again(), failed({}, v, now))
+  await sendReport(shard, await again(), buildFailureReport({}, v, now))
   assert.equal(shard.replica.machine.readTask('default/a')?.state, 'FAILED')
 })
 
@@ -106,7 +123,7 @@ test('a worker may put a task off for longer than it is retried, and the task sh
   const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const delay = { seconds: String(7 * 86_400), nanos: 0 }
-  await sendReport(shard, await leased(shard, 'a'), snoozed({ delay }, v, now))
+  await sendReport(shard, await leased(shard, 'a'), buildSnoozeReport({ delay }, v, now))
   const { machine } = shard.replica
   const task = machine.readTask('default/a')
   assert.ok(task !== undefined && task.state === 'RETRYING', task?.endReason)
@@ -122,7 +139,7 @@ test('a lease says when it runs out, and an attempt that has ended names its wor
   assert.ok(lease !== undefined)
   const endsMs = shard.replica.machine.clockMs + order.ttlMs
   assert.equal(Number(leaseToWire(lease).leaseExpireTime?.seconds), Math.floor(endsMs / 1_000))
-  await sendReport(shard, task, completed({}, now))
+  await sendReport(shard, task, buildSuccessReport({}, now))
   const done = shard.replica.machine.readTask('default/a') as TaskRecord
   const [attempt] = done.attempts
   assert.ok(attempt !== undefined)

@@ -7,23 +7,23 @@
 import type { Holds } from '#engine/catalog/holds'
 import { overloaded } from '#engine/kernel/errors'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { taskView } from '#engine/shard/task-view'
+import { readTaskView } from '#engine/shard/task-view'
 import {
   type Command,
   contentBytes,
   levelsGained,
-  missedStart,
+  hasMissedStartDeadline,
   namespaceOf,
   type TaskRecord,
   timeoutAtMs,
 } from '#machine'
-import { AttemptTimeouts, timedOut } from './attempt-timeouts.ts'
-import { CallQueue, notLeading, type PendingCall } from './call-queue.ts'
+import { AttemptTimeouts, buildTimeoutReport } from './attempt-timeouts.ts'
+import { CallQueue, buildRedirectError, type PendingCall } from './call-queue.ts'
 import type { GrantLimits } from './limits/grant-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import { limitCondition, pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { MissedStarts } from './missed-starts.ts'
-import { stopOf } from './stop-reasons.ts'
+import { findStopReason } from './stop-reasons.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
@@ -35,7 +35,13 @@ import {
   type TouchWorkRequest,
   type WorkOrder,
 } from './work-calls.ts'
-import { itemBytes, joined, type LeaderContext, settleGrant, type WorkPlan } from './work-plan.ts'
+import {
+  itemBytes,
+  mergePlans,
+  type LeaderContext,
+  settleGrant,
+  type WorkPlan,
+} from './work-plan.ts'
 import { planTouch } from './worker-updates.ts'
 import { workerWaitListOf, WorkerWaitLists } from './worker-wait-lists.ts'
 
@@ -57,7 +63,10 @@ export const workLimits = {
 export interface WorkerMatcherOptions extends LeaderContext {
   readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>
   /** The rate and concurrency limits of queues and keys. */
-  readonly limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'blockedAt' | 'take' | 'roomAt'>
+  readonly limits: Pick<
+    GrantLimits,
+    'scopesOf' | 'hostScopeOf' | 'findBlockingLimit' | 'take' | 'roomAt'
+  >
   /** Throttles concurrency keys. If this is absent, a worker's response never throttles a key. */
   readonly keys?: ResourceQueues
   /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
@@ -155,7 +164,7 @@ export class WorkerMatcher {
   }
 
   /** Notifies gateways that these sessions have lost leases. */
-  revoked(sessionIds: readonly number[]): void {
+  notifyRevoked(sessionIds: readonly number[]): void {
     if (sessionIds.some(isWorkerSession)) this.finishPolls()
   }
 
@@ -165,7 +174,7 @@ export class WorkerMatcher {
       this.planTouch(call, asOfMs),
     )
     // Timeouts come after the results, so a result that has arrived wins against its timeout.
-    return joined([missed, ...touches, this.planTimeouts(asOfMs), ...this.planLeases(asOfMs)])
+    return mergePlans([missed, ...touches, this.planTimeouts(asOfMs), ...this.planLeases(asOfMs)])
   }
 
   // ---- called by gateways
@@ -179,8 +188,9 @@ export class WorkerMatcher {
   }
 
   await(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
-    if (!this.options.handle.isLeader) return Promise.reject(notLeading(this.options.handle))
-    const now = this.pollAnswer(request)
+    if (!this.options.handle.isLeader)
+      return Promise.reject(buildRedirectError(this.options.handle))
+    const now = this.buildPollAnswer(request)
     if (now.waiting.length > 0 || now.gone.length > 0) return Promise.resolve(now)
     return new Promise((resolve) => {
       const poll: Poll = {
@@ -192,11 +202,12 @@ export class WorkerMatcher {
         },
       }
       const timer = this.options.clock.after(request.waitMs, () =>
-        poll.finish(this.pollAnswer(request)),
+        poll.finish(this.buildPollAnswer(request)),
       )
       this.polls.add(poll)
       const [oldest] = this.polls
-      if (this.polls.size > workLimits.pollsMax) oldest?.finish(this.pollAnswer(oldest.request))
+      if (this.polls.size > workLimits.pollsMax)
+        oldest?.finish(this.buildPollAnswer(oldest.request))
     })
   }
 
@@ -219,7 +230,7 @@ export class WorkerMatcher {
   // ---- long polls
 
   private finishPolls(): void {
-    for (const poll of this.polls) poll.finish(this.pollAnswer(poll.request))
+    for (const poll of this.polls) poll.finish(this.buildPollAnswer(poll.request))
   }
 
   /** Answers the polls that have work, once for all tasks that arrive in this event-loop turn. */
@@ -230,7 +241,7 @@ export class WorkerMatcher {
       this.waking = false
       const waitLists = new WorkerWaitLists(this.options.machine().waitLists())
       for (const poll of this.polls) {
-        const waiting = this.waitingFor(poll.request, waitLists)
+        const waiting = this.findInterestsWithWork(poll.request, waitLists)
         if (waiting.length > 0) poll.finish({ ...this.emptyAnswer(), waiting })
       }
     })
@@ -241,22 +252,25 @@ export class WorkerMatcher {
     return { waiting: [], gone: [], mark }
   }
 
-  private pollAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
+  private buildPollAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
     const machine = this.options.machine()
     const waitLists = new WorkerWaitLists(machine.waitLists())
     const gone = request.leases.flatMap(({ key, token, isAsked }) => {
-      const stop = stopOf(machine.readTask(key), token)
+      const stop = findStopReason(machine.readTask(key), token)
       const isKnown = stop?.isHeld === true && isAsked === true
       return stop === undefined || isKnown ? [] : [{ key, token, ...stop }]
     })
-    return { ...this.emptyAnswer(), gone, waiting: this.waitingFor(request, waitLists) }
+    return { ...this.emptyAnswer(), gone, waiting: this.findInterestsWithWork(request, waitLists) }
   }
 
-  private waitingFor({ interests, after }: AwaitWorkRequest, waitLists: WorkerWaitLists): number[] {
+  private findInterestsWithWork(
+    { interests, after }: AwaitWorkRequest,
+    waitLists: WorkerWaitLists,
+  ): number[] {
     const known = after?.term === this.term ? after.arrivals : -1
     return interests.flatMap((interest, at) => {
       const hasArrivals = (name: string): boolean => (this.arrivedAt.get(name) ?? 0) > known
-      return waitLists.of([interest]).some(hasArrivals) ? [at] : []
+      return waitLists.findKeys([interest]).some(hasArrivals) ? [at] : []
     })
   }
 
@@ -278,7 +292,7 @@ export class WorkerMatcher {
     const before = matching.tasksLeft
     let isCut = false
     for (const order of request.orders) {
-      const { tasks, ...found } = this.takeFor(order, matching)
+      const { tasks, ...found } = this.takeTasksFor(order, matching)
       isCut ||= found.isCut
       if (tasks.length === 0) continue
       const { sessionId, nodeId, ttlMs, worker, mayOverrun } = order
@@ -293,11 +307,11 @@ export class WorkerMatcher {
       bytes: (before - matching.tasksLeft) * itemBytes,
       settle: (error, outcomes) => {
         const tasks = granted.flatMap((grant) =>
-          settleGrant(this.options.machine(), grant.tasks, outcomes[grant.at], taskView),
+          settleGrant(this.options.machine(), grant.tasks, outcomes[grant.at], readTaskView),
         )
-        for (const { lease } of tasks) if (lease) this.timeouts.expect(timeoutAtMs(lease))
+        for (const { lease } of tasks) if (lease) this.timeouts.scheduleScan(timeoutAtMs(lease))
         // The entry may have been applied despite the error, so scan for timeouts of its leases.
-        if (error !== undefined) this.timeouts.expect(0)
+        if (error !== undefined) this.timeouts.scheduleScan(0)
         if (error !== undefined) reject(error)
         else resolve({ tasks, isCut, clockMs: this.options.machine().clockMs })
       },
@@ -305,7 +319,10 @@ export class WorkerMatcher {
   }
 
   /** Takes tasks for one worker. `isCut` is true if a limit was reached and more may be waiting. */
-  private takeFor(order: WorkOrder, matching: Matching): { tasks: TaskRecord[]; isCut: boolean } {
+  private takeTasksFor(
+    order: WorkOrder,
+    matching: Matching,
+  ): { tasks: TaskRecord[]; isCut: boolean } {
     const { waitLists, asOfMs } = matching
     const machine = this.options.machine()
     const tasks: TaskRecord[] = []
@@ -313,8 +330,8 @@ export class WorkerMatcher {
     let examined = 0
     let isCut = false
     this.rotation += 1
-    const gainedAt = (waitList: string): number => this.gainedAt(waitList, asOfMs)
-    for (const waitList of waitLists.inOrder(order.interests, this.rotation, gainedAt)) {
+    const gainedAt = (waitList: string): number => this.computePriorityBoost(waitList, asOfMs)
+    for (const waitList of waitLists.sortByUrgency(order.interests, this.rotation, gainedAt)) {
       while (tasks.length < order.count) {
         const { tasksLeft, bytesLeft } = matching
         isCut = tasksLeft <= 0 || bytesLeft <= 0 || examined === workLimits.looksPerOrderMax
@@ -322,7 +339,7 @@ export class WorkerMatcher {
         const [task] = machine.takeHeld(waitList, 1, asOfMs)
         if (task === undefined) break
         examined += 1
-        if (missedStart(task, asOfMs)) {
+        if (hasMissedStartDeadline(task, asOfMs)) {
           missed.push({ key: task.key, waitList })
           this.starts.note(task)
           continue
@@ -343,7 +360,7 @@ export class WorkerMatcher {
     return { tasks, isCut }
   }
 
-  private gainedAt(waitList: string, asOfMs: number): number {
+  private computePriorityBoost(waitList: string, asOfMs: number): number {
     const task = this.options.machine().firstHeld(waitList)
     if (task === undefined) return 0
     const agingMs = this.options.agingMsOf(namespaceOf(task.key), task.definition.queue)
@@ -353,7 +370,7 @@ export class WorkerMatcher {
   private planTimeouts(asOfMs: number): WorkPlan | undefined {
     const over = this.timeouts.take(asOfMs)
     if (over.length === 0) return undefined
-    const report = timedOut(this.options.clock.wallMs())
+    const report = buildTimeoutReport(this.options.clock.wallMs())
     const mayOverrun = ({ key }: HeldTask): boolean => {
       const task = this.options.machine().readTask(key)
       // A cancelled task has no next attempt that would have to wait.

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { completed } from '#engine/api/workers/worker-reports'
+import { buildSuccessReport } from '#engine/api/workers/worker-reports'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command, Outcome } from '#machine'
@@ -35,7 +35,7 @@ test('a report counts behind the answer that hands its attempt over (LEASE-6)', 
   ])
   const { number = 0, lease } = replica.machine.readTask(key) ?? {}
   const { token = 0 } = lease ?? {}
-  const report = completed({}, nowMs)
+  const report = buildSuccessReport({}, nowMs)
   const { commands, answer } = planTouch(
     { sessions: [], touches: [], results: [{ key, token, byReceiver: true, report }] },
     { machine: () => replica.machine, random: () => 0 },
@@ -67,7 +67,7 @@ test('each result of a batch counts, but none under an earlier token (LEADER-7)'
   const results = keys.map((key) => {
     const { token = 0 } = replica.machine.readTask(key)?.lease ?? {}
     const shown = key === 'default/c' ? token - 1 : token
-    return { key, token: shown, byReceiver: true, report: completed({}, nowMs) } as const
+    return { key, token: shown, byReceiver: true, report: buildSuccessReport({}, nowMs) } as const
   })
   const { commands, answer } = planTouch(
     { sessions: [], touches: [], results },

@@ -5,7 +5,7 @@
 //       received it. A duplicate of a recorded report succeeds, so that reports can be retried.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
-import { judge } from '#engine/delivery/retry-rules'
+import { evaluateRetryRules } from '#engine/delivery/retry-rules'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import {
   type AttemptResult,
@@ -21,13 +21,13 @@ import {
   type TaskRecord,
   timeoutAtMs,
 } from '#machine'
-import { timedOut } from './attempt-timeouts.ts'
-import { defaultRules, rulesOf } from './retry-policy.ts'
+import { buildTimeoutReport } from './attempt-timeouts.ts'
+import { defaultRules, buildAttemptRules } from './retry-policy.ts'
 import {
   type HeldTask,
   isWorkerSession,
   type ReportedTask,
-  type StandingLease,
+  type ActiveLease,
   type TouchWorkAnswer,
   type TouchWorkRequest,
 } from './work-calls.ts'
@@ -51,31 +51,37 @@ export function planTouch(
     if (ttlMs === undefined || nodeId === undefined) return { type: 'RenewSession', sessionId }
     return { type: 'OpenSession', sessionId, nodeId, ttlMs }
   })
-  const put = (sessionIds: readonly number[], of: (sessionId: number) => Command): number[] =>
-    sessionIds.map((sessionId) => commands.push(of(sessionId)) - 1)
+  const pushPerSession = (
+    sessionIds: readonly number[],
+    of: (sessionId: number) => Command,
+  ): number[] => sessionIds.map((sessionId) => commands.push(of(sessionId)) - 1)
   const touchedAt = touches.map((touched) => {
     const { token, started, progress, output, hasTimedOut } = touched
-    const { task, sessionIds } = leaseOf(machine, touched)
+    const { task, sessionIds } = resolveReportedLease(machine, touched)
     const items = [{ task, token, started, progress, output, hasTimedOut }]
-    return put(sessionIds, (sessionId) => ({ type: 'TouchLeases', sessionId, items }))
+    return pushPerSession(sessionIds, (sessionId) => ({ type: 'TouchLeases', sessionId, items }))
   })
   let bytes = commands.length * itemBytes
   for (const { output } of touches) bytes += logBytes(output)
   const reportedAt = results.map((reported) => {
     const { key, report } = reported
-    const { sessionIds, task } = leaseOf(machine, reported)
+    const { sessionIds, task } = resolveReportedLease(machine, reported)
     const record = task === 0 ? undefined : machine.readTask(key)
     const isOver = record === undefined || record.state === 'CANCELLED'
     const late = isOver ? prepareLateSuccess(machine, reported) : undefined
-    const result = late ?? (record && workerResult(record, report, of.random(), asOfMs))
+    const result = late ?? (record && buildWorkerResult(record, report, of.random(), asOfMs))
     const sent = result === undefined ? [] : [result]
     for (const { error, response } of sent) bytes += itemBytes + error.length + response.length
-    return put(sessionIds, (sessionId) => ({ type: 'CompleteAttempts', sessionId, results: sent }))
+    return pushPerSession(sessionIds, (sessionId) => ({
+      type: 'CompleteAttempts',
+      sessionId,
+      results: sent,
+    }))
   })
   const answer = (outcomes: readonly Outcome[]): TouchWorkAnswer => {
     // Get the machine again, because a snapshot may have replaced it.
     const now = of.machine()
-    const counts = (positions: readonly number[] = []): boolean =>
+    const wasAccepted = (positions: readonly number[] = []): boolean =>
       positions.some((at) => {
         const outcome = outcomes[at]
         return outcome?.ok === true && (outcome.granted ?? []).length > 0
@@ -85,12 +91,12 @@ export function planTouch(
       sessions: sessions.map(({ id }, at) => ({
         isAlive: outcomes[at]?.ok === true,
         ttlMs: now.sessions.get(id)?.ttlMs ?? 0,
-        leases: standing(now, id),
+        leases: listSessionLeases(now, id),
       })),
-      touches: touches.map((_, at) => counts(touchedAt[at])),
+      touches: touches.map((_, at) => wasAccepted(touchedAt[at])),
       results: results.map(
         ({ key, token, report }, at) =>
-          counts(reportedAt[at]) || wasRecorded(now.readTask(key), token, report),
+          wasAccepted(reportedAt[at]) || wasRecorded(now.readTask(key), token, report),
       ),
       clockMs: now.clockMs,
     }
@@ -106,7 +112,7 @@ export function planTouch(
  * (LEASE-6). A fast receiver reports before that, and the 202 may then precede its report in the
  * same entry. So the report is tried under both sessions.
  */
-function leaseOf(
+function resolveReportedLease(
   machine: Machine,
   { key, token, byReceiver }: HeldTask,
 ): { readonly task: number; readonly sessionIds: readonly number[] } {
@@ -143,7 +149,7 @@ function prepareLateSuccess(
   return { ...report, task: task.number, token, jitter: 0, key }
 }
 
-function standing(machine: Machine, sessionId: number): StandingLease[] {
+function listSessionLeases(machine: Machine, sessionId: number): ActiveLease[] {
   return machine
     .leasesOf(sessionId)
     .map((lease) => ({ key: lease.key, token: lease.token, timeoutAtMs: timeoutAtMs(lease) }))
@@ -153,7 +159,7 @@ function standing(machine: Machine, sessionId: number): StandingLease[] {
  * Builds the result to record, with the timeout and the task's retry rules applied. `jitter`, in
  * [0, 65536), spreads the backoff.
  */
-function workerResult(
+function buildWorkerResult(
   task: TaskRecord,
   reported: AttemptReport,
   jitter: number,
@@ -162,7 +168,10 @@ function workerResult(
   const { number, lease } = task
   const isWorkers = lease?.worker !== undefined
   const isLate = isWorkers && countsAsTimeout(lease, reported, asOfMs)
-  const report = judged(task, isLate ? timedOut(reported.endedAtMs, reported) : reported)
+  const report = applyRetryRules(
+    task,
+    isLate ? buildTimeoutReport(reported.endedAtMs, reported) : reported,
+  )
   // A worker's attempt counts from the grant: it starts at once, but reports that later or never.
   const begunMs = isWorkers ? undefined : lease?.startedAtMs
   const startedAtMs = begunMs ?? lease?.grantedAtMs ?? report.startedAtMs
@@ -187,14 +196,14 @@ function countsAsTimeout(lease: Lease, report: AttemptReport, asOfMs: number): b
   return isPlain && asOfMs >= timeoutAtMs(lease)
 }
 
-function judged(task: TaskRecord, report: AttemptReport): AttemptReport {
+function applyRetryRules(task: TaskRecord, report: AttemptReport): AttemptReport {
   if (report.outcome === 'NOT_SENT' || report.outcome === 'SNOOZED') return report
   if (report.outcome === 'ACCEPTED') return report
   try {
-    return judge(rulesOf(decodeSpec(task.definition.spec)), report)
+    return evaluateRetryRules(buildAttemptRules(decodeSpec(task.definition.spec)), report)
   } catch {
     // If the spec cannot be decoded, use the default rules.
-    return judge(defaultRules, report)
+    return evaluateRetryRules(defaultRules, report)
   }
 }
 
@@ -207,5 +216,5 @@ function wasRecorded(task: TaskRecord | undefined, token: number, report: Attemp
   if (released?.token === token) return released.outcome === report.outcome
   const attempt = task?.attempts.find((one) => one.token === token)
   if (task === undefined || attempt === undefined) return false
-  return attempt.outcome === judged(task, report).outcome
+  return attempt.outcome === applyRetryRules(task, report).outcome
 }

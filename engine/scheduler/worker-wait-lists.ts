@@ -7,7 +7,7 @@ import {
   type TaskRecord,
   waitListKey,
   type WorkerWaitList,
-  workerWaitListsIn,
+  parseWorkerWaitLists,
 } from '#machine'
 import type { Interest } from './work-calls.ts'
 
@@ -24,12 +24,12 @@ export class WorkerWaitLists {
   private readonly byQueue: ReadonlyMap<string, Keyed[]>
 
   constructor(keys: readonly string[]) {
-    this.byQueue = Map.groupBy(workerWaitListsIn(keys), ({ queue }) => queue)
+    this.byQueue = Map.groupBy(parseWorkerWaitLists(keys), ({ queue }) => queue)
   }
 
   /** Returns the wait lists that match any of the interests. */
-  of(interests: readonly Interest[]): string[] {
-    return this.matching(interests).map(({ key }) => key)
+  findKeys(interests: readonly Interest[]): string[] {
+    return this.findMatching(interests).map(({ key }) => key)
   }
 
   /**
@@ -37,12 +37,12 @@ export class WorkerWaitLists {
    * the levels that its oldest task has gained by waiting (`gainedAt`), and the lower priority wins
    * a tie. Wait lists of one priority take turns as `rotation` increases.
    */
-  inOrder(
+  sortByUrgency(
     interests: readonly Interest[],
     rotation: number,
     gainedAt: (waitList: string) => number,
   ): string[] {
-    const found = this.matching(interests)
+    const found = this.findMatching(interests)
     const levels = [...Map.groupBy(found, ({ priority }) => priority)]
     const ranked = levels.map(([priority, waitLists]) => {
       const names = waitLists.map(({ key }) => key)
@@ -55,7 +55,7 @@ export class WorkerWaitLists {
     return ranked.flatMap(({ rotated }) => rotated)
   }
 
-  private matching(interests: readonly Interest[]): Keyed[] {
+  private findMatching(interests: readonly Interest[]): Keyed[] {
     return interests.flatMap(({ namespace, queue, handlers }) =>
       (this.byQueue.get(joinKey(namespace, queue)) ?? []).filter(
         ({ handler }) => handler === '' || handlers.length === 0 || handlers.includes(handler),

@@ -79,6 +79,6 @@ export function addCounts(sum: Uint32Array, more: ArrayLike<number>): void {
   for (let at = 0; at < sum.length; at += 1) sum[at] = (sum[at] ?? 0) + (more[at] ?? 0)
 }
 
-export function stepOf(atMs: number): number {
+export function toActivityStep(atMs: number): number {
   return Math.floor(atMs / activityLimits.stepMs)
 }

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
-import { append, DrivenReplica, isOfCreationIndex } from '#engine/testing/driven-replica'
-import { soloRaftGroup, StandingClock } from '#engine/testing/solo-raft-group'
+import { append, DrivenReplica, isCreationIndexRow } from '#engine/testing/driven-replica'
+import { soloRaftGroup, FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
@@ -48,7 +48,7 @@ class Tasks {
 }
 
 async function open(t: TestContext): Promise<DrivenReplica> {
-  const driven = await DrivenReplica.open(await temporaryStore(t), new StandingClock())
+  const driven = await DrivenReplica.open(await temporaryStore(t), new FrozenClock())
   driven.stateFormat = 2
   return driven
 }
@@ -59,7 +59,9 @@ async function newestOf({ store, replica }: DrivenReplica, namespace: string) {
   const found: string[] = []
   for (let before = 0; ; ) {
     const query = { namespace, filter: {}, before, limit: 300, scanMax: 400 }
-    const { tasks, next, isUnordered } = await findNewest(source, query, () => replica.written())
+    const { tasks, next, isUnordered } = await findNewest(source, query, () =>
+      replica.waitUntilFlushed(),
+    )
     if (isUnordered) return undefined
     found.push(...tasks.map(({ key }) => key))
     if (next === null) return found
@@ -78,8 +80,8 @@ async function assertEntries({ store }: DrivenReplica, what: string): Promise<vo
     }
   }
   for await (const entries of scanIndex(store, keys.indexEntriesRange(soloRaftGroup))) {
-    for (const { key, value } of entries.filter(isOfCreationIndex)) {
-      actual.push(`${keys.indexEntryOf(key)?.number} ${keys.decodeLeaseValue(value)}`)
+    for (const { key, value } of entries.filter(isCreationIndexRow)) {
+      actual.push(`${keys.tryParseIndexEntry(key)?.number} ${keys.decodeLeaseValue(value)}`)
     }
   }
   assert.ok(actual.sort().join() === expected.sort().join(), `${what}: INDEX-4`)
@@ -164,7 +166,7 @@ test('a step of the backfill is bounded by bytes, too', async (t) => {
     append(tasks.log, [tasks.create(`shop/t${at}`, { ...anyDefinition, spec })])
   }
   await driven.follow(tasks.log)
-  await driven.replica.written()
+  await driven.replica.waitUntilFlushed()
   assert.equal(await finish(driven), 4, 'three steps of eight tasks, and one that finds none')
   await assertEntries(driven, 'at the end')
 })
@@ -189,7 +191,7 @@ test('without the index, few tasks are sorted although other namespaces have man
   const source = { group: soloRaftGroup, store, machine: replica.machine }
   const filter = { nextAttemptTime: { fromMs: 0 } }
   const query = { namespace: 'shop', filter, before: 0, limit: 10, scanMax: 10 }
-  const page = await findNewest(source, query, () => replica.written())
+  const page = await findNewest(source, query, () => replica.waitUntilFlushed())
   assert.deepEqual(
     page.tasks.map(({ key }) => key),
     tasks.newest('shop'),

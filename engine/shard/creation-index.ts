@@ -48,7 +48,7 @@ export function lacksEntries({ format, backfill, shard }: StoredMeta): boolean {
  * Chooses the state format of the next flush after `stored`. If that flush introduces the index,
  * the result also says which existing tasks have to be backfilled.
  */
-export function formatAfter(
+export function chooseNextFormat(
   stored: StoredMeta,
   allowed: StateFormat,
 ): Pick<StoredMeta, 'format' | 'backfill'> {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { soloRaftGroup, StandingClock } from '#engine/testing/solo-raft-group'
+import { soloRaftGroup, FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
@@ -88,7 +88,7 @@ async function listed(
   let from: DeadCursor | undefined
   do {
     const query = { ...asked, filter: {}, scanMax: 50, from }
-    const { tasks, next } = await findDeadLetters(source, query, () => replica.written())
+    const { tasks, next } = await findDeadLetters(source, query, () => replica.waitUntilFlushed())
     found.push(...tasks.map(({ key }) => key))
     from = next
   } while (from !== undefined)
@@ -105,7 +105,7 @@ async function countsOf({ store }: DrivenReplica): Promise<{ rows: number; entri
 
 async function play(t: TestContext, seed: number): Promise<void> {
   const prng = createPrng(seed)
-  const driven = await DrivenReplica.open(await temporaryStore(t), new StandingClock())
+  const driven = await DrivenReplica.open(await temporaryStore(t), new FrozenClock())
   const failing = new Failing(driven)
   for (let round = 0; round < 10; round += 1) {
     const what = `seed: ${seed}, round ${round}`

@@ -5,7 +5,7 @@
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { hash53 } from '#engine/kernel/hash'
-import { type DeadRow, deadRowOf, joinKey, type RecordChange } from '#machine'
+import { type DeadRow, buildDeadLetterRow, joinKey, type RecordChange } from '#machine'
 import { IndexWriter, keys, type StateStore } from '#storage'
 import type { StateFormat } from './codec/record-codec.ts'
 
@@ -40,24 +40,26 @@ export class DeadLetterWriter {
   }
 
   change({ key, stored, record }: Extract<RecordChange, { type: 'task' }>): void {
-    const [was, is] = [deadRowOf(key, stored), deadRowOf(key, record)]
-    if (was !== undefined) for (const at of this.positionsOf(was)) this.index.remove(at, was.number)
-    if (is !== undefined) for (const at of this.positionsOf(is)) this.index.add(at, is.number, key)
+    const [was, is] = [buildDeadLetterRow(key, stored), buildDeadLetterRow(key, record)]
+    if (was !== undefined)
+      for (const at of this.findPrefixPositions(was)) this.index.remove(at, was.number)
+    if (is !== undefined)
+      for (const at of this.findPrefixPositions(is)) this.index.add(at, is.number, key)
   }
 
   /**
    * Returns the positions of the row's two prefixes. The last result is cached, because consecutive
    * rows mostly share them, and a lookup costs as much as writing a row.
    */
-  private positionsOf(row: DeadRow): readonly number[] {
+  private findPrefixPositions(row: DeadRow): readonly number[] {
     if (this.last === undefined || !hasSamePrefix(this.last.row, row)) {
-      const positions = [row.queue, allQueues].map((queue) => this.positionOf(row, queue))
+      const positions = [row.queue, allQueues].map((queue) => this.registerPrefix(row, queue))
       this.last = { row, positions }
     }
     return this.last.positions
   }
 
-  private positionOf({ namespace, endedAtMs: endedMs }: DeadRow, queue: string): number {
+  private registerPrefix({ namespace, endedAtMs: endedMs }: DeadRow, queue: string): number {
     const name = `${endedMs}/${joinKey(namespace, queue)}`
     const known = this.positions.get(name)
     if (known !== undefined) return known

@@ -5,7 +5,7 @@ const perDoubling = 4
 export const delayBuckets = 26 * perDoubling + 1
 
 /** Bucket 0 ends at 1 ms; each further one ends a quarter of a doubling later. */
-export function bucketOf(delayMs: number): number {
+export function toDelayBucket(delayMs: number): number {
   if (delayMs <= 1) return 0
   return Math.min(Math.ceil(Math.log2(delayMs) * perDoubling), delayBuckets - 1)
 }

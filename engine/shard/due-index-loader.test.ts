@@ -5,13 +5,13 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
 import { windowAheadMs, windowStepMs } from './due-index-loader.ts'
 
 interface Fixture {
-  readonly clock: StandingClock
+  readonly clock: FrozenClock
   readonly driven: DrivenReplica
   readonly log: Entry[]
   /** Maps each task's key to its due time. */
@@ -19,7 +19,7 @@ interface Fixture {
 }
 
 async function start(t: TestContext): Promise<Fixture> {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   return { clock, driven, log: [], dueMs: new Map() }
 }

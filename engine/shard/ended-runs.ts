@@ -13,26 +13,26 @@ export const endedRunsMax = { leader: 2_000_000, follower: 10_000 } as const
 export class EndedRuns {
   private readonly counts = new Map<string, number>()
   /** Counts that were too low for a check, and have not grown since. */
-  private readonly resting = new Map<string, number>()
+  private readonly belowThreshold = new Map<string, number>()
 
   note(events: readonly MachineEvent[], role: keyof typeof endedRunsMax): void {
-    if (this.counts.size + this.resting.size > endedRunsMax[role]) {
+    if (this.counts.size + this.belowThreshold.size > endedRunsMax[role]) {
       this.counts.clear()
-      this.resting.clear()
+      this.belowThreshold.clear()
     }
     for (const { type, key, state } of events) {
       // An update may have lowered the number of runs to keep, so force a check of the schedule.
       if (type === 'SCHEDULE_UPDATED') this.add(key, Infinity)
       if (state === undefined || !taskStates[state].isTerminal) continue
-      const schedule = scheduleKeyOf(key)
+      const schedule = parseScheduleKeyOfRun(key)
       if (schedule !== undefined) this.add(schedule, 1)
     }
   }
 
   add(scheduleKey: string, count: number): void {
     if (count <= 0) return
-    const before = this.counts.get(scheduleKey) ?? this.resting.get(scheduleKey) ?? 0
-    this.resting.delete(scheduleKey)
+    const before = this.counts.get(scheduleKey) ?? this.belowThreshold.get(scheduleKey) ?? 0
+    this.belowThreshold.delete(scheduleKey)
     this.counts.set(scheduleKey, before + count)
   }
 
@@ -50,13 +50,13 @@ export class EndedRuns {
   hasReached(scheduleKey: string, count: number): boolean {
     const ended = this.counts.get(scheduleKey) ?? 0
     if (ended >= count) return true
-    if (this.counts.delete(scheduleKey)) this.resting.set(scheduleKey, ended)
+    if (this.counts.delete(scheduleKey)) this.belowThreshold.set(scheduleKey, ended)
     return false
   }
 
   forget(scheduleKey: string): void {
     this.counts.delete(scheduleKey)
-    this.resting.delete(scheduleKey)
+    this.belowThreshold.delete(scheduleKey)
   }
 }
 
@@ -64,7 +64,7 @@ export class EndedRuns {
  * Returns the key of the schedule if the task is one of its runs, whose keys have the form
  * `namespace/schedule@time`. Keys of callbacks and children also contain an `@`, and are excluded.
  */
-export function scheduleKeyOf(taskKey: string): string | undefined {
+export function parseScheduleKeyOfRun(taskKey: string): string | undefined {
   const at = taskKey.indexOf('@')
   if (at === -1 || taskKey.startsWith('c-', at + 1)) return undefined
   return taskKey.includes('callback-', at) ? undefined : taskKey.slice(0, at)

@@ -53,7 +53,7 @@ interface Row {
 /**
  * The part of an event filter that can be checked without reading tasks. It is sent between nodes.
  */
-export interface EventSieve {
+export interface EventPrefilter {
   readonly keyPrefix: string
   /** The event types to match. An empty list matches all. */
   readonly types: readonly string[]
@@ -62,7 +62,7 @@ export interface EventSieve {
   readonly untilMs: number
 }
 
-export interface SievedEvents {
+export interface PrefilteredEvents {
   readonly events: readonly ShardEvent[]
   /** The last event that was examined, or undefined if the search is complete. */
   readonly last: ShardEvent | undefined
@@ -105,12 +105,12 @@ export class EventLog {
     }
     // Older rows may have been trimmed, so the log counts as complete only from its first row on.
     const [first] = log.rows
-    log.floor = first === undefined ? appliedIndex : log.floorOf(first)
+    log.floor = first === undefined ? appliedIndex : log.findIndexBeforeRow(first)
     return log
   }
 
-  private floorOf(row: Row): number {
-    const [event] = this.eventsOf(row)
+  private findIndexBeforeRow(row: Row): number {
+    const [event] = this.readRow(row)
     return event === undefined ? row.index : event.index - 1
   }
 
@@ -175,7 +175,7 @@ export class EventLog {
   }
 
   /** Whether every event from `position` on is retained. */
-  reaches(position: EventPosition): boolean {
+  retainsFrom(position: EventPosition): boolean {
     return position.index >= this.floor
   }
 
@@ -190,7 +190,7 @@ export class EventLog {
 
   /** Up to `limit` events before a position, the newest first. */
   async before(position: EventPosition, limit: number): Promise<ShardEvent[]> {
-    const events = this.newestFirst(position.index, (row) => this.eventsOf(row))
+    const events = this.newestFirst(position.index, (row) => this.readRow(row))
     return firstMatches(events, limit, (event) => compare(event, position) < 0)
   }
 
@@ -198,11 +198,13 @@ export class EventLog {
    * Works like `before`, but returns only matching events. It may stop early with fewer than
    * `limit`.
    */
-  search(position: EventPosition, limit: number, sieve: EventSieve): SievedEvents {
+  search(position: EventPosition, limit: number, sieve: EventPrefilter): PrefilteredEvents {
     const { keyPrefix, types, stopBeforeMs, untilMs } = sieve
     const events: ShardEvent[] = []
     let searchedCount = 0
-    for (const event of this.newestFirst(position.index, (row) => this.candidatesOf(row, sieve))) {
+    for (const event of this.newestFirst(position.index, (row) =>
+      this.readCandidates(row, sieve),
+    )) {
       if (compare(event, position) >= 0) continue
       if (event.atMs < stopBeforeMs) break
       const isOfType = types.length === 0 || types.includes(event.type)
@@ -216,15 +218,15 @@ export class EventLog {
   /**
    * Reads a row's events, unless the row cannot contain a match. Decoding is the expensive part.
    */
-  private candidatesOf(row: Row, { keyPrefix, types }: EventSieve): ShardEvent[] {
+  private readCandidates(row: Row, { keyPrefix, types }: EventPrefilter): ShardEvent[] {
     if (types.length > 0 && types.every((type) => row.types?.has(type) === false)) return []
-    const events = this.eventsOf(row, keyPrefix)
+    const events = this.readRow(row, keyPrefix)
     if (events.length > 0) row.types ??= new Set(events.map(({ type }) => type))
     return events
   }
 
   private *oldestFirst(fromIndex: number): Generator<ShardEvent> {
-    for (const row of this.rowsOnDisk) if (row.index >= fromIndex) yield* this.eventsOf(row)
+    for (const row of this.rowsOnDisk) if (row.index >= fromIndex) yield* this.readRow(row)
     yield* this.inMemory(fromIndex)
   }
 
@@ -257,7 +259,7 @@ export class EventLog {
   }
 
   /** Reads and decodes a row. Returns no events if the row's bytes do not contain `text`. */
-  private eventsOf(row: Row, text = ''): ShardEvent[] {
+  private readRow(row: Row, text = ''): ShardEvent[] {
     const bytes = this.store.get(keys.eventsKey(this.group, row))
     if (bytes === undefined) return []
     if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(text)) return []

@@ -9,7 +9,7 @@ import {
   type Stage,
   stageOf,
   type TaskRecord,
-  totalOf,
+  sumTally,
   waitDeadlineMs,
 } from '#machine'
 
@@ -25,7 +25,7 @@ export function progressToWire(task: TaskRecord, stage: Stage): Output<'GroupPro
   if (barrier === undefined) return null
   const waits = isBlocked(task) && stageOf(task) === stage
   return {
-    totalCount: totalOf(barrier),
+    totalCount: sumTally(barrier),
     unfinishedCount: barrier.unfinished,
     completedCount: barrier.completed,
     failedCount: barrier.failed,

@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test'
 import type { Term } from '#base/brand'
 import { Peak, peakLimits } from '#engine/kernel/background/peak'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { nextTurn, StandingClock, until } from '#engine/testing/solo-raft-group'
+import { nextTurn, FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { Entry } from '#raft/core'
@@ -20,10 +20,10 @@ const many = { dirtyCount: 2 * flushRecordsMax, dirtyBytes: 0 }
 const task = { key: 'default/a', queue: 'default' }
 
 function nodeOf({ shards = 1, heapBytes = 2 ** 32 } = {}) {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const node = new FlushScheduler(heapBytes)
   const others = Array.from({ length: shards - 1 }, () => new FlushPolicy(clock, node, () => true))
-  for (const other of others) other.applied(many, 0, [])
+  for (const other of others) other.recordApplied(many, 0, [])
   const peak = new Peak()
   /** Lets `count` attempts start late in every second. */
   const run = (forMs: number, count: number = lateCount): void => {
@@ -40,13 +40,13 @@ test('a flush waits for the end of the peak, and then for its turn', () => {
   const { run, policy } = nodeOf()
   const verdict = (): boolean[] => [policy.isFull(many), policy.isWanted(many)]
   run(1_000)
-  policy.applied(many, 0, [])
+  policy.recordApplied(many, 0, [])
   run(2 * flushAgeMaxMs)
   assert.deepEqual(verdict(), [false, false])
   run(windowMs, 0)
   assert.deepEqual(verdict(), [false, true])
   policy.reset()
-  policy.applied(many, 0, [])
+  policy.recordApplied(many, 0, [])
   assert.deepEqual(verdict(), [true, true])
 })
 
@@ -64,8 +64,8 @@ test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => 
   const waits = ({ node = {}, dirty = many, logBytes = 0, events = eventsOf({}) }): boolean => {
     const { run, policy } = nodeOf(node)
     run(1_000)
-    policy.applied(many, 0, [])
-    policy.applied(dirty, logBytes, events)
+    policy.recordApplied(many, 0, [])
+    policy.recordApplied(dirty, logBytes, events)
     return !policy.isFull(dirty) || !policy.isWanted(dirty)
   }
   assert.equal(waits({}), true)
@@ -85,7 +85,7 @@ test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => 
 test('a shard that flushes makes room for the others to wait', () => {
   const { run, policy, others } = nodeOf({ shards: 2, heapBytes: 20 << 20 })
   run(1_000)
-  policy.applied(many, 0, [])
+  policy.recordApplied(many, 0, [])
   assert.equal(policy.isWanted(many), true)
   others[0]?.reset()
   assert.equal(policy.isWanted(many), false)
@@ -94,7 +94,7 @@ test('a shard that flushes makes room for the others to wait', () => {
 test('a state that a quota is counted from stays recent in a peak', () => {
   const { run, policy } = nodeOf()
   run(1_000)
-  policy.applied(many, 0, [])
+  policy.recordApplied(many, 0, [])
   policy.keepRecent()
   assert.equal(policy.isWanted(many), false)
   run(flushAgeMaxMs)
@@ -105,7 +105,7 @@ const taskCount = eventsPerRow + 500
 
 /** A replica whose stored tasks have all just started, a second late. */
 async function inPeak(t: TestContext) {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   driven.replica.ledTerm = 1 as Term
   const log: Entry[] = []
@@ -116,7 +116,7 @@ async function inPeak(t: TestContext) {
     keys.map((key) => ({ type: 'CreateTask', key, definition, requestHash: 0 })),
   )
   await driven.follow(log)
-  await driven.replica.written()
+  await driven.replica.waitUntilFlushed()
   clock.pass(1_000)
   append(log, [
     { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false },
@@ -153,7 +153,7 @@ test('a replica writes nothing in a peak, survives a crash in it, and catches up
   driven.startBackgroundWork()
   assert.equal(driven.replica.machine.dirtyCount, 0)
   assert.ok((await seen()) === before, 'during the flush')
-  await driven.replica.written()
+  await driven.replica.waitUntilFlushed()
   assert.ok(turns.mock.callCount() >= taskCount / 125, `${turns.mock.callCount()} turns`)
   await driven.restart()
   assert.ok((await seen()) === before, 'from the store alone')
@@ -167,7 +167,7 @@ test('a background flush rests between its slices, until a caller waits for it',
   driven.startBackgroundWork()
   await until(() => rests.callCount() >= 2)
   const restCount = rests.callCount()
-  await driven.replica.written()
+  await driven.replica.waitUntilFlushed()
   assert.ok(
     rests.callCount() <= restCount + 2 && restCount < taskCount / 200,
     `${rests.callCount()}`,

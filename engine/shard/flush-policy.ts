@@ -33,7 +33,7 @@ export class FlushPolicy {
   readonly #node: FlushScheduler
   readonly #isPostponed: () => boolean
   /** Statistics of the entries that were applied since the last flush began. */
-  #since = nothingApplied()
+  #since = createEmptyStats()
 
   constructor(clock: Clock, node: FlushScheduler, isPostponed: () => boolean) {
     this.#isPostponed = isPostponed
@@ -42,7 +42,7 @@ export class FlushPolicy {
   }
 
   /** Accounts for an entry that has just been applied. */
-  applied(dirty: Dirty, logBytes: number, events: readonly MachineEvent[]): void {
+  recordApplied(dirty: Dirty, logBytes: number, events: readonly MachineEvent[]): void {
     const since = this.#since
     const nowMs = this.#clock.monotonicMs()
     if (dirty.dirtyCount > 0) since.dirtyMs ??= nowMs
@@ -55,12 +55,12 @@ export class FlushPolicy {
     const heldBytes = since.bytes + dirty.dirtyBytes + dirty.dirtyCount * weights.record
     this.#node.heldBytes += heldBytes - since.heldBytes
     since.heldBytes = heldBytes
-    if (this.#isPostponed() && this.#fits()) since.deferredCount = dirty.dirtyCount
+    if (this.#isPostponed() && this.#fitsBudgets()) since.deferredCount = dirty.dirtyCount
   }
 
   /** Returns whether a flush must begin now. A postponed flush is left to the background job. */
   isFull(dirty: Dirty): boolean {
-    if (this.#since.deferredCount > 0 && this.#fits()) return false
+    if (this.#since.deferredCount > 0 && this.#fitsBudgets()) return false
     return isLarge(dirty)
   }
 
@@ -69,7 +69,7 @@ export class FlushPolicy {
     const { dirtyMs, entryCount, isRead } = this.#since
     const nowMs = this.#clock.monotonicMs()
     const isOld = dirtyMs !== undefined && nowMs - dirtyMs >= flushAgeMaxMs
-    if (this.#isPostponed() && this.#fits()) return isOld && isRead
+    if (this.#isPostponed() && this.#fitsBudgets()) return isOld && isRead
     return isOld || entryCount >= flushEntriesMax || isLarge(dirty)
   }
 
@@ -87,7 +87,7 @@ export class FlushPolicy {
   reset(): number {
     const { deferredCount, heldBytes } = this.#since
     this.#node.heldBytes -= heldBytes
-    this.#since = nothingApplied()
+    this.#since = createEmptyStats()
     return deferredCount
   }
 
@@ -95,7 +95,7 @@ export class FlushPolicy {
    * Returns whether the unflushed changes fit the budgets. When the node's budget is used up, one
    * shard flushes, which lets the others wait longer.
    */
-  #fits(): boolean {
+  #fitsBudgets(): boolean {
     const { heldBytes, wideCount } = this.#since
     if (this.#node.heldBytes >= this.#node.budgetBytes) return false
     return heldBytes < deferralLimits.shardBytesMax && wideCount < wideChangesMax
@@ -106,7 +106,7 @@ function isLarge({ dirtyCount, dirtyBytes }: Dirty): boolean {
   return dirtyCount >= flushRecordsMax || dirtyBytes >= flushBytesMax
 }
 
-function nothingApplied() {
+function createEmptyStats() {
   const dirtyMs = undefined as number | undefined
   return {
     dirtyMs,

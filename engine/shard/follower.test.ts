@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
 
 /** Opens a follower on which `count` stored tasks have just fallen due. */
 async function openFollower(t: TestContext, count: number) {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   const dueMs = clock.wallMs()
   const log: Entry[] = []
@@ -62,7 +62,7 @@ test('SUMMARY-1: an entry that is applied late counts at its own time', async (t
   const { driven, keys, grant, dueMs } = await openFollower(t, 3)
   driven.clock.pass(60_000)
   await grant(keys)
-  const countsAt = (atMs: number) => driven.replica.rates.ofNamespace('default', atMs)
+  const countsAt = (atMs: number) => driven.replica.rates.sumNamespace('default', atMs)
   assert.deepEqual(countsAt(dueMs), { started: 3, written: 3 })
   assert.deepEqual(countsAt(dueMs + 60_000), { started: 0, written: 0 })
 })

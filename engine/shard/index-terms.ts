@@ -11,7 +11,7 @@ import {
   type TaskState,
   terminalStates,
 } from '#machine'
-import { connectionOf, searchedPart } from './codec/spec-parts.ts'
+import { readConnectionName, readSearchableFields } from './codec/spec-parts.ts'
 
 type IndexedPart = Pick<TaskRecord, 'state' | 'definition' | 'extra'>
 
@@ -21,26 +21,26 @@ const indexedStates: ReadonlySet<string> = new Set(['RETRYING', ...terminalState
 /** This queue holds most tasks, so an index would be no faster than a full scan. */
 const unindexedQueue = 'default'
 
-const createdTerm = recurring('created')
+const createdTerm = createTermFunction('created')
 
 export const indexTermOf = {
   label: (namespace: string, key: string, value: string): number =>
     hash53(`${namespace}\nlabel\n${key}\n${value}`),
-  queue: recurring('queue'),
-  target: recurring('target'),
+  queue: createTermFunction('queue'),
+  target: createTermFunction('target'),
   /** The tasks that go through a connection and have not ended. */
-  connection: recurring('connection'),
-  state: recurring<TaskState>('state'),
+  connection: createTermFunction('connection'),
+  state: createTermFunction<TaskState>('state'),
   /** The tasks with a given concurrency key, in any queue. */
   concurrencyKey: (namespace: string, key: string): number => hash53(`${namespace}\nkey\n${key}`),
   /** The tasks of a queue that have a concurrency key and have not ended. */
-  keyed: recurring('keyed'),
+  keyed: createTermFunction('keyed'),
   /** The dead letters of a queue. */
-  dead: recurring('dead'),
+  dead: createTermFunction('dead'),
   /** The children of the task with a given key. The next two terms list subsets of them. */
-  children: recurring('children'),
-  unfinishedChildren: recurring('unfinished'),
-  unsuccessfulChildren: recurring('unsuccessful'),
+  children: createTermFunction('children'),
+  unfinishedChildren: createTermFunction('unfinished'),
+  unsuccessfulChildren: createTermFunction('unsuccessful'),
   /** The tasks that wait for others, and so are not in the due index at their own time. */
   blocked: (namespace: string): number => cachedTerm(namespace, 'blocked', ''),
   /** Every task of a namespace (creation-index.ts). */
@@ -58,8 +58,8 @@ export function isStateIndexed(state: string): boolean {
 /**
  * Computes all index terms of a task. The list may contain duplicates, which are indexed only once.
  */
-export function termsOf(namespace: string, part: IndexedPart): number[] {
-  const terms = stateTermsOf(namespace, part)
+export function computeIndexTerms(namespace: string, part: IndexedPart): number[] {
+  const terms = computeStateTerms(namespace, part)
   const { definition } = part
   if (isQueueIndexed(definition.queue)) terms.push(indexTermOf.queue(namespace, definition.queue))
   const concurrencyKey = definition.extra?.concurrencyKey
@@ -67,14 +67,14 @@ export function termsOf(namespace: string, part: IndexedPart): number[] {
     terms.push(indexTermOf.concurrencyKey(namespace, concurrencyKey))
   const link = part.extra?.family?.link
   if (link !== undefined) terms.push(indexTermOf.children(namespace, link.parentKey))
-  const { target, labels } = searchedPart(definition.spec)
+  const { target, labels } = readSearchableFields(definition.spec)
   if (target !== '') terms.push(indexTermOf.target(namespace, target))
   for (const [name, value] of labels) terms.push(indexTermOf.label(namespace, name, value))
   return terms
 }
 
 /** The terms that a task gains and loses without a change of its definition. */
-export function stateTermsOf(namespace: string, part: IndexedPart): number[] {
+export function computeStateTerms(namespace: string, part: IndexedPart): number[] {
   const { state, definition } = part
   const { queue, extra } = definition
   const terms: number[] = []
@@ -95,7 +95,7 @@ export function stateTermsOf(namespace: string, part: IndexedPart): number[] {
 }
 
 function addConnection(terms: number[], namespace: string, { spec }: TaskDefinition): void {
-  const id = connectionOf(spec)
+  const id = readConnectionName(spec)
   if (id !== '') terms.push(indexTermOf.connection(namespace, id))
 }
 
@@ -103,7 +103,7 @@ function addConnection(terms: number[], namespace: string, { spec }: TaskDefinit
  * Creates the term function for one kind of name. It caches its last result, because consecutive
  * tasks mostly share the name.
  */
-function recurring<Name extends string = string>(
+function createTermFunction<Name extends string = string>(
   kind: string,
 ): (namespace: string, name: Name) => number {
   let last = { namespace: '', name: '', term: -1 }

@@ -3,7 +3,7 @@
 // finished step keeps only its non-zero counts. When many namespaces are busy, the history gets
 // shorter for all of them, and `sinceMs` says where it begins.
 
-import { activityLimits, activityShape, emptyCounts, stepOf } from './activity.ts'
+import { activityLimits, activityShape, emptyCounts, toActivityStep } from './activity.ts'
 
 export const namespaceActivityLimits = {
   /**
@@ -47,7 +47,7 @@ export class NamespaceActivity {
    * once.
    */
   countsAt(namespace: string, atMs: number): Uint32Array {
-    const step = stepOf(atMs)
+    const step = toActivityStep(atMs)
     if (step !== this.step) this.finishStep()
     this.step = step
     const known = this.open.get(namespace)
@@ -60,7 +60,7 @@ export class NamespaceActivity {
 
   /** Adds a namespace's steps from `firstStep` on to `sums`, which is keyed by step. */
   addTo(sums: Map<number, Uint32Array>, namespace: string, firstStep: number): void {
-    for (const { step, namespaces, cells } of [...this.finished, this.packed()]) {
+    for (const { step, namespaces, cells } of [...this.finished, this.packOpenStep()]) {
       const first = step < firstStep ? -1 : namespaces.indexOf(namespace) * columns
       if (first < 0) continue
       const sum = sums.get(step) ?? emptyCounts()
@@ -75,20 +75,20 @@ export class NamespaceActivity {
 
   private finishStep(): void {
     if (this.open.size === 0) return
-    const packed = this.packed()
+    const packed = this.packOpenStep()
     this.open.clear()
     this.finished.push(packed)
-    this.finishedBytes += bytesOf(packed)
+    this.finishedBytes += estimateStepBytes(packed)
     for (let [oldest] = this.finished; oldest !== undefined; [oldest] = this.finished) {
       const isExpired = oldest.step <= this.step - activityLimits.stepsMax
       if (!isExpired && this.finishedBytes <= namespaceActivityLimits.bytesMax) return
       this.finished.shift()
-      this.finishedBytes -= bytesOf(oldest)
+      this.finishedBytes -= estimateStepBytes(oldest)
       this.sinceMs = Math.max(this.sinceMs, (oldest.step + 1) * activityLimits.stepMs)
     }
   }
 
-  private packed(): FinishedStep {
+  private packOpenStep(): FinishedStep {
     const cells: number[] = []
     for (const [index, counts] of [...this.open.values()].entries()) {
       counts.forEach((count, column) => count > 0 && cells.push(index * columns + column, count))
@@ -97,6 +97,6 @@ export class NamespaceActivity {
   }
 }
 
-function bytesOf({ namespaces, cells }: FinishedStep): number {
+function estimateStepBytes({ namespaces, cells }: FinishedStep): number {
   return overheadBytes.step + namespaces.length * overheadBytes.name + cells.byteLength
 }

@@ -2,12 +2,12 @@
 //   PAYLOAD-1. The sums always match the records on disk: both are written in one batch.
 
 import { collectedBytes, namespaceOf, type RecordChange, type StoredTaskPart } from '#machine'
-import { payloadLengthOf } from './codec/spec-parts.ts'
+import { readPayloadLength } from './codec/spec-parts.ts'
 
 export type NamespaceBytes = readonly (readonly [namespace: string, bytes: number])[]
 
 /** The sums after a flush, without the namespaces that store nothing. */
-export function payloadBytesAfter(
+export function updatePayloadBytes(
   before: NamespaceBytes,
   changes: readonly RecordChange[],
 ): NamespaceBytes {
@@ -17,8 +17,8 @@ export function payloadBytesAfter(
     const { key, stored, record } = change
     const isSameSpec = stored !== undefined && stored.definition === record?.definition
     if (isSameSpec && stored.extra?.collected === record.extra?.collected) continue
-    const was = stored === undefined ? 0 : bytesOf(stored)
-    const is = record === undefined ? 0 : bytesOf(record)
+    const was = stored === undefined ? 0 : measurePayload(stored)
+    const is = record === undefined ? 0 : measurePayload(record)
     if (was === is) continue
     const namespace = namespaceOf(key)
     sums.set(namespace, (sums.get(namespace) ?? 0) + is - was)
@@ -26,6 +26,6 @@ export function payloadBytesAfter(
   return [...sums].filter(([, bytes]) => bytes !== 0)
 }
 
-function bytesOf(task: StoredTaskPart): number {
-  return payloadLengthOf(task.definition.spec) + collectedBytes(task)
+function measurePayload(task: StoredTaskPart): number {
+  return readPayloadLength(task.definition.spec) + collectedBytes(task)
 }

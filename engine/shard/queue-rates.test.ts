@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { measureChanged } from '#engine/machine/effects/measurements'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { initialTask, type Lease } from '#machine'
-import { bucketMaxMs, bucketOf, quantileMs } from './dispatch-delay.ts'
+import { buildInitialTask, type Lease } from '#machine'
+import { bucketMaxMs, toDelayBucket, quantileMs } from './dispatch-delay.ts'
 import { EntrySummary } from './entry-summary.ts'
 import { QueueRateTracker, rateLimits } from './queue-rates.ts'
 import { attempted, started } from './testing/sample-measurements.ts'
@@ -20,11 +20,11 @@ test('what is counted is of the last minute: a second older, and it is gone', ()
     book.note(new EntrySummary(atMs, [started(500), started(500)]))
   }
   const lastMs = startMs + 99_000
-  assert.equal(book.of('shop', 'mail', lastMs).started, 120)
-  assert.equal(book.of('shop', 'mail', lastMs + 30_000).started, 60)
-  assert.equal(book.of('shop', 'mail', lastMs + rateLimits.windowMs).started, 0)
-  assert.equal(book.of('shop', 'other', lastMs).started, 0)
-  const delays = book.of('shop', 'mail', lastMs).lateness // released name
+  assert.equal(book.readRates('shop', 'mail', lastMs).started, 120)
+  assert.equal(book.readRates('shop', 'mail', lastMs + 30_000).started, 60)
+  assert.equal(book.readRates('shop', 'mail', lastMs + rateLimits.windowMs).started, 0)
+  assert.equal(book.readRates('shop', 'other', lastMs).started, 0)
+  const delays = book.readRates('shop', 'mail', lastMs).lateness // released name
   const median = quantileMs(delays, 0.5) ?? 0
   assert.ok(median >= 500 && median < 600, `${median} ms`)
 })
@@ -37,12 +37,12 @@ test('only attempts that failed are failures: not one that was never sent', () =
   for (const outcome of ['NOT_SENT', 'SNOOZED'] as const) {
     book.note(new EntrySummary(startMs, [{ ...started(0), type: 'released', outcome }]))
   }
-  assert.equal(book.of('shop', 'mail', startMs).failed, 2)
+  assert.equal(book.readRates('shop', 'mail', startMs).failed, 2)
 })
 
 test('buckets of dispatch delay: each value is at most its bucket, and more than the one before', () => {
   for (const ms of [0, 1, 2, 3, 10, 999, 1_000, 60_000, 3_600_000]) {
-    const bucket = bucketOf(ms)
+    const bucket = toDelayBucket(ms)
     assert.ok(bucketMaxMs(bucket) >= ms, `${ms} ms`)
     if (bucket > 0) assert.ok(bucketMaxMs(bucket - 1) <= ms, `${ms} ms`)
   }
@@ -54,14 +54,14 @@ test('of more queues than are followed the quietest is forgotten', () => {
   for (let i = 0; i <= rateLimits.queuesMax; i += 1) {
     book.note(new EntrySummary(startMs + i, [{ ...started(0), queue: `q-${i}` }]))
   }
-  assert.equal(book.of('shop', 'q-0', startMs).started, 0)
-  assert.equal(book.of('shop', 'q-1', startMs).started, 1)
+  assert.equal(book.readRates('shop', 'q-0', startMs).started, 0)
+  assert.equal(book.readRates('shop', 'q-1', startMs).started, 1)
 })
 
 test('a worker that says that it has started does not start a second attempt', () => {
   const book = new QueueRateTracker(startMs)
   const fields = { key: 'shop/t', definition: { ...anyDefinition, queue: 'mail' } }
-  const pending = initialTask(
+  const pending = buildInitialTask(
     { ...fields, requests: [], origin: undefined },
     { number: 1, atMs: 0 },
   )
@@ -71,5 +71,5 @@ test('a worker that says that it has started does not start a second attempt', (
   measureChanged(sink, claimed, pending)
   measureChanged(sink, { ...claimed, state: 'RUNNING' }, claimed)
   book.note(new EntrySummary(startMs, sink.measurements))
-  assert.equal(book.of('shop', 'mail', startMs).started, 1)
+  assert.equal(book.readRates('shop', 'mail', startMs).started, 1)
 })

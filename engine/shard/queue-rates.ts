@@ -3,7 +3,7 @@
 
 import { idOf, joinKey, keyPrefix } from '#machine'
 import { activityColumns, activityCounts, activityShape, CounterRing } from './activity.ts'
-import { bucketOf, delayBuckets } from './dispatch-delay.ts'
+import { toDelayBucket, delayBuckets } from './dispatch-delay.ts'
 import { type EntrySummary, isFailure, type QueueSummary } from './entry-summary.ts'
 import { NamespaceActivity } from './namespace-activity.ts'
 
@@ -61,7 +61,7 @@ export class QueueRateTracker {
     }
   }
 
-  of(namespace: string, queue: string, nowMs: number): QueueRates {
+  readRates(namespace: string, queue: string, nowMs: number): QueueRates {
     const found = this.queues.get(joinKey(namespace, queue))
     const started = found?.counts.total(columns.started, nowMs) ?? 0
     const failed = found?.counts.total(columns.failed, nowMs) ?? 0
@@ -76,7 +76,7 @@ export class QueueRateTracker {
   }
 
   /** Sums the started attempts and client writes of all queues of a namespace. */
-  ofNamespace(namespace: string, nowMs: number): { started: number; written: number } {
+  sumNamespace(namespace: string, nowMs: number): { started: number; written: number } {
     let [started, written] = [0, 0]
     for (const [name, { counts }] of this.queues) {
       if (!name.startsWith(keyPrefix(namespace))) continue
@@ -95,7 +95,7 @@ export class QueueRateTracker {
     }
     addActivity(activityColumns.created, queue.createdCount)
     for (const { delayMs, count } of queue.starts) {
-      const bucket = bucketOf(delayMs)
+      const bucket = toDelayBucket(delayMs)
       counts.add(columns.started, atMs, count)
       delays.add(bucket, atMs, count)
       addActivity(activityColumns.started, count)

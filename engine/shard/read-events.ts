@@ -1,7 +1,7 @@
 // Reads a page of an event log, forwards with a long poll or backwards.
 
 import type { Clock } from '#base/clock'
-import type { EventLog, EventPosition, EventSieve, ShardEvent } from './event-log.ts'
+import type { EventLog, EventPosition, EventPrefilter, ShardEvent } from './event-log.ts'
 
 export interface EventsRequest {
   /** The position to start from. If undefined, it is the end of the log. */
@@ -15,7 +15,7 @@ export interface EventsRequest {
    * A filter for backward reads. An older node ignores it, so the caller must still filter the
    * answer.
    */
-  readonly sieve?: EventSieve
+  readonly sieve?: EventPrefilter
 }
 
 export interface FoundEvents {
@@ -42,7 +42,7 @@ export async function readEvents(
     const { index, place } = last ?? events.at(-1) ?? from
     return { events, next: { index, place }, reaches: true, sieved: { openMs: last?.atMs } }
   }
-  if (!backwards && !log.reaches(from)) return { events: [], next: from, reaches: false }
+  if (!backwards && !log.retainsFrom(from)) return { events: [], next: from, reaches: false }
   let events = await (backwards ? log.before(from, limit) : log.after(from, limit))
   if (events.length === 0 && waitMs > 0 && !backwards) {
     const { promise, resolve } = Promise.withResolvers<void>()

@@ -8,7 +8,7 @@ import { defined } from '#base/assert'
 import type { Term } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
 import { keys } from '#storage'
@@ -21,7 +21,7 @@ const entriesPerSeed = 120
 const oneIn = (prng: Prng, denominator: number): boolean =>
   prng.chance({ numerator: 1, denominator })
 
-const open = async (t: TestContext, clock: StandingClock): Promise<DrivenReplica> =>
+const open = async (t: TestContext, clock: FrozenClock): Promise<DrivenReplica> =>
   await DrivenReplica.open(await temporaryStore(t), clock)
 
 /** Randomly flushes or starts background work, as a node does between entries. */
@@ -43,7 +43,7 @@ async function assertSame(a: DrivenReplica, b: DrivenReplica, what: string): Pro
 test('a replica that crashes at any moment comes back to the same state', async (t) => {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const prng = createPrng(seed)
-    const clock = new StandingClock()
+    const clock = new FrozenClock()
     const leader = await open(t, clock)
     const other = await open(t, clock)
     const log: Entry[] = []
@@ -75,7 +75,7 @@ test('a replica that crashes at any moment comes back to the same state', async 
 test('a snapshot at any moment makes the follower what the leader was', async (t) => {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const prng = createPrng(seed)
-    const clock = new StandingClock()
+    const clock = new FrozenClock()
     const leader = await open(t, clock)
     const other = await open(t, clock)
     const log: Entry[] = []
@@ -100,7 +100,7 @@ test('a snapshot at any moment makes the follower what the leader was', async (t
 })
 
 test('a snapshot that was altered on its way is refused, and nothing changes', async (t) => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const leader = await open(t, clock)
   const other = await open(t, clock)
   const log: Entry[] = []
@@ -125,7 +125,7 @@ test('a snapshot that was altered on its way is refused, and nothing changes', a
 })
 
 test('a snapshot shows one moment, whatever is applied while it is read', async (t) => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const leader = await open(t, clock)
   const other = await open(t, clock)
   const log: Entry[] = []
@@ -154,7 +154,7 @@ test('a snapshot shows one moment, whatever is applied while it is read', async 
 })
 
 test('a flush comes by itself before memory fills, and by age', async (t) => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const leader = await open(t, clock)
   const log: Entry[] = []
   for (let i = 0; i < 5; i += 1) {
@@ -183,7 +183,7 @@ test('a flush comes by itself before memory fills, and by age', async (t) => {
 })
 
 test('PAYLOAD-1: a state without payload sums, as a restore leaves it, is counted', async (t) => {
-  const driven = await open(t, new StandingClock())
+  const driven = await open(t, new FrozenClock())
   const content = { payload: new Uint8Array(7), contentType: '', labels: {}, metadata: {} }
   const spec = encodeSpec({ target: { worker: { handler: '' } }, ...content })
   const definition = { ...anyDefinition, spec }

@@ -34,7 +34,7 @@ import {
   type StateFormat,
   type StoredMeta,
 } from './codec/record-codec.ts'
-import { backfillInto, formatAfter } from './creation-index.ts'
+import { backfillInto, chooseNextFormat } from './creation-index.ts'
 import { StateHashRing } from './state-hash-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
@@ -43,9 +43,9 @@ import { EntrySummary } from './entry-summary.ts'
 import { EventLog } from './event-log.ts'
 import { FlushPolicy } from './flush-policy.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
-import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
+import { type NamespaceBytes, updatePayloadBytes } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
-import { installStream, snapshotOf, stageStream } from './shard-snapshot.ts'
+import { installStream, openShardSnapshot, stageStream } from './shard-snapshot.ts'
 import { encodeChanges, recordReader } from './state-rows.ts'
 import type { TaskTracer } from './task-tracer.ts'
 
@@ -196,7 +196,7 @@ export class ShardReplica implements StateMachine {
       group: this.group,
       machine: this.current,
     })
-    this.watch(this.loadAhead())
+    this.treatFailureAsFatal(this.loadAhead())
   }
 
   /** A state restored from a backup has no payload sums, so its tasks are scanned once. */
@@ -204,8 +204,8 @@ export class ShardReplica implements StateMachine {
     if (this.stored.shard.taskCount === 0 || this.stored.payloadBytes !== undefined) return
     let payloadBytes: NamespaceBytes = []
     for await (const page of this.store.scan(keys.taskRange(this.group))) {
-      const changes = page.map(({ value }) => newTask(decodeTask(value)))
-      payloadBytes = payloadBytesAfter(payloadBytes, changes)
+      const changes = page.map(({ value }) => toInsertChange(decodeTask(value)))
+      payloadBytes = updatePayloadBytes(payloadBytes, changes)
     }
     this.stored = { ...this.stored, payloadBytes }
   }
@@ -231,7 +231,7 @@ export class ShardReplica implements StateMachine {
       const needed = this.current.loadNeeded(batch)
       if (needed !== undefined) {
         this.entries.putBack(entry, batch)
-        this.watch(this.window.ensure(needed).then(() => this.resume()))
+        this.treatFailureAsFatal(this.window.ensure(needed).then(() => this.resume()))
         break
       }
       const { index, term } = entry
@@ -246,7 +246,7 @@ export class ShardReplica implements StateMachine {
       const summary = new EntrySummary(batch.atMs, this.current.measurements(), events)
       this.eventLog.append(entry.index, events)
       if (term === this.ledTerm) this.background.noteLateStarts(summary.lateStartCount)
-      this.flushPolicy.applied(this.current, entry.payload.length, events)
+      this.flushPolicy.recordApplied(this.current, entry.payload.length, events)
       this.endedRuns.note(events, term === this.ledTerm ? 'leader' : 'follower')
       this.rates.note(summary)
       for (const listener of this.listeners) listener.applied?.(entry, summary, events)
@@ -284,12 +284,12 @@ export class ShardReplica implements StateMachine {
   private flushIfFull(): void {
     if (this.isFlushingFull || this.stopped || !this.flushPolicy.isFull(this.current)) return
     this.isFlushingFull = true
-    this.watch(this.flush().finally(() => (this.isFlushingFull = false)))
+    this.treatFailureAsFatal(this.flush().finally(() => (this.isFlushingFull = false)))
   }
 
   /** Writes the changes and the applied index as one batch, as fast as possible. */
   async flush(onDurable?: () => void): Promise<void> {
-    await this.hurry(this.flushInBackground(onDurable))
+    await this.awaitUrgently(this.flushInBackground(onDurable))
   }
 
   /** Flushes at the pace of background work. A shard's flushes never overlap. */
@@ -303,7 +303,7 @@ export class ShardReplica implements StateMachine {
   }
 
   /** Waits for a flush. Meanwhile all of the node's flushes run without pausing between slices. */
-  private async hurry(flushing: Promise<void>): Promise<void> {
+  private async awaitUrgently(flushing: Promise<void>): Promise<void> {
     this.flushScheduler.urgentCount += 1
     try {
       await flushing
@@ -316,8 +316,8 @@ export class ShardReplica implements StateMachine {
    * Resolves when everything applied so far is on disk, including the records of a flush in
    * progress, which are no longer dirty but not yet written.
    */
-  async written(): Promise<void> {
-    while (this.flushing !== undefined) await this.hurry(this.flushing)
+  async waitUntilFlushed(): Promise<void> {
+    while (this.flushing !== undefined) await this.awaitUrgently(this.flushing)
     if (this.current.dirtyCount > 0) await this.flush()
   }
 
@@ -350,8 +350,8 @@ export class ShardReplica implements StateMachine {
    * Resolves when the entries of all earlier terms are flushed. Their leaders may have served the
    * first page of a query, and later pages must not see an older state.
    */
-  async writtenBefore(): Promise<void> {
-    if (this.stored.shard.appliedTerm !== this.term) await this.written()
+  async flushEarlierTerms(): Promise<void> {
+    if (this.stored.shard.appliedTerm !== this.term) await this.waitUntilFlushed()
   }
 
   private async flushNow(handle: RaftGroupHandle, onDurable: () => void): Promise<void> {
@@ -391,8 +391,8 @@ export class ShardReplica implements StateMachine {
     const stored: StoredMeta = {
       shard: { ...set.meta, appliedTerm: applied.term },
       membership: applied.membership,
-      payloadBytes: payloadBytesAfter(this.stored.payloadBytes ?? [], set.changes),
-      ...formatAfter(this.stored, this.stateFormat()),
+      payloadBytes: updatePayloadBytes(this.stored.payloadBytes ?? [], set.changes),
+      ...chooseNextFormat(this.stored, this.stateFormat()),
     }
     const batch = this.store.batch()
     this.eventLog.flushInto(batch, set.meta.appliedIndex, stored.format)
@@ -416,7 +416,7 @@ export class ShardReplica implements StateMachine {
         term: shard.appliedTerm as Term,
         membership: asMembership(membership),
       }
-      cut = snapshotOf({ store: this.store, group: this.group, meta })
+      cut = openShardSnapshot({ store: this.store, group: this.group, meta })
     })
     // `cut` is still undefined if a snapshot from another leader is being installed here.
     return cut
@@ -432,7 +432,7 @@ export class ShardReplica implements StateMachine {
 
   async installSnapshot(meta: SnapshotMeta): Promise<void> {
     this.window.close()
-    while (this.flushing !== undefined) await this.hurry(this.flushing)
+    while (this.flushing !== undefined) await this.awaitUrgently(this.flushing)
     await installStream(this.store, this.group, meta)
     // The entries that the snapshot covers were never counted here, so the statistics start now.
     this.rates.activity.sinceMs = this.clock.wallMs()
@@ -442,7 +442,7 @@ export class ShardReplica implements StateMachine {
     this.onApplied()
   }
 
-  private watch(promise: Promise<void> | undefined): void {
+  private treatFailureAsFatal(promise: Promise<void> | undefined): void {
     promise?.catch((error: unknown) => {
       if (!this.stopped) this.onFatal(error)
     })
@@ -458,7 +458,7 @@ export class ShardReplica implements StateMachine {
   }
 }
 
-function newTask(record: TaskRecord): RecordChange {
+function toInsertChange(record: TaskRecord): RecordChange {
   const { key } = record
   const none = { stored: undefined, removeDue: undefined, putDue: undefined }
   return { type: 'task', key, record, ...none }

@@ -319,8 +319,8 @@ function compare(world: World): void {
   assert.equal(life.failuresInRow, model.failuresInRow)
   assert.equal(life.counts.missed, model.missed, 'missed')
   const fates = fatesOf(world)
-  assert.deepEqual([...fates].sort(byTime), [...model.fates].sort(byTime))
-  const skipped = [...model.fates.values()].filter((fate) => fate.startsWith('SKIPPED'))
+  assert.deepEqual([...fates].sort(byTime), [...model.outcomes].sort(byTime))
+  const skipped = [...model.outcomes.values()].filter((fate) => fate.startsWith('SKIPPED'))
   for (const [at, reason] of skipReasons.entries()) {
     const count = skipped.filter((fate) => fate.endsWith(` ${reason}`)).length
     assert.equal(life.counts.skipped[at], count, `skipped for ${reason}`)

@@ -15,7 +15,7 @@ import {
 } from '#storage'
 
 /** Opens a snapshot of the stored state. Its read view stays open until the snapshot is closed. */
-export function snapshotOf(options: {
+export function openShardSnapshot(options: {
   readonly store: StateStore
   readonly group: RaftGroupId
   readonly meta: SnapshotMeta
@@ -40,7 +40,7 @@ export async function stageStream(
   stream: SnapshotStream,
 ): Promise<SnapshotAnswer> {
   const { isWhole, chunks } = await stageRange(store, raftGroup, stream)
-  if (!isWhole || isOf(stream.meta, readStaged(store, raftGroup)))
+  if (!isWhole || matchesStaged(stream.meta, readStaged(store, raftGroup)))
     return { staged: isWhole, chunks }
   await discardStaged(store, raftGroup)
   return { staged: false, chunks: 0 }
@@ -52,7 +52,10 @@ export async function installStream(
   raftGroup: RaftGroupId,
   meta: SnapshotMeta,
 ): Promise<void> {
-  assert(isOf(meta, readStaged(store, raftGroup)), 'the staged snapshot is the announced one')
+  assert(
+    matchesStaged(meta, readStaged(store, raftGroup)),
+    'the staged snapshot is the announced one',
+  )
   // Record the snapshot's index first. After a crash during the install, the Raft log may end
   // before the state's index, and startup would otherwise report that as data loss.
   const batch = store.batch()
@@ -61,14 +64,14 @@ export async function installStream(
   await installStaged(store, raftGroup)
 }
 
-function isOf(meta: SnapshotMeta, staged: ReturnType<typeof readStaged>): boolean {
+function matchesStaged(meta: SnapshotMeta, staged: ReturnType<typeof readStaged>): boolean {
   return staged?.index === meta.index && staged.term === meta.term
 }
 
 export const installName = (raftGroup: RaftGroupId): string => `installed/${raftGroup}`
 
 /** Reads the index of the last snapshot that was installed, or 0 if there was none. */
-export function lastInstall(store: StateStore, raftGroup: RaftGroupId): number {
+export function readLastInstalledIndex(store: StateStore, raftGroup: RaftGroupId): number {
   const bytes = store.get(keys.nodeMetadataKey(installName(raftGroup)))
   return bytes === undefined ? 0 : Number(Buffer.from(bytes).toString())
 }

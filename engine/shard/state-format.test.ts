@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
-import { soloRaftGroup, StandingClock } from '#engine/testing/solo-raft-group'
+import { soloRaftGroup, FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
@@ -14,7 +14,7 @@ import { keys, type Row, scanIndex } from '#storage'
 import { latestStateFormat } from './codec/record-codec.ts'
 import { decodeSpec, encodeSpec } from './codec/task-spec.ts'
 
-async function open(t: TestContext, clock: StandingClock): Promise<DrivenReplica> {
+async function open(t: TestContext, clock: FrozenClock): Promise<DrivenReplica> {
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   driven.stateFormat = 1
   return driven
@@ -44,7 +44,7 @@ function burst(prng: Prng, name: string, nowMs: number): Command[] {
 test('FORMAT-1: a replica that changes its format between crashes agrees with one that does not', async (t) => {
   for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 4); seed += 1) {
     const prng = createPrng(seed)
-    const clock = new StandingClock()
+    const clock = new FrozenClock()
     const [old, upgraded] = [await open(t, clock), await open(t, clock)]
     const log: Entry[] = []
     for (let round = 0; round < 150; round += 1) {
@@ -70,7 +70,7 @@ test('FORMAT-1: a replica that changes its format between crashes agrees with on
 })
 
 test('FORMAT-1: a snapshot brings its format to a replica that has not heard of the finalization', async (t) => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const [leader, follower] = [await open(t, clock), await open(t, clock)]
   leader.stateFormat = latestStateFormat
   const log: Entry[] = []
@@ -88,7 +88,7 @@ test('FORMAT-1: a snapshot brings its format to a replica that has not heard of 
 })
 
 test('an entry that removes one task from each of many pages is flushed', async (t) => {
-  const driven = await DrivenReplica.open(await temporaryStore(t), new StandingClock())
+  const driven = await DrivenReplica.open(await temporaryStore(t), new FrozenClock())
   const labels = Object.fromEntries(Array.from({ length: 16 }, (_, at) => [`label${at}`, 'same']))
   const spec = encodeSpec({ ...decodeSpec(new Uint8Array(0)), labels })
   const definition = { ...anyDefinition, spec }

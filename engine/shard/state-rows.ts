@@ -3,13 +3,13 @@
 import type { RaftGroupId } from '#base/brand'
 import {
   type ChangeSet,
-  isHolder,
+  holdsLeaseOrOrderingKey,
   type Machine,
   type RecordChange,
   type RecordReader,
 } from '#machine'
 import { IndexWriter, keys, type StateBatch, type StateStore } from '#storage'
-import { dueHeadOf } from './codec/due-codec.ts'
+import { encodeDueHead } from './codec/due-codec.ts'
 import { packTask } from './codec/packed-task.ts'
 import {
   decodeReservation,
@@ -131,11 +131,11 @@ function encodeSlice(to: Flush, changes: readonly RecordChange[]): void {
 function encodeTimer({ batch, group, due }: Flush, { removeDue, putDue }: RecordChange): void {
   if (removeDue !== undefined) {
     due.remove(removeDue.dueMs, removeDue.number)
-    if (isHolder(removeDue)) batch.del(keys.leaseKey(group, removeDue.number))
+    if (holdsLeaseOrOrderingKey(removeDue)) batch.del(keys.leaseKey(group, removeDue.number))
   }
   if (putDue !== undefined) {
-    due.add(putDue.dueMs, putDue.number, putDue.key, dueHeadOf(putDue))
-    if (isHolder(putDue)) {
+    due.add(putDue.dueMs, putDue.number, putDue.key, encodeDueHead(putDue))
+    if (holdsLeaseOrOrderingKey(putDue)) {
       batch.put(keys.leaseKey(group, putDue.number), keys.encodeLeaseValue(putDue.key))
     }
   }

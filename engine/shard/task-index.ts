@@ -7,7 +7,7 @@ import { isBlocked, namespaceOf, type RecordChange } from '#machine'
 import type { IndexWriter } from '#storage'
 import type { StateFormat } from './codec/record-codec.ts'
 import { creationIndexFormat } from './creation-index.ts'
-import { indexTermOf, stateTermsOf, termsOf } from './index-terms.ts'
+import { indexTermOf, computeStateTerms, computeIndexTerms } from './index-terms.ts'
 
 type TaskChange = Extract<RecordChange, { type: 'task' }>
 
@@ -19,7 +19,7 @@ export function indexChange(index: IndexWriter, change: TaskChange, format: Stat
     isSame && stored.state === record.state && isBlocked(stored) === isBlocked(record)
   if (isSameState && stored.definition === record.definition) return
   const isSameDefinition = isSame && stored.definition === record.definition
-  const termsNow = isSameDefinition ? stateTermsOf : termsOf
+  const termsNow = isSameDefinition ? computeStateTerms : computeIndexTerms
   const namespace = namespaceOf(key)
   const had = stored === undefined ? [] : termsNow(namespace, stored)
   const has = record === undefined ? [] : termsNow(namespace, record)

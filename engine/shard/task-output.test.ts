@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { definitionOf } from '#engine/api/tasks/task-input'
-import { assignmentOf } from '#engine/api/workers/gateway'
-import { failed } from '#engine/api/workers/worker-reports'
+import { parseTaskDefinition } from '#engine/api/tasks/task-input'
+import { buildAssignment } from '#engine/api/workers/gateway'
+import { buildFailureReport } from '#engine/api/workers/worker-reports'
 import { Violations } from '#engine/kernel/violations'
 import { type AttemptRecord, type CallbackCause, plainTask, type TaskRecord } from '#machine'
 import { apiCodec } from '#proto'
-import { attemptToWire, payloadOf, taskToWire } from './task-output.ts'
+import { attemptToWire, resolvePayload, taskToWire } from './task-output.ts'
 
 const codec = apiCodec('Task')
 
@@ -20,7 +20,7 @@ function taskWith(target: object): TaskRecord {
   const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: callback, includePayload: true }]
   const wire = codec.decode(codec.encode({ ...given, callbacks } as never))
   const violations = new Violations()
-  const definition = definitionOf(wire, { violations, path: '', nowMs: 0 })
+  const definition = parseTaskDefinition(wire, { violations, path: '', nowMs: 0 })
   violations.check()
   return {
     key: 'default/a',
@@ -50,13 +50,13 @@ test('headers reach the request that they are for, and callers that may edit the
   assert.equal(timesTold(taskToWire(sent, { ...view, full: true })), 2, 'its own, and the callback')
   assert.equal(timesTold(taskToWire(sent, { ...view, full: false })), 0, 'who reports by token')
 
-  const pulled = assignmentOf(taskWith({ worker: { handler: 'x' } }), 1, 0)
+  const pulled = buildAssignment(taskWith({ worker: { handler: 'x' } }), 1, 0)
   assert.equal(timesTold(pulled), 0, 'a worker')
   assert.match(JSON.stringify(pulled), /told/)
 
   const cause: CallbackCause = { event: 'SUCCESS', includesPayload: true, atMs: 1, task: sent }
   const carrier = { ...sent, extra: { ...plainTask, cause } }
-  const event = Buffer.from(payloadOf(carrier, new Uint8Array(0), 1)).toString()
+  const event = Buffer.from(resolvePayload(carrier, new Uint8Array(0), 1)).toString()
   assert.equal(timesTold(event), 0, 'the receiver of a callback')
   assert.match(event, /"note":"told"/)
 })
@@ -64,7 +64,7 @@ test('headers reach the request that they are for, and callers that may edit the
 // Otherwise, investigating a worker's failure would require that worker's own log.
 test('a failed attempt says where it happened, in the full view', () => {
   const violations = new Violations()
-  const report = failed(
+  const report = buildFailureReport(
     { message: 'no paper', stack: 'Error: no paper\n    at print' },
     violations,
     5,

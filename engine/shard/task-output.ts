@@ -66,7 +66,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     taskId: id,
     queue: definition.queue,
     target: targetToWire(spec.target, showsHeaders),
-    payload: view.full ? payloadOf(task, spec.payload, view.shard) : noBytes,
+    payload: view.full ? resolvePayload(task, spec.payload, view.shard) : noBytes,
     scheduleTime: toTimestamp(definition.fireAtMs),
     priority: definition.priority,
     metadata: view.full ? spec.metadata : {},
@@ -81,21 +81,21 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
       target: targetToWire(callback.target, showsHeaders),
     })),
     state: `TASK_STATE_${visibleState(task, view.clockMs)}`,
-    etag: etagOf(task.version),
+    etag: formatEtag(task.version),
     version: String(task.version),
     createTime: toTimestamp(task.createdAtMs),
     updateTime: toTimestamp(task.updatedAtMs),
     nextAttemptTime: toTimestamp(task.nextAttemptAtMs),
     attemptCount: task.attemptCount,
     inFlightAttempt: inFlightToWire(task),
-    lastError: lastErrorOf(task),
+    lastError: lastErrorToWire(task),
     startTime: toTimestamp(first?.startedAtMs ?? lease?.grantedAtMs ?? 0),
     endTime: toTimestamp(task.endedAtMs),
     endReason: endReasonToWire(task.endReason),
     scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
     nominalTime: origin === undefined ? null : toTimestamp(origin.nominalMs),
     triggerSource: `TRIGGER_SOURCE_${triggerSourceOf(task)}`,
-    skipReason: skipReasonOf(task),
+    skipReason: skipReasonToWire(task),
     missedCount: origin?.run?.missedCount ?? 0,
     firstMissedTime: toTimestamp(origin?.run?.firstMissedMs ?? 0),
     deadLetterReason: deadLetterReasons[task.endReason] ?? 'DEAD_LETTER_REASON_UNSPECIFIED',
@@ -120,7 +120,7 @@ function endReasonToWire(reason: EndReason): Task['endReason'] {
 /**
  * Builds the task's last error. If the task ended while waiting, the error says what it waited for.
  */
-function lastErrorOf(task: TaskRecord): Output<'AttemptError'> | null {
+function lastErrorToWire(task: TaskRecord): Output<'AttemptError'> | null {
   const { attempts, extra, state, endedAtMs } = task
   const last = attempts.at(-1)
   const message = extra?.endNote ?? ''
@@ -133,7 +133,7 @@ function lastErrorOf(task: TaskRecord): Output<'AttemptError'> | null {
   return isError ? attemptError(last) : null
 }
 
-function skipReasonOf({ origin }: TaskRecord): Task['skipReason'] {
+function skipReasonToWire({ origin }: TaskRecord): Task['skipReason'] {
   const reason = origin?.run?.skipReason ?? 'NONE'
   return `SKIP_REASON_${reason === 'NONE' ? 'UNSPECIFIED' : reason}`
 }
@@ -151,23 +151,23 @@ function targetToWire(target: Task['target'], showsHeaders: boolean): Task['targ
  * Returns the payload to deliver. Unless the task has a payload of its own, a callback delivers its
  * event, and a digest delivers the JSON array of its collected events.
  */
-export function payloadOf(task: TaskRecord, payload: Uint8Array, shard: number): Uint8Array {
+export function resolvePayload(task: TaskRecord, payload: Uint8Array, shard: number): Uint8Array {
   if (task.extra === undefined || payload.length > 0) return payload
   const { cause, collected } = task.extra
-  if (collected !== undefined) return jsonArrayOf(collected.events)
-  return cause === undefined ? payload : eventPayload(task, cause, shard)
+  if (collected !== undefined) return joinJsonArray(collected.events)
+  return cause === undefined ? payload : buildEventPayload(task, cause, shard)
 }
 
 /** Joins JSON texts into an array without parsing them, so that numbers keep all their digits. */
-function jsonArrayOf(items: readonly Uint8Array[]): Uint8Array {
+function joinJsonArray(items: readonly Uint8Array[]): Uint8Array {
   const parts = items.flatMap((item, at) => [Buffer.from(at === 0 ? '[' : ','), item])
   return Buffer.concat([...parts, Buffer.from(']')])
 }
 
-export const etagOf = (version: number): string => `v${version}`
+export const formatEtag = (version: number): string => `v${version}`
 
 /** Parses the version from an etag, or returns undefined if the etag is malformed. */
-export function versionOfEtag(etag: string): number | undefined {
+export function parseEtagVersion(etag: string): number | undefined {
   const match = /^v(\d{1,15})$/.exec(etag)
   return match === null ? undefined : Number(match[1])
 }
@@ -205,7 +205,7 @@ export function leaseToWire(lease: Lease): Omit<InFlightAttempt, 'cancelRequeste
     leaseToken: String(lease.token),
     grantTime: toTimestamp(lease.grantedAtMs),
     startTime: toTimestamp(isStarted ? lease.grantedAtMs : 0),
-    ...progressOf(lease),
+    ...attemptProgressToWire(lease),
     deadlineTime: toTimestamp(timeoutAtMs(lease)),
     leaseExpireTime: toTimestamp(lease.expiresAtMs ?? 0),
   }
@@ -225,7 +225,7 @@ function attemptError(attempt: AttemptRecord): Output<'AttemptError'> {
 }
 
 /** A worker's failure stores its stack trace as the response. */
-function stackOf({ details, response }: AttemptRecord): string {
+function readStackTrace({ details, response }: AttemptRecord): string {
   return details?.kind === 'WORKER' ? Buffer.from(response).toString() : ''
 }
 
@@ -277,16 +277,18 @@ export function attemptToWire(
     startTime: toTimestamp(attempt.startedAtMs),
     endTime: toTimestamp(attempt.endedAtMs),
     outcome: outcomeToWire(attempt),
-    error: succeeded ? null : { ...attemptError(attempt), stack: full ? stackOf(attempt) : '' },
+    error: succeeded
+      ? null
+      : { ...attemptError(attempt), stack: full ? readStackTrace(attempt) : '' },
     result: full ? resultToWire(attempt, true) : null,
     retryAfter: details?.retryAfterMs ? toDuration(details.retryAfterMs) : null,
     nextAttemptTime: toTimestamp(details?.nextAttemptAtMs ?? 0),
     lateSuccessTime: toTimestamp(attempt.lateSuccessAtMs ?? 0),
-    ...progressOf(attempt),
+    ...attemptProgressToWire(attempt),
   }
 }
 
-function progressOf({ progress = '', output }: Lease | AttemptRecord) {
+function attemptProgressToWire({ progress = '', output }: Lease | AttemptRecord) {
   return { progress, done: output?.done ?? 0, total: output?.total ?? 0 }
 }
 
@@ -299,7 +301,7 @@ export function executorName(nodeId: number, worker?: string): string {
 /**
  * Builds a callback's Event as JSON. The bytes are the same on every node and for every attempt.
  */
-function eventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number): Uint8Array {
+function buildEventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number): Uint8Array {
   const { task, includesPayload, atMs } = cause
   const { namespace, id } = splitKey(task.key)
   const last = task.attempts.at(-1)
@@ -319,12 +321,12 @@ function eventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number):
     // same in every attempt, even across an upgrade.
     task: { ...taskToWire(task, view), lastStartTime: null },
     attempt: last === undefined ? null : attemptToWire(task, last, includesPayload),
-    message: eventMessage(cause),
+    message: describeCallbackEvent(cause),
   }
   return Buffer.from(JSON.stringify(toJson('Event', event as object)))
 }
 
-function eventMessage({ event, task }: CallbackCause): string {
+function describeCallbackEvent({ event, task }: CallbackCause): string {
   const { id } = splitKey(task.key)
   const last = task.attempts.at(-1)
   switch (event) {

@@ -10,7 +10,7 @@ import {
 } from '#machine'
 
 /** Reads a task and adds its lease's expiry, which depends on the session of the lease's holder. */
-export function taskView(machine: Machine, key: string): TaskRecord | undefined {
+export function readTaskView(machine: Machine, key: string): TaskRecord | undefined {
   const task = readTaskOrBufferedRun(machine, key)
   const lease = task?.lease
   const session = machine.sessions.get(lease?.sessionId ?? 0)
@@ -48,12 +48,12 @@ export function lastFailureKind(
 }
 
 /** Reads the tasks with these keys, followed by the tasks that hold the dedupe keys. */
-export function taskViews(
+export function readTaskViews(
   machine: Machine,
   keys: readonly string[],
   dedupeKeys: readonly string[] = [],
 ): (TaskRecord | undefined)[] {
   const holders = dedupeKeys.map((key) => machine.readReservation(key)?.task)
   const all = [...keys, ...holders]
-  return all.map((key) => (key === undefined ? undefined : taskView(machine, key)))
+  return all.map((key) => (key === undefined ? undefined : readTaskView(machine, key)))
 }

@@ -27,7 +27,7 @@ test('a waiter is woken by the entry that it waited for, and by no other (WAIT-1
   }
   const ended: string[] = []
   const wait = async (name: string, key: string): Promise<void> => {
-    await waits.until({ key, states: ['CANCELLED'], maxMs: 1_000 })
+    await waits.waitUntil({ key, states: ['CANCELLED'], maxMs: 1_000 })
     ended.push(name)
   }
   const all = [wait('first', 'n/a'), wait('second', 'n/a'), wait('other', 'n/b')]
@@ -42,5 +42,5 @@ test('a waiter is woken by the entry that it waited for, and by no other (WAIT-1
   await write({ type: 'DeleteTask', key: 'n/b', ...change, ...how })
   await Promise.all(all)
   assert.deepEqual(ended, ['first', 'second', 'other'], 'one that is gone is waited for no longer')
-  await waits.until({ key: 'n/a', states: ['CANCELLED'], maxMs: 1_000 })
+  await waits.waitUntil({ key: 'n/a', states: ['CANCELLED'], maxMs: 1_000 })
 })

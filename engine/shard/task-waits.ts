@@ -32,12 +32,12 @@ export class TaskWaits {
   }
 
   /** Resolves when the task is in one of the states, gone, or the time is up. */
-  async until(wait: TaskWait): Promise<void> {
+  async waitUntil(wait: TaskWait): Promise<void> {
     const untilMs = this.clock.monotonicMs() + wait.maxMs
     for (;;) {
       const leftMs = untilMs - this.clock.monotonicMs()
       if (this.isOver(wait) || leftMs <= 0) return
-      await this.change(
+      await this.waitForChange(
         wait,
         wait.states.includes('READY') ? Math.min(readyPollMs, leftMs) : leftMs,
       )
@@ -57,7 +57,7 @@ export class TaskWaits {
     return task === undefined || states.includes(machine.stateOf(task))
   }
 
-  private async change(wait: TaskWait, timeoutMs: number): Promise<void> {
+  private async waitForChange(wait: TaskWait, timeoutMs: number): Promise<void> {
     if (this.count >= waitersMax) {
       throw overloaded('waitersMax', `${this.count} callers wait on this shard already`, 1_000)
     }

@@ -22,14 +22,14 @@ import { type AttemptResult, type Command, namespaceOf, type TaskDefinition } fr
 import type { Entry } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import { keys, type Row, scanIndex, type StateStore } from '#storage'
-import { soloRaftGroup, soloMembership, StandingClock } from './solo-raft-group.ts'
+import { soloRaftGroup, soloMembership, FrozenClock } from './solo-raft-group.ts'
 import { anyDefinition } from './solo-shard.ts'
 
 const term = 1 as Term
 
 export class DrivenReplica {
   readonly store: StateStore
-  readonly clock: StandingClock
+  readonly clock: FrozenClock
   readonly fatal: unknown[] = []
   replica!: ShardReplica
   /** The storage format that the replica writes. In a cluster, the finalized version sets it. */
@@ -39,14 +39,14 @@ export class DrivenReplica {
   private installing = false
   /** Fails `follow` after a fatal error, when the data that it waits for will never be loaded. */
   private failWait: (error: unknown) => void = () => {}
-  private endLife: () => void = () => {}
+  private crashStore: () => void = () => {}
 
-  private constructor(store: StateStore, clock: StandingClock) {
+  private constructor(store: StateStore, clock: FrozenClock) {
     this.store = store
     this.clock = clock
   }
 
-  static async open(store: StateStore, clock: StandingClock): Promise<DrivenReplica> {
+  static async open(store: StateStore, clock: FrozenClock): Promise<DrivenReplica> {
     const driven = new DrivenReplica(store, clock)
     await driven.restart()
     return driven
@@ -56,9 +56,9 @@ export class DrivenReplica {
   async restart(): Promise<void> {
     const { clock } = this
     // Block new writes of the old replica, and wait for those in progress with an empty write.
-    this.endLife()
+    this.crashStore()
     await this.store.write(this.store.batch())
-    const store = this.storeOfLife()
+    const store = this.createCrashableStore()
     const replica = await ShardReplica.open({
       group: soloRaftGroup,
       store,
@@ -85,9 +85,9 @@ export class DrivenReplica {
   }
 
   /** Wraps the store for one simulated process. After its crash, new writes never happen. */
-  private storeOfLife(): StateStore {
+  private createCrashableStore(): StateStore {
     let isOver = false
-    this.endLife = () => {
+    this.crashStore = () => {
       isOver = true
     }
     return new Proxy(this.store, {
@@ -157,7 +157,7 @@ export class DrivenReplica {
     const leftOut = ['events', 'page', 'due', 'dead', 'index']
     for await (const page of this.store.scan(keys.raftGroupRange(soloRaftGroup))) {
       const own = page.filter(({ key }) => !leftOut.includes(keys.parseKey(key)?.type ?? ''))
-      rows.push(...own.map(inFirstFormat).map(text))
+      rows.push(...own.map(toFirstFormat).map(text))
     }
     const allTimes = { fromMs: 0, untilMs: Number.MAX_SAFE_INTEGER }
     for (const range of [
@@ -167,18 +167,18 @@ export class DrivenReplica {
       for await (const page of scanIndex(this.store, range)) rows.push(...page.map(text))
     }
     for await (const page of scanIndex(this.store, keys.indexEntriesRange(soloRaftGroup))) {
-      rows.push(...page.filter((entry) => !isOfCreationIndex(entry)).map(text))
+      rows.push(...page.filter((entry) => !isCreationIndexRow(entry)).map(text))
     }
     return rows
   }
 }
 
-export function isOfCreationIndex({ key, value }: Row): boolean {
+export function isCreationIndexRow({ key, value }: Row): boolean {
   const namespace = namespaceOf(keys.decodeLeaseValue(value))
-  return keys.indexEntryOf(key)?.term === indexTermOf.created(namespace)
+  return keys.tryParseIndexEntry(key)?.term === indexTermOf.created(namespace)
 }
 
-function inFirstFormat({ key, value }: Row): Row {
+function toFirstFormat({ key, value }: Row): Row {
   const type = keys.parseKey(key)?.type
   if (type === 'task') return { key, value: encodeTask(decodeTask(value)) }
   if (type !== 'meta') return { key, value }
@@ -217,7 +217,7 @@ export function nextCommands(prng: Prng, { replica, clock }: DrivenReplica): Com
     { type: 'OpenSession', ...session },
   ]
   clock.pass(prng.pick([1, 50, 1_000, 20_000, 200_000]))
-  for (let left = prng.range(0, 4); left > 0; left -= 1) commands.push(write(prng, clock))
+  for (let left = prng.range(0, 4); left > 0; left -= 1) commands.push(randomWrite(prng, clock))
   machine.collectDue(100)
   const ready = machine.takeReady(prng.range(0, 6)).map((task) => task.key)
   for (const key of ready) machine.putBackReady(key)
@@ -225,7 +225,7 @@ export function nextCommands(prng: Prng, { replica, clock }: DrivenReplica): Com
   const results = machine
     .leasesOf(5)
     .filter(() => prng.chance({ numerator: 1, denominator: 2 }))
-    .map((lease) => resultOf(prng, lease))
+    .map((lease) => randomResult(prng, lease))
   commands.push({ type: 'CompleteAttempts', sessionId: 5, results })
   for (const schedule of machine.takeDueSchedules(2)) {
     const nominalMs = schedule.nextNominalMs
@@ -243,7 +243,7 @@ export function nextCommands(prng: Prng, { replica, clock }: DrivenReplica): Com
   return commands
 }
 
-function write(prng: Prng, clock: StandingClock): Command {
+function randomWrite(prng: Prng, clock: FrozenClock): Command {
   const key = `default/t${prng.range(0, keyCount)}`
   const definition = randomDefinition(prng, clock.wallMs())
   switch (prng.range(0, 8)) {
@@ -282,7 +282,7 @@ function randomDefinition(prng: Prng, nowMs: number): TaskDefinition {
   }
 }
 
-function resultOf(prng: Prng, lease: { number: number; token: number }): AttemptResult {
+function randomResult(prng: Prng, lease: { number: number; token: number }): AttemptResult {
   return {
     task: lease.number,
     token: lease.token,

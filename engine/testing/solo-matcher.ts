@@ -15,7 +15,7 @@ import { type Command, plainDefinition, type TaskDefinition } from '#machine'
 import { soloRaftGroup, soloNode } from './solo-raft-group.ts'
 import { anyDefinition, type SoloShard, startSoloShard } from './solo-shard.ts'
 
-const unheld: LeaderSchedulerOptions['holds'] = {
+const noPauses: LeaderSchedulerOptions['holds'] = {
   pausedScopeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
@@ -26,7 +26,7 @@ const unlimited: LeaderSchedulerOptions['limits'] = {
   scopesOf: () => [],
   hostScopeOf: () => undefined,
   weightOf: () => 0,
-  blockedAt: () => undefined,
+  findBlockingLimit: () => undefined,
   take: () => undefined,
   roomAt: () => Number.POSITIVE_INFINITY,
   requestAllowances: () => Number.POSITIVE_INFINITY,
@@ -52,7 +52,7 @@ export async function startSoloMatcher(
     handle,
     machine,
     clock,
-    holds: unheld,
+    holds: noPauses,
     limits: unlimited,
     pump,
     random: () => 0,
@@ -87,7 +87,7 @@ export async function startSoloMatcher(
     session,
     clock,
     work: matcher,
-    holds: unheld,
+    holds: noPauses,
     limits: unlimited,
     clocks: new ClockQuorum(soloNode, clock),
     slots,

@@ -26,7 +26,7 @@ export const soloMembership: Membership = {
   autoLeave: false,
 }
 
-export class StandingClock implements Clock {
+export class FrozenClock implements Clock {
   monotonic = 1_000
   wall = 1_700_000_000_000
 
@@ -113,7 +113,7 @@ class HeldLog implements LogStore {
   async close(): Promise<void> {}
 }
 
-const nobody: Transport = {
+const nullTransport: Transport = {
   start: () => {},
   send: () => {},
   sendBeat: () => {},
@@ -127,7 +127,7 @@ export interface SoloRaftGroup {
   readonly host: Host
   readonly handle: RaftGroupHandle
   readonly core: RaftNode
-  readonly clock: StandingClock
+  readonly clock: FrozenClock
   readonly log: HeldLog
   /** The fatal errors that the host has reported. */
   readonly fatal: unknown[]
@@ -137,9 +137,9 @@ export interface SoloRaftGroup {
 /** Starts the Raft group as a follower. Call `handle.campaign()` to make it the leader. */
 export function startSoloRaftGroup(
   machine: StateMachine,
-  options: { readonly clock?: StandingClock; readonly restored?: RestoredState } = {},
+  options: { readonly clock?: FrozenClock; readonly restored?: RestoredState } = {},
 ): SoloRaftGroup {
-  const { clock = new StandingClock(), restored = freshState } = options
+  const { clock = new FrozenClock(), restored = freshState } = options
   const log = new HeldLog(restored)
   const fatal: unknown[] = []
   const core = createRaftNode(
@@ -149,7 +149,7 @@ export function startSoloRaftGroup(
   const host = createHost({
     self: soloNode,
     log,
-    transport: nobody,
+    transport: nullTransport,
     clock,
     tickMs: 1,
     electionTicks: defaultRaftConfig.electionTicks,

@@ -19,7 +19,7 @@ import {
   soloRaftGroup,
   type SoloRaftGroup,
   soloMembership,
-  StandingClock,
+  FrozenClock,
   startSoloRaftGroup,
   until,
 } from './solo-raft-group.ts'
@@ -54,11 +54,11 @@ export async function startSoloShard(
   {
     leads = true,
     bounds,
-    clock = new StandingClock(),
+    clock = new FrozenClock(),
   }: {
     readonly leads?: boolean
     readonly bounds?: RetentionCounts
-    readonly clock?: StandingClock
+    readonly clock?: FrozenClock
   } = {},
 ): Promise<SoloShard> {
   const store = await temporaryStore(t)
@@ -85,7 +85,7 @@ async function openShard(
   t: TestContext,
   options: {
     readonly store: StateStore
-    readonly clock: StandingClock
+    readonly clock: FrozenClock
     readonly bounds: RetentionCounts | undefined
     readonly restored?: RestoredState
     readonly leads?: boolean

@@ -1,6 +1,6 @@
 // Matches user input to one of a list of names, and suggests the closest on a typo.
 
-import { readAs, type Reading, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
 
 /** Finds the name, ignoring case, word separators and a common prefix such as `TASK_STATE_`. */
 export function readChoice<Name extends string>(
@@ -19,7 +19,7 @@ export function readChoice<Name extends string>(
   const guess =
     near !== undefined && near.edits <= wanted.length / 3 ? `; did you mean ${near.name}?` : ''
   const known = names.map(short).filter((name) => name !== 'UNSPECIFIED')
-  return unreadable(`${shown(text)} is not known`, `use ${known.join(', ')}${guess}`)
+  return unreadable(`${quoteInput(text)} is not known`, `use ${known.join(', ')}${guess}`)
 }
 
 /** Returns the prefix that all names share, up to and including its last `_`. */

@@ -1,6 +1,6 @@
 // Parses durations as people write them.
 
-import { readAs, type Reading, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
 
 const secondMs = 1_000
 const minuteMs = 60 * secondMs
@@ -27,17 +27,17 @@ export function readDuration(text: string): Reading<number> {
   const trimmed = text.trim()
   if (/^\d+(?:\.\d+)?$/.test(trimmed)) {
     return unreadable(
-      `${shown(text)} has no unit`,
+      `${quoteInput(text)} has no unit`,
       `write ${trimmed}s, ${trimmed}m or ${trimmed}ms`,
     )
   }
-  const ms = /^P/i.test(trimmed) ? iso8601Ms(trimmed) : partsMs(trimmed)
-  if (ms === undefined) return unreadable(`${shown(text)} is not a duration`, advice)
-  if (ms > msMax) return unreadable(`${shown(text)} is longer than 10,000 years`, advice)
+  const ms = /^P/i.test(trimmed) ? parseIso8601(trimmed) : parseUnits(trimmed)
+  if (ms === undefined) return unreadable(`${quoteInput(text)} is not a duration`, advice)
+  if (ms > msMax) return unreadable(`${quoteInput(text)} is longer than 10,000 years`, advice)
   return readAs(ms)
 }
 
-function partsMs(text: string): number | undefined {
+function parseUnits(text: string): number | undefined {
   if (!/^(?:\d+(?:\.\d+)?\s*[A-Za-z]+[\s,]*)+$/.test(text)) return undefined
   let ms = 0
   for (const [, number, name = ''] of text.matchAll(/(\d+(?:\.\d+)?)\s*([A-Za-z]+)/g)) {
@@ -49,7 +49,7 @@ function partsMs(text: string): number | undefined {
 }
 
 /** Rewrites `P1DT10M` as `1d10m`. Before the T an M means months, which are not accepted. */
-function iso8601Ms(text: string): number | undefined {
+function parseIso8601(text: string): number | undefined {
   const isValid = /^P([\d.]+W)?([\d.]+D)?(T(?=.)([\d.]+H)?([\d.]+M)?([\d.]+S)?)?$/i.test(text)
-  return isValid ? partsMs(text.toLowerCase().replaceAll(/[pt]/g, '')) : undefined
+  return isValid ? parseUnits(text.toLowerCase().replaceAll(/[pt]/g, '')) : undefined
 }

@@ -10,7 +10,7 @@ export function readJson(text: string): Reading<unknown> {
     const why = `is not JSON: ${(error as Error).message}`
     return unreadable(why, 'put names and strings in "double quotes", and remove trailing commas')
   }
-  const rounded = /\d{16}/.test(text) ? roundedNumber(text) : undefined
+  const rounded = /\d{16}/.test(text) ? findRoundedNumber(text) : undefined
   if (rounded === undefined) return readAs(value)
   const wrong = `has the number ${rounded}, with more digits than a number in JSON keeps`
   return unreadable(wrong, `write "${rounded}", in quotes`)
@@ -20,7 +20,7 @@ export function readJson(text: string): Reading<unknown> {
  * Finds the first integer that would be rounded. It skips strings with `indexOf`, because one may
  * be a payload of several MiB.
  */
-function roundedNumber(json: string): string | undefined {
+function findRoundedNumber(json: string): string | undefined {
   let from = 0
   while (from < json.length) {
     const quote = json.indexOf('"', from)

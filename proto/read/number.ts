@@ -1,6 +1,6 @@
 // Parses numbers and integers within bounds.
 
-import { readAs, type Reading, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
 
 export interface Bounds {
   readonly min?: number
@@ -10,7 +10,7 @@ export interface Bounds {
 const isInside = (value: number, { min = -Infinity, max = Infinity }: Bounds): boolean =>
   value >= min && value <= max
 
-function rangeOf({ min, max }: Bounds): string {
+function describeBounds({ min, max }: Bounds): string {
   if (min !== undefined && max !== undefined) return ` from ${min} to ${max}`
   if (min !== undefined) return ` of at least ${min}`
   return max === undefined ? '' : ` of at most ${max}`
@@ -23,15 +23,15 @@ export function readNumber(text: string, bounds: Bounds = {}): Reading<number> {
     : Number.NaN
   if (Number.isFinite(value) && isInside(value, bounds)) return readAs(value)
   const wrong = Number.isFinite(value)
-    ? `${shown(text)} is out of range`
-    : `${shown(text)} is not a number`
-  return unreadable(wrong, `write a number${rangeOf(bounds)}`)
+    ? `${quoteInput(text)} is out of range`
+    : `${quoteInput(text)} is not a number`
+  return unreadable(wrong, `write a number${describeBounds(bounds)}`)
 }
 
 export function readInteger(text: string, bounds: Bounds = {}): Reading<number> {
   const read = readNumber(text, bounds)
-  const advice = `write a whole number${rangeOf(bounds)}`
+  const advice = `write a whole number${describeBounds(bounds)}`
   if (!read.ok) return unreadable(read.wrong, advice)
   if (Number.isSafeInteger(read.value)) return read
-  return unreadable(`${shown(text)} is not a whole number`, advice)
+  return unreadable(`${quoteInput(text)} is not a whole number`, advice)
 }

@@ -25,7 +25,7 @@ const valueOf = <T>(reading: Reading<T>): T => {
 const refused = (reading: Reading<unknown>, wrong: RegExp, advice: RegExp): void => {
   assert.ok(!reading.ok, JSON.stringify(reading))
   assert.match(reading.wrong, wrong)
-  assert.match(reading.mend, advice)
+  assert.match(reading.howToFix, advice)
 }
 
 describe('durations', () => {

@@ -4,20 +4,20 @@
 export type Reading<T> =
   | { readonly ok: true; readonly value: T }
   /** The input was refused. The two texts say what is wrong with it, and how to fix it. */
-  | { readonly ok: false; readonly wrong: string; readonly mend: string }
+  | { readonly ok: false; readonly wrong: string; readonly howToFix: string }
 
 export function readAs<T>(value: T): Reading<T> {
   return { ok: true, value }
 }
 
 export function unreadable(wrong: string, advice: string): Reading<never> {
-  return { ok: false, wrong, mend: advice }
+  return { ok: false, wrong, howToFix: advice }
 }
 
-const shownCharsMax = 60
+const quotedCharsMax = 60
 
 /** Quotes a value for an error message, truncating long ones. */
-export function shown(value: unknown): string {
+export function quoteInput(value: unknown): string {
   const text = JSON.stringify(value) ?? String(value)
-  return text.length <= shownCharsMax ? text : `${text.slice(0, shownCharsMax)}…`
+  return text.length <= quotedCharsMax ? text : `${text.slice(0, quotedCharsMax)}…`
 }

@@ -7,17 +7,18 @@ export function readText(bytes: Uint8Array): Reading<string> {
   const [first, second] = bytes
   const isBigEndian = first === 0xfe && second === 0xff
   if (isBigEndian || (first === 0xff && second === 0xfe)) {
-    return decoded(bytes, isBigEndian ? 'utf-16be' : 'utf-16le', 'UTF-16')
+    return decodeStrictly(bytes, isBigEndian ? 'utf-16be' : 'utf-16le', 'UTF-16')
   }
-  return decoded(bytes, 'utf-8', 'UTF-8')
+  return decodeStrictly(bytes, 'utf-8', 'UTF-8')
 }
 
-function decoded(bytes: Uint8Array, encoding: string, name: string): Reading<string> {
+function decodeStrictly(bytes: Uint8Array, encoding: string, name: string): Reading<string> {
   try {
     return readAs(new TextDecoder(encoding, { fatal: true }).decode(bytes))
   } catch {
-    const at = name === 'UTF-8' ? firstWrong(bytes) : undefined
-    const where = at === undefined ? '' : `: byte ${at + 1} (line ${lineOf(bytes, at)}) is not`
+    const at = name === 'UTF-8' ? findInvalidByte(bytes) : undefined
+    const where =
+      at === undefined ? '' : `: byte ${at + 1} (line ${findLineNumber(bytes, at)}) is not`
     return unreadable(
       `it is not ${name}${where}`,
       'save it as UTF-8, or convert it: iconv -f latin1 -t utf-8',
@@ -26,7 +27,7 @@ function decoded(bytes: Uint8Array, encoding: string, name: string): Reading<str
 }
 
 /** The length of the longest valid UTF-8 prefix. */
-function firstWrong(bytes: Uint8Array): number {
+function findInvalidByte(bytes: Uint8Array): number {
   let [good, bad] = [0, bytes.length]
   while (bad - good > 1) {
     const middle = (good + bad) >> 1
@@ -46,14 +47,14 @@ function isUtf8Start(bytes: Uint8Array): boolean {
   }
 }
 
-function lineOf(bytes: Uint8Array, at: number): number {
+function findLineNumber(bytes: Uint8Array, at: number): number {
   return bytes.subarray(0, at).filter((byte) => byte === 0x0a).length + 1
 }
 
 /** Decodes an iCalendar file. RFC 5545 may fold a line inside a character, so it unfolds first. */
 export function readIcalText(bytes: Uint8Array): Reading<string> {
   // A zero byte indicates UTF-16, in which folding never splits a character.
-  const read = readText(bytes.includes(0) ? bytes : unfolded(bytes))
+  const read = readText(bytes.includes(0) ? bytes : unfoldLines(bytes))
   // An empty file would clear the calendar, and schedules would run on holidays.
   const isEmpty = read.ok && read.value.trim() === ''
   return isEmpty
@@ -61,7 +62,7 @@ export function readIcalText(bytes: Uint8Array): Reading<string> {
     : read
 }
 
-function unfolded(bytes: Uint8Array): Uint8Array {
+function unfoldLines(bytes: Uint8Array): Uint8Array {
   const text = Buffer.from(bytes)
     .toString('latin1')
     .replaceAll(/\r?\n[ \t]/g, '')

@@ -2,9 +2,9 @@
 // No clock is read: a relative time is returned as a delay.
 
 import { readDuration } from './duration.ts'
-import { readAs, type Reading, shown, unreadable } from './reading.ts'
-import { offsetsOf, utcMsOf, type WallTime } from './wall-time.ts'
-import { abbreviatedZone } from './zone-name.ts'
+import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
+import { findOffsets, interpretAsUtc, type WallTime } from './wall-time.ts'
+import { checkZoneAbbreviation } from './zone-name.ts'
 
 export interface TimeOptions {
   /** The zone of a time without an offset, such as `Europe/Berlin`. Default: refuse such times. */
@@ -30,7 +30,7 @@ const example = 'for example 2027-01-31T09:00:00Z or 2027-01-31T09:00:00+02:00'
 export function readTime(text: string, { timeZone }: TimeOptions = {}): Reading<number> {
   const found = pattern.exec(text.trim())
   if (found === null)
-    return unreadable(`${shown(text)} is not a time`, `write it as RFC 3339, ${example}`)
+    return unreadable(`${quoteInput(text)} is not a time`, `write it as RFC 3339, ${example}`)
   const [, year, month, day, hour = '0', minute = '0', second = '0', fraction = '', zone] = found
   const isLeapSecond = second === '60'
   const wall: WallTime = {
@@ -43,21 +43,22 @@ export function readTime(text: string, { timeZone }: TimeOptions = {}): Reading<
     // Rounded up, so that a task never fires early.
     ms: Math.min(999, Math.ceil(Number(`0.${fraction || 0}`) * 1_000)),
   }
-  const utcMs = utcMsOf(wall)
-  if (utcMs === undefined) return unreadable(`${shown(text)} does not exist`, whyNot(wall))
+  const utcMs = interpretAsUtc(wall)
+  if (utcMs === undefined)
+    return unreadable(`${quoteInput(text)} does not exist`, explainInvalidDate(wall))
   const wallMs = isLeapSecond ? utcMs + 1_000 : utcMs
   if (zone !== undefined) return withOffset(wallMs, zone, text)
-  if (timeZone !== undefined) return inZone(wallMs, timeZone, text)
+  if (timeZone !== undefined) return resolveInZone(wallMs, timeZone, text)
   const full = isDateAlone(found) ? `${text.trim()}T00:00:00` : text.trim().replace(' ', 'T')
   return unreadable(
-    `${shown(text)} does not say in which time zone it is`,
+    `${quoteInput(text)} does not say in which time zone it is`,
     `write ${full}Z for UTC, or an offset as in ${full}+02:00`,
   )
 }
 
 const isDateAlone = (found: RegExpExecArray): boolean => found[4] === undefined
 
-function whyNot({ year, month, day }: WallTime): string {
+function explainInvalidDate({ year, month, day }: WallTime): string {
   const days = new Date(Date.UTC(year, month, 0)).getUTCDate()
   if (month < 1 || month > 12) return `a month is 01 to 12, ${example}`
   if (day < 1 || day > days) {
@@ -72,7 +73,7 @@ function withOffset(wallMs: number, zone: string, text: string): Reading<number>
   const [hours, minutes] = [Number(zone.slice(1, 3)), Number(zone.slice(3).replace(':', '') || 0)]
   if (hours > 23 || minutes > 59) {
     return unreadable(
-      `${shown(text)} has no valid offset`,
+      `${quoteInput(text)} has no valid offset`,
       `an offset is +00:00 to +23:59, ${example}`,
     )
   }
@@ -80,34 +81,34 @@ function withOffset(wallMs: number, zone: string, text: string): Reading<number>
   return readAs(zone.startsWith('-') ? wallMs + offsetMs : wallMs - offsetMs)
 }
 
-function inZone(wallMs: number, timeZone: string, text: string): Reading<number> {
-  const abbreviated = abbreviatedZone(timeZone)
-  if (abbreviated !== undefined) return unreadable(abbreviated.wrong, abbreviated.mend)
-  const offsets = offsetsOf(wallMs, timeZone)
+function resolveInZone(wallMs: number, timeZone: string, text: string): Reading<number> {
+  const abbreviated = checkZoneAbbreviation(timeZone)
+  if (abbreviated !== undefined) return unreadable(abbreviated.wrong, abbreviated.howToFix)
+  const offsets = findOffsets(wallMs, timeZone)
   if (offsets === undefined) {
     return unreadable(
-      `${shown(timeZone)} is not a time zone`,
+      `${quoteInput(timeZone)} is not a time zone`,
       'write an IANA name such as Europe/Berlin, or UTC',
     )
   }
   const [first, second] = offsets
   if (first === undefined) {
     return unreadable(
-      `${shown(text)} is skipped in ${timeZone}`,
+      `${quoteInput(text)} is skipped in ${timeZone}`,
       'the clocks are put forward over it: write a time before or after',
     )
   }
   if (second === undefined) return readAs(wallMs - first)
   const [one, other] = [first, second].map(
-    (offset) => new Date(wallMs).toISOString().slice(0, 19) + offsetText(offset),
+    (offset) => new Date(wallMs).toISOString().slice(0, 19) + formatOffset(offset),
   )
   return unreadable(
-    `${shown(text)} comes twice in ${timeZone}`,
+    `${quoteInput(text)} comes twice in ${timeZone}`,
     `the clocks are put back over it: write ${one} for the first, ${other} for the second`,
   )
 }
 
-function offsetText(offsetMs: number): string {
+function formatOffset(offsetMs: number): string {
   const minutes = Math.abs(offsetMs) / 60_000
   const two = (value: number): string => String(Math.floor(value)).padStart(2, '0')
   return `${offsetMs < 0 ? '-' : '+'}${two(minutes / 60)}:${two(minutes % 60)}`
@@ -121,7 +122,7 @@ function readEpoch(text: string): Reading<Moment> {
   if (/^\d{10}(?:\.\d+)?$/.test(text)) return readAs({ atMs: Math.ceil(Number(text) * 1_000) })
   if (/^\d{13}$/.test(text)) return readAs({ atMs: Number(text) })
   return unreadable(
-    `${shown(text)} is not a time`,
+    `${quoteInput(text)} is not a time`,
     'seconds since 1970 have ten digits, milliseconds thirteen; a delay needs its unit, as in 5m',
   )
 }

@@ -11,7 +11,7 @@ export interface WallTime {
 }
 
 /** Interprets a local time as UTC. Returns undefined if there is no such date or time of day. */
-export function utcMsOf(wall: WallTime): number | undefined {
+export function interpretAsUtc(wall: WallTime): number | undefined {
   const { year, month, day, hour, minute, second, ms } = wall
   const date = new Date(0)
   date.setUTCFullYear(year, month - 1, day)
@@ -30,8 +30,8 @@ export function utcMsOf(wall: WallTime): number | undefined {
 const dayMs = 86_400_000
 
 /** The UTC offsets, in ms, at which a zone shows this time; undefined for an unknown zone. */
-export function offsetsOf(wallUtcMs: number, timeZone: string): readonly number[] | undefined {
-  if (last?.timeZone !== timeZone) last = { timeZone, format: formatOf(timeZone) }
+export function findOffsets(wallUtcMs: number, timeZone: string): readonly number[] | undefined {
+  if (last?.timeZone !== timeZone) last = { timeZone, format: createFormatter(timeZone) }
   const { format } = last
   if (format === undefined) return undefined
   const near = [-dayMs, 0, dayMs].map((away) => offsetAt(format, wallUtcMs + away))
@@ -44,7 +44,7 @@ let last:
   | { readonly timeZone: string; readonly format: Intl.DateTimeFormat | undefined }
   | undefined
 
-function formatOf(timeZone: string): Intl.DateTimeFormat | undefined {
+function createFormatter(timeZone: string): Intl.DateTimeFormat | undefined {
   try {
     return new Intl.DateTimeFormat('en-US', {
       timeZone,

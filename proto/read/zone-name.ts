@@ -31,11 +31,13 @@ const abbreviations: Readonly<Record<string, string>> = {
 }
 
 /** Returns the problem and its fix if `name` is such an abbreviation, and otherwise undefined. */
-export function abbreviatedZone(name: string): { wrong: string; mend: string } | undefined {
+export function checkZoneAbbreviation(
+  name: string,
+): { wrong: string; howToFix: string } | undefined {
   const zones = abbreviations[name.toUpperCase()]?.split(' ')
   if (zones === undefined) return undefined
   return {
     wrong: `"${name}" is no IANA name, and stands for ${zones[0]}`,
-    mend: `write ${zones.map((zone) => `"${zone}"`).join(' or ')}`,
+    howToFix: `write ${zones.map((zone) => `"${zone}"`).join(' or ')}`,
   }
 }

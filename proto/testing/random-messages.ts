@@ -21,19 +21,21 @@ export function messageArbitrary(fc: Fc, type: protobuf.Type, depth = 0): Arbitr
   const groups = type.oneofsArray.map((oneof) =>
     fc.oneof(
       fc.constant({}),
-      ...oneof.fieldsArray.map((field) => fc.record({ [field.name]: present(fc, field, depth) })),
+      ...oneof.fieldsArray.map((field) =>
+        fc.record({ [field.name]: fieldArbitrary(fc, field, depth) }),
+      ),
     ),
   )
   const plain: Record<string, Arbitrary<unknown>> = {}
   for (const field of type.fieldsArray) {
-    if (field.partOf === null) plain[field.name] = present(fc, field, depth)
+    if (field.partOf === null) plain[field.name] = fieldArbitrary(fc, field, depth)
   }
   return fc
     .tuple(fc.record(plain, { requiredKeys: [] }), ...groups)
     .map((parts) => Object.assign({}, ...parts) as Message)
 }
 
-function present(fc: Fc, field: protobuf.Field, depth: number): Arbitrary<unknown> {
+function fieldArbitrary(fc: Fc, field: protobuf.Field, depth: number): Arbitrary<unknown> {
   if (field.map) {
     const entries = fc.array(fc.tuple(text(fc), text(fc)), { maxLength: countMax })
     return entries.map((pairs) => Object.fromEntries(pairs))
@@ -66,7 +68,7 @@ function scalar(fc: Fc, type: string): Arbitrary<unknown> {
     case 'bool':
       return fc.boolean()
     case 'double':
-      return fc.double().map(smallWhole)
+      return fc.double().map(limitWholeDouble)
     case 'int32':
       return fc.integer()
     case 'uint32':
@@ -85,7 +87,7 @@ function scalar(fc: Fc, type: string): Arbitrary<unknown> {
  * Limits whole doubles to 31 bits and avoids -0. JSON has no -0, and a test that looks for unsafe
  * 64-bit integers would mistake a large whole double for one.
  */
-function smallWhole(value: number): number {
+function limitWholeDouble(value: number): number {
   return Number.isInteger(value) ? (value % 2 ** 31) + 0 : value
 }
 

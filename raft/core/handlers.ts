@@ -68,7 +68,7 @@ const handlers: Readonly<Record<Role, Handlers>> = {
     Heartbeat: impossible,                    HeartbeatReply: leader.heartbeatReply,
     // The host creates InstallSnapshot when a stream ends. By then this replica may be the leader.
     InstallSnapshot: ignore,                  TimeoutNow: ignore,
-    ReadIndex: reading.readIndexOfFollower,   ReadIndexReply: ignore,
+    ReadIndex: reading.handleForwardedRead,   ReadIndexReply: ignore,
     Tick: leader.tick,                        Campaign: ignore,
     Unreachable: leader.unreachable,          TransferLeadership: leader.transfer,
     SnapshotStarted: leader.snapshotStarted,  SnapshotEnded: leader.snapshotEnded,

@@ -15,7 +15,7 @@ import type {
 import type { Progress } from './progress.ts'
 import { quorumIndex, voteResult } from './quorum.ts'
 import type { RaftState } from './raft-state.ts'
-import { contextReturned } from './reading.ts'
+import { recordEchoedContext } from './reading.ts'
 import { sendHeartbeats } from './replication.ts'
 
 // ------------------------------------------------------------------------------------------- time
@@ -25,7 +25,7 @@ export function tick(raft: RaftState, { isBeat, slept }: Tick): void {
   // The Raft group was asleep (quiescent), and wakes before any peer has been silent for longer
   // than an election timeout. So all peers count as active. If the quorum check is due now it
   // passes, and the next check finds the peers that are gone.
-  if (slept !== undefined) for (const peer of leadership.peers) peer.answered()
+  if (slept !== undefined) for (const peer of leadership.peers) peer.recordReply()
   raft.electionElapsed = Math.max(raft.electionElapsed + 1, slept ?? 0)
   leadership.heartbeatElapsed++
   leadership.transferElapsed++
@@ -54,7 +54,7 @@ function hasActiveQuorum(raft: RaftState): boolean {
   const self = leadership.peer(raft.self)
   if (self !== undefined) self.recentActive = true
   const result = voteResult(raft.membership, leadership.isActive)
-  for (const peer of leadership.peers) peer.checked()
+  for (const peer of leadership.peers) peer.startCheckPeriod()
   return result === 'won'
 }
 
@@ -65,14 +65,14 @@ export function appendReply(raft: RaftState, message: AppendEntriesReply): void 
   const peer = leadership.peer(message.from)
   // Ignore removed nodes, and acknowledgements of entries this leader does not have (PITFALL-23).
   if (peer === undefined || message.index > raft.log.lastIndex) return
-  peer.answered()
+  peer.recordReply()
   leadership.appendsDue = true
-  if (message.accepted) accepted(raft, peer, message)
-  else rejected(raft, peer, message)
+  if (message.accepted) handleAcceptedAppend(raft, peer, message)
+  else handleRejectedAppend(raft, peer, message)
 }
 
-function accepted(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
-  const hasAdvanced = peer.accepted(message.index)
+function handleAcceptedAppend(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
+  const hasAdvanced = peer.recordAccepted(message.index)
   const hasMet = hasAdvanced || message.index === peer.match
   switch (peer.state) {
     case 'probe':
@@ -91,11 +91,11 @@ function accepted(raft: RaftState, peer: Progress, message: AppendEntriesReply):
   handOverIfReady(raft, peer)
 }
 
-function rejected(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
+function handleRejectedAppend(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   // The follower's hint skips its entries with higher terms than ours. Likewise, skip our entries
   // with higher terms than the hint's (paper 5.3, last paragraphs).
   const hint = raft.log.lastIndexUpToTerm(message.hintIndex, message.hintTerm)
-  peer.rejected(message.index, hint)
+  peer.recordRejected(message.index, hint)
 }
 
 /**
@@ -114,12 +114,12 @@ export function heartbeatReply(raft: RaftState, message: HeartbeatReply): void {
   const leadership = raft.leading()
   const peer = leadership.peer(message.from)
   if (peer === undefined) return
-  peer.answered()
+  peer.recordReply()
   // Appends or their replies may have been lost. One more append, possibly empty, detects that.
   peer.probeSent = false
   if (peer.state === 'replicate' && peer.match < raft.log.lastIndex) peer.checkDue = true
   leadership.appendsDue = true
-  contextReturned(raft, message.from, message.readContext)
+  recordEchoedContext(raft, message.from, message.readContext)
 }
 
 export function unreachable(raft: RaftState, message: Unreachable): void {

@@ -21,24 +21,24 @@ export type MembershipPlan =
 
 /** Computes the membership after `change`, or the reason for refusing it. */
 export function planChange(current: Membership, change: MembershipChange): MembershipPlan {
-  if (change.changes.length === 0) return leave(current)
+  if (change.changes.length === 0) return planLeavingJoint(current)
   if (isJoint(current)) return { ok: false, reason: 'joint' }
-  return enter(current, change)
+  return planMemberChanges(current, change)
 }
 
-function leave(current: Membership): MembershipPlan {
+function planLeavingJoint(current: Membership): MembershipPlan {
   if (!isJoint(current)) return { ok: false, reason: 'notJoint' }
   const next: Membership = {
     voters: current.voters,
     votersOutgoing: [],
-    learners: ascending([...current.learners, ...current.learnersNext]),
+    learners: sortUnique([...current.learners, ...current.learnersNext]),
     learnersNext: [],
     autoLeave: false,
   }
   return { ok: true, next }
 }
 
-function enter(current: Membership, change: MembershipChange): MembershipPlan {
+function planMemberChanges(current: Membership, change: MembershipChange): MembershipPlan {
   const touched = new Set<NodeId>()
   const voters = new Set(current.voters)
   const learners = new Set(current.learners)
@@ -61,11 +61,11 @@ function enter(current: Membership, change: MembershipChange): MembershipPlan {
   const joint = change.transition !== 'auto' || left + joined > 1
   const demoted = joint ? current.voters.filter((node) => learners.has(node)) : []
   const next: Membership = {
-    voters: ascending([...voters]),
-    votersOutgoing: joint ? ascending(current.voters) : [],
+    voters: sortUnique([...voters]),
+    votersOutgoing: joint ? sortUnique(current.voters) : [],
     // A demoted voter becomes a learner only when the joint state is left (MEMBERSHIP-3).
-    learners: ascending([...learners].filter((node) => !demoted.includes(node))),
-    learnersNext: ascending(demoted),
+    learners: sortUnique([...learners].filter((node) => !demoted.includes(node))),
+    learnersNext: sortUnique(demoted),
     autoLeave: joint && change.transition !== 'jointExplicit',
   }
   return { ok: true, next }
@@ -89,15 +89,15 @@ export function isMember(membership: Membership, node: NodeId): boolean {
 
 /** Voters and learners, sorted. */
 export function members(membership: Membership): readonly NodeId[] {
-  return ascending([...membership.voters, ...membership.votersOutgoing, ...membership.learners])
+  return sortUnique([...membership.voters, ...membership.votersOutgoing, ...membership.learners])
 }
 
 /** The voters of both halves, sorted. */
 export function allVoters(membership: Membership): readonly NodeId[] {
-  return ascending([...membership.voters, ...membership.votersOutgoing])
+  return sortUnique([...membership.voters, ...membership.votersOutgoing])
 }
 
-function ascending(nodes: readonly NodeId[]): readonly NodeId[] {
+function sortUnique(nodes: readonly NodeId[]): readonly NodeId[] {
   return [...new Set(nodes)].sort((a, b) => a - b)
 }
 

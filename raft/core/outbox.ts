@@ -10,7 +10,7 @@ const none: readonly never[] = []
  * Returns whether a message promises something about this replica's disk: a vote, stored entries,
  * or a candidacy (a candidate has voted for itself). Other messages stay true after a crash.
  */
-function promises(message: PeerMessage): boolean {
+function promisesDurability(message: PeerMessage): boolean {
   if (message.type === 'AppendEntriesReply') return message.accepted
   if (message.type === 'RequestVoteReply') return message.granted && !message.preVote
   return message.type === 'RequestVote' && !message.preVote
@@ -29,7 +29,8 @@ export class Outbox {
    */
   send(message: PeerMessage, terms: { readonly term: Term; readonly durableTerm: Term }): void {
     if (message.type === 'AppendEntriesReply' && message.accepted) this.#acknowledge(message)
-    else if (terms.term !== terms.durableTerm || promises(message)) this.#afterPersist.push(message)
+    else if (terms.term !== terms.durableTerm || promisesDurability(message))
+      this.#afterPersist.push(message)
     else this.#now.push(message)
   }
 
@@ -47,10 +48,10 @@ export class Outbox {
    */
   forgetPromises(): void {
     if (this.#afterPersist.length === 0) return
-    this.#afterPersist = this.#afterPersist.filter((message) => !promises(message))
+    this.#afterPersist = this.#afterPersist.filter((message) => !promisesDurability(message))
   }
 
-  readState(state: ReadState): void {
+  addReadState(state: ReadState): void {
     this.#readStates.push(state)
   }
 
@@ -58,7 +59,7 @@ export class Outbox {
     for (const requestId of requestIds) this.#readsDropped.push(requestId)
   }
 
-  snapshotNeeded(node: NodeId): void {
+  requestSnapshot(node: NodeId): void {
     if (!this.#snapshotsNeeded.includes(node)) this.#snapshotsNeeded.push(node)
   }
 

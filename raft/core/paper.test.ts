@@ -4,7 +4,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'
-import { acknowledgement, append, entry, finish, sent, start, vote } from './testing/test-node.ts'
+import {
+  acknowledgement,
+  append,
+  entry,
+  drainOutputs,
+  sent,
+  start,
+  vote,
+} from './testing/test-node.ts'
 
 const plain = { preVote: false, checkQuorum: false }
 const ids = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1)
@@ -16,7 +24,7 @@ test('5.2: an election is won in one round by a majority, lost by one, else it g
       for (let no = 0; yes + no < count; no++) {
         const node = start({ voters: ids(count), config: plain })
         node.step({ type: 'Campaign' })
-        finish(node)
+        drainOutputs(node)
         for (const from of ids(yes)) node.step(vote(from + 1, 1, { granted: true }))
         for (const from of ids(no)) node.step(vote(yes + from + 1, 1, { granted: false }))
         const majority = Math.floor(count / 2) + 1
@@ -82,14 +90,14 @@ test('5.3: an entry is committed by a majority of acknowledgements, the own one 
     for (let others = 0; others < count; others++) {
       const node = start({ voters: ids(count), config: plain })
       node.step({ type: 'Campaign' })
-      finish(node)
+      drainOutputs(node)
       for (const from of ids(count - 1)) node.step(vote(from + 1, 1, { granted: true }))
-      finish(node)
+      drainOutputs(node)
       for (const from of ids(count - 1)) node.step(acknowledgement(from + 1, 1, node.lastIndex))
-      finish(node)
+      drainOutputs(node)
       const result = node.propose(new Uint8Array(1))
       assert(result.ok)
-      finish(node)
+      drainOutputs(node)
       for (const from of ids(others)) node.step(acknowledgement(from + 1, 1, result.index))
       const isCommitted = node.committed >= result.index
       assert.equal(isCommitted, others + 1 > count / 2, `${others} others of ${count}`)
@@ -104,7 +112,7 @@ test('5.3: a follower accepts an append exactly if its log has the entry before 
     for (let prevTerm = 0; prevTerm <= 3; prevTerm++) {
       const node = start({ terms: log })
       node.step(append(3, [prevIndex, prevTerm]))
-      const reply = sent(finish(node)).find(({ type }) => type === 'AppendEntriesReply')
+      const reply = sent(drainOutputs(node)).find(({ type }) => type === 'AppendEntriesReply')
       assert(reply?.type === 'AppendEntriesReply')
       // Index 0 is before every log.
       const isThere = prevIndex === 0 ? prevTerm === 0 : log[prevIndex - 1] === prevTerm
@@ -142,7 +150,7 @@ test('5.3: what conflicts with the leader is replaced, what does not stays', () 
     const left = ids(node.lastIndex).map((index) => Number(node.termAt(logIndex(index))))
     assert.deepEqual(left, kept)
     // Only the new entries are written, each once.
-    const written = finish(node).flatMap((output) => output.entries)
+    const written = drainOutputs(node).flatMap((output) => output.entries)
     const first = kept.findIndex((at, i) => at !== log[i])
     assert.deepEqual(
       written.map(({ index }) => Number(index)),
@@ -177,7 +185,7 @@ test('5.4.1: a vote goes to a log that is as good: the later last term, then the
         lastTerm: term(last[1]),
         transfer: false,
       })
-      const reply = sent(finish(node)).find(({ type }) => type === 'RequestVoteReply')
+      const reply = sent(drainOutputs(node)).find(({ type }) => type === 'RequestVoteReply')
       assert(reply?.type === 'RequestVoteReply')
       assert.equal(reply.granted, granted, `own ${own.join()} asked ${last.join()}`)
     }
@@ -199,7 +207,7 @@ test('5.4.1: one vote a term, to whoever asked first, also after a restart', () 
         lastTerm: term(0),
         transfer: false,
       })
-      const reply = sent(finish(node)).find(({ type }) => type === 'RequestVoteReply')
+      const reply = sent(drainOutputs(node)).find(({ type }) => type === 'RequestVoteReply')
       assert(reply?.type === 'RequestVoteReply')
       assert.equal(reply.granted, given === 0 || given === asking)
     }
@@ -214,6 +222,6 @@ test('5.1: what is of an older term changes nothing', () => {
   node.step(vote(2, 2, { granted: true }))
   node.step(acknowledgement(2, 2, logIndex(2)))
   node.step({ type: 'TimeoutNow', from: nodeId(2), to: nodeId(1), term: term(2) })
-  finish(node)
+  drainOutputs(node)
   assert.deepEqual(node.status(), before)
 })

@@ -12,7 +12,7 @@ const log = { lastIndex: logIndex(20), committed: logIndex(10) }
 
 function replicating(match: number): Progress {
   const peer = new Progress(nodeId(2), logIndex(1), config)
-  peer.accepted(logIndex(match))
+  peer.recordAccepted(logIndex(match))
   peer.becomeReplicate()
   return peer
 }
@@ -20,27 +20,27 @@ function replicating(match: number): Progress {
 test('PROGRESS-2: late and repeated answers take nothing back (PITFALL-23)', () => {
   // If this breaks, an old acknowledgement makes the leader forget what a follower holds.
   const peer = replicating(5)
-  peer.sent(3, 100)
+  peer.recordSent(3, 100)
   assert.equal(peer.next, 9)
-  assert.equal(peer.accepted(logIndex(7)), true)
-  assert.equal(peer.accepted(logIndex(3)), false)
-  assert.equal(peer.accepted(logIndex(7)), false)
+  assert.equal(peer.recordAccepted(logIndex(7)), true)
+  assert.equal(peer.recordAccepted(logIndex(3)), false)
+  assert.equal(peer.recordAccepted(logIndex(7)), false)
   assert.deepEqual([peer.match, peer.next], [7, 9])
-  assert.equal(peer.rejected(logIndex(6), logIndex(2)), false)
+  assert.equal(peer.recordRejected(logIndex(6), logIndex(2)), false)
   assert.equal(peer.state, 'replicate')
 })
 
 test('a refusal while replicating goes back to what is known, a probe follows the hint', () => {
   // If this breaks, a follower that lost appends is never found again, or only entry by entry.
   const peer = replicating(5)
-  peer.sent(10, 100)
-  assert.equal(peer.rejected(logIndex(15), logIndex(9)), true)
+  peer.recordSent(10, 100)
+  assert.equal(peer.recordRejected(logIndex(15), logIndex(9)), true)
   assert.deepEqual([peer.state, peer.next, peer.inflights.count], ['probe', 6, 0])
   const probe = new Progress(nodeId(2), logIndex(20), config)
-  probe.sent(1, 10)
+  probe.recordSent(1, 10)
   assert.equal(probe.isSendable(log, log.committed), false, 'one probe at a time')
-  assert.equal(probe.rejected(logIndex(7), logIndex(2)), false, 'an answer to an older probe')
-  assert.equal(probe.rejected(logIndex(19), logIndex(4)), true)
+  assert.equal(probe.recordRejected(logIndex(7), logIndex(2)), false, 'an answer to an older probe')
+  assert.equal(probe.recordRejected(logIndex(19), logIndex(4)), true)
   assert.deepEqual([probe.next, probe.isSendable(log, log.committed)], [5, true])
 })
 
@@ -49,7 +49,7 @@ test('after a delivered snapshot the follower is expected behind it, else where 
   const peer = replicating(5)
   peer.becomeSnapshot()
   assert.equal(peer.isSendable(log, log.committed), false)
-  assert.equal(peer.rejected(logIndex(5), logIndex(0)), false)
+  assert.equal(peer.recordRejected(logIndex(5), logIndex(0)), false)
   peer.snapshotIndex = logIndex(12)
   peer.becomeProbe()
   assert.deepEqual([peer.state, peer.next], ['probe', 13])
@@ -98,10 +98,10 @@ test('a responsive peer is live at any moment, also right after a quorum check',
   const peer = replicating(5)
   peer.recentActive = true
   assert.equal(peer.isLive, false, 'not to be missed, but nothing was heard of it yet')
-  peer.answered()
+  peer.recordReply()
   assert.deepEqual([peer.isLive, peer.recentActive], [true, true])
-  peer.checked()
+  peer.startCheckPeriod()
   assert.deepEqual([peer.isLive, peer.recentActive], [true, false])
-  peer.checked()
+  peer.startCheckPeriod()
   assert.equal(peer.isLive, false, 'silent for a whole timeout')
 })

@@ -81,13 +81,13 @@ export class Progress {
     if (this.commitSent >= this.next) this.commitSent = logIndex(this.next - 1)
   }
 
-  answered(): void {
+  recordReply(): void {
     this.recentActive = true
     this.answeredNow = true
   }
 
   /** Starts a new quorum-check period. */
-  checked(): void {
+  startCheckPeriod(): void {
     this.recentActive = false
     this.answeredBefore = this.answeredNow
     this.answeredNow = false
@@ -102,7 +102,7 @@ export class Progress {
   }
 
   /** Records that the follower holds everything up to `index`. Returns true if `match` advanced. */
-  accepted(index: LogIndex): boolean {
+  recordAccepted(index: LogIndex): boolean {
     if (index <= this.match) return false
     this.match = index
     if (this.next <= index) this.next = logIndex(index + 1)
@@ -114,7 +114,7 @@ export class Progress {
    * Records that the follower refused the append after index `refused`, and may match at `hint`.
    * Returns false if the rejection is stale.
    */
-  rejected(refused: LogIndex, hint: LogIndex): boolean {
+  recordRejected(refused: LogIndex, hint: LogIndex): boolean {
     if (this.#state === 'snapshot') return false
     if (this.#state === 'replicate') {
       if (refused <= this.match) return false
@@ -129,7 +129,7 @@ export class Progress {
   }
 
   /** Records that an append with `count` entries and `bytes` bytes was sent to the follower. */
-  sent(count: number, bytes: number): void {
+  recordSent(count: number, bytes: number): void {
     this.checkDue = false
     if (this.#state === 'probe') {
       this.probeSent = true

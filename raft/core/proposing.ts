@@ -19,13 +19,13 @@ import { releaseReads } from './reading.ts'
 import type { Entry, EntryKind } from './types.ts'
 
 export function proposeCommand(raft: RaftState, payload: Uint8Array): ProposeResult {
-  const refusal = roleRefusal(raft)
+  const refusal = checkMayPropose(raft)
   if (refusal !== undefined) return refuse(raft, refusal)
   return appendWithinLimit(raft, 'command', payload)
 }
 
 export function proposeMembership(raft: RaftState, change: MembershipChange): ProposeResult {
-  const refusal = roleRefusal(raft)
+  const refusal = checkMayPropose(raft)
   if (refusal !== undefined) return refuse(raft, refusal)
   const isLeave = change.changes.length === 0
   if (isJoint(raft.membership) && !isLeave) return refuse(raft, 'membershipPending')
@@ -38,7 +38,7 @@ export function proposeMembership(raft: RaftState, change: MembershipChange): Pr
   return result
 }
 
-function roleRefusal(raft: RaftState): ProposeRefusal | undefined {
+function checkMayPropose(raft: RaftState): ProposeRefusal | undefined {
   if (raft.leadership === undefined) return 'notLeader'
   return raft.leadership.transferTarget === 0 ? undefined : 'transferring'
 }

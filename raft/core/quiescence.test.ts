@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import * as fc from 'fast-check'
 import { nodeId, term } from '#base/brand'
 import type { Message, RaftNode } from './index.ts'
-import { acknowledgement, append, entry, finish, start, vote } from './testing/test-node.ts'
+import { acknowledgement, append, entry, drainOutputs, start, vote } from './testing/test-node.ts'
 
 const electionTicks = 10
 
@@ -17,13 +17,13 @@ const electionTicks = 10
 function leader(everybody: boolean): RaftNode {
   const node = start({ config: { preVote: false } })
   node.step({ type: 'Campaign' })
-  finish(node)
+  drainOutputs(node)
   node.step(vote(2, 1, { granted: true }))
-  finish(node)
+  drainOutputs(node)
   assert.equal(node.role, 'leader')
   for (const peer of everybody ? [2, 3] : [2]) {
     node.step(acknowledgement(peer, 1, node.lastIndex))
-    finish(node)
+    drainOutputs(node)
   }
   return node
 }
@@ -31,7 +31,7 @@ function leader(everybody: boolean): RaftNode {
 function follower(seed = 1): RaftNode {
   const node = start({ seed })
   node.step(append(1, [0, 0], { entries: [entry(1, 1)], commit: 1 }))
-  finish(node)
+  drainOutputs(node)
   return node
 }
 
@@ -42,11 +42,11 @@ describe('a leader is quiet', () => {
     assert.equal(node.isQuiet(), true)
     assert.equal(node.propose(new Uint8Array(1)).ok, true)
     assert.equal(node.isQuiet(), false)
-    finish(node)
+    drainOutputs(node)
     for (const peer of [2, 3]) {
       assert.equal(node.isQuiet(), false, 'an entry is under way')
       node.step(acknowledgement(peer, 1, node.lastIndex))
-      finish(node)
+      drainOutputs(node)
     }
     assert.equal(node.isQuiet(), true)
   })
@@ -54,31 +54,31 @@ describe('a leader is quiet', () => {
   test('not while a read, a transfer or a membership change is under way', () => {
     const reading = leader(true)
     reading.readIndex()
-    finish(reading)
+    drainOutputs(reading)
     assert.equal(reading.isQuiet(), false)
     const handing = leader(true)
     handing.step({ type: 'TransferLeadership', target: nodeId(2) })
-    finish(handing)
+    drainOutputs(handing)
     assert.equal(handing.isQuiet(), false)
     const changing = leader(true)
     const changes = [{ node: nodeId(4), action: 'addLearner' as const }]
     assert.ok(changing.proposeMembership({ changes, transition: 'auto' }).ok)
     for (const peer of [2, 3]) {
-      finish(changing)
+      drainOutputs(changing)
       assert.equal(changing.isQuiet(), false)
       changing.step(acknowledgement(peer, 1, changing.lastIndex))
     }
-    finish(changing)
+    drainOutputs(changing)
     assert.equal(changing.isQuiet(), false, 'the learner has nothing yet')
     changing.step(acknowledgement(4, 1, changing.lastIndex))
-    finish(changing)
+    drainOutputs(changing)
     assert.equal(changing.isQuiet(), true)
   })
 
   test('not when a connection broke: what was sent ahead may be lost', () => {
     const node = leader(true)
     node.step({ type: 'Unreachable', peer: nodeId(3) })
-    finish(node)
+    drainOutputs(node)
     assert.equal(node.isQuiet(), false)
   })
 })
@@ -89,17 +89,17 @@ test('a follower is quiet when all it has is committed and applied, under a lead
   assert.equal(start().isQuiet(), false, 'it knows no leader')
   const ahead = follower()
   ahead.step(append(1, [1, 1], { entries: [entry(2, 1)], commit: 1 }))
-  finish(ahead)
+  drainOutputs(ahead)
   assert.equal(ahead.isQuiet(), false, 'entry 2 is not committed')
   const writing = follower()
   writing.step(append(1, [1, 1], { entries: [entry(2, 1)], commit: 2 }))
   const output = writing.takeOutput()
   assert.equal(writing.isQuiet(), false, 'entry 2 is not on its disk')
   writing.persisted(output.persistMark as NonNullable<typeof output.persistMark>)
-  finish(writing)
+  drainOutputs(writing)
   assert.equal(writing.isQuiet(), true)
   node.readIndex()
-  finish(node)
+  drainOutputs(node)
   assert.equal(node.isQuiet(), false, 'a read waits')
 })
 
@@ -129,7 +129,7 @@ test('a leader that wakes sends heartbeats at once, and checks its quorum as it 
   const node = leader(true)
   // Use a tick at which no regular heartbeat is due.
   node.step({ type: 'Tick', slept: 3, isBeat: false })
-  const [output] = finish(node)
+  const [output] = drainOutputs(node)
   assert.deepEqual(
     output?.sendNow.map(({ type, to }) => [type, to]),
     [
@@ -149,9 +149,9 @@ test('a leader that wakes sends heartbeats at once, and checks its quorum as it 
 
 test('the host may say when heartbeats leave, for all groups alike', () => {
   const node = leader(true)
-  finish(node)
+  drainOutputs(node)
   node.step({ type: 'Tick', isBeat: false })
   assert.equal(node.hasOutput(), false)
   node.step({ type: 'Tick', isBeat: true })
-  assert.equal(finish(node)[0]?.sendNow.length, 2)
+  assert.equal(drainOutputs(node)[0]?.sendNow.length, 2)
 })

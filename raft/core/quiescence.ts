@@ -27,10 +27,10 @@ function isLeaderQuiet(raft: RaftState): boolean {
   if (isJoint(membership) || membership.learnersNext.length > 0) return false
   if (leadership.transferTarget !== 0 || !raft.hasCommittedOwnTerm()) return false
   if (leadership.pendingMembershipIndex > log.applied) return false
-  return leadership.peers.every((peer) => peer.node === raft.self || hasAll(raft, peer))
+  return leadership.peers.every((peer) => peer.node === raft.self || hasWholeLog(raft, peer))
 }
 
-function hasAll({ log }: RaftState, peer: Progress): boolean {
+function hasWholeLog({ log }: RaftState, peer: Progress): boolean {
   const isMet = peer.state === 'replicate' && peer.match === log.lastIndex
   return isMet && peer.inflights.count === 0
 }

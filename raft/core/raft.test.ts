@@ -6,12 +6,19 @@ import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'
 import { createRaftNode, defaultRaftConfig, type Entry, type RaftNode } from './index.ts'
 import type { RaftOutput } from './output.ts'
-import { acknowledgement, append, entry, finish, start, votersOnly } from './testing/test-node.ts'
+import {
+  acknowledgement,
+  append,
+  entry,
+  drainOutputs,
+  start,
+  votersOnly,
+} from './testing/test-node.ts'
 
 function elect(node: RaftNode, voters: readonly number[]): void {
   node.step({ type: 'Campaign' })
   for (const preVote of [true, false]) {
-    finish(node)
+    drainOutputs(node)
     for (const voter of voters) {
       node.step({
         type: 'RequestVoteReply',
@@ -25,7 +32,7 @@ function elect(node: RaftNode, voters: readonly number[]): void {
       })
     }
   }
-  finish(node)
+  drainOutputs(node)
   assert.equal(node.role, 'leader')
 }
 
@@ -61,7 +68,7 @@ test('the newest mark stands for all before it, an older or repeated one does no
   // If this breaks, a host that batches writes never sees its group commit.
   const node = start({ voters: [1] })
   node.step({ type: 'Campaign' })
-  finish(node)
+  drainOutputs(node)
   const outputs = [1, 2, 3].map((n) => {
     node.propose(new Uint8Array(n))
     return node.takeOutput()
@@ -145,16 +152,16 @@ test('a commit that only moved costs no write, that of a membership entry does (
   const node = start({})
   elect(node, [2, 3])
   node.step(acknowledgement(2, node.term, node.lastIndex))
-  const plain = finish(node)
+  const plain = drainOutputs(node)
   assert.equal(node.committed, 1)
   assert.deepEqual(plain.map(({ hardState }) => hardState).filter(Boolean), [])
   node.proposeMembership({
     changes: [{ node: nodeId(4), action: 'addLearner' }],
     transition: 'auto',
   })
-  finish(node)
+  drainOutputs(node)
   node.step(acknowledgement(2, node.term, node.lastIndex))
-  const change = finish(node)
+  const change = drainOutputs(node)
   assert.equal(change.find(({ hardState }) => hardState !== undefined)?.hardState?.commit, 2)
 })
 
@@ -206,7 +213,7 @@ test('READINDEX-1: read ids do not repeat after a restart with another seed', ()
   const idsOf = (seed: number): readonly number[] => {
     const node = start({ seed, voters: [1] })
     node.step({ type: 'Campaign' })
-    finish(node)
+    drainOutputs(node)
     return [1, 2, 3].map(() => {
       const result = node.readIndex()
       assert(result.ok)
@@ -228,7 +235,7 @@ test('reads are bounded, and forwarded ones expire after an election timeout', (
     node.step(append(1, [0, 0], {}))
     node.step({ type: 'Tick' })
   }
-  const dropped = finish(node).flatMap(({ readsDropped }) => readsDropped)
+  const dropped = drainOutputs(node).flatMap(({ readsDropped }) => readsDropped)
   assert.deepEqual(dropped, ids)
   assert(node.readIndex().ok)
 })
@@ -238,7 +245,7 @@ test('a restored replica waits for its membership entries before it campaigns', 
   // (RAFT-8).
   const leader = start({ voters: [1] })
   leader.step({ type: 'Campaign' })
-  finish(leader)
+  drainOutputs(leader)
   leader.proposeMembership({
     changes: [{ node: nodeId(2), action: 'addVoter' }],
     transition: 'auto',
@@ -256,7 +263,7 @@ test('a restored replica waits for its membership entries before it campaigns', 
   )
   restored.step({ type: 'Campaign' })
   assert.equal(restored.role, 'follower')
-  finish(restored)
+  drainOutputs(restored)
   assert.deepEqual(restored.membership.voters, [1, 2])
   assert.deepEqual(restored.membershipAt(logIndex(1))?.voters, [1])
   restored.step({ type: 'Campaign' })

@@ -169,13 +169,13 @@ export class Raft implements RaftNode, RaftState {
 
   persisted(mark: EntryId): void {
     const { tail } = this.log
-    if (!tail.landed(mark)) return
+    if (!tail.markPersisted(mark)) return
     // Now that they are on disk, this replica's own vote and entries count for a quorum (RAFT-7).
     if (this.role === 'candidate') {
       const hasOwnVote = tail.durableTerm === this.term && tail.durableVote === this.self
       if (hasOwnVote) countVote(this, this.self, true)
     } else if (this.#leadership !== undefined) {
-      this.#leadership.peer(this.self)?.accepted(tail.durable)
+      this.#leadership.peer(this.self)?.recordAccepted(tail.durable)
       advanceCommit(this)
     }
   }
@@ -235,7 +235,7 @@ export class Raft implements RaftNode, RaftState {
       leadership.uncommittedBytes += entryBytes(log.entryAt(at))
     }
     appendEmpty(this)
-    leadership.peer(this.self)?.accepted(log.tail.durable)
+    leadership.peer(this.self)?.recordAccepted(log.tail.durable)
   }
 
   #reset(term: Term): void {

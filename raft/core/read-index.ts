@@ -105,12 +105,12 @@ export class PendingReads {
 
   // ------------------------------------------------------------------------------- at a follower
 
-  forwarded(requestId: number, tick: number): void {
+  addForwarded(requestId: number, tick: number): void {
     this.#forwarded.push({ requestId, sinceTick: tick })
   }
 
   /** Removes a forwarded read that the leader answered. Returns false if it was not pending. */
-  answered(requestId: number): boolean {
+  removeForwarded(requestId: number): boolean {
     const position = this.#forwarded.findIndex((read) => read.requestId === requestId)
     if (position < 0) return false
     this.#forwarded.splice(position, 1)

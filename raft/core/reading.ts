@@ -17,7 +17,7 @@ export function requestRead(raft: RaftState): ReadIndexResult {
     registerRead(raft, requestId, 0)
     return { ok: true, requestId }
   }
-  reads.forwarded(requestId, raft.ticks)
+  reads.addForwarded(requestId, raft.ticks)
   raft.send({ type: 'ReadIndex', from: raft.self, to: leader, term: raft.term, requestId })
   return { ok: true, requestId }
 }
@@ -35,22 +35,22 @@ function registerRead(raft: RaftState, requestId: number, from: NodeId | 0): voi
   releaseReads(raft)
 }
 
-export function readIndexOfFollower(raft: RaftState, message: ReadIndex): void {
+export function handleForwardedRead(raft: RaftState, message: ReadIndex): void {
   // On overload the request is dropped, and times out on the follower.
   if (raft.reads.count >= raft.config.pendingReadsMax) return
   registerRead(raft, message.requestId, message.from)
 }
 
 export function readIndexReply(raft: RaftState, message: ReadIndexReply): void {
-  if (!raft.reads.answered(message.requestId)) return
-  raft.outbox.readState({ requestId: message.requestId, index: message.index })
+  if (!raft.reads.removeForwarded(message.requestId)) return
+  raft.outbox.addReadState({ requestId: message.requestId, index: message.index })
 }
 
 /**
  * Records that a peer echoed `context`, which proves that it accepted this leader after the reads
  * of that context arrived.
  */
-export function contextReturned(raft: RaftState, from: NodeId, context: number): void {
+export function recordEchoedContext(raft: RaftState, from: NodeId, context: number): void {
   const leadership = raft.leading()
   const peer = leadership.peer(from)
   if (peer === undefined || context <= peer.readContext) return
@@ -64,7 +64,7 @@ export function releaseReads(raft: RaftState): void {
   if (!raft.reads.hasRegistered) return
   for (const read of raft.reads.takeConfirmed(confirmedContext(raft))) {
     const { requestId, index } = read
-    if (read.from === 0) raft.outbox.readState({ requestId, index })
+    if (read.from === 0) raft.outbox.addReadState({ requestId, index })
     else {
       const head = { from: raft.self, to: read.from, term: raft.term }
       raft.send({ type: 'ReadIndexReply', ...head, requestId, index })

@@ -6,7 +6,7 @@ import { logIndex } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import type { PeerMessage } from './messages.ts'
 import type { RaftNode } from './node.ts'
-import { finish, sent, start, vote } from './testing/test-node.ts'
+import { drainOutputs, sent, start, vote } from './testing/test-node.ts'
 
 const termsMax = 6
 const lengthMax = 40
@@ -45,9 +45,9 @@ function logOf(node: RaftNode): readonly number[] {
 function replicate(leader: RaftNode, follower: RaftNode): number {
   let refusals = 0
   for (let round = 0; round < 4 * lengthMax; round++) {
-    const toFollower = sent(finish(leader)).filter(({ to }) => to === 2)
+    const toFollower = sent(drainOutputs(leader)).filter(({ to }) => to === 2)
     for (const message of toFollower) follower.step(message)
-    const replies: readonly PeerMessage[] = sent(finish(follower))
+    const replies: readonly PeerMessage[] = sent(drainOutputs(follower))
     for (const reply of replies) {
       if (reply.type === 'AppendEntriesReply' && !reply.accepted) refusals++
       leader.step(reply)
@@ -67,7 +67,7 @@ test('two logs meet after at most one refusal per term in dispute, and are equal
     const leader = start({ self: 1, terms: leaderLog, term: termMax, config: plain })
     const follower = start({ self: 2, terms: followerLog, term: termMax, config: plain })
     leader.step({ type: 'Campaign' })
-    finish(leader)
+    drainOutputs(leader)
     leader.step(vote(3, termMax + 1, { granted: true }))
     const refusals = replicate(leader, follower)
     assert.deepEqual(logOf(follower), [...leaderLog, termMax + 1], `seed ${seed}`)

@@ -44,15 +44,15 @@ function sendAppend(raft: RaftState, peer: Progress): void {
   const prevTerm = log.termAt(prevIndex)
   if (prevTerm === undefined) {
     peer.becomeSnapshot()
-    raft.outbox.snapshotNeeded(peer.node)
+    raft.outbox.requestSnapshot(peer.node)
     return
   }
   const until = peer.inflights.isFull ? peer.next : log.lastIndex + 1
   const entries = log.slice(peer.next, until, config.appendBytesMax)
   let bytes = 0
   for (const entry of entries) bytes += entryBytes(entry)
-  peer.sent(entries.length, bytes)
-  peer.commitSent = lower(log.committed, logIndex(prevIndex + entries.length))
+  peer.recordSent(entries.length, bytes)
+  peer.commitSent = minIndex(log.committed, logIndex(prevIndex + entries.length))
   raft.send({
     type: 'AppendEntries',
     from: raft.self,
@@ -78,12 +78,12 @@ export function sendHeartbeats(raft: RaftState, leadership: Leadership): void {
       from: raft.self,
       to: peer.node,
       term: raft.term,
-      commit: lower(peer.match, raft.log.committed),
+      commit: minIndex(peer.match, raft.log.committed),
       readContext,
     })
   }
 }
 
-function lower(a: LogIndex, b: LogIndex): LogIndex {
+function minIndex(a: LogIndex, b: LogIndex): LogIndex {
   return a < b ? a : b
 }

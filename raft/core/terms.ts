@@ -4,7 +4,7 @@
 import { logIndex, type Term, term as toTerm } from '#base/brand'
 import type { PeerMessage } from './messages.ts'
 import type { RaftState } from './raft-state.ts'
-import { commitOf, learnCommit } from './voting.ts'
+import { getCommitPoint, learnCommit } from './voting.ts'
 
 const noTerm: Term = toTerm(0)
 
@@ -23,7 +23,7 @@ function admitNewer(raft: RaftState, message: PeerMessage): boolean {
     if (message.preVote) return true
   }
   if (message.type === 'RequestVoteReply' && message.preVote && message.granted) return true
-  raft.becomeFollower(message.term, isOfLeader(message) ? message.from : 0)
+  raft.becomeFollower(message.term, isFromLeader(message) ? message.from : 0)
   return true
 }
 
@@ -39,9 +39,9 @@ function admitOlder(raft: RaftState, message: PeerMessage): boolean {
       term,
       preVote,
       granted: false,
-      ...commitOf(raft),
+      ...getCommitPoint(raft),
     })
-  } else if (isOfLeader(message)) {
+  } else if (isFromLeader(message)) {
     // With pre-vote or quorum checks nothing else frees a replica whose term ran ahead: the leader
     // must learn that term, step down and be elected above it.
     raft.send({
@@ -59,7 +59,7 @@ function admitOlder(raft: RaftState, message: PeerMessage): boolean {
 }
 
 /** Returns whether this type of message is sent only by leaders. */
-function isOfLeader({ type }: PeerMessage): boolean {
+function isFromLeader({ type }: PeerMessage): boolean {
   return type === 'AppendEntries' || type === 'Heartbeat' || type === 'InstallSnapshot'
 }
 

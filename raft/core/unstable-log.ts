@@ -63,7 +63,7 @@ export class UnstableLog {
    * Records that the write with this mark, and all before it, are on disk. Returns false if that
    * was already known.
    */
-  landed(mark: EntryId): boolean {
+  markPersisted(mark: EntryId): boolean {
     const position = this.#find(mark)
     const write = this.#writes[position]
     if (write === undefined) return false

@@ -68,7 +68,7 @@ export function grantOrDeny(raft: RaftState, message: RequestVote): void {
     term: granted ? message.term : raft.term,
     preVote: message.preVote,
     granted,
-    ...commitOf(raft),
+    ...getCommitPoint(raft),
   })
 }
 
@@ -80,7 +80,7 @@ export function learnCommit(raft: RaftState, message: RequestVoteReply): void {
   if (raft.role !== 'follower' && !mayCampaign(raft)) raft.becomeFollower(raft.term, 0)
 }
 
-export function commitOf({ log }: RaftState): { commitIndex: LogIndex; commitTerm: Term } {
+export function getCommitPoint({ log }: RaftState): { commitIndex: LogIndex; commitTerm: Term } {
   const commitTerm = defined(log.termAt(log.committed), 'the commit index is in the log')
   return { commitIndex: log.committed, commitTerm }
 }

@@ -82,7 +82,11 @@ async function settle({ trio }: Run): Promise<void> {
   for (const { disk } of trio.nodes) disk.release()
   for (;;) {
     // The deadline is short, because a proposal that a new leader replaced is answered only then.
-    const outcome = await propose(await trio.leading(), 'last', systemClock.monotonicMs() + 50)
+    const outcome = await propose(
+      await trio.waitForLeader(),
+      'last',
+      systemClock.monotonicMs() + 50,
+    )
     if (outcome.type === 'applied') break
     await nextTurn()
   }
@@ -118,7 +122,7 @@ test('every answer comes once and is true (HOST-3)', { timeout: 120_000 }, async
     const run: Run = { trio: new Trio({ seed, electionTicks: 4 }), prng, asks: [], reads: [] }
     t.after(() => run.trio.stop())
     run.trio.node(1).handle.campaign()
-    await run.trio.leading()
+    await run.trio.waitForLeader()
     for (let step = 0; step < steps; step += 1) {
       for (let asks = prng.range(0, 6); asks > 0; asks -= 1) ask(run)
       if (oneIn(prng, 6)) disturb(run)

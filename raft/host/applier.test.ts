@@ -64,7 +64,7 @@ test('entries wait while a machine loads records, and are all applied afterwards
   for (const text of ['a', 'b']) await propose(trio.leader(), text)
   await trio.settle()
   assert.deepEqual(behind(trio), [0, 2, 0])
-  machine.goOn()
+  machine.unstall()
   await trio.settle()
   assert.deepEqual(machine.texts, ['a', 'b'])
 })

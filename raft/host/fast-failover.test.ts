@@ -28,7 +28,7 @@ test('a leader whose process ended is succeeded before any timer ends', async (t
   for (const isAsleep of [false, true]) {
     const trio = await startTrio(t)
     await propose(trio.leader(), 'before')
-    const dead = isAsleep ? await trio.asleep() : trio.leader()
+    const dead = isAsleep ? await trio.tickUntilAsleep() : trio.leader()
     trio.network.cutOff.add(dead.id)
     // The first follower to notice requests a vote, but the other still trusts the leader and
     // ignores it.

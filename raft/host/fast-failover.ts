@@ -19,7 +19,7 @@ const campaignsPerTurn = 3
  */
 const refusalsPerElection = 2
 
-interface Orphan {
+interface FailoverState {
   /** The node of the failed leader. */
   readonly node: NodeId
   /** The connections that this node has refused since. It is negative during an election. */
@@ -29,30 +29,30 @@ interface Orphan {
 
 export class FastFailover {
   private readonly wake: (group: RaftGroup) => void
-  private readonly orphans = new WeakMap<RaftGroup, Orphan>()
+  private readonly failovers = new WeakMap<RaftGroup, FailoverState>()
 
   constructor(wake: (group: RaftGroup) => void) {
     this.wake = wake
   }
 
   /** Called for every connection attempt that `node` refuses. */
-  refused(groups: Iterable<RaftGroup>, node: NodeId): void {
+  handleRefusedConnection(groups: Iterable<RaftGroup>, node: NodeId): void {
     for (const group of groups) {
       if (group.installing) continue
       // Process the mailbox first: there may be a new leader already.
       group.stepInputs()
-      this.succeed(group, node)
+      this.advanceFailover(group, node)
       if (group.core.hasOutput()) this.wake(group)
     }
   }
 
-  private succeed(group: RaftGroup, node: NodeId): void {
+  private advanceFailover(group: RaftGroup, node: NodeId): void {
     const { core } = group
     if (core.leader !== 0 && nodeOf(core.leader) === node) {
-      this.orphans.set(group, { node, refusals: 0, term: core.term })
+      this.failovers.set(group, { node, refusals: 0, term: core.term })
       core.step({ type: 'ForgetLeader' })
     }
-    const orphan = this.orphans.get(group)
+    const orphan = this.failovers.get(group)
     if (orphan?.node !== node) return
     // Another campaign would start a new term and void the votes of this one.
     if (orphan.term !== core.term) {
@@ -62,7 +62,7 @@ export class FastFailover {
     const survivors = core.membership.voters.filter((voter) => nodeOf(voter) !== node)
     const turn = Math.floor(orphan.refusals / campaignsPerTurn)
     orphan.refusals += 1
-    if (core.leader !== 0 || turn >= survivors.length) this.orphans.delete(group)
+    if (core.leader !== 0 || turn >= survivors.length) this.failovers.delete(group)
     // Offsetting by the id spreads the dead node's Raft groups over the survivors.
     else if (turn >= 0 && survivors[(group.id + turn) % survivors.length] === group.self) {
       core.step({ type: 'Campaign' })

@@ -20,7 +20,7 @@ async function ledTrio(
   const trio = new Trio({ seed })
   t.after(() => trio.stop())
   trio.node(1).handle.campaign()
-  const leader = await trio.leading()
+  const leader = await trio.waitForLeader()
   const follower = trio.nodes.find(({ id }) => id !== leader.id)
   assert.ok(follower !== undefined)
   return { trio, leader, follower }
@@ -60,7 +60,7 @@ test('a state that does not become durable fills no memory', { timeout: 60_000 }
   toFollower?.onMessages(leader.id, [{ group: group1, message: append }])
   assert.equal(follower.host.stats().droppedMessages, droppedMessages + 1)
 
-  for (const { machine } of trio.nodes) machine.goOn()
+  for (const { machine } of trio.nodes) machine.unstall()
   assert.ok((await Promise.all(taken)).every(({ type }) => type === 'applied'))
   await until(() => trio.nodes.every((node) => node.machine.appliedIndex === lastOf(node)))
   for (const { handle } of trio.nodes) {
@@ -100,7 +100,7 @@ test('a full log that a snapshot replaces is empty again', { timeout: 60_000 }, 
   })
   trio.network.cutOff.delete(follower.id)
   await until(() => follower.machine.installs > 0)
-  follower.machine.goOn()
+  follower.machine.unstall()
   for (let i = 0; i < 3; i += 1) assert.equal((await propose(leader, 'more')).type, 'applied')
   await until(() => follower.machine.appliedIndex === lastOf(leader))
   trio.check()

@@ -105,7 +105,7 @@ export class HostedRaftGroup implements RaftGroupHandle {
     deadlineMs: number,
     settle: (outcome: ProposalOutcome) => void,
   ): void {
-    this.#rouse().queueProposal(payload, { deadlineMs, settle })
+    this.#wake().queueProposal(payload, { deadlineMs, settle })
   }
 
   beforeRound(act: () => void): void {
@@ -113,7 +113,7 @@ export class HostedRaftGroup implements RaftGroupHandle {
   }
 
   read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void {
-    this.#rouse().queueRead({ deadlineMs, settle })
+    this.#wake().queueRead({ deadlineMs, settle })
   }
 
   get hasBacklog(): boolean {
@@ -127,19 +127,19 @@ export class HostedRaftGroup implements RaftGroupHandle {
   }
 
   async catchUp(): Promise<void> {
-    if (this.hasBacklog) await this.#rouse().whenApplied()
+    if (this.hasBacklog) await this.#wake().whenApplied()
   }
 
   campaign(): void {
-    this.#rouse().core.step({ type: 'Campaign' })
+    this.#wake().core.step({ type: 'Campaign' })
   }
 
   transferLeadership(target: NodeId): void {
-    this.#rouse().core.step({ type: 'TransferLeadership', target })
+    this.#wake().core.step({ type: 'TransferLeadership', target })
   }
 
   proposeMembership(change: MembershipChange): ProposeResult {
-    return this.#rouse().core.proposeMembership(change)
+    return this.#wake().core.proposeMembership(change)
   }
 
   status(): RaftStatus {
@@ -187,13 +187,13 @@ export class HostedRaftGroup implements RaftGroupHandle {
     if (kept < Math.max(this.firstIndex, this.#releasedIndex)) return
     const meta = kept < durable.index ? this.#metaAt(kept as LogIndex) : durable
     this.#releasedIndex = meta.index
-    group.compact(group.compactable(meta.index))
+    group.compact(group.findCompactionIndex(meta.index))
     this.#host.log.release(group.id, meta)
   }
 
   /** Wakes the replica and schedules it for the next round, which handles the caller's input. */
-  #rouse(): RaftGroup {
-    this.#host.sleep.rouse(this.#group)
+  #wake(): RaftGroup {
+    this.#host.sleep.wakeUp(this.#group)
     this.#host.runner.wake(this.#group)
     return this.#group
   }

@@ -26,7 +26,7 @@ function startTrio(t: TestContext, seed = 1): Trio {
 
 async function applied(trio: Trio, text: string): Promise<TrioNode> {
   for (;;) {
-    const leader = await trio.leading()
+    const leader = await trio.waitForLeader()
     const outcome = await propose(leader, text)
     if (outcome.type === 'applied') return leader
     // Retry, because a busy machine can cause an election at any time.
@@ -42,7 +42,7 @@ const applyEverywhere = (trio: Trio, count: number): Promise<void> =>
 
 test('proposals are applied everywhere, in one order', limits, async (t) => {
   const trio = startTrio(t)
-  const leader = await trio.leading()
+  const leader = await trio.waitForLeader()
   const outcomes = await Promise.all(['a', 'b', 'c'].map((text) => propose(leader, text)))
   assert.deepEqual(
     outcomes.map((outcome) => outcome.type === 'applied' && outcome.result),
@@ -69,7 +69,7 @@ test(
       }
       await applied(trio, 'last')
       trio.check()
-      assert.ok(trio.network.countOf('AppendEntriesReply') > 0, 'something was judged')
+      assert.ok(trio.network.countSent('AppendEntriesReply') > 0, 'something was judged')
       await trio.stop()
     }
   },
@@ -77,18 +77,18 @@ test(
 
 test('followers acknowledge only what is on their disks (HOST-1)', limits, async (t) => {
   const trio = startTrio(t)
-  const leader = await trio.leading()
+  const leader = await trio.waitForLeader()
   await applied(trio, 'first')
   await applyEverywhere(trio, 1)
   const followers = trio.nodes.filter(({ id }) => id !== leader.id)
   for (const { disk } of followers) disk.hold()
-  const before = trio.network.countOf('AppendEntriesReply')
+  const before = trio.network.countSent('AppendEntriesReply')
   const outcomes: ProposalOutcome[] = []
   leader.handle.propose(Buffer.from('held'), 1e12, (outcome) => outcomes.push(outcome))
-  const sent = trio.network.countOf('AppendEntries')
-  await until(() => trio.network.countOf('AppendEntries') > sent)
+  const sent = trio.network.countSent('AppendEntries')
+  await until(() => trio.network.countSent('AppendEntries') > sent)
   for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
-  assert.equal(trio.network.countOf('AppendEntriesReply'), before)
+  assert.equal(trio.network.countSent('AppendEntriesReply'), before)
   assert.equal(outcomes.length, 0)
   followers[0]?.disk.release()
   await until(() => outcomes.length > 0)
@@ -188,7 +188,7 @@ test('a failed write ends the node: nothing is answered as done', limits, async 
   leader.disk.release()
   await until(() => leader.fatal.length > 0)
   assert.deepEqual(leader.fatal, [failure])
-  const left = [...trio.network.left.values()].reduce((sum, count) => sum + count, 0)
+  const left = [...trio.network.sentCounts.values()].reduce((sum, count) => sum + count, 0)
   assert.ok(left > 0)
   await leader.host.stop()
   assert.equal((await outcome).type, 'unknown')
@@ -283,7 +283,7 @@ test('a machine that loads records holds its own apply back, nothing else', limi
   await until(() => others.every(({ machine }) => machine.texts.length === 3))
   assert.deepEqual(leader.machine.texts, ['first'])
   const refused = read(leader)
-  leader.machine.goOn()
+  leader.machine.unstall()
   const outcomes = await Promise.all(waiting)
   assert.deepEqual(
     outcomes.map((outcome) => outcome.type),
@@ -304,7 +304,7 @@ test('a lagging follower gets a snapshot, and continues from it', limits, async 
   for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${big}`)
   // The leader keeps no entries for a follower that has long been silent, so the flush compacts the
   // log.
-  const now = await trio.leading()
+  const now = await trio.waitForLeader()
   await until(() => {
     const meta = now.handle.appliedMeta()
     if (meta !== undefined) now.handle.flushed(meta)
@@ -354,7 +354,7 @@ test(
     const lagging = trio.nodes.find(({ core }) => core.role !== 'leader') as TrioNode
     trio.network.cutOff.add(lagging.id)
     for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${'x'.repeat(600_000)}`)
-    const leader = await trio.leading()
+    const leader = await trio.waitForLeader()
     const flush = (): void => {
       const meta = leader.handle.appliedMeta()
       if (meta !== undefined) leader.handle.flushed(meta)
@@ -365,7 +365,7 @@ test(
     })
     trio.network.holdsChunks = true
     trio.network.cutOff.delete(lagging.id)
-    await until(() => trio.network.chunksLeft > 0)
+    await until(() => trio.network.chunksSent > 0)
     // Write more than the leader retains for a lagging follower.
     const big = 'x'.repeat(retainedBytesMax / 16)
     for (let i = 0; i < 20; i += 1) {
@@ -390,7 +390,7 @@ test(
     const outcomes = ['a', 'b'].map((text) => propose(old, text))
     const big = 'x'.repeat(600_000)
     for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${big}`)
-    const now = await trio.leading()
+    const now = await trio.waitForLeader()
     await until(() => {
       const meta = now.handle.appliedMeta()
       if (meta !== undefined) now.handle.flushed(meta)
@@ -413,21 +413,21 @@ test('an interrupted snapshot resumes instead of restarting (HOST-9)', limits, a
   trio.network.cutOff.add(lagging.id)
   const big = 'x'.repeat(600_000)
   for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${big}`)
-  const now = await trio.leading()
+  const now = await trio.waitForLeader()
   await until(() => {
     const meta = now.handle.appliedMeta()
     if (meta !== undefined) now.handle.flushed(meta)
     return now.core.firstIndex > 3
   })
-  trio.network.breaksAtChunk = trio.network.chunksLeft + 5
-  const before = trio.network.chunksLeft
+  trio.network.breaksAtChunk = trio.network.chunksSent + 5
+  const before = trio.network.chunksSent
   trio.network.cutOff.delete(lagging.id)
   await until(() => {
     trio.check()
     return lagging.machine.texts.length >= 9
   })
   // There is one chunk for each of the nine texts, plus the one that was lost in the break.
-  assert.equal(trio.network.chunksLeft - before, 10)
+  assert.equal(trio.network.chunksSent - before, 10)
   assert.equal(now.host.stats().snapshotsResumed, 1)
   await applied(trio, 'after')
   await applyEverywhere(trio, 10)

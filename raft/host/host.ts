@@ -25,7 +25,7 @@ import { SnapshotMover } from './snapshots.ts'
 import { createTicker, type Ticker } from './ticker.ts'
 
 /** The polling interval while a removed replica finishes its pending work. */
-const endedLookMs = 20
+const removalPollMs = 20
 
 export interface HostOptions {
   readonly self: NodeId
@@ -134,7 +134,7 @@ export class Host {
     group.close()
     // An incoming snapshot ends by itself: its sender finishes or disconnects.
     while (group.writesInFlight > 0 || group.installing || group.staging) {
-      await pause(this.clock, endedLookMs)
+      await pause(this.clock, removalPollMs)
     }
   }
 
@@ -147,10 +147,10 @@ export class Host {
     this.transport.start({
       onMessages: (_from, messages) => this.receive(messages),
       onBeat: (from, beat) => this.receiveBeat(from, beat),
-      onUnreachable: (peer, isRefused) => this.unreachable(peer, isRefused === true),
-      onSnapshot: (route, stream) => this.stage(route, stream),
+      onUnreachable: (peer, isRefused) => this.handleUnreachable(peer, isRefused === true),
+      onSnapshot: (route, stream) => this.stageSnapshot(route, stream),
       onSnapshotAsked: (route, head) =>
-        this.snapshots.asked(this.groups.get(route.group), route, head),
+        this.snapshots.countStagedChunks(this.groups.get(route.group), route, head),
     })
     this.ticker.start()
   }
@@ -190,7 +190,7 @@ export class Host {
     for (const { group: id, message } of messages) {
       const group = this.groups.get(id)
       if (group === undefined) continue
-      if (!isRoutine(group, message)) this.sleep.rouse(group)
+      if (!isRoutine(group, message)) this.sleep.wakeUp(group)
       // A heartbeat reply from before the leader fell asleep is obsolete.
       else if (group.isAsleep) continue
       group.receive(message)
@@ -199,22 +199,23 @@ export class Host {
   }
 
   private receiveBeat(from: NodeId, beat: NodeBeat): void {
-    this.sleep.heard(from, beat)
+    this.sleep.receiveNotices(from, beat)
     this.receive(beat.messages)
   }
 
-  private unreachable(node: NodeId, isRefused: boolean): void {
-    this.sleep.broken(this.groups.values(), node)
+  private handleUnreachable(node: NodeId, isRefused: boolean): void {
+    this.sleep.handleBrokenConnection(this.groups.values(), node)
     for (const group of this.groups.values()) {
       if (group.installing || group.isAsleep) continue
       for (const peer of group.core.status().peers) {
         if (nodeOf(peer.node) === node) group.core.step({ type: 'Unreachable', peer: peer.node })
       }
     }
-    if (isRefused) this.runner.guard(() => this.failover.refused(this.groups.values(), node))
+    if (isRefused)
+      this.runner.guard(() => this.failover.handleRefusedConnection(this.groups.values(), node))
   }
 
-  private async stage(
+  private async stageSnapshot(
     route: SnapshotRoute,
     stream: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {

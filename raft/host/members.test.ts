@@ -8,7 +8,14 @@ import { systemClock } from '#base/clock'
 import { createRaftNode, defaultRaftConfig, type Membership, type PeerMessage } from '#raft/core'
 import { createHost } from './host.ts'
 import type { TransportHandler } from './ports.ts'
-import { group1, HeldLog, ListMachine, nextTurn, portOf, until } from './testing/memory-ports.ts'
+import {
+  group1,
+  HeldLog,
+  ListMachine,
+  nextTurn,
+  toLogStore,
+  until,
+} from './testing/memory-ports.ts'
 
 const zero = 0 as LogIndex
 const one = 1 as NodeId
@@ -23,7 +30,7 @@ function startMember(t: TestContext, self: NodeId, membership: Membership) {
   let handler: TransportHandler | undefined
   const host = createHost({
     self: former,
-    log: portOf(disk),
+    log: toLogStore(disk),
     transport: {
       start: (given) => {
         handler = given

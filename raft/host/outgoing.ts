@@ -7,7 +7,7 @@ import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
 import { type BeatMessage, beatMessagesMax, type SleepNotice, type Transport } from './ports.ts'
 
-interface Gathered {
+interface PendingBeat {
   count: number
   readonly messages: BeatMessage[]
   readonly sleeps: SleepNotice[]
@@ -16,7 +16,7 @@ interface Gathered {
 
 export class Outgoing {
   private readonly transport: Transport
-  private readonly beats = new Map<NodeId, Gathered>()
+  private readonly beats = new Map<NodeId, PendingBeat>()
   beatCount = 0
 
   constructor(transport: Transport) {
@@ -25,22 +25,22 @@ export class Outgoing {
 
   send(group: { readonly id: RaftGroupId }, message: PeerMessage): void {
     if (message.type === 'Heartbeat' || message.type === 'HeartbeatReply') {
-      this.gather(nodeOf(message.to)).messages.push({ group: group.id, message })
+      this.reserveInBeat(nodeOf(message.to)).messages.push({ group: group.id, message })
     } else this.transport.send(message.to, group.id, message)
   }
 
   /** Proposes sleep for a Raft group that this node leads. */
-  sleep(to: NodeId, note: SleepNotice): void {
-    this.gather(to).sleeps.push(note)
+  sendSleepNotice(to: NodeId, note: SleepNotice): void {
+    this.reserveInBeat(to).sleeps.push(note)
   }
 
   /** Acknowledges the sleep notice of a Raft group that `to` leads. */
-  asleep(to: NodeId, note: SleepNotice): void {
-    this.gather(to).asleep.push(note)
+  acknowledgeSleep(to: NodeId, note: SleepNotice): void {
+    this.reserveInBeat(to).asleep.push(note)
   }
 
   /** Returns the peer's pending beat, with room for one more item. A full beat is sent first. */
-  private gather(node: NodeId): Gathered {
+  private reserveInBeat(node: NodeId): PendingBeat {
     let gathered = this.beats.get(node)
     if (gathered !== undefined && gathered.count >= beatMessagesMax) {
       this.sendBeat(node, gathered)
@@ -54,7 +54,7 @@ export class Outgoing {
     return gathered
   }
 
-  private sendBeat(node: NodeId, { messages, sleeps, asleep }: Gathered): void {
+  private sendBeat(node: NodeId, { messages, sleeps, asleep }: PendingBeat): void {
     this.beats.delete(node)
     this.beatCount += 1
     this.transport.sendBeat(node, { messages, sleeps, asleep })

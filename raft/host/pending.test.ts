@@ -115,7 +115,7 @@ class Model {
     this.applied += 1
     const waiting = this.rows.find((row) => row.index === this.applied && this.isOpen(row))
     const applied = waiting === undefined || !step.sameTerm ? this.currentTerm + 1 : waiting.term
-    this.pending.applied(index(this.applied), term(applied), `result ${this.applied}`)
+    this.pending.settleApplied(index(this.applied), term(applied), `result ${this.applied}`)
     if (waiting === undefined) return
     const [outcome] = waiting.outcomes
     assert.equal(outcome?.type, applied === waiting.term ? 'applied' : 'dropped')
@@ -165,10 +165,10 @@ test('ten thousand waiters are answered in order, and forgotten', () => {
       if (outcome.type === 'applied') answered.push(outcome.index)
     }
     pending.add(index(i), term(1), { deadlineMs: 1, settle })
-    if (i % 3 === 0) pending.applied(index(i / 3), term(1), undefined)
+    if (i % 3 === 0) pending.settleApplied(index(i / 3), term(1), undefined)
   }
   for (let i = answered.length + 1; i <= 10_000; i += 1) {
-    pending.applied(index(i), term(1), undefined)
+    pending.settleApplied(index(i), term(1), undefined)
   }
   assert.deepEqual(
     answered,
@@ -223,7 +223,7 @@ class ReadModel {
         return
       case 'apply':
         this.applied += by
-        this.pending.applied(index(this.applied))
+        this.pending.releaseUpTo(index(this.applied))
         return
       case 'expire':
         this.nowMs += by
@@ -234,7 +234,7 @@ class ReadModel {
         this.fresh = []
         return
       case 'take':
-        this.pending.take(this.asked.length)
+        this.pending.assignRequest(this.asked.length)
         this.asked.push(this.fresh)
         this.fresh = []
         return
@@ -295,7 +295,7 @@ test('a settled proposal is not retained by those that still wait', async () => 
     return new WeakRef(settle)
   }
   const [first, second] = [propose(1), propose(2)]
-  pending.applied(index(1), term(1), undefined)
+  pending.settleApplied(index(1), term(1), undefined)
   await nextTurn()
   collect()
   assert.equal(first.deref(), undefined)

@@ -6,7 +6,7 @@ import type { LogIndex, NodeId, Term } from '#base/brand'
 
 /**
  * How a proposal ended:
- * - `applied`: it was committed, and applied on this replica.
+ * - `releaseUpTo`: it was committed, and applied on this replica.
  * - `refused`: it never entered a log.
  * - `dropped`: it will never be applied, for example because another entry replaced it.
  * - `unknown`: it may or may not be applied.
@@ -37,7 +37,7 @@ interface PendingRead {
 }
 
 /** A placeholder for settled slots, so that the queue does not keep a caller's closure alive. */
-const answered: PendingProposal = {
+const settledPlaceholder: PendingProposal = {
   index: 0 as LogIndex,
   term: 0 as Term,
   deadlineMs: 0,
@@ -65,11 +65,11 @@ export class PendingProposals {
   }
 
   /** Settles the proposals up to `index`, now that the entry there was applied with `result`. */
-  applied(index: LogIndex, term: Term, result: unknown): void {
+  settleApplied(index: LogIndex, term: Term, result: unknown): void {
     while (this.size > 0) {
       const first = this.queue[this.head] as PendingProposal
       if (first.index > index) return
-      this.leaveFirst()
+      this.removeFirst()
       if (first.index < index) first.settle({ type: 'unknown' })
       else if (first.term === term) first.settle({ type: 'applied', index, result })
       else first.settle({ type: 'dropped' })
@@ -81,7 +81,7 @@ export class PendingProposals {
   overtakenBySnapshot(index: LogIndex): void {
     while (this.size > 0 && (this.queue[this.head] as PendingProposal).index <= index) {
       const first = this.queue[this.head] as PendingProposal
-      this.leaveFirst()
+      this.removeFirst()
       first.settle({ type: 'unknown' })
     }
     this.shrink()
@@ -104,8 +104,8 @@ export class PendingProposals {
     this.expire(Number.POSITIVE_INFINITY)
   }
 
-  private leaveFirst(): void {
-    this.queue[this.head] = answered
+  private removeFirst(): void {
+    this.queue[this.head] = settledPlaceholder
     this.head += 1
   }
 
@@ -142,7 +142,7 @@ export class PendingReads {
   }
 
   /** Assigns all fresh reads to the ReadIndex request `requestId`. */
-  take(requestId: number): void {
+  assignRequest(requestId: number): void {
     this.asked.set(requestId, this.fresh)
     this.fresh = []
   }
@@ -169,7 +169,7 @@ export class PendingReads {
     }
   }
 
-  applied(applied: LogIndex): void {
+  releaseUpTo(applied: LogIndex): void {
     if (this.confirmed.length === 0) return
     const waiting: PendingRead[] = []
     for (const read of this.confirmed) {

@@ -18,7 +18,7 @@ async function startTrio(t: TestContext, seed = 1): Promise<PacedTrio> {
   return trio
 }
 
-const countsOf = (trio: PacedTrio): string => JSON.stringify([...trio.network.left])
+const countsOf = (trio: PacedTrio): string => JSON.stringify([...trio.network.sentCounts])
 const sleepsOf = (note: SleepNotice): NodeBeat => ({ messages: [], sleeps: [note], asleep: [] })
 const noteOf = ({ core }: TrioNode): SleepNotice => ({
   group: group1,
@@ -33,7 +33,7 @@ function beat(trio: PacedTrio, to: TrioNode, from: NodeId, sent: NodeBeat): void
 test('an idle group sleeps: no message, no round, no election', async (t) => {
   const trio = await startTrio(t)
   await propose(trio.leader(), 'a')
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const { term } = leader.core
   const left = countsOf(trio)
   const rounds = trio.nodes.map(({ host }) => host.stats().rounds)
@@ -51,17 +51,17 @@ test('an idle group sleeps: no message, no round, no election', async (t) => {
 
 test('a proposal wakes the group, is applied everywhere, and it sleeps again (HOST-8)', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const outcome = await propose(leader, 'woken')
   assert.equal(outcome.type, 'applied')
   assert.ok(!trio.allAsleep)
-  await trio.asleep()
+  await trio.tickUntilAsleep()
   for (const { machine } of trio.nodes) assert.deepEqual(machine.texts, ['woken'])
 })
 
 test('whatever is asked of a sleeping replica, it is awake when it looks at it (HOST-8)', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [successor] = trio.followers() as [TrioNode]
   const change = { changes: [], transition: 'auto' } as const
   const wishes: Readonly<Record<string, () => unknown>> = {
@@ -75,18 +75,18 @@ test('whatever is asked of a sleeping replica, it is awake when it looks at it (
     wish()
     // It must wake immediately, because nothing can time out while its ticks are stopped.
     assert.ok(!trio.isAsleep(leader), name)
-    await trio.asleep()
+    await trio.tickUntilAsleep()
   }
 })
 
 test('a read in a sleeping group asks a quorum, at any node (HOST-7)', async (t) => {
   const trio = await startTrio(t)
-  await trio.asleep()
+  await trio.tickUntilAsleep()
   for (const node of trio.nodes) {
-    const before = trio.network.countOf('HeartbeatReply')
+    const before = trio.network.countSent('HeartbeatReply')
     assert.equal((await read(node)).type, 'ready', `node ${node.id}`)
-    assert.ok(trio.network.countOf('HeartbeatReply') > before, 'somebody vouched for the leader')
-    await trio.asleep()
+    assert.ok(trio.network.countSent('HeartbeatReply') > before, 'somebody vouched for the leader')
+    await trio.tickUntilAsleep()
   }
   const leader = trio.leader()
   trio.network.cutOff.add(leader.id)
@@ -101,7 +101,7 @@ test('a read in a sleeping group asks a quorum, at any node (HOST-7)', async (t)
 test('when the leader’s node falls silent another one leads (HOST-6)', async (t) => {
   for (let seed = 1; seed <= 5; seed += 1) {
     const trio = await startTrio(t, seed)
-    const dead = await trio.asleep()
+    const dead = await trio.tickUntilAsleep()
     trio.network.cutOff.add(dead.id)
     const others = trio.nodes.filter((node) => node !== dead)
     const ticks = await trio.ticksUntil('a new leader', () =>
@@ -114,14 +114,14 @@ test('when the leader’s node falls silent another one leads (HOST-6)', async (
     // The old leader steps down because its followers are silent (Raft thesis, section 6.2).
     await trio.ticksUntil('it steps down', () => dead.core.role !== 'leader', 3 * electionTicks)
     trio.network.cutOff.delete(dead.id)
-    await trio.asleep()
+    await trio.tickUntilAsleep()
     assert.deepEqual(dead.machine.texts, ['after'])
   }
 })
 
 test('a broken connection to the leader’s node wakes at once, to any other not (HOST-8)', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [one, other] = trio.followers() as [TrioNode, TrioNode]
   trio.network.handlers.get(one.id)?.onUnreachable(other.id)
   assert.ok(trio.isAsleep(one))
@@ -130,13 +130,13 @@ test('a broken connection to the leader’s node wakes at once, to any other not
   trio.network.handlers.get(leader.id)?.onUnreachable(other.id)
   assert.ok(!trio.isAsleep(leader), 'a leader counts on everybody')
   const { term } = leader.core
-  await trio.asleep()
+  await trio.tickUntilAsleep()
   assert.equal(leader.core.term, term, 'nobody was deposed for it')
 })
 
 test('a follower that is behind keeps its leader awake', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [behind] = trio.followers() as [TrioNode]
   trio.network.cutOff.add(behind.id)
   await propose(leader, 'missed')
@@ -144,13 +144,13 @@ test('a follower that is behind keeps its leader awake', async (t) => {
   assert.equal(trio.leader(), leader)
   assert.ok(trio.nodes.every((node) => node === behind || !trio.isAsleep(node)))
   trio.network.cutOff.delete(behind.id)
-  await trio.asleep()
+  await trio.tickUntilAsleep()
   assert.deepEqual(behind.machine.texts, ['missed'])
 })
 
 test('a silent member wakes its leader; without a quorum it steps down (HOST-7)', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [one, other] = trio.followers() as [TrioNode, TrioNode]
   trio.stalled.add(one.id)
   const ticks = await trio.ticksUntil('it wakes', () => !trio.isAsleep(leader))
@@ -158,14 +158,14 @@ test('a silent member wakes its leader; without a quorum it steps down (HOST-7)'
   await trio.tick(5 * electionTicks)
   assert.equal(leader.core.role, 'leader', 'it answers still, and one more is a quorum')
   trio.stalled.clear()
-  await trio.asleep()
+  await trio.tickUntilAsleep()
   for (const { id } of [one, other]) trio.network.cutOff.add(id)
   await trio.ticksUntil('it steps down', () => leader.core.role !== 'leader', 4 * electionTicks)
 })
 
 test('notes of another term, place or node put nobody to sleep (HOST-6)', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [follower, other] = trio.followers() as [TrioNode, TrioNode]
   const note = noteOf(leader)
   const wake = (): void => trio.network.handlers.get(follower.id)?.onUnreachable(leader.id)
@@ -185,7 +185,7 @@ test('notes of another term, place or node put nobody to sleep (HOST-6)', async 
 
 test('what is under way at a follower keeps it awake', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [follower] = trio.followers() as [TrioNode]
   trio.network.cutOff.add(follower.id)
   follower.handle.read(1e12, () => {})
@@ -193,26 +193,26 @@ test('what is under way at a follower keeps it awake', async (t) => {
   beat(trio, follower, leader.id, sleepsOf(noteOf(leader)))
   assert.equal(trio.isAsleep(follower), false, 'a read waits for its answer')
   trio.network.cutOff.delete(follower.id)
-  await trio.asleep()
+  await trio.tickUntilAsleep()
 })
 
 test('a sleeping follower refuses to depose a leader that it hears of (thesis 6.2)', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const { term } = leader.core
   const [follower, other] = trio.followers() as [TrioNode, TrioNode]
   follower.handle.campaign()
   await trio.settle()
   assert.equal(trio.isAsleep(other), false, 'it was asked')
   assert.ok(!trio.isAsleep(leader))
-  await trio.asleep()
+  await trio.tickUntilAsleep()
   assert.equal(leader.core.term, term)
   assert.equal(leader.core.role, 'leader')
 })
 
 test('a late answer to a heartbeat wakes no leader, a newer term does (HOST-8)', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [follower] = trio.followers() as [TrioNode]
   const { term } = leader.core
   const reply = (at: Term): void => {
@@ -229,12 +229,12 @@ test('a late answer to a heartbeat wakes no leader, a newer term does (HOST-8)',
 
 test('the leadership of a sleeping group can be handed over', async (t) => {
   const trio = await startTrio(t)
-  const leader = await trio.asleep()
+  const leader = await trio.tickUntilAsleep()
   const [successor] = trio.followers() as [TrioNode]
   leader.handle.transferLeadership(successor.id)
   await trio.settle()
   assert.equal(trio.leader(), successor)
-  await trio.asleep()
+  await trio.tickUntilAsleep()
 })
 
 test('under any faults only settled replicas sleep; at the end all agree and sleep', async (t) => {
@@ -263,7 +263,7 @@ test('under any faults only settled replicas sleep; at the end all agree and sle
     }
     trio.network.cutOff.clear()
     trio.stalled.clear()
-    await trio.asleep()
+    await trio.tickUntilAsleep()
     const [first, ...others] = trio.nodes.map(({ machine }) => machine.texts)
     for (const texts of others) assert.deepEqual(texts, first, `seed ${seed}`)
     for (const text of acknowledged) assert.ok(first?.includes(text), `seed ${seed}: ${text}`)

@@ -35,14 +35,14 @@ export interface QuiescenceOptions {
 export class Quiescence {
   private readonly options: QuiescenceOptions
   /** Ticks between notices: four per election timeout, but no more often than heartbeats. */
-  private readonly noteTicks: number
+  private readonly noticeTicks: number
   /** Ticks since the start. */
   private now = 0
 
   constructor(options: QuiescenceOptions) {
     this.options = options
     const { electionTicks, heartbeatTicks } = options
-    this.noteTicks = Math.max(heartbeatTicks, Math.floor(electionTicks / 4))
+    this.noticeTicks = Math.max(heartbeatTicks, Math.floor(electionTicks / 4))
   }
 
   /** Ticks all Raft groups and queues their sleep notices. */
@@ -50,10 +50,10 @@ export class Quiescence {
     this.now += 1
     const isBeat = this.now % this.options.heartbeatTicks === 0
     for (const group of groups) {
-      if (group.isAsleep) this.watch(group)
+      if (group.isAsleep) this.wakeIfPeerSilent(group)
       else this.tickOne(group, nowMs, isBeat)
     }
-    if (this.now % this.noteTicks === 0) this.sendNotes(groups)
+    if (this.now % this.noticeTicks === 0) this.sendNotices(groups)
   }
 
   private tickOne(group: RaftGroup, nowMs: number, isBeat: boolean): void {
@@ -62,7 +62,7 @@ export class Quiescence {
     group.expire(nowMs)
     if (group.installing) return
     // Check this before the tick, whose own heartbeat would otherwise keep the leader awake.
-    if (group.core.role === 'leader' && this.rests(group)) {
+    if (group.core.role === 'leader' && this.advanceIdleTime(group)) {
       group.isAsleep = true
       return
     }
@@ -71,28 +71,28 @@ export class Quiescence {
   }
 
   /** Counts a leader's idle ticks. Returns true if it may sleep because all members have agreed. */
-  private rests(group: RaftGroup): boolean {
+  private advanceIdleTime(group: RaftGroup): boolean {
     const { core } = group
-    const isAtRest = group.isIdle && core.isQuiet() && group.restIndex === core.lastIndex
+    const isAtRest = group.isIdle && core.isQuiet() && group.idleIndex === core.lastIndex
     if (!isAtRest) {
-      group.restIndex = core.lastIndex
-      group.restTicks = 0
-      group.heard.clear()
+      group.idleIndex = core.lastIndex
+      group.idleTicks = 0
+      group.lastNoticeTicks.clear()
       return false
     }
-    group.restTicks += 1
+    group.idleTicks += 1
     if (!this.proposesSleep(group)) return false
     return this.silentTicks(group) < this.options.electionTicks
   }
 
   /** A leader proposes sleep after being idle for an election timeout. */
   private proposesSleep(group: RaftGroup): boolean {
-    return group.restTicks >= this.options.electionTicks
+    return group.idleTicks >= this.options.electionTicks
   }
 
   /** The longest silence among the nodes that this replica depends on (HOST-6, HOST-7). */
   private silentTicks(group: RaftGroup): number {
-    const { core, heard, self } = group
+    const { core, lastNoticeTicks: heard, self } = group
     if (core.role !== 'leader') return this.now - (heard.get(nodeOf(core.leader) as NodeId) ?? 0)
     let most = 0
     for (const member of members(core.membership)) {
@@ -104,13 +104,13 @@ export class Quiescence {
   }
 
   /** Wakes a sleeping replica if its leader, or one of its followers, has been silent too long. */
-  private watch(group: RaftGroup): void {
-    if (this.silentTicks(group) >= this.options.electionTicks) this.rouse(group)
+  private wakeIfPeerSilent(group: RaftGroup): void {
+    if (this.silentTicks(group) >= this.options.electionTicks) this.wakeUp(group)
   }
 
   /** Wakes a replica. Call this before giving it any input (HOST-8). */
-  rouse(group: RaftGroup): void {
-    group.restTicks = 0
+  wakeUp(group: RaftGroup): void {
+    group.idleTicks = 0
     if (!group.isAsleep) return
     const slept = Math.min(this.silentTicks(group), this.options.electionTicks)
     group.isAsleep = false
@@ -119,54 +119,54 @@ export class Quiescence {
   }
 
   /** Immediately wakes the replicas that depend on `node`, whose connection has broken. */
-  broken(groups: Iterable<RaftGroup>, node: NodeId): void {
-    for (const group of groups) if (group.isAsleep && countsOn(group, node)) this.rouse(group)
+  handleBrokenConnection(groups: Iterable<RaftGroup>, node: NodeId): void {
+    for (const group of groups) if (group.isAsleep && dependsOn(group, node)) this.wakeUp(group)
   }
 
-  private sendNotes(groups: Iterable<RaftGroup>): void {
+  private sendNotices(groups: Iterable<RaftGroup>): void {
     const { outgoing } = this.options
     for (const group of groups) {
-      const { core, id, agreed, self } = group
+      const { core, id, noticeToAcknowledge: agreed, self } = group
       if (core.role === 'leader') {
         if (!group.isAsleep && !this.proposesSleep(group)) continue
         const note = { group: id, term: core.term, index: core.lastIndex }
         const others = members(core.membership).filter((member) => member !== self)
-        for (const member of others) outgoing.sleep(nodeOf(member), note)
+        for (const member of others) outgoing.sendSleepNotice(nodeOf(member), note)
       } else if (agreed !== undefined) {
-        group.agreed = undefined
+        group.noticeToAcknowledge = undefined
         // Do not acknowledge if the replica has since moved to a new term, which has its own
         // leader.
-        if (agreed.note.term === core.term) outgoing.asleep(agreed.to, agreed.note)
+        if (agreed.note.term === core.term) outgoing.acknowledgeSleep(agreed.to, agreed.note)
       }
     }
   }
 
-  heard(from: NodeId, { sleeps, asleep }: NodeBeat): void {
+  receiveNotices(from: NodeId, { sleeps, asleep }: NodeBeat): void {
     for (const note of sleeps) {
       const group = this.options.raftGroupOf(note)
-      if (group !== undefined && !group.installing) this.sleepUnder(group, from, note)
+      if (group !== undefined && !group.installing) this.acceptSleepNotice(group, from, note)
     }
     for (const note of asleep) {
       const group = this.options.raftGroupOf(note)
       if (group?.core.role !== 'leader') continue
       if (note.term !== group.core.term || note.index !== group.core.lastIndex) continue
-      group.heard.set(from, this.now)
+      group.lastNoticeTicks.set(from, this.now)
     }
   }
 
-  private sleepUnder(group: RaftGroup, from: NodeId, note: SleepNotice): void {
+  private acceptSleepNotice(group: RaftGroup, from: NodeId, note: SleepNotice): void {
     const { core } = group
     if (core.role !== 'follower' || core.leader === 0 || nodeOf(core.leader) !== from) return
     if (core.term !== note.term || core.lastIndex !== note.index) return
     if (!group.isAsleep && !(group.isIdle && core.isQuiet())) return
     group.isAsleep = true
-    group.heard.clear()
-    group.heard.set(from, this.now)
-    group.agreed = { to: from, note }
+    group.lastNoticeTicks.clear()
+    group.lastNoticeTicks.set(from, this.now)
+    group.noticeToAcknowledge = { to: from, note }
   }
 }
 
-function countsOn({ core }: RaftGroup, node: NodeId): boolean {
+function dependsOn({ core }: RaftGroup, node: NodeId): boolean {
   if (core.role !== 'leader') return nodeOf(core.leader) === node
   return members(core.membership).some((member) => nodeOf(member) === node)
 }

@@ -87,22 +87,22 @@ export class RaftGroup {
   /**
    * True while a staged snapshot waits for the next round. It must not be overwritten until then.
    */
-  announced = false
+  hasStagedSnapshot = false
   droppedMessages = 0
 
   // quiescence.ts uses the following fields to put an idle Raft group to sleep. Sleeping replicas
   // exchange sleep notices instead of heartbeats.
   isAsleep = false
   /** On a leader: consecutive idle ticks, and the last log index during them. */
-  restTicks = 0
-  restIndex = 0 as LogIndex
+  idleTicks = 0
+  idleIndex = 0 as LogIndex
   /**
    * The tick of the last sleep notice or acknowledgement from each node. A follower tracks only its
    * leader, and a leader tracks all members.
    */
-  readonly heard: Map<NodeId, number> = new Map()
+  readonly lastNoticeTicks: Map<NodeId, number> = new Map()
   /** A sleep notice that this follower accepted and has yet to acknowledge. */
-  agreed: { readonly to: NodeId; readonly note: SleepNotice } | undefined
+  noticeToAcknowledge: { readonly to: NodeId; readonly note: SleepNotice } | undefined
 
   /** True once the host has stopped or has removed this replica. No further round will run. */
   private closed = false
@@ -138,7 +138,7 @@ export class RaftGroup {
     if (this.mailbox.length > 0 || this.proposals.length > 0) return false
     if (this.pendingProposals.size > 0 || !this.pendingReads.isEmpty) return false
     if (!this.applyQueue.isEmpty || this.writesInFlight > 0) return false
-    return !this.installing && !this.staging && !this.announced
+    return !this.installing && !this.staging && !this.hasStagedSnapshot
   }
 
   receive(message: PeerMessage): void {
@@ -195,7 +195,7 @@ export class RaftGroup {
     }
     if (this.pendingReads.freshCount > 0) {
       const read = this.core.readIndex()
-      if (read.ok) this.pendingReads.take(read.requestId)
+      if (read.ok) this.pendingReads.assignRequest(read.requestId)
       else this.pendingReads.refuseFresh(read.reason, read.leader)
     }
   }
@@ -260,9 +260,9 @@ export class RaftGroup {
     this.core.appliedTo(last.index)
     for (let i = 0; i < taken; i += 1) {
       const entry = entries[i] as Entry
-      this.pendingProposals.applied(entry.index, entry.term, results[i])
+      this.pendingProposals.settleApplied(entry.index, entry.term, results[i])
     }
-    this.pendingReads.applied(last.index)
+    this.pendingReads.releaseUpTo(last.index)
     return taken
   }
 
@@ -290,7 +290,7 @@ export class RaftGroup {
    * The index up to which the in-memory log may be dropped, given state durable up to `flushed`.
    * Entries that live followers need are retained, within the limits above.
    */
-  compactable(flushed: LogIndex): LogIndex {
+  findCompactionIndex(flushed: LogIndex): LogIndex {
     let needed = flushed as number
     const { peers } = this.core.status()
     for (const node of this.catchingUp.keys()) {

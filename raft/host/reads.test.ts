@@ -23,11 +23,11 @@ async function start(t: TestContext, seed: number): Promise<PacedTrio> {
 /** How many messages to peers a read caused. */
 async function askedBy(trio: PacedTrio, node: TrioNode): Promise<number> {
   const { network } = trio
-  const before = network.countOf('Heartbeat')
+  const before = network.countSent('Heartbeat')
   const outcome = read(node)
   await trio.settle()
   assert.equal((await outcome).type, 'ready')
-  return network.countOf('Heartbeat') - before
+  return network.countSent('Heartbeat') - before
 }
 
 test('a leader asks both followers before it answers a read', async (t) => {
@@ -39,7 +39,7 @@ test('a leader that is cut off answers no read from the past', async (t) => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const prng = createPrng(seed)
     const trio = await start(t, seed)
-    if (prng.range(0, 3) === 0) await trio.asleep()
+    if (prng.range(0, 3) === 0) await trio.tickUntilAsleep()
     const old = trio.leader()
     trio.network.cutOff.add(old.id)
     const others = trio.nodes.filter((node) => node !== old)

@@ -19,7 +19,7 @@ const roundsPerTurnMax = 4
 /** The time budget of one turn. The remaining Raft groups wait for the next. */
 const turnMsMax = 5
 
-interface Promised {
+interface AwaitingWrite {
   readonly group: RaftGroup
   readonly mark: EntryId | undefined
   readonly messages: readonly PeerMessage[]
@@ -53,7 +53,7 @@ export class RoundRunner {
   private stopped = false
   private writing: Promise<void> | undefined
   private writes: RaftGroupWrite[] = []
-  private promised: Promised[] = []
+  private promised: AwaitingWrite[] = []
   private direct: DirectWrite[] = []
   roundCount = 0
   writeCount = 0
@@ -113,7 +113,7 @@ export class RoundRunner {
         this.applier.applyAwaited(untilMs)
       }
       for (let i = 0; i < roundsPerTurnMax && this.dirty.size > 0; i += 1) {
-        this.round(untilMs)
+        this.runRound(untilMs)
         if (this.clock.monotonicMs() >= untilMs) break
       }
       this.applier.applyDue()
@@ -150,7 +150,7 @@ export class RoundRunner {
     this.onFatal(error)
   }
 
-  private round(untilMs: number): void {
+  private runRound(untilMs: number): void {
     this.roundCount += 1
     const groups = [...this.dirty]
     this.dirty.clear()
@@ -167,7 +167,7 @@ export class RoundRunner {
       while (group.core.hasOutput() && !group.installing) {
         this.handleOutput(group, group.core.takeOutput())
       }
-      group.announced = false
+      group.hasStagedSnapshot = false
       if (!group.applyQueue.isEmpty) this.applier.add(group)
     }
     this.outgoing.flush()
@@ -227,7 +227,7 @@ export class RoundRunner {
     this.writeCount += 1
     this.writing = this.log.write(writes).then(
       () => {
-        this.guard(() => this.written(promised))
+        this.guard(() => this.finishWrite(promised))
         for (const { resolve } of direct) resolve()
       },
       (error: unknown) => {
@@ -237,7 +237,7 @@ export class RoundRunner {
     )
   }
 
-  private written(promised: readonly Promised[]): void {
+  private finishWrite(promised: readonly AwaitingWrite[]): void {
     this.writing = undefined
     for (const { group, mark, messages } of promised) {
       group.writesInFlight -= 1
@@ -248,7 +248,7 @@ export class RoundRunner {
       this.dirty.add(group)
     }
     // Run the next round now instead of in a later turn, because a commit waits for it.
-    this.round(this.clock.monotonicMs() + turnMsMax)
+    this.runRound(this.clock.monotonicMs() + turnMsMax)
     if (this.hasWork && !this.scheduled) {
       this.scheduled = true
       this.clock.soon(this.turn)
@@ -268,7 +268,7 @@ export class RoundRunner {
     const finish = (): void => {
       group.installing = false
       group.core.appliedTo(snapshot.index)
-      group.pendingReads.applied(snapshot.index)
+      group.pendingReads.releaseUpTo(snapshot.index)
       group.pendingProposals.overtakenBySnapshot(snapshot.index)
       this.writes.push({
         group: group.id,
@@ -284,13 +284,13 @@ export class RoundRunner {
       this.wake(group)
       this.startWrite()
     }
-    this.installed(group, output).then(
+    this.installInMachine(group, output).then(
       () => this.guard(finish),
       (error: unknown) => this.fail(error),
     )
   }
 
-  private async installed(group: RaftGroup, output: RaftOutput): Promise<void> {
+  private async installInMachine(group: RaftGroup, output: RaftOutput): Promise<void> {
     // Wait for this replica's writes in flight, which belong to the log that the snapshot replaces.
     // Other Raft groups continue to write meanwhile.
     while (group.writesInFlight > 0) {

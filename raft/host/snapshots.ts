@@ -45,7 +45,7 @@ interface MoverOptions {
 export class SnapshotMover {
   private readonly options: MoverOptions
   private readonly waiting: Job[] = []
-  private underWay = 0
+  private activeCount = 0
   private cutCount = 0
   private stopped = false
   sentCount = 0
@@ -64,34 +64,34 @@ export class SnapshotMover {
   send(group: RaftGroup, peer: NodeId): void {
     if (this.waiting.some((job) => job.group === group && job.peer === peer)) return
     if (this.waiting.length >= snapshotsWaitingMax) {
-      this.options.clock.soon(() => this.ended({ group, peer }, false))
+      this.options.clock.soon(() => this.reportEnded({ group, peer }, false))
       return
     }
     this.waiting.push({ group, peer })
-    this.next()
+    this.startQueued()
   }
 
-  private next(): void {
-    while (this.underWay < snapshotsSentMax) {
+  private startQueued(): void {
+    while (this.activeCount < snapshotsSentMax) {
       const job = this.waiting.shift()
       if (job === undefined) return
-      this.underWay += 1
+      this.activeCount += 1
       this.stream(job)
         .catch((error: unknown) => {
           this.options.onFatal(error)
           return false
         })
         .then((delivered) => {
-          this.underWay -= 1
+          this.activeCount -= 1
           if (delivered) this.sentCount += 1
-          this.ended(job, delivered)
-          this.next()
+          this.reportEnded(job, delivered)
+          this.startQueued()
         })
         .catch(this.options.onFatal)
     }
   }
 
-  private ended({ group, peer }: Job, delivered: boolean): void {
+  private reportEnded({ group, peer }: Job, delivered: boolean): void {
     group.core.step({ type: 'SnapshotEnded', peer, delivered })
     this.options.wake(group)
   }
@@ -145,7 +145,7 @@ export class SnapshotMover {
   }
 
   /** Returns the number of chunks staged here, or undefined during another transfer. */
-  asked(
+  countStagedChunks(
     group: RaftGroup | undefined,
     route: SnapshotRoute,
     { name }: SnapshotHead,
@@ -173,7 +173,7 @@ export class SnapshotMover {
     try {
       const answer = await group.machine.stageSnapshot({
         ...stream,
-        chunks: ofLeader(group, stream),
+        chunks: readUntilDeposed(group, stream),
       })
       if (!answer.staged) return answer
       const message: PeerMessage = {
@@ -184,7 +184,7 @@ export class SnapshotMover {
         snapshot: stream.meta,
       }
       group.receive(message)
-      group.announced = true
+      group.hasStagedSnapshot = true
       this.receivedCount += 1
       this.options.wake(group)
       return answer
@@ -196,14 +196,14 @@ export class SnapshotMover {
 
 /** A staged snapshot must not be overwritten before it is installed. */
 function isBusy(group: RaftGroup): boolean {
-  return group.staging || group.announced || group.installing
+  return group.staging || group.hasStagedSnapshot || group.installing
 }
 
 /**
  * Yields the stream's chunks, and throws once its sender is deposed, so that the next leader does
  * not have to wait for the stream to end.
  */
-async function* ofLeader(group: RaftGroup, { term, chunks }: SnapshotStream) {
+async function* readUntilDeposed(group: RaftGroup, { term, chunks }: SnapshotStream) {
   for await (const chunk of chunks) {
     if (group.core.term > term) throw new Error('the sender of the snapshot is deposed')
     yield chunk

@@ -133,7 +133,7 @@ describe('a follower', () => {
     for (let ticks = 1; ticks <= 3 * electionTicks; ticks += 1) {
       loop.turn(1)
       loop.turn(0)
-      if (network.countOf('RequestVote') > 0) return ticks
+      if (network.countSent('RequestVote') > 0) return ticks
     }
     throw new Error('it never asks for votes')
   }
@@ -145,14 +145,14 @@ describe('a follower', () => {
       arrive()
       loop.turn(0)
       for (let ticks = 1; ticks < timeoutTicks; ticks += 1) loop.turn(1)
-      assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}`)
+      assert.equal(network.countSent('RequestVote'), 0, `seed ${seed}`)
       loop.arrived.push(arrive)
       loop.turn(60_000)
       loop.turn(0)
-      assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: it heard its leader`)
+      assert.equal(network.countSent('RequestVote'), 0, `seed ${seed}: it heard its leader`)
       // After the stall, the leader gets a full election timeout again.
       for (let ticks = 2; ticks < timeoutTicks; ticks += 1) loop.turn(1)
-      assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: the stall was one tick`)
+      assert.equal(network.countSent('RequestVote'), 0, `seed ${seed}: the stall was one tick`)
       await settled()
       assert.deepEqual(node.fatal, [])
       await node.host.stop()
@@ -168,10 +168,10 @@ describe('a follower', () => {
       loop.turn(60_000)
       for (let ticks = 2; ticks < timeoutTicks; ticks += 1) loop.turn(1)
       loop.turn(0)
-      assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: the stall was one tick`)
+      assert.equal(network.countSent('RequestVote'), 0, `seed ${seed}: the stall was one tick`)
       loop.turn(1)
       loop.turn(0)
-      assert.ok(network.countOf('RequestVote') > 0, `seed ${seed}`)
+      assert.ok(network.countSent('RequestVote') > 0, `seed ${seed}`)
     }
   })
 })

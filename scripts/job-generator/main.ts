@@ -6,9 +6,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type protobuf from 'protobufjs'
-import { doc, formatted } from '../sdk-generator/files.ts'
+import { doc, formatFiles } from '../sdk-generator/files.ts'
 import * as model from '../sdk-generator/model.ts'
-import { checkOf } from '../sdk-generator/values.ts'
+import { generateCheck } from '../sdk-generator/values.ts'
 
 /** A copy of the type `JobOption` in proto/job-options.ts, which scripts may not import. */
 interface ListedOption {
@@ -72,18 +72,18 @@ import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../genera
 import { ${findUsed(/(?<=\()(?!check)\w+/g)} } from '../shape.ts'
 import type { Duration } from './durations.ts'
 import * as codecs from './option-codecs.ts'`
-  return formatted(new Map([[outputPath, `${head}\n\n${body}`]])).get(outputPath) ?? ''
+  return formatFiles(new Map([[outputPath, `${head}\n\n${body}`]])).get(outputPath) ?? ''
 }
 
 function readScope(root: protobuf.Root, scope: string): Option[] {
   const json = readFileSync(join(model.projectRoot, 'proto/gen/job-options.json'), 'utf8')
   const listed = (JSON.parse(json) as ListedOption[]).filter((one) => one.scope === scope)
   return listed.map(({ message, field, names, doc: comment }) => {
-    const shape = model.shapeOf(root, message === 'Schedule' ? 'ScheduleFields' : message)
+    const shape = model.resolveShape(root, message === 'Schedule' ? 'ScheduleFields' : message)
     const member = model.ownMembers(shape, 'input').find((one) => one.field.name === field)
     if (member === undefined) throw new Error(`the SDK has no input for ${message}.${field}`)
     const name = names.typescript
-    return { name, comment: comment ?? model.commentOf(member, shape, 'input'), member }
+    return { name, comment: comment ?? model.buildFieldComment(member, shape, 'input'), member }
   })
 }
 
@@ -94,7 +94,7 @@ function listNested(options: readonly Option[], parentName: string): Option[] {
   const rename = (name: string): string => retryNames[name] ?? name.replace(/Ms$/, '')
   return model.ownMembers(shape, 'input').map((member) => ({
     name: rename(member.name),
-    comment: model.commentOf(member, shape, 'input').replaceAll(/(?<=`)\w+(?=`)/g, rename),
+    comment: model.buildFieldComment(member, shape, 'input').replaceAll(/(?<=`)\w+(?=`)/g, rename),
     member,
   }))
 }
@@ -118,9 +118,9 @@ function deriveSyntax(member: model.Member, input: string): Syntax {
   if (model.isDuration(member.field)) {
     return repeated ? ['readonly Duration[]', 'codecs.durations'] : ['Duration', 'codecs.duration']
   }
-  const choice = model.choiceOf(member)
+  const choice = model.resolveChoice(member)
   if (choice === undefined || repeated) {
-    return [`${input}['${member.name}']`, `codecs.unchanged(${checkOf(member)})`]
+    return [`${input}['${member.name}']`, `codecs.unchanged(${generateCheck(member)})`]
   }
   const words = [...choice.values.keys()].map(
     (one) => `'${one.toLowerCase().replaceAll('_', '-')}'`,

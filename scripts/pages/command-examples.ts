@@ -57,9 +57,9 @@ const endings: Readonly<Record<string, string>> = {
 }
 
 /** Returns an example command line, without the leading `schedctl`. */
-export function exampleOf(command: Command): string {
-  const path = pathOf(command)
-  const own = helpOf(command).match(/(?<=^ {2}schedctl ).*[^\\\n]$/m)?.[0]
+export function buildCommandExample(command: Command): string {
+  const path = formatCommandPath(command)
+  const own = captureHelp(command).match(/(?<=^ {2}schedctl ).*[^\\\n]$/m)?.[0]
   if (own !== undefined) {
     return own.replace(/ +# .*/, '').replace('https://…', 'https://example.com/hook')
   }
@@ -68,15 +68,15 @@ export function exampleOf(command: Command): string {
   return [path, ...(endings[path] === undefined ? values : [endings[path]])].join(' ')
 }
 
-export function pathOf(command: Command): string {
+export function formatCommandPath(command: Command): string {
   const { parent } = command
-  return parent === null ? '' : `${pathOf(parent)} ${command.name()}`.trim()
+  return parent === null ? '' : `${formatCommandPath(parent)} ${command.name()}`.trim()
 }
 
 /**
  * Captures a command's full help. Commander adds the text after the options only when it prints.
  */
-function helpOf(command: Command): string {
+function captureHelp(command: Command): string {
   let text = ''
   const writeOut = (part: string): void => {
     text += part

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorTable } from '#engine/kernel/errors'
-import { committedTextOf, textOf } from './generated-page.ts'
+import { readCommittedPage, renderPage } from './generated-page.ts'
 import { commandsPage } from './list-commands.ts'
 import { errorMeanings, errorsPage } from './list-errors.ts'
 import { jobOptionsPage } from './list-job-options.ts'
@@ -20,7 +20,11 @@ for (const page of [
   jobOptionsPage,
 ]) {
   test(`${page.path} is up to date`, () => {
-    assert.equal(committedTextOf(page), textOf(page), `run: node scripts/pages/${page.generator}`)
+    assert.equal(
+      readCommittedPage(page),
+      renderPage(page),
+      `run: node scripts/pages/${page.generator}`,
+    )
   })
 }
 

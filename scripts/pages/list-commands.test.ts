@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createProgram } from '../../cli/program.ts'
-import { exampleOf, pathOf } from './command-examples.ts'
-import { leavesOf } from './list-commands.ts'
+import { buildCommandExample, formatCommandPath } from './command-examples.ts'
+import { listLeafCommands } from './list-commands.ts'
 
 /** The words that a shell passes on, up to a pipe or a redirection. */
 function wordsOf(line: string): string[] {
@@ -16,18 +16,18 @@ function wordsOf(line: string): string[] {
 }
 
 test('every example is accepted by the parser of its command', async () => {
-  const commands = leavesOf(createProgram())
+  const commands = listLeafCommands(createProgram())
   assert.ok(commands.length > 100)
   for (const command of commands) {
-    const example = exampleOf(command)
+    const example = buildCommandExample(command)
     const program = createProgram()
     let reached = ''
-    for (const leaf of leavesOf(program)) {
+    for (const leaf of listLeafCommands(program)) {
       leaf.action(() => {
-        reached = pathOf(leaf)
+        reached = formatCommandPath(leaf)
       })
     }
     await assert.doesNotReject(program.parseAsync(wordsOf(example), { from: 'user' }), example)
-    assert.equal(reached, pathOf(command), example)
+    assert.equal(reached, formatCommandPath(command), example)
   }
 })

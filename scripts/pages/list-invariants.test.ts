@@ -5,14 +5,23 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { readTree } from '../tidy/tree.ts'
-import { allRules, citationsIn, listOf, partOf, rulesOf } from './list-invariants.ts'
+import {
+  allRules,
+  citationsIn,
+  formatInvariantList,
+  partOf,
+  parseInvariants,
+} from './list-invariants.ts'
 
 const { files } = readTree(join(import.meta.dirname, '../..'))
 const rules = allRules(files)
 const numbers = rules.map(({ number }) => number)
 
 test('the list has the invariants of the files, with their owners and tests', () => {
-  assert.match(listOf(files, 'LEASE'), /^LEASE-2\. .+\n +stated in engine\/.+\n +cited by /m)
+  assert.match(
+    formatInvariantList(files, 'LEASE'),
+    /^LEASE-2\. .+\n +stated in engine\/.+\n +cited by /m,
+  )
   for (const number of ['RAFT-1', 'HOST-1', 'STORAGE-1', 'WHEEL-1', 'LEASE-1', 'CLOCK-1']) {
     assert.ok(numbers.includes(number), `${number} is listed`)
   }
@@ -48,7 +57,7 @@ test('a rule is its whole sentence, and ends where it ends', () => {
     "import x from 'y'",
     '//   PART-4. Not at the head.',
   ].join('\n')
-  assert.deepEqual(rulesOf({ path: 'a/b.ts', text }), [
+  assert.deepEqual(parseInvariants({ path: 'a/b.ts', text }), [
     { number: 'PART-1', text: 'The first goes on.', owner: 'a/b.ts' },
     { number: 'PART-2', text: 'The second.', owner: 'a/b.ts' },
   ])

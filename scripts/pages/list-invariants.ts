@@ -16,7 +16,7 @@ const opening = /^\/\/ {2,}(?<number>[A-Z]+-\d{1,2})\.? +(?<text>.+)$/
 const continuation = /^\/\/ {4,}(?<text>\S.*)$/
 
 /** Parses the invariants in a file's opening comment. */
-export function rulesOf(file: { readonly path: string; readonly text: string }): Rule[] {
+export function parseInvariants(file: { readonly path: string; readonly text: string }): Rule[] {
   const rules: { number: string; text: string; owner: string }[] = []
   let current: (typeof rules)[number] | undefined
   for (const line of file.text.split('\n')) {
@@ -39,7 +39,7 @@ function isCheck({ isTest, path }: SourceFile): boolean {
 }
 
 export function allRules(files: readonly SourceFile[]): Rule[] {
-  const rules = files.filter((file) => !isCheck(file)).flatMap(rulesOf)
+  const rules = files.filter((file) => !isCheck(file)).flatMap(parseInvariants)
   return rules.sort((a, b) => a.number.localeCompare(b.number, 'en', { numeric: true }))
 }
 
@@ -48,7 +48,7 @@ export const partOf = (number: string): string => number.slice(0, number.indexOf
 /** Finds everything in a text that looks like the name of an invariant. */
 export const citationsIn = (text: string): string[] => text.match(/\b[A-Z]+-\d{1,2}\b/g) ?? []
 
-export function listOf(files: readonly SourceFile[], part?: string): string {
+export function formatInvariantList(files: readonly SourceFile[], part?: string): string {
   const checks = files
     .filter((file) => isCheck(file) && !file.path.startsWith('scripts/pages/'))
     .map(({ path, text }) => ({ path, cited: new Set(citationsIn(text)) }))
@@ -66,5 +66,5 @@ export function listOf(files: readonly SourceFile[], part?: string): string {
 
 if (import.meta.main) {
   const { files } = readTree(join(import.meta.dirname, '../..'))
-  process.stdout.write(`${listOf(files, process.argv[2]?.toUpperCase())}\n`)
+  process.stdout.write(`${formatInvariantList(files, process.argv[2]?.toUpperCase())}\n`)
 }

@@ -2,7 +2,12 @@
 
 import { commandLayouts } from '#engine/shard/codec/command-codec'
 import { dueExtra } from '#engine/shard/codec/due-codec'
-import { type Field, positionsOf, type RecordShape, type Shape } from '#engine/shard/codec/layout'
+import {
+  type Field,
+  groupFieldsByPosition,
+  type RecordShape,
+  type Shape,
+} from '#engine/shard/codec/layout'
 import { forms, packedParts } from '#engine/shard/codec/packed-entry'
 import type { Declared } from '#engine/shard/codec/packed-layout'
 import { packedTask } from '#engine/shard/codec/packed-task'
@@ -20,9 +25,9 @@ const records = { task, schedule, reservationRecord, meta, dueExtra, rareParts }
 
 function render(): string {
   const parts = new Parts()
-  for (const [name, { shape }] of Object.entries(records)) parts.nameOf(shape, name)
+  for (const [name, { shape }] of Object.entries(records)) parts.assignName(shape, name)
   const commands = Object.entries(commandLayouts).map(([name, { code: number, since, shape }]) => {
-    return [number, name + levelOf(since), parts.fieldsOf(shape as RecordShape, name)]
+    return [number, name + formatLevel(since), parts.formatFields(shape as RecordShape, name)]
   })
   const arrays = parts.rows()
   const entryParts = Object.entries(packedParts).flatMap(([name, { packing }]) =>
@@ -70,7 +75,7 @@ ${table(['part', 'fields'], packedRows('task', packedTask.packing))}
 `
 }
 
-const levelOf = (since: number, more = ''): string =>
+const formatLevel = (since: number, more = ''): string =>
   since === 0 ? '' : ` (level ${since}${more})`
 
 /**
@@ -86,20 +91,20 @@ class Parts {
    */
   rows(): Row[] {
     const rows: Row[] = []
-    for (const [shape, name] of this.#names) rows.push([code(name), this.fieldsOf(shape, name)])
+    for (const [shape, name] of this.#names) rows.push([code(name), this.formatFields(shape, name)])
     return rows
   }
 
-  nameOf(shape: RecordShape, wanted: string, owner = ''): string {
+  assignName(shape: RecordShape, wanted: string, owner = ''): string {
     const taken = [...this.#names.values()]
     const free = [wanted, `${owner}.${wanted}`].find((name) => !taken.includes(name))
     if (!this.#names.has(shape)) this.#names.set(shape, free ?? `${owner}.${wanted}s`)
     return this.#names.get(shape) ?? wanted
   }
 
-  fieldsOf({ fields, note }: RecordShape, owner: string): string {
+  formatFields({ fields, note }: RecordShape, owner: string): string {
     const one = (name: string): string => this.#formatField(fields[name] as Field, name, owner)
-    const stored = positionsOf(fields).filter(([name]) => name !== 'type')
+    const stored = groupFieldsByPosition(fields).filter(([name]) => name !== 'type')
     const texts = stored.map((names) => names.map(one).join(' + '))
     return texts.join(', ') + (note === undefined ? '' : `; ${note}`)
   }
@@ -107,7 +112,7 @@ class Parts {
   #formatField({ shape, optional }: Field, name: string, owner: string): string {
     const kind = optional?.bit ? `bit ${optional.bit}` : this.#formatKind(shape, name, owner)
     const none = optional?.none === undefined ? '' : ` or ${JSON.stringify(optional.none)}`
-    const level = levelOf(optional?.since ?? 0, optional?.isDroppable ? ', dropped' : '')
+    const level = formatLevel(optional?.since ?? 0, optional?.isDroppable ? ', dropped' : '')
     return code(`${name}${optional ? '?' : ''}${kind && `: ${kind}`}${none}`) + level
   }
 
@@ -130,7 +135,7 @@ class Parts {
           .map(([type, member]) => this.#formatKind(member.shape, `${type} ${name}`, owner))
           .join(' or ')
       case 'record':
-        return this.nameOf(shape, name, owner)
+        return this.assignName(shape, name, owner)
     }
   }
 }

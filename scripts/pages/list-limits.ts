@@ -7,7 +7,7 @@ import { limitsText, unlistedLimits } from './limits-text.ts'
 export const limitsPage: GeneratedPage = {
   path: 'reference/limits.md',
   generator: 'list-limits.ts',
-  render: () => `${filledIn(limitsText)}\n${otherLimits()}`,
+  render: () => `${fillInLimits(limitsText)}\n${otherLimits()}`,
 }
 
 const values: Readonly<Record<string, number>> = apiLimits
@@ -16,18 +16,18 @@ const values: Readonly<Record<string, number>> = apiLimits
  * Replaces the placeholders in a text. `{name}` is one of `apiLimits`, and `{file#name}` is a
  * constant in that file of engine/ or cli/.
  */
-export function filledIn(text: string): string {
+export function fillInLimits(text: string): string {
   return text.replaceAll(/\{(?:([\w/-]+)#)?(\w+)\}/g, (all, file?: string, name = '') => {
     const folder = file?.startsWith('cli/') ? '' : 'engine/'
-    const value = file === undefined ? values[name] : numberIn(`${folder}${file}.ts`, name)
+    const value = file === undefined ? values[name] : readConstant(`${folder}${file}.ts`, name)
     if (value === undefined)
       throw new Error(`scripts/pages/limits-text.ts: there is no limit ${all}`)
-    return show(name, value)
+    return formatLimit(name, value)
   })
 }
 
 /** The value of a constant or property that is a literal, or a product or shift of literals. */
-function numberIn(path: string, name: string): number | undefined {
+function readConstant(path: string, name: string): number | undefined {
   const declared = String.raw`^(?:(?:export )?const ${name}(?:: number)? =| +${name}:)`
   const text = new RegExp(String.raw`${declared} ([\d_ *<]+),?$`, 'm').exec(readSource(path))?.[1]
   if (text === undefined || text.includes('**')) return undefined
@@ -39,7 +39,7 @@ function numberIn(path: string, name: string): number | undefined {
 function otherLimits(): string {
   const rows = Object.entries(values)
     .filter(([name]) => !limitsText.includes(`{${name}}`) && !unlistedLimits.includes(name))
-    .map(([name, value]) => [code(name), show(name, value)])
+    .map(([name, value]) => [code(name), formatLimit(name, value)])
   return rows.length === 0 ? '' : `## Other limits\n\n${table(['limit', 'value'], rows)}`
 }
 
@@ -60,7 +60,7 @@ const sizeUnits: Units = [
 ]
 
 /** Formats a limit with a unit, which is derived from "Ms" or "Bytes" in its name. */
-function show(name: string, value: number): string {
+function formatLimit(name: string, value: number): string {
   const units = /Ms(?:[A-Z]|$)/.test(name) ? timeUnits : /Bytes/.test(name) ? sizeUnits : []
   const [size = 1, unit = ''] = units.find(([each]) => value % each === 0) ?? []
   return `${(value / size).toLocaleString('en-US')} ${unit}`.trim()

@@ -3,9 +3,9 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
-import { roleText } from '#engine/api/access/role-text'
+import { describeRequiredRole } from '#engine/api/access/role-text'
 import { code, type GeneratedPage, readSource, writePage } from './generated-page.ts'
-import { exampleOf, type MethodExample } from './method-examples.ts'
+import { buildMethodExample, type MethodExample } from './method-examples.ts'
 
 export interface ApiMethod {
   readonly service: string
@@ -31,7 +31,7 @@ export const methodsPage: GeneratedPage = {
     const index = services.map(({ name, methods }) => {
       return `- **${linkTo(name)}**: ${methods.map((method) => linkTo(method.name)).join(', ')}`
     })
-    return [head, index.join('\n'), ...services.map(serviceText)].join('\n\n')
+    return [head, index.join('\n'), ...services.map(formatService)].join('\n\n')
   },
 }
 
@@ -58,11 +58,11 @@ const firstServices = ['TaskService', 'ScheduleService', 'QueueService', 'Worker
 export function apiServices(): ApiService[] {
   const rank = ({ name }: ApiService): string => `${firstServices.indexOf(name) + 1 || 9}${name}`
   return readdirSync(join(import.meta.dirname, '../../proto/sched/v1'))
-    .flatMap(servicesIn)
+    .flatMap(parseServices)
     .sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
 }
 
-function servicesIn(file: string): ApiService[] {
+function parseServices(file: string): ApiService[] {
   const source = readSource(`proto/sched/v1/${file}`)
   const { root } = protobuf.parse(source, { alternateCommentMode: true, keepCase: true })
   return (root.lookup('sched.v1') as protobuf.Namespace).nestedArray
@@ -70,8 +70,8 @@ function servicesIn(file: string): ApiService[] {
     .map(({ name: service, comment, methodsArray }) => {
       const methods = methodsArray.map((method) => {
         const { name } = method
-        const routes = routesOf(method)
-        const example = routes[0] === undefined ? undefined : exampleOf(name, routes[0])
+        const routes = listRoutes(method)
+        const example = routes[0] === undefined ? undefined : buildMethodExample(name, routes[0])
         return { service, name, routes, example, comment: method.comment ?? '' }
       })
       return { name: service, file, comment: comment ?? '', methods }
@@ -80,7 +80,7 @@ function servicesIn(file: string): ApiService[] {
 
 type Binding = Readonly<Record<string, unknown>>
 
-function routesOf(method: protobuf.Method): string[] {
+function listRoutes(method: protobuf.Method): string[] {
   const options = (method.parsedOptions ?? []) as readonly Record<string, Binding>[]
   const first = options.map((option) => option['(google.api.http)']).find(Boolean)
   if (first === undefined) return []
@@ -94,15 +94,19 @@ function routesOf(method: protobuf.Method): string[] {
 
 const linkTo = (heading: string): string => `[${heading}](#${heading.toLowerCase()})`
 
-function serviceText({ name, file, comment, methods }: ApiService): string {
+function formatService({ name, file, comment, methods }: ApiService): string {
   const source = `Fields: [${code(file)}](../../proto/sched/v1/${file}).`
-  return [`## ${name}`, comment, source, ...methods.map(methodText)].join('\n\n')
+  return [`## ${name}`, comment, source, ...methods.map(formatMethod)].join('\n\n')
 }
 
-function methodText(method: ApiMethod): string {
+function formatMethod(method: ApiMethod): string {
   const { service, name, routes, comment, example } = method
   const where = routes.length === 0 ? 'A gRPC stream' : routes.map(code).join(' or ')
-  const parts = [`### ${name}`, `${where}. Role: ${roleText(`${service}/${name}`)}.`, comment]
+  const parts = [
+    `### ${name}`,
+    `${where}. Role: ${describeRequiredRole(`${service}/${name}`)}.`,
+    comment,
+  ]
   if (example !== undefined) {
     const lines = [`${example.verb} ${example.path}`, example.body ?? []].flat()
     parts.push(['```http', ...lines, '```'].join('\n'))

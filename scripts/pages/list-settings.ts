@@ -10,10 +10,10 @@ const marker = '<!-- Generated from here on: node scripts/pages/list-settings.ts
 
 export function settingsPage(): string {
   const [head = ''] = readFileSync(page, 'utf8').split(marker)
-  return `${head}${marker}\n${allSettings().flatMap(linesOf).join('\n')}\n`
+  return `${head}${marker}\n${allSettings().flatMap(formatSetting).join('\n')}\n`
 }
 
-function linesOf({ path, schema, isRequired }: Setting): string[] {
+function formatSetting({ path, schema, isRequired }: Setting): string[] {
   const { description = '' } = schema
   const table = ['| setting | values | default | meaning |', '|---|---|---|---|']
   const isTop = !path.includes('.')
@@ -21,15 +21,16 @@ function linesOf({ path, schema, isRequired }: Setting): string[] {
   const hasDefault = schema.default !== undefined && schema.properties === undefined
   const value = typeof schema.default === 'string' ? schema.default : JSON.stringify(schema.default)
   const fallback = hasDefault ? `\`${value}\`` : isRequired ? 'required' : ''
-  const cells = [`\`${path}\``, valuesOf(schema), fallback, description]
+  const cells = [`\`${path}\``, describeAllowedValues(schema), fallback, description]
   const row = `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
   return isTop ? ['', `## ${path}`, '', ...table, row] : [row]
 }
 
-function valuesOf(schema: SettingSchema): string {
+function describeAllowedValues(schema: SettingSchema): string {
   const choices = schema.enum ?? (schema.const === undefined ? undefined : [schema.const])
   if (choices !== undefined) return choices.map((each) => `\`${String(each)}\``).join(', ')
-  if (schema.anyOf !== undefined) return [...new Set(schema.anyOf.map(valuesOf))].join(', ')
+  if (schema.anyOf !== undefined)
+    return [...new Set(schema.anyOf.map(describeAllowedValues))].join(', ')
   switch (schema.type) {
     case 'integer':
     case 'number': {

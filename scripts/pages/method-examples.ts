@@ -164,7 +164,7 @@ const requests: Readonly<Record<string, object | string>> = {
 }
 
 /** Builds a method's example. `route` is an HTTP verb and a path with parameters in braces. */
-export function exampleOf(method: string, route: string): MethodExample {
+export function buildMethodExample(method: string, route: string): MethodExample {
   const [verb = '', pattern = ''] = route.split(' ')
   const known = method.includes('Namespace') ? { namespace: 'shop' } : ids
   const path = pattern.replaceAll(

@@ -5,13 +5,13 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import protobuf from 'protobufjs'
-import { formatted, generatedFiles } from './files.ts'
+import { formatFiles, generatedFiles } from './files.ts'
 import { projectRoot, readSchema } from './model.ts'
 
 const root = readSchema()
 
 test('sdk/generated is up to date', () => {
-  for (const [path, text] of formatted(generatedFiles(root))) {
+  for (const [path, text] of formatFiles(generatedFiles(root))) {
     const isCurrent = readFileSync(join(projectRoot, path), 'utf8') === text
     assert.ok(isCurrent, `${path} is stale: run "npm run generate"`)
   }

@@ -10,15 +10,15 @@ import { views } from './exceptions.ts'
 import {
   allMembers,
   type Choice,
-  choiceOf,
-  commentOf,
+  resolveChoice,
+  buildFieldComment,
   type Direction,
   type Member,
   nestedShape,
   ownMembers,
   projectRoot,
   type Shape,
-  shapeOf,
+  resolveShape,
 } from './model.ts'
 import * as values from './values.ts'
 import type { View } from './view.ts'
@@ -27,12 +27,12 @@ const notice = 'Generated from proto/sched/v1 by `npm run generate`; do not edit
 
 /** Returns the unformatted text of each file, keyed by its path from the project's root. */
 export function generatedFiles(root: protobuf.Root): Map<string, string> {
-  const [inputs, outputs] = [reached(root, 'input'), reached(root, 'output')]
+  const [inputs, outputs] = [collectShapes(root, 'input'), collectShapes(root, 'output')]
   const members = [
     ...inputs.flatMap((shape) => ownMembers(shape, 'input')),
     ...outputs.flatMap((shape) => ownMembers(shape, 'output')),
   ]
-  const choices = members.flatMap((member) => choiceOf(member) ?? [])
+  const choices = members.flatMap((member) => resolveChoice(member) ?? [])
   const types = [
     ...inputs.map(inputTypes),
     ...outputs.filter(({ input, output }) => input !== output).map(outputType),
@@ -43,21 +43,21 @@ export function generatedFiles(root: protobuf.Root): Map<string, string> {
     [
       'checks',
       'Checks of the names and types of fields, for callers without a compiler.',
-      called(reached(root, 'input', 'isChecked').flatMap(checks)),
+      keepUsedChecks(collectShapes(root, 'input', 'isChecked').flatMap(generateChecks)),
     ],
     [
       'to-wire',
       'Converts inputs to wire messages, and names their paths in update masks.',
-      inputs.map(writer),
+      inputs.map(generateWriter),
     ],
-    ['from-wire', 'Converts wire messages to results.', outputs.map(reader)],
+    ['from-wire', 'Converts wire messages to results.', outputs.map(generateReader)],
   ] as const
   return new Map(
     files.map(([name, purpose, parts]) => {
       const path = `sdk/generated/${name}.ts`
       const body = parts.join('\n\n')
       const head = `// ${purpose}\n// ${notice}`
-      return [path, `${head}\n\n${imports(body, name === 'types' ? '' : types)}\n\n${body}`]
+      return [path, `${head}\n\n${generateImports(body, name === 'types' ? '' : types)}\n\n${body}`]
     }),
   )
 }
@@ -66,7 +66,11 @@ export function generatedFiles(root: protobuf.Root): Map<string, string> {
  * Collects the shapes whose view has the property `mark`, and all shapes nested in them. A nested
  * shape comes before the shape that contains it.
  */
-function reached(root: protobuf.Root, direction: Direction, mark: keyof View = direction): Shape[] {
+function collectShapes(
+  root: protobuf.Root,
+  direction: Direction,
+  mark: keyof View = direction,
+): Shape[] {
   const found = new Map<string, Shape>()
   const visit = (shape: Shape): void => {
     for (const member of ownMembers(shape, direction)) {
@@ -74,7 +78,7 @@ function reached(root: protobuf.Root, direction: Direction, mark: keyof View = d
     }
     found.set(shape.key, shape)
   }
-  for (const [key, view] of Object.entries(views)) if (view[mark]) visit(shapeOf(root, key))
+  for (const [key, view] of Object.entries(views)) if (view[mark]) visit(resolveShape(root, key))
   return [...found.values()]
 }
 
@@ -88,7 +92,12 @@ export function doc(text: string | null): string {
   return `/**\n${lines.map((line) => ` * ${line}\n`).join('')} */\n`
 }
 
-function declaration(shape: Shape, direction: Direction, name: string, members: Member[]): string {
+function generateInterface(
+  shape: Shape,
+  direction: Direction,
+  name: string,
+  members: Member[],
+): string {
   const flat = members.filter((one) => one.flat).map((one) => nestedShape(one)[direction])
   const bases = name === shape.input && shape.changes ? [shape.changes] : flat
   const properties = members
@@ -96,8 +105,9 @@ function declaration(shape: Shape, direction: Direction, name: string, members: 
     .map((member) => {
       const isUnset = direction === 'input' ? !member.required : values.mayBeUnset(member)
       const isOptional = isUnset && (direction === 'input' || shape.isSparse === true)
-      const type = values.typeOf(member, direction) + (isUnset && !isOptional ? ' | undefined' : '')
-      const comment = doc(commentOf(member, shape, direction))
+      const type =
+        values.generateType(member, direction) + (isUnset && !isOptional ? ' | undefined' : '')
+      const comment = doc(buildFieldComment(member, shape, direction))
       return `${comment}readonly ${member.name}${isOptional ? '?' : ''}: ${type}\n`
     })
   const comment =
@@ -110,15 +120,15 @@ function declaration(shape: Shape, direction: Direction, name: string, members: 
 
 function inputTypes(shape: Shape): string {
   const members = ownMembers(shape, 'input')
-  if (shape.changes === undefined) return declaration(shape, 'input', shape.input, members)
+  if (shape.changes === undefined) return generateInterface(shape, 'input', shape.input, members)
   const changes = members.filter((one) => !one.fixed).map((one) => ({ ...one, required: false }))
   const rest = members.filter((one) => one.fixed || one.required)
-  const base = declaration(shape, 'input', shape.changes, changes)
-  return `${base}\n\n${declaration(shape, 'input', shape.input, rest)}`
+  const base = generateInterface(shape, 'input', shape.changes, changes)
+  return `${base}\n\n${generateInterface(shape, 'input', shape.input, rest)}`
 }
 
 const outputType = (shape: Shape): string =>
-  declaration(shape, 'output', shape.output, ownMembers(shape, 'output'))
+  generateInterface(shape, 'output', shape.output, ownMembers(shape, 'output'))
 
 function choiceType({ name, comment, values }: Choice): string {
   const members = [...values].map(([value, text]) => `${doc(text)}| '${value}'`)
@@ -138,7 +148,7 @@ const checkedTypes = [
  * Keeps only the checks of `checkedTypes` and the checks that those call. It relies on each check
  * being declared before its callers.
  */
-function called(declarations: readonly string[]): string[] {
+function keepUsedChecks(declarations: readonly string[]): string[] {
   const wanted = new Set(checkedTypes.map((type) => `check${type}`))
   const kept: string[] = []
   for (const code of declarations.toReversed()) {
@@ -150,9 +160,9 @@ function called(declarations: readonly string[]): string[] {
   return kept
 }
 
-function checks(shape: Shape): string[] {
+function generateChecks(shape: Shape): string[] {
   const check = (type: string, members: Member[]): string => {
-    const fields = members.map((member) => `${member.name}: ${values.checkOf(member)}`)
+    const fields = members.map((member) => `${member.name}: ${values.generateCheck(member)}`)
     const own = `shape<${type}>({\n${fields.join()}})`
     return `export const check${type}: Check = ${shape.shorthand ? `textOr(${own})` : own}`
   }
@@ -167,12 +177,12 @@ function checks(shape: Shape): string[] {
  * Generates the function that converts an input to a wire message. That function returns a single
  * object literal, so that the encoder sees the same object shape for all messages of a type.
  */
-function writer(shape: Shape): string {
+function generateWriter(shape: Shape): string {
   const members = ownMembers(shape, 'input')
   const hasPlace = values.needsPlace(shape)
   const property = (member: Member): string => {
     const place = (hasPlace ? '${at}.' : '') + member.name
-    const value = member.flat ? flatWrite(member) : values.writeOf(member, place)
+    const value = member.flat ? generateFlatWrite(member) : values.generateWrite(member, place)
     return value === member.field.name ? value : `${member.field.name}: ${value}`
   }
   const isGiven = ({ name }: Member): string => `input.${name} !== undefined`
@@ -190,35 +200,35 @@ function writer(shape: Shape): string {
     shorthand &&
     `const input: ${input} = typeof given === 'string' ? { ${shorthand}: given } : given`
   const place = hasPlace ? ', at: string' : ''
-  const head = `export function ${values.writerOf(shape)}(${parameter}${place})`
+  const head = `export function ${values.nameWriter(shape)}(${parameter}${place})`
   const alternatives = members.filter(({ field }) => field.partOf).map(({ name }) => name)
   const prelude = shape.prelude?.replace('ONEOF', JSON.stringify(alternatives))
   const body = [expand, prelude, ...returns].filter(Boolean).join('\n')
-  return `${head}: MessageInputs['${shape.type.name}'] {\n${body}\n}${paths(shape)}`
+  return `${head}: MessageInputs['${shape.type.name}'] {\n${body}\n}${generateMaskPaths(shape)}`
 }
 
-function flatWrite(member: Member): string {
+function generateFlatWrite(member: Member): string {
   const shape = nestedShape(member)
-  const call = `${values.writerOf(shape)}(input)`
+  const call = `${values.nameWriter(shape)}(input)`
   const given = allMembers(shape, 'input').map(({ name }) => `input.${name}`)
   return member.required ? call : `(${given.join(' ?? ')}) === undefined ? null : ${call}`
 }
 
-function paths(shape: Shape): string {
+function generateMaskPaths(shape: Shape): string {
   if (shape.changes === undefined && !shape.hasPaths) return ''
   const members = allMembers(shape, 'input').filter((one) => !one.fixed)
   const entries = members.map((one) => `${one.name}: '${one.mask ?? one.path}'`)
   const type = `Paths<${shape.changes ?? shape.input}>`
-  return `\n\nexport const ${values.pathsOf(shape)}: ${type} = {\n${entries.join()}}`
+  return `\n\nexport const ${values.namePathTable(shape)}: ${type} = {\n${entries.join()}}`
 }
 
-function reader(shape: Shape): string {
+function generateReader(shape: Shape): string {
   const members = ownMembers(shape, 'output')
   const flat = members
     .filter((one) => one.flat)
-    .map((one) => `const ${one.field.name} = ${values.readOf(one)}\n`)
+    .map((one) => `const ${one.field.name} = ${values.generateRead(one)}\n`)
   const properties = members.flatMap((member) => {
-    if (!member.flat) return `${member.name}: ${values.readOf(member)}`
+    if (!member.flat) return `${member.name}: ${values.generateRead(member)}`
     const inner = allMembers(nestedShape(member), 'output')
     return inner.map(({ name }) => `${name}: ${member.field.name}.${name}`)
   })
@@ -226,7 +236,7 @@ function reader(shape: Shape): string {
   const isSparse =
     (shape.isSparse ?? shape.input === shape.output) && members.some(values.mayBeUnset)
   const wire = `MessageOutputs['${shape.type.name}']`
-  const head = `export function ${values.readerOf(shape)}(wire: ${wire})`
+  const head = `export function ${values.nameReader(shape)}(wire: ${wire})`
   const result = isSparse ? `withoutUnset<${shape.output}>(${object})` : object
   return `${head}: ${shape.output} {\n${flat.join('')}return ${result}\n}`
 }
@@ -234,7 +244,7 @@ function reader(shape: Shape): string {
 /**
  * Generates the imports that `body` needs from hand-written modules and from the generated types.
  */
-function imports(body: string, types: string): string {
+function generateImports(body: string, types: string): string {
   // Ignore comments, strings and property names when looking for the identifiers in use.
   const code = body.replaceAll(/\/\*[^]*?\*\/|'.*?'|(?<!\.)\.\w+|\w+\??:/g, '')
   const used = new Set(code.match(/\w+/g))
@@ -262,7 +272,7 @@ function imports(body: string, types: string): string {
 }
 
 /** Formats all files as one text: starting the formatter is most of the generator's time. */
-export function formatted(files: ReadonlyMap<string, string>): Map<string, string> {
+export function formatFiles(files: ReadonlyMap<string, string>): Map<string, string> {
   const border = '\n// The next file.\n'
   const input = [...files.values()].join(`\n${border}`)
   const args = [join(projectRoot, 'node_modules/.bin/biome'), 'format', '--stdin-file-path=all.ts']

@@ -2,9 +2,9 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { formatted, generatedFiles } from './files.ts'
+import { formatFiles, generatedFiles } from './files.ts'
 import { projectRoot, readSchema } from './model.ts'
 
-for (const [path, text] of formatted(generatedFiles(readSchema()))) {
+for (const [path, text] of formatFiles(generatedFiles(readSchema()))) {
   writeFileSync(join(projectRoot, path), text)
 }

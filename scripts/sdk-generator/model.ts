@@ -48,7 +48,7 @@ export function readSchema(): protobuf.Root {
   return root
 }
 
-export function shapeOf(root: protobuf.Root, key: string): Shape {
+export function resolveShape(root: protobuf.Root, key: string): Shape {
   const view = views[key] ?? {}
   const type = root.lookupType(`sched.v1.${view.message ?? key}`)
   const unknown = Object.keys(view.fields ?? {}).find((name) => !(name in type.fields))
@@ -57,7 +57,7 @@ export function shapeOf(root: protobuf.Root, key: string): Shape {
 }
 
 export const nestedShape = ({ field, as }: Member): Shape =>
-  shapeOf(field.root, as ?? field.resolvedType?.name ?? '')
+  resolveShape(field.root, as ?? field.resolvedType?.name ?? '')
 
 export const isDuration = ({ type }: protobuf.Field): boolean => type.endsWith('.Duration')
 export const isTime = ({ type }: protobuf.Field): boolean => type.endsWith('.Timestamp')
@@ -99,7 +99,7 @@ export function allMembers(shape: Shape, direction: Direction): Member[] {
   return members.sort((a, b) => rank(a) - rank(b))
 }
 
-export function choiceOf({ field, as }: Member): Choice | undefined {
+export function resolveChoice({ field, as }: Member): Choice | undefined {
   const type = field.resolvedType
   if (!(type instanceof protobuf.Enum)) return undefined
   const name = as ?? type.name
@@ -114,7 +114,7 @@ export function choiceOf({ field, as }: Member): Choice | undefined {
 }
 
 /** The field's comment, with the SDK's names for the fields that it mentions. */
-export function commentOf(member: Member, shape: Shape, direction: Direction): string {
+export function buildFieldComment(member: Member, shape: Shape, direction: Direction): string {
   const { field } = member
   const isCopy = field.comment === 'As in Task.'
   const { comment } = (isCopy && field.root.lookupType('sched.v1.Task').fields[field.name]) || field

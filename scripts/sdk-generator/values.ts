@@ -3,7 +3,7 @@
 
 import {
   type Choice,
-  choiceOf,
+  resolveChoice,
   type Direction,
   isDuration,
   isTime,
@@ -31,17 +31,17 @@ const isSpan = ({ field }: Member): boolean => isTime(field) || isDuration(field
 const lowerFirst = (name: string): string => name.replace(/^./, (first) => first.toLowerCase())
 
 export const isMessage = (member: Member): boolean =>
-  !(member.field.type in scalars) && !isSpan(member) && choiceOf(member) === undefined
+  !(member.field.type in scalars) && !isSpan(member) && resolveChoice(member) === undefined
 
-export const writerOf = ({ key }: Shape): string => `${lowerFirst(key)}ToWire`
-export const readerOf = ({ key }: Shape): string => `${lowerFirst(key)}Of`
-export const pathsOf = ({ key }: Shape): string => `${lowerFirst(key)}Paths`
+export const nameWriter = ({ key }: Shape): string => `${lowerFirst(key)}ToWire`
+export const nameReader = ({ key }: Shape): string => `${lowerFirst(key)}Of`
+export const namePathTable = ({ key }: Shape): string => `${lowerFirst(key)}Paths`
 
-export function typeOf(member: Member, direction: Direction): string {
+export function generateType(member: Member, direction: Direction): string {
   const { field } = member
   if (member.type !== undefined) return member.type
   if (field.map) return 'Readonly<Record<string, string>>'
-  let type = scalars[field.type]?.[0] ?? choiceOf(member)?.name ?? 'number'
+  let type = scalars[field.type]?.[0] ?? resolveChoice(member)?.name ?? 'number'
   if (isTime(field)) type = direction === 'input' ? 'TimeInput' : 'Date'
   if (isMessage(member)) {
     const shape = nestedShape(member)
@@ -55,14 +55,14 @@ export function mayBeUnset(member: Member): boolean {
   const { field } = member
   if (member.or !== undefined) return member.or === 'undefined'
   if (member.always || field.repeated || field.map) return false
-  return field.partOf !== null || (field.resolvedType !== null && !choiceOf(member)?.fallback)
+  return field.partOf !== null || (field.resolvedType !== null && !resolveChoice(member)?.fallback)
 }
 
-export function checkOf(member: Member): string {
+export function generateCheck(member: Member): string {
   const { field } = member
   if (member.check !== undefined) return member.check
   if (field.map) return 'texts'
-  const choice = choiceOf(member)
+  const choice = resolveChoice(member)
   let check = scalars[field.type]?.[1] ?? 'elsewhere'
   if (choice !== undefined)
     check = `oneOf(${[...choice.values.keys()].map((v) => `'${v}'`).join()})`
@@ -84,13 +84,13 @@ export function needsPlace(shape: Shape): boolean {
  * Generates the expression that converts an input field to its wire value. `place` is the field's
  * path for error messages, written as the contents of a template literal.
  */
-export function writeOf(member: Member, place: string): string {
+export function generateWrite(member: Member, place: string): string {
   const { field } = member
   const value = `input.${member.name}`
   const quoted = (text: string): string => (text.includes('$') ? `\`${text}\`` : `'${text}'`)
   const plural = field.repeated ? 's' : ''
   const isGiven = field.partOf !== null
-  const choice = choiceOf(member)
+  const choice = resolveChoice(member)
   if (member.code !== undefined) return member.code.replaceAll('VALUE', value)
   if (field.map) return `${value} ?? noTexts`
   if (isSpan(member)) {
@@ -106,18 +106,20 @@ export function writeOf(member: Member, place: string): string {
   }
   const shape = nestedShape(member)
   const call = (one: string, at: string): string =>
-    `${writerOf(shape)}(${one}${needsPlace(shape) ? `, ${quoted(at)}` : ''})`
+    `${nameWriter(shape)}(${one}${needsPlace(shape) ? `, ${quoted(at)}` : ''})`
   if (isGiven) return call(value, place)
   if (!field.repeated) return `${value} ? ${call(value, place)} : null`
-  const each = needsPlace(shape) ? `(one, i) => ${call('one', `${place}[\${i}]`)}` : writerOf(shape)
+  const each = needsPlace(shape)
+    ? `(one, i) => ${call('one', `${place}[\${i}]`)}`
+    : nameWriter(shape)
   return `${value}?.map(${each}) ?? []`
 }
 
 /** Generates the expression that converts a wire field to its value in the SDK. */
-export function readOf(member: Member): string {
+export function generateRead(member: Member): string {
   const { field } = member
   const value = `wire.${field.name}`
-  const choice = choiceOf(member)
+  const choice = resolveChoice(member)
   if (member.code !== undefined) return member.code.replaceAll('VALUE', value)
   if (choice !== undefined) return readChoice(member, choice, value)
   if (isSpan(member)) {
@@ -130,7 +132,7 @@ export function readOf(member: Member): string {
   }
   if (isMessage(member)) {
     const shape = nestedShape(member)
-    const read = readerOf(shape)
+    const read = nameReader(shape)
     if (field.repeated) return `${value}.map(${read})`
     if (member.always || member.flat) return `${read}(${value} ?? unset('${shape.type.name}'))`
     return `${value} ? ${read}(${value}) : undefined`

@@ -45,7 +45,7 @@ export function findTestFiles(root: string): TestFile[] {
 export const isClusterTest = (path: string): boolean => path.endsWith('.cluster.ts')
 
 export function describeFile(path: string, text: string): TestFile {
-  const words = valuesOf('Run', text).flatMap((value) => value.split(/\s*,\s*/))
+  const words = readHeaderValues('Run', text).flatMap((value) => value.split(/\s*,\s*/))
   const unknown = words.find(
     (word) => !/^(quick|core|slow|alone|own process|[1-9]\d* parts)$/.test(word),
   )
@@ -64,18 +64,21 @@ export function describeFile(path: string, text: string): TestFile {
     isAlone: words.includes('alone'),
     sharesProcess: isPlainUnitTest && !setsEnvironment,
     partCount: Number.parseInt(parts ?? '1', 10),
-    covers: valuesOf('Covers', text).flatMap((value) => value.split(/\s+/)),
+    covers: readHeaderValues('Covers', text).flatMap((value) => value.split(/\s+/)),
     takesSeed: /process\.env\['FIRST_SEED'\]/.test(text),
   }
 }
 
-function valuesOf(name: string, text: string): string[] {
+function readHeaderValues(name: string, text: string): string[] {
   const lines = text.matchAll(new RegExp(`^// ${name}: (.+)$`, 'gm'))
   return Array.from(lines, ([, value = '']) => value.trim())
 }
 
 /** Selects the files that match any pattern, either as a substring of the path or as a glob. */
-export function matching(files: readonly TestFile[], patterns: readonly string[]): TestFile[] {
+export function selectMatchingFiles(
+  files: readonly TestFile[],
+  patterns: readonly string[],
+): TestFile[] {
   const bare = patterns.map((pattern) => pattern.replace(/^\.\//, ''))
   return files.filter(({ path }) =>
     bare.some((pattern) => path.includes(pattern) || matchesGlob(path, pattern)),

@@ -20,7 +20,7 @@ export interface TestJob {
 const sharedSecondsMax = 12
 const unmeasuredSeconds = { quick: 1, other: 60 } as const
 
-export function jobsOf(files: readonly TestFile[], durations: Durations): TestJob[] {
+export function groupIntoJobs(files: readonly TestFile[], durations: Durations): TestJob[] {
   const jobs: TestJob[] = []
   let open: TestJob[] = []
   const close = (): void => {
@@ -28,13 +28,13 @@ export function jobsOf(files: readonly TestFile[], durations: Durations): TestJo
     open = []
   }
   for (const file of files) {
-    const own = separateJobsOf([file], durations)
+    const own = createSeparateJobs([file], durations)
     if (!file.sharesProcess) {
       jobs.push(...own)
       continue
     }
     const isNeighbour = open.every(({ name }) => topFolderOf(name) === topFolderOf(file.path))
-    if (!isNeighbour || secondsOf([...open, ...own]) > sharedSecondsMax) close()
+    if (!isNeighbour || sumSeconds([...open, ...own]) > sharedSecondsMax) close()
     open.push(...own)
   }
   close()
@@ -42,7 +42,7 @@ export function jobsOf(files: readonly TestFile[], durations: Durations): TestJo
 }
 
 /** Creates one job for each file or part, named like its entry in durations.json. */
-export function separateJobsOf(files: readonly TestFile[], durations: Durations): TestJob[] {
+export function createSeparateJobs(files: readonly TestFile[], durations: Durations): TestJob[] {
   return files.flatMap((file) =>
     Array.from({ length: file.partCount }, (_, at): TestJob => {
       const part = file.partCount === 1 ? undefined : `${at + 1}/${file.partCount}`
@@ -54,7 +54,7 @@ export function separateJobsOf(files: readonly TestFile[], durations: Durations)
   )
 }
 
-export function secondsOf(jobs: readonly { readonly seconds: number }[]): number {
+export function sumSeconds(jobs: readonly { readonly seconds: number }[]): number {
   return jobs.reduce((sum, job) => sum + job.seconds, 0)
 }
 
@@ -66,7 +66,7 @@ function merge(jobs: readonly TestJob[]): TestJob {
     name: jobs.length === 1 ? first : `${first} and ${jobs.length - 1} more`,
     files: jobs.flatMap(({ files }) => files),
     part: undefined,
-    seconds: secondsOf(jobs),
+    seconds: sumSeconds(jobs),
     isAlone: false,
   }
 }

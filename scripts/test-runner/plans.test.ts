@@ -8,8 +8,8 @@ import { staticChecks } from '../static-checks.ts'
 import { root } from '../steps.ts'
 import { describeFile, findTestFiles } from './catalog.ts'
 import { readDurations } from './durations.ts'
-import { jobsOf, separateJobsOf } from './jobs.ts'
-import { budgetSeconds, plannedLanes, planSlowTests, wallSecondsOf } from './slow-plan.ts'
+import { groupIntoJobs, createSeparateJobs } from './jobs.ts'
+import { budgetSeconds, plannedLanes, planSlowTests, estimateWallSeconds } from './slow-plan.ts'
 
 const files = findTestFiles(root)
 const durations = readDurations()
@@ -29,7 +29,7 @@ describe('the opening comment of a test file', () => {
       '// Why.\n// Run: slow, alone, 3 parts\n// Covers: a/ b\n',
     )
     assert.deepEqual([file.tier, file.isAlone, file.covers], ['slow', true, ['a/', 'b']])
-    assert.deepEqual(namesOf(jobsOf([file], {})), [
+    assert.deepEqual(namesOf(groupIntoJobs([file], {})), [
       'a.test.ts 1/3',
       'a.test.ts 2/3',
       'a.test.ts 3/3',
@@ -58,7 +58,10 @@ describe('npm test', () => {
       seconds: durations[name] ?? 0,
       isAlone: false,
     }))
-    const seconds = wallSecondsOf([...checks, ...jobsOf(quick, durations)], plannedLanes.quick)
+    const seconds = estimateWallSeconds(
+      [...checks, ...groupIntoJobs(quick, durations)],
+      plannedLanes.quick,
+    )
     assert.ok(
       seconds <= budgetSeconds.quick,
       `${seconds} s: make tests faster, or give one "Run: core"`,
@@ -66,7 +69,7 @@ describe('npm test', () => {
   })
 
   test('runs each of its files once, and shares a process only among those that may', () => {
-    const jobs = jobsOf(quick, durations)
+    const jobs = groupIntoJobs(quick, durations)
     const paths = jobs.flatMap((job) => job.files.map(({ path }) => path))
     assert.deepEqual(
       paths.sort(),
@@ -82,7 +85,7 @@ describe('the plan of the slow tests', () => {
   const everything = files.flatMap(({ path, covers }) => [path, ...covers])
 
   test('has a core that leaves half of the time', () => {
-    const seconds = wallSecondsOf(planOf(1).core)
+    const seconds = estimateWallSeconds(planOf(1).core)
     assert.ok(seconds <= budgetSeconds.slow / 2, `${seconds} s`)
   })
 
@@ -91,8 +94,8 @@ describe('the plan of the slow tests', () => {
       const { core, covering, rotation } = planOf(7, changed)
       const jobs = [...core, ...covering, ...rotation]
       assert.equal(new Set(namesOf(jobs)).size, jobs.length)
-      assert.ok(wallSecondsOf(jobs) <= budgetSeconds.slow + 1e-6)
-      assert.ok(wallSecondsOf(rotation) >= budgetSeconds.slow / 8)
+      assert.ok(estimateWallSeconds(jobs) <= budgetSeconds.slow + 1e-6)
+      assert.ok(estimateWallSeconds(rotation) >= budgetSeconds.slow / 8)
     }
   })
 
@@ -103,7 +106,7 @@ describe('the plan of the slow tests', () => {
 
   test('reaches every slow job by rotation alone', () => {
     const slow = files.filter(({ tier }) => tier === 'slow')
-    const unseen = new Set(namesOf(separateJobsOf(slow, durations)))
+    const unseen = new Set(namesOf(createSeparateJobs(slow, durations)))
     for (let seed = 1; seed <= 200 && unseen.size > 0; seed += 1) {
       for (const { name } of planOf(seed).rotation) unseen.delete(name)
     }

@@ -50,6 +50,8 @@ export async function runJobs(jobs: readonly Job[], options: PoolOptions): Promi
 }
 
 /** Orders jobs to minimize idle lanes: first those that must run alone, then the longest. */
-export function packed<T extends Pick<Job, 'seconds' | 'isAlone'>>(jobs: readonly T[]): T[] {
+export function sortForPacking<T extends Pick<Job, 'seconds' | 'isAlone'>>(
+  jobs: readonly T[],
+): T[] {
   return jobs.toSorted((a, b) => Number(b.isAlone) - Number(a.isAlone) || b.seconds - a.seconds)
 }

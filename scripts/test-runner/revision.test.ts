@@ -6,14 +6,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { changeOf, seedOfCommit } from './revision.ts'
+import { findChangedPaths, seedOfCommit } from './revision.ts'
 
 const skip = spawnSync('git', ['--version']).status !== 0 && 'needs git: not on PATH'
 
 test('the change is what the last hours committed, and what is not committed', { skip }, (t) => {
   const root = mkdtempSync(join(tmpdir(), 'schedd-revision-'))
   t.after(() => rmSync(root, { recursive: true }))
-  assert.deepEqual(changeOf(root), { since: undefined, paths: [] })
+  assert.deepEqual(findChangedPaths(root), { since: undefined, paths: [] })
   assert.equal(seedOfCommit(root), 1)
 
   const commit = (name: string, hour: string): number => {
@@ -28,7 +28,7 @@ test('the change is what the last hours committed, and what is not committed', {
   const seeds = [commit('old', '01'), commit('new', '12'), commit('newer é', '13')]
   assert.equal(new Set(seeds).size, 3)
   writeFileSync(join(root, 'untracked'), '')
-  assert.deepEqual(changeOf(root).paths, ['new', 'newer é', 'untracked'])
-  assert.deepEqual(changeOf(root, 'HEAD~1').paths, ['newer é', 'untracked'])
-  assert.throws(() => changeOf(root, 'nowhere'), /no commit is nowhere/)
+  assert.deepEqual(findChangedPaths(root).paths, ['new', 'newer é', 'untracked'])
+  assert.deepEqual(findChangedPaths(root, 'HEAD~1').paths, ['newer é', 'untracked'])
+  assert.throws(() => findChangedPaths(root, 'nowhere'), /no commit is nowhere/)
 })

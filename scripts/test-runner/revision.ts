@@ -24,7 +24,7 @@ export function seedOfCommit(root: string): number {
   return tree === undefined ? 1 : 1 + Number.parseInt(tree.slice(0, 7), 16)
 }
 
-export function changeOf(root: string, wanted?: string): Change {
+export function findChangedPaths(root: string, wanted?: string): Change {
   const base = wanted ?? branchPoint(root) ?? earlierCommit(root)
   const since = base === undefined ? undefined : git(root, 'rev-parse', '--short', '--verify', base)
   if (since === undefined && wanted !== undefined)

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
 import type { TestFile } from './catalog.ts'
 import type { Durations } from './durations.ts'
-import { separateJobsOf, type TestJob } from './jobs.ts'
+import { createSeparateJobs, type TestJob } from './jobs.ts'
 
 export interface SlowPlan {
   readonly core: readonly TestJob[]
@@ -41,24 +41,24 @@ const coveringShare = 2 / 3
 export function planSlowTests({ files, durations, seed, changed }: PlanInputs): SlowPlan {
   const isCore = (file: TestFile): boolean =>
     file.tier === 'core' || (file.tier === 'quick' && file.takesSeed)
-  const core = separateJobsOf(files.filter(isCore), durations)
+  const core = createSeparateJobs(files.filter(isCore), durations)
   const slowFiles = files.filter((file) => file.tier === 'slow')
-  const slow = shuffled(separateJobsOf(slowFiles, durations), seed)
-  const freeSeconds = budgetSeconds.slow - wallSecondsOf(core)
+  const slow = shuffleJobs(createSeparateJobs(slowFiles, durations), seed)
+  const freeSeconds = budgetSeconds.slow - estimateWallSeconds(core)
 
   const isChanged = (job: TestJob): boolean => job.files.some(({ path }) => changed.includes(path))
   const isCovering = (job: TestJob): boolean =>
     job.files.some((file) => changed.some((path) => covers(file, path)))
   const wanted = [...new Set([...slow.filter(isChanged), ...slow.filter(isCovering)])]
-  const covering = fitting(wanted, freeSeconds * coveringShare)
+  const covering = takeWithinBudget(wanted, freeSeconds * coveringShare)
 
   const rest = slow.filter((job) => !covering.includes(job))
-  const rotation = fitting(rest, freeSeconds - wallSecondsOf(covering))
+  const rotation = takeWithinBudget(rest, freeSeconds - estimateWallSeconds(covering))
   const coveringLeftOut = rest.filter((job) => wanted.includes(job) && !rotation.includes(job))
   return { core, covering, rotation, coveringLeftOut }
 }
 
-export function wallSecondsOf(
+export function estimateWallSeconds(
   jobs: readonly Pick<TestJob, 'seconds' | 'isAlone'>[],
   lanes: number = plannedLanes.slow,
 ): number {
@@ -78,7 +78,7 @@ function covers(file: TestFile, path: string): boolean {
  * Shuffles jobs by a hash of the seed and their name, so that adding a test file does not reorder
  * the others.
  */
-function shuffled(jobs: readonly TestJob[], seed: number): TestJob[] {
+function shuffleJobs(jobs: readonly TestJob[], seed: number): TestJob[] {
   const placeOf = ({ name }: TestJob): number =>
     createHash('sha256').update(`${seed} ${name}`).digest().readUIntBE(0, 6)
   return jobs
@@ -87,8 +87,8 @@ function shuffled(jobs: readonly TestJob[], seed: number): TestJob[] {
     .map(({ job }) => job)
 }
 
-function fitting(jobs: readonly TestJob[], seconds: number): TestJob[] {
+function takeWithinBudget(jobs: readonly TestJob[], seconds: number): TestJob[] {
   const taken: TestJob[] = []
-  for (const job of jobs) if (wallSecondsOf([...taken, job]) <= seconds) taken.push(job)
+  for (const job of jobs) if (estimateWallSeconds([...taken, job]) <= seconds) taken.push(job)
   return taken
 }

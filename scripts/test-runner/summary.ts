@@ -1,12 +1,12 @@
 // Formats the summary of a test run: skipped tests, failures and how to reproduce them, and totals.
 
-import { seconds } from '../steps.ts'
+import { formatSeconds } from '../steps.ts'
 import { count } from './test-process.ts'
 import type { Failure, TestRun } from './test-run.ts'
 
 const detailLinesMax = 15
 
-export function summaryOf({ results, failures }: TestRun, ms: number): string[] {
+export function formatSummary({ results, failures }: TestRun, ms: number): string[] {
   const facts = results.flatMap((result) => result.facts)
   const passed = count(facts, 'pass')
   const failed = count(facts, 'fail')
@@ -18,20 +18,20 @@ export function summaryOf({ results, failures }: TestRun, ms: number): string[] 
   return [
     '',
     ...new Set(skips),
-    ...failures.map(failureText),
+    ...failures.map(formatFailure),
     // These lines imitate Node's own test runner, for tools that parse its totals.
     `# tests ${passed + failed + skipped}`,
     `# pass ${passed}`,
     `# fail ${failed}`,
     `# skipped ${skipped}`,
     '',
-    `${verdict} after ${seconds(ms)}: ${results.length} files, ` +
+    `${verdict} after ${formatSeconds(ms)}: ${results.length} files, ` +
       `${passed} tests passed, ${failed} failed, ${skipped} skipped`,
   ]
 }
 
 /** Repeats the first lines of a failure, since a CI service may keep only the end of the output. */
-function failureText({ name, again, details }: Failure): string {
+function formatFailure({ name, again, details }: Failure): string {
   const lines = details.split('\n').filter((text) => text.trim() !== '')
   return [`failed: ${name}`, `    again: ${again}`, ...lines.slice(0, detailLinesMax)].join('\n')
 }

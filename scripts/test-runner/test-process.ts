@@ -55,17 +55,17 @@ export async function runTestProcess(what: TestProcess): Promise<ProcessResult> 
   try {
     const ended = await runProcess(nodeArguments(what, reportFile), what)
     const ms = performance.now() - startedAt
-    const reports = byFile(what.paths, readReport(reportFile))
+    const reports = splitReportByFile(what.paths, readReport(reportFile))
     const weightSum = reports.reduce((sum, { weight }) => sum + weight, 0)
     // Attribute a crash or a timeout to the file that was running, or else to the last one.
     const blamed = reports.find(({ hasEnded }) => !hasEnded) ?? reports.at(-1)
     const hasFailure = reports.some(({ facts }) => count(facts, 'fail') > 0)
     const files = reports.map((report): FileResult => {
-      const ofProcess = report === blamed ? problemOfEnd(ended, hasFailure) : undefined
+      const ofProcess = report === blamed ? describeExitProblem(ended, hasFailure) : undefined
       const isOfBatch = ofProcess !== undefined && report.hasEnded && reports.length > 1
       const problem = isOfBatch
         ? `or an earlier file of its batch ${ofProcess}`
-        : (ofProcess ?? problemOfReport(report, what))
+        : (ofProcess ?? describeReportProblem(report, what))
       return {
         path: report.path,
         facts: report.facts,
@@ -177,7 +177,7 @@ interface FileReport {
   readonly weight: number
 }
 
-function byFile(paths: readonly string[], facts: readonly ReportLine[]): FileReport[] {
+function splitReportByFile(paths: readonly string[], facts: readonly ReportLine[]): FileReport[] {
   // A file without tests writes no report at all, and so has no 'end' line.
   const hasEnded = facts.length === 0 || count(facts, 'end') > 0
   if (paths.length === 1) return paths.map((path) => ({ path, facts, hasEnded, weight: 1 }))
@@ -192,7 +192,10 @@ function byFile(paths: readonly string[], facts: readonly ReportLine[]): FileRep
   })
 }
 
-function problemOfEnd({ overMs, signal, code }: Ended, hasFailure: boolean): string | undefined {
+function describeExitProblem(
+  { overMs, signal, code }: Ended,
+  hasFailure: boolean,
+): string | undefined {
   if (overMs !== undefined) {
     return `took longer than ${overMs / 1000} s: a test hangs, or leaves a handle open`
   }
@@ -201,7 +204,10 @@ function problemOfEnd({ overMs, signal, code }: Ended, hasFailure: boolean): str
   return undefined
 }
 
-function problemOfReport(report: FileReport, { namePattern }: TestProcess): string | undefined {
+function describeReportProblem(
+  report: FileReport,
+  { namePattern }: TestProcess,
+): string | undefined {
   if (!report.hasEnded) return 'did not run to its end: its process ended first'
   const hasTest = report.facts.some(({ kind }) => ['pass', 'fail', 'skip'].includes(kind))
   return hasTest || namePattern !== undefined ? undefined : 'ran no test'

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { describeFile } from './catalog.ts'
-import { jobsOf } from './jobs.ts'
-import { summaryOf } from './summary.ts'
+import { groupIntoJobs } from './jobs.ts'
+import { formatSummary } from './summary.ts'
 import { type RunOptions, TestRun } from './test-run.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schedd-runner-'))
@@ -18,8 +18,8 @@ async function summaryAfter(body: string, options: Partial<RunOptions>, header =
   writeFileSync(path, `import test from 'node:test'\ntest('a', (t) => { ${body} })`)
   const usual = { env: {}, mayFetch: false, requiresTools: false, namePattern: undefined }
   const run = new TestRun({ ...usual, print: () => {}, ...options })
-  for (const job of jobsOf([describeFile(path, header)], {})) await run.testJob(job).run()
-  return summaryOf(run, 0).join('\n').replaceAll(path, 'FILE')
+  for (const job of groupIntoJobs([describeFile(path, header)], {})) await run.testJob(job).run()
+  return formatSummary(run, 0).join('\n').replaceAll(path, 'FILE')
 }
 
 test('a missing tool is named, and fails only where tools are required (RUNNER-7)', async () => {

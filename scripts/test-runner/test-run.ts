@@ -4,7 +4,7 @@
 //       micromamba is the exception, since Debian's packages cannot provide it.
 
 import { relative } from 'node:path'
-import { line, root, type Step } from '../steps.ts'
+import { formatStepLine, root, type Step } from '../steps.ts'
 import { isClusterTest } from './catalog.ts'
 import type { TestJob } from './jobs.ts'
 import type { Job } from './pool.ts'
@@ -53,7 +53,7 @@ export class TestRun {
       const result = await step.run()
       const ms = performance.now() - startedAt
       const note = result.ok ? (result.note ?? '') : ''
-      this.#progress(seconds, line(result.ok ? 'pass' : 'FAIL', name, ms, note))
+      this.#progress(seconds, formatStepLine(result.ok ? 'pass' : 'FAIL', name, ms, note))
       if (result.ok) return void (this.measured[name] = ms / 1_000)
       this.#options.print(indent(result.output))
       this.failures.push({ name, again, details: indent(result.output) })
@@ -81,13 +81,13 @@ export class TestRun {
     })
     const files = requiresTools ? ended.files.map(withToolsRequired) : ended.files
     this.results.push(...files)
-    this.#progress(job.seconds, jobLine(job.name, files, ended.ms))
+    this.#progress(job.seconds, formatJobLine(job.name, files, ended.ms))
     for (const file of files) {
-      const details = detailsOf(file).join('\n')
+      const details = formatDetails(file).join('\n')
       if (details !== '') print(details)
       const name = job.part === undefined ? file.path : job.name
       if (!hasPassed(file))
-        this.failures.push({ name, again: commandOf(env, file, paths), details })
+        this.failures.push({ name, again: formatRerunCommand(env, file, paths), details })
       else if (namePattern === undefined && missingTools(file).length === 0)
         this.measured[name] = file.ms / 1_000
     }
@@ -115,14 +115,19 @@ function withToolsRequired(file: FileResult): FileResult {
   return { ...file, problem: `lacks ${[...missing].join(', ')}, and SCHEDD_SERVERS is required` }
 }
 
-function jobLine(name: string, files: readonly FileResult[], ms: number): string {
+function formatJobLine(name: string, files: readonly FileResult[], ms: number): string {
   const facts = files.flatMap((file) => file.facts)
   const [passed, skipped] = [count(facts, 'pass'), count(facts, 'skip')]
   const mark = !files.every(hasPassed) ? 'FAIL' : passed === 0 && skipped > 0 ? 'skip' : 'pass'
-  return line(mark, name, ms, `${passed} passed${skipped === 0 ? '' : `, ${skipped} skipped`}`)
+  return formatStepLine(
+    mark,
+    name,
+    ms,
+    `${passed} passed${skipped === 0 ? '' : `, ${skipped} skipped`}`,
+  )
 }
 
-function detailsOf({ path, facts, problem }: FileResult): string[] {
+function formatDetails({ path, facts, problem }: FileResult): string[] {
   const textOf = (fact: ReportLine): string[] => {
     if (fact.kind === 'note') return [`     ${fact.text}`]
     if (fact.kind !== 'fail') return []
@@ -131,7 +136,11 @@ function detailsOf({ path, facts, problem }: FileResult): string[] {
   return [...(problem === undefined ? [] : [`     ${path} ${problem}`]), ...facts.flatMap(textOf)]
 }
 
-function commandOf(env: RunOptions['env'], file: FileResult, paths: readonly string[]): string {
+function formatRerunCommand(
+  env: RunOptions['env'],
+  file: FileResult,
+  paths: readonly string[],
+): string {
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value} `)
   const command = `${variables.join('')}npm test -- `
   if (paths.length === 1) return command + file.path

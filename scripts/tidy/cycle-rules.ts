@@ -8,7 +8,9 @@ import { type Finding, isProduct, isTestSupport, type SourceFile, type Tree } fr
 type Graph = ReadonlyMap<string, Iterable<string>>
 
 export function findCycles(tree: Tree): Finding[] {
-  return cyclesOf(new Map(tree.files.map((file) => [file.path, importsOf(file, tree)])))
+  return findGraphCycles(
+    new Map(tree.files.map((file) => [file.path, listImportedFiles(file, tree)])),
+  )
 }
 
 /**
@@ -40,20 +42,20 @@ function findCyclesAmong(tree: Tree, nodeOf: (path: string) => string): Finding[
   for (const file of tree.files) {
     const from = nodeOf(file.path)
     const targets = graph.get(from) ?? new Set()
-    for (const target of importsOf(file, tree)) targets.add(nodeOf(target))
+    for (const target of listImportedFiles(file, tree)) targets.add(nodeOf(target))
     targets.delete(from)
     graph.set(from, targets)
   }
-  return cyclesOf(graph)
+  return findGraphCycles(graph)
 }
 
-function importsOf(file: SourceFile, { manifest }: Tree): string[] {
+function listImportedFiles(file: SourceFile, { manifest }: Tree): string[] {
   return file.imports
     .filter(({ typeOnly }) => !typeOnly || isProduct(file.path))
     .flatMap(({ specifier }) => resolveImport(file.path, specifier, manifest) ?? [])
 }
 
-function cyclesOf(graph: Graph): Finding[] {
+function findGraphCycles(graph: Graph): Finding[] {
   const findings: Finding[] = []
   const done = new Set<string>()
   const path: string[] = []

@@ -142,23 +142,27 @@ export function resolveImport(
  */
 export function checkImports(file: SourceFile, manifest: Manifest): Finding[] {
   return file.imports.flatMap((statement) => {
-    const message = judgeImport(file, statement, manifest)
+    const message = findImportViolation(file, statement, manifest)
     return message === undefined ? [] : [{ path: file.path, line: statement.line, message }]
   })
 }
 
-function judgeImport(file: SourceFile, statement: Import, manifest: Manifest): string | undefined {
+function findImportViolation(
+  file: SourceFile,
+  statement: Import,
+  manifest: Manifest,
+): string | undefined {
   const { specifier } = statement
   const folder = folderOf(file.path)
   const rule = importTable[folder] ?? everything
   const target = resolveImport(file.path, specifier, manifest)
   const isForTests = file.isTest || isTestSupport(file.path)
   if (target === undefined) {
-    return isForTests ? undefined : judgeOutside(statement, rule, file, manifest)
+    return isForTests ? undefined : checkPackageImport(statement, rule, file, manifest)
   }
   if (isProduct(file.path) && isTestSupport(target)) return `${target} is for tests only`
   const toFolder = folderOf(target)
-  if (toFolder === folder) return judgeInside(specifier, folder)
+  if (toFolder === folder) return checkSameFolderImport(specifier, folder)
   if (specifier.startsWith('.') && !relativeAcrossFolders.includes(folder)) {
     return `'${specifier}' leaves ${folder}; across folders use the imports of package.json`
   }
@@ -174,14 +178,14 @@ function judgeImport(file: SourceFile, statement: Import, manifest: Manifest): s
   return undefined
 }
 
-function judgeInside(specifier: string, folder: string): string | undefined {
+function checkSameFolderImport(specifier: string, folder: string): string | undefined {
   if (specifier.startsWith('../../')) return `'${specifier}' climbs more than one folder`
   if (specifier.startsWith('#') && folder !== '')
     return `'${specifier}' is this folder: write it relative`
   return undefined
 }
 
-function judgeOutside(
+function checkPackageImport(
   statement: Import,
   rule: FolderRule,
   file: SourceFile,

@@ -16,7 +16,7 @@ const isPure = ({ path, isTest }: SourceFile): boolean =>
 
 // JavaScript lets engines approximate these functions, so two versions of Node.js may disagree.
 const inexactMath = /^(pow|expm?1?|log(2|10|1p)?|a?sinh?|a?cosh?|a?tanh?|atan2|cbrt|hypot)$/
-const drawingWords = /^(random(Bytes|Int|UUID|FillSync|Fill)|getRandomValues|webcrypto)$/
+const randomSourceNames = /^(random(Bytes|Int|UUID|FillSync|Fill)|getRandomValues|webcrypto)$/
 
 const bans: readonly Ban[] = [
   {
@@ -48,7 +48,7 @@ const bans: readonly Ban[] = [
       !isTest &&
       /^(base|raft|storage|engine|proto)\//.test(path) &&
       !['engine/node/environment.ts', 'storage/wal.ts'].includes(path),
-    found: (text) => drawingWords.test(text(0)),
+    found: (text) => randomSourceNames.test(text(0)),
   },
   {
     // The lint rule unicorn/no-useless-spread is not used for this, because it also refuses

@@ -30,14 +30,17 @@ export async function encodeResult(
     if (result === undefined) return noResult
     if (isFetchResponse(result)) {
       const contentType = result.headers.get('content-type') ?? 'application/octet-stream'
-      return { ...(await partOf(result.body ?? [], bytesMax)), contentType }
+      return { ...(await readStreamPrefix(result.body ?? [], bytesMax)), contentType }
     }
     if (isStream(result)) {
-      return { ...(await partOf(result, bytesMax)), contentType: 'application/octet-stream' }
+      return {
+        ...(await readStreamPrefix(result, bytesMax)),
+        contentType: 'application/octet-stream',
+      }
     }
-    return cut(plainBytesOf(result), bytesMax)
+    return truncateResult(encodeValue(result), bytesMax)
   } catch (error) {
-    return noteOf(omissionNote(error))
+    return buildPlaceholderResult(omissionNote(error))
   }
 }
 
@@ -45,8 +48,8 @@ export async function encodeResult(
 export const isUnread = (result: unknown): boolean => isFetchResponse(result) || isStream(result)
 
 /** Builds a placeholder result whose text explains why the real result is missing. */
-export function noteOf(text: string): HandlerResult {
-  const { data, contentType } = plainBytesOf(text)
+export function buildPlaceholderResult(text: string): HandlerResult {
+  const { data, contentType } = encodeValue(text)
   return { data: data.subarray(0, 4_096), contentType, truncated: true }
 }
 
@@ -54,15 +57,15 @@ export function noteOf(text: string): HandlerResult {
  * Returns the bytes of an ArrayBuffer or a view of one, which JSON would mangle. Returns undefined
  * for any other value.
  */
-export function binaryOf(value: unknown): Uint8Array | undefined {
+export function asBinary(value: unknown): Uint8Array | undefined {
   if (value instanceof ArrayBuffer) return new Uint8Array(value)
   if (!ArrayBuffer.isView(value)) return undefined
   return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
 }
 
-function plainBytesOf(result: unknown): HandlerResult {
+function encodeValue(result: unknown): HandlerResult {
   const whole = { truncated: false }
-  const data = binaryOf(result)
+  const data = asBinary(result)
   if (data !== undefined) return { ...whole, data, contentType: 'application/octet-stream' }
   if (typeof result === 'string') {
     return { ...whole, data: Buffer.from(result), contentType: 'text/plain; charset=utf-8' }
@@ -72,15 +75,17 @@ function plainBytesOf(result: unknown): HandlerResult {
   return { ...whole, data: Buffer.from(text), contentType: 'application/json' }
 }
 
-function cut(result: HandlerResult, bytesMax: number): HandlerResult {
+function truncateResult(result: HandlerResult, bytesMax: number): HandlerResult {
   if (result.data.length <= bytesMax) return result
   const end =
-    result.contentType === 'application/octet-stream' ? bytesMax : endOf(result.data, bytesMax)
+    result.contentType === 'application/octet-stream'
+      ? bytesMax
+      : findCharacterBoundary(result.data, bytesMax)
   return { ...result, data: result.data.subarray(0, end), truncated: true }
 }
 
 /** Returns the last UTF-8 character boundary at or before `bytesMax`. */
-function endOf(bytes: Uint8Array, bytesMax: number): number {
+function findCharacterBoundary(bytes: Uint8Array, bytesMax: number): number {
   let end = bytesMax
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1
   return end
@@ -90,7 +95,9 @@ function endOf(bytes: Uint8Array, bytesMax: number): number {
 export function cutText(text: string, bytesMax: number): string {
   if (text.length * 3 <= bytesMax) return text
   const bytes = Buffer.from(text)
-  return bytes.length <= bytesMax ? text : bytes.toString('utf8', 0, endOf(bytes, bytesMax))
+  return bytes.length <= bytesMax
+    ? text
+    : bytes.toString('utf8', 0, findCharacterBoundary(bytes, bytesMax))
 }
 
 interface FetchResponse {
@@ -118,7 +125,7 @@ function isStream(result: unknown): result is AsyncIterable<unknown> {
 }
 
 /** Reads a stream up to `bytesMax` and `streamMsMax`, then closes it. */
-async function partOf(
+async function readStreamPrefix(
   stream: AsyncIterable<unknown> | Iterable<unknown>,
   bytesMax: number,
 ): Promise<Pick<HandlerResult, 'data' | 'truncated'>> {
@@ -128,7 +135,7 @@ async function partOf(
   const read = async (): Promise<void> => {
     for await (const chunk of stream) {
       if (isOver) return
-      const { data } = plainBytesOf(chunk)
+      const { data } = encodeValue(chunk)
       chunks.push(data)
       length += data.length
       if (length > bytesMax) return

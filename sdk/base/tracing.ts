@@ -36,7 +36,7 @@ const traceparentPattern = /^00-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})$/
 /** The API module. It is undefined before the first attempt to load it, and null if that failed. */
 let loaded: typeof Otel | null | undefined
 
-function api(): typeof Otel | undefined {
+function loadApi(): typeof Otel | undefined {
   if (!(registry in globalThis)) return undefined
   if (loaded === undefined) {
     try {
@@ -50,9 +50,9 @@ function api(): typeof Otel | undefined {
 
 /** The context of the caller's active span, if it has one. */
 export function activeTraceContext(): TraceContext | undefined {
-  const otel = api()
+  const otel = loadApi()
   const context = otel?.trace.getSpanContext(otel.context.active())
-  return context && otel?.isSpanContextValid(context) ? headersOf(context) : undefined
+  return context && otel?.isSpanContextValid(context) ? toTraceContext(context) : undefined
 }
 
 /**
@@ -60,14 +60,14 @@ export function activeTraceContext(): TraceContext | undefined {
  * active.
  */
 export function startSend(describe: () => SpanInput): SendSpan | undefined {
-  const otel = api()
+  const otel = loadApi()
   const active = activeTraceContext()
   if (otel === undefined || active === undefined) return undefined
   const span = start(otel, 'send', describe(), otel.context.active())
   const context = span.spanContext()
   return {
     // If instrumentation is suppressed, the new span has no valid context, so use the caller's.
-    traceContext: otel.isSpanContextValid(context) ? headersOf(context) : active,
+    traceContext: otel.isSpanContextValid(context) ? toTraceContext(context) : active,
     end: ({ taskId, errorType }) => {
       if (taskId !== undefined) span.setAttribute('schedd.task.id', taskId)
       finish(otel, span, errorType)
@@ -88,10 +88,10 @@ export interface Processing extends SpanInput {
 
 /** Runs `work` in a consumer span that is a child of the attempt's span. */
 export function inProcessSpan<T>(describe: () => Processing, work: () => T): T | Promise<T> {
-  const otel = api()
+  const otel = loadApi()
   if (otel === undefined) return work()
   const processing = describe()
-  const parent = parentOf(otel, processing)
+  const parent = chooseParentContext(otel, processing)
   const span = start(otel, 'process', processing, parent)
   return otel.context.with(otel.trace.setSpan(parent, span), async () => {
     let errorType: string | undefined
@@ -99,7 +99,7 @@ export function inProcessSpan<T>(describe: () => Processing, work: () => T): T |
       return await work()
     } catch (thrown) {
       // Record only the error's type, because its message may quote the payload.
-      if (processing.isFailure?.(thrown) !== false) errorType = typeOf(thrown)
+      if (processing.isFailure?.(thrown) !== false) errorType = getErrorType(thrown)
       throw thrown
     } finally {
       finish(otel, span, errorType)
@@ -107,11 +107,14 @@ export function inProcessSpan<T>(describe: () => Processing, work: () => T): T |
   })
 }
 
-function typeOf(thrown: unknown): string {
+function getErrorType(thrown: unknown): string {
   return thrown instanceof Error ? thrown.name : 'Error'
 }
 
-function parentOf(otel: typeof Otel, { traceContext, isInRequest }: Processing): Otel.Context {
+function chooseParentContext(
+  otel: typeof Otel,
+  { traceContext, isInRequest }: Processing,
+): Otel.Context {
   // In a worker, ignore the active context. It belongs to the code that started the worker.
   const around = isInRequest ? otel.context.active() : otel.ROOT_CONTEXT
   const [, traceId, spanId = '', flags = ''] =
@@ -153,7 +156,12 @@ function finish(otel: typeof Otel, span: Otel.Span, errorType: string | undefine
   span.end()
 }
 
-function headersOf({ traceId, spanId, traceFlags, traceState }: Otel.SpanContext): TraceContext {
+function toTraceContext({
+  traceId,
+  spanId,
+  traceFlags,
+  traceState,
+}: Otel.SpanContext): TraceContext {
   const flags = (traceFlags & 0xff).toString(16).padStart(2, '0')
   const traceparent = `00-${traceId}-${spanId}-${flags}`.toLowerCase()
   const tracestate = traceState?.serialize() ?? ''

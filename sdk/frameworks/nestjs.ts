@@ -80,7 +80,7 @@ export function webhookHandler<Context>(options: OptionsOr<ReceiverOptions<Conte
   return async (request, response) => {
     const { node } = await receiver()
     const incoming = withRawBody(request as ParsedRequest)
-    const outgoing = unwrapped<ServerResponse>(response)
+    const outgoing = toNodeObject<ServerResponse>(response)
     await new Promise((resolve, reject) => {
       outgoing.once('close', resolve)
       node(incoming, outgoing, reject)
@@ -95,7 +95,7 @@ interface ParsedRequest {
 }
 
 function withRawBody(request: ParsedRequest): IncomingMessage {
-  const incoming = unwrapped<IncomingMessage>(request)
+  const incoming = toNodeObject<IncomingMessage>(request)
   const rawBody = request.rawBody ?? request.body
   const isRaw = rawBody instanceof Uint8Array || typeof rawBody === 'string'
   if (isRaw) return Object.assign(incoming, { rawBody })
@@ -110,6 +110,6 @@ function withRawBody(request: ParsedRequest): IncomingMessage {
  * Returns Node's own request or response. Express extends these objects, and Fastify keeps them in
  * `raw`.
  */
-function unwrapped<Node>(given: unknown): Node {
+function toNodeObject<Node>(given: unknown): Node {
   return (given as { readonly raw?: Node }).raw ?? (given as Node)
 }

@@ -5,14 +5,14 @@ import { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
 import type { LogLevel, QueueSettings } from '../generated/types.ts'
 import type { SchedulerClientOptions } from '../options.ts'
-import { persistently } from '../call-retry-state.ts'
+import { retryThroughOutages } from '../call-retry-state.ts'
 import { elsewhere, flag, listOf, shape, text } from '../shape.ts'
 import { pick } from '../wire-values.ts'
 import type { StopOptions, WorkerHandler, WorkerSettings } from '../worker-types.ts'
 import { Worker } from '../worker.ts'
 import { type ApplicationLog, type Declarable, Declarer, type DeclareResult } from './declarer.ts'
 import { type Duration, optionalMs } from './durations.ts'
-import { handlersOf } from './job-handlers.ts'
+import { buildJobHandlers } from './job-handlers.ts'
 import { callable, duration, handlerFields } from './job-options.ts'
 import type { Handlers } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
@@ -38,7 +38,7 @@ export interface ApplicationOptions<Jobs extends readonly Job[]> {
 }
 
 /** The options that are passed unchanged to the underlying `Worker`. */
-const passedOn = [
+const workerOptionNames = [
   'concurrency',
   'workerId',
   'leaseTtlMs',
@@ -47,7 +47,8 @@ const passedOn = [
   'onHandlerError',
 ] as const
 
-export interface WorkSettings extends Pick<WorkerSettings<object>, (typeof passedOn)[number]> {
+export interface WorkSettings
+  extends Pick<WorkerSettings<object>, (typeof workerOptionNames)[number]> {
   /**
    * Restricts this worker to the jobs in these queues. Defaults to all the application's queues.
    */
@@ -195,8 +196,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const declarer = await Declarer.of(this.declarable)
     const own = { 'schedd/application': this.name, 'schedd/revision': declarer.revision }
     const worker = new Worker({
-      ...pick(options, ...passedOn),
-      ...this.served(options, log),
+      ...pick(options, ...workerOptionNames),
+      ...this.selectHandlersAndQueues(options, log),
       client,
       namespace: client['namespace'],
       labels: { ...options.labels, ...own },
@@ -205,7 +206,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const stopped = new AbortController()
     const call = { signal: AbortSignal.any([signal, stopped.signal]) }
     const declareOnce = (): Promise<unknown> => declarer.declare(client, log, call)
-    if (declare) await persistently(declareOnce, { signal, onFailure })
+    if (declare) await retryThroughOutages(declareOnce, { signal, onFailure })
     const deadlineMs = optionalMs(stopTimeout, 'stopTimeout')
     const stop = (own?: StopOptions): Promise<void> => {
       stopped.abort()
@@ -218,7 +219,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     return { stop, [Symbol.asyncDispose]: () => stop() }
   }
 
-  private served(options: WorkOptions, log: ApplicationLog) {
+  private selectHandlersAndQueues(options: WorkOptions, log: ApplicationLog) {
     const { handlers: attached = {}, queues: chosen } = options
     for (const name of Object.keys(attached)) {
       if (Object.hasOwn(this.jobs, name)) continue
@@ -236,7 +237,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       checkHandlers(given ?? {}, `handlers.${name}`)
       const declaration = { ...job['declaration'], ...given }
       const serving = { name, declaration, client: this.client, batchWaitMsMax, warn }
-      Object.assign(handlers, handlersOf(serving))
+      Object.assign(handlers, buildJobHandlers(serving))
       queues.add(queue)
     }
     // Also serve listed queues that no job uses. After a job has moved to another queue, the old

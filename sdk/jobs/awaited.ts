@@ -7,7 +7,7 @@ import type { AwaitedTask, TaskState } from '../generated/types.ts'
 import { findWatch } from '../worker-signal.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import { readResult } from './json-values.ts'
-import { inputOf, InvalidResult, type Schemas } from './payloads.ts'
+import { decodeInput, InvalidResult, type Schemas } from './payloads.ts'
 
 /** The part of a job that provides its name and its input and result types. */
 interface Typed<Input, Result> {
@@ -72,8 +72,8 @@ export class AwaitedJobs {
     for await (const one of this.#list('COMPLETED')) {
       const { name, taskId, handler, payload } = one
       if (handler !== job.name) continue
-      const input = (await inputOf(schemasOf(job), payload, `the input of "${name}"`)) as Input
-      yield { name, taskId, input, result: await resultOf(job, one) }
+      const input = (await decodeInput(schemasOf(job), payload, `the input of "${name}"`)) as Input
+      yield { name, taskId, input, result: await readMemberResult(job, one) }
     }
   }
 
@@ -84,7 +84,7 @@ export class AwaitedJobs {
   async result<Result>(job: Typed<unknown, Result>, name: string): Promise<Result> {
     for await (const one of this.#list()) {
       if (one.name !== name || one.handler !== job.name) continue
-      if (one.state === 'COMPLETED') return await resultOf(job, one)
+      if (one.state === 'COMPLETED') return await readMemberResult(job, one)
       throw new InvalidResult(`"${name}" is ${one.state}, and has no result`)
     }
     throw new InvalidResult(`this job has waited for no ${job.name} named "${name}"`)
@@ -103,7 +103,7 @@ export class AwaitedJobs {
 /** Reaches a job's schemas through a cast, because its declaration is a private field. */
 const schemasOf = (job: Typed<unknown, unknown>): Schemas => job as unknown as Schemas
 
-function resultOf<Result>(job: Typed<unknown, Result>, one: AwaitedTask): Promise<Result> {
+function readMemberResult<Result>(job: Typed<unknown, Result>, one: AwaitedTask): Promise<Result> {
   const unusable = (why: string): Error => new InvalidResult(`the result of "${one.name}" ${why}`)
   return readResult(one.result, schemasOf(job).declaration.output, unusable) as Promise<Result>
 }

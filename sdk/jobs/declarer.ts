@@ -4,10 +4,10 @@
 
 import { createHash } from 'node:crypto'
 import type { SchedulerClient } from '../client.ts'
-import { changeOf, type ResourceChange } from '../config-client.ts'
+import { toResourceChange, type ResourceChange } from '../config-client.ts'
 import type { LogLevel, QueueSettings } from '../generated/types.ts'
 import type { CallOptions } from '../options.ts'
-import { wireQueueOf } from '../queue-client.ts'
+import { toWireQueue } from '../queue-client.ts'
 import type { Resource } from '../resource-parts.ts'
 import { wireScheduleOf } from '../schedule-codec.ts'
 import { hasSchedule } from './job-options.ts'
@@ -39,7 +39,7 @@ export class Declarer {
    * The log lines of the previous declaration. Declaring is periodic, and they should not be
    * repeated.
    */
-  private said = new Set<string>()
+  private previousLogLines = new Set<string>()
 
   private constructor(application: string, resources: Resource[]) {
     this.application = application
@@ -52,7 +52,7 @@ export class Declarer {
     const queueIds = new Set([...jobs.map(({ queue }) => queue), ...Object.keys(queues)])
     const resources: Resource[] = [...queueIds].sort().map((queueId) => {
       const settings = Object.hasOwn(queues, queueId) ? queues[queueId] : undefined
-      return { queue: { ...(settings && wireQueueOf(settings).queue), queueId } }
+      return { queue: { ...(settings && toWireQueue(settings).queue), queueId } }
     })
     for (const job of jobs.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       const declaration = job['declaration']
@@ -72,28 +72,38 @@ export class Declarer {
     const { application, revision, resources } = this
     const request = { namespace: client['namespace'], application, revision, resources }
     const answer = await client.call('DeclareApplication', request, options)
-    const [changes, deferred] = [answer.changes.map(changeOf), answer.deferred.map(changeOf)]
+    const [changes, deferred] = [
+      answer.changes.map(toResourceChange),
+      answer.deferred.map(toResourceChange),
+    ]
     const lines = [
-      ...changes.flatMap(linesOf),
+      ...changes.flatMap(buildLogLines),
       ...deferred.map((change): Line => {
-        return ['INFO', `waits to ${actionOf(change)} until workers of other revisions have gone`]
+        return [
+          'INFO',
+          `waits to ${describeAction(change)} until workers of other revisions have gone`,
+        ]
       }),
     ]
-    for (const [level, text] of lines) if (!this.said.has(text)) log(level, text)
-    this.said = new Set(lines.map(([, text]) => text))
+    for (const [level, text] of lines) if (!this.previousLogLines.has(text)) log(level, text)
+    this.previousLogLines = new Set(lines.map(([, text]) => text))
     return { changes, deferred }
   }
 }
 
 type Line = readonly [LogLevel, string]
 
-const nameOf = ({ kind, id }: ResourceChange): string => `the ${kind.toLowerCase()} ${id}`
-const actionOf = (one: ResourceChange): string => `${one.action.toLowerCase()} ${nameOf(one)}`
+const describeResource = ({ kind, id }: ResourceChange): string => `the ${kind.toLowerCase()} ${id}`
+const describeAction = (one: ResourceChange): string =>
+  `${one.action.toLowerCase()} ${describeResource(one)}`
 
-function linesOf(change: ResourceChange): Line[] {
+function buildLogLines(change: ResourceChange): Line[] {
   const { action, error, warnings } = change
-  const lines = warnings.map((warning): Line => ['WARNING', `${nameOf(change)}: ${warning}`])
-  if (error !== undefined) lines.unshift(['ERROR', `could not ${actionOf(change)}: ${error}`])
-  else if (action !== 'NONE') lines.unshift(['INFO', `${action.toLowerCase()}d ${nameOf(change)}`])
+  const lines = warnings.map(
+    (warning): Line => ['WARNING', `${describeResource(change)}: ${warning}`],
+  )
+  if (error !== undefined) lines.unshift(['ERROR', `could not ${describeAction(change)}: ${error}`])
+  else if (action !== 'NONE')
+    lines.unshift(['INFO', `${action.toLowerCase()}d ${describeResource(change)}`])
   return lines
 }

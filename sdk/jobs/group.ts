@@ -6,7 +6,7 @@ import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { type AnyIterable, type ChildInput, type GroupPolicy } from '../group-client.ts'
-import { positionMark, unread } from '../group-client.ts'
+import { positionMark, requireUnconsumed } from '../group-client.ts'
 import { elsewhere, oneOf, shape, text } from '../shape.ts'
 import type { JobHandle } from './job-handle.ts'
 import { type Duration, optionalMs } from './durations.ts'
@@ -121,7 +121,7 @@ export class Group<Result = unknown> {
       throw invalidArgument(stray, 'applies only to members; a top-level group takes an id instead')
     const named = { ...(await this.planned.task), taskId: options.id ?? '' }
     const task: TaskInput = options.ifExists ? { ...named, ifExists: 'KEEP' } : named
-    const { taskId } = await client().groups.create({ task, ...contentOf(this.before) })
+    const { taskId } = await client().groups.create({ task, ...toGroupContent(this.before) })
     return handle(taskId)
   }
 }
@@ -130,26 +130,26 @@ export class Group<Result = unknown> {
  * Converts members to the children and policy of a group. `prefix` keeps positional names unique
  * when several sets have the same parent.
  */
-export function contentOf(
+export function toGroupContent(
   members: Members,
   prefix = '',
 ): { readonly children: AsyncIterable<ChildInput>; readonly policy: GroupPolicy } {
-  return { children: childrenOf(members['members'], prefix), policy: members['policy'] }
+  return { children: toChildInputs(members['members'], prefix), policy: members['policy'] }
 }
 
-async function* childrenOf(members: AnyIterable<GroupMember>, prefix: string) {
+async function* toChildInputs(members: AnyIterable<GroupMember>, prefix: string) {
   let position = 0
-  for await (const member of unread(members, 'members')) {
-    yield await childOf(member, `${positionMark}${prefix}${position}`)
+  for await (const member of requireUnconsumed(members, 'members')) {
+    yield await toChildInput(member, `${positionMark}${prefix}${position}`)
     position += 1
   }
 }
 
-async function childOf(member: GroupMember, position: string): Promise<ChildInput> {
+async function toChildInput(member: GroupMember, position: string): Promise<ChildInput> {
   if (member instanceof Member || member instanceof Group) {
     const { task, place } = (member as Member)['planned']
     const child = { ...place, name: place.name ?? position, task: await task }
-    return member instanceof Group ? { ...child, ...contentOf(member['before']) } : child
+    return member instanceof Group ? { ...child, ...toGroupContent(member['before']) } : child
   }
   if (member?.task !== undefined) return member
   const advice = 'give job.with(input), all(…).next(job.with(input)) or { name, task }'

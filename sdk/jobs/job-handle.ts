@@ -4,7 +4,7 @@ import { monotonicMs } from '../base/clock.ts'
 import type { SchedulerClient } from '../client.ts'
 import { SchedulerError } from '../errors.ts'
 import type { GroupProgress, LogLine, Task, TaskState } from '../generated/types.ts'
-import { persistently } from '../call-retry-state.ts'
+import { retryThroughOutages } from '../call-retry-state.ts'
 import { elsewhere, shape } from '../shape.ts'
 import { type Duration, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
@@ -71,9 +71,9 @@ export class JobHandle<Result = unknown> {
       const deadlineMs = Math.min(timeoutMs + answerMsMax, callMsMax)
       return client.waitTask(this.id, { ...call, timeoutMs, deadlineMs })
     }
-    const task = await persistently(wait, bounds)
+    const task = await retryThroughOutages(wait, bounds)
     if (task.state !== 'COMPLETED') throw new JobFailed(name, task)
-    const result = await persistently(() => client.getTaskResult(this.id, call), bounds)
+    const result = await retryThroughOutages(() => client.getTaskResult(this.id, call), bounds)
     return (await readResult(result, output, (why) => this.#unusable(why))) as Result
   }
 

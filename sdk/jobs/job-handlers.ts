@@ -11,16 +11,16 @@ import { dedupe } from '../worker-dedupe.ts'
 import { extendContext } from '../worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from '../worker-types.ts'
 import { AwaitedJobs } from './awaited.ts'
-import { msIn, optionalMs } from './durations.ts'
+import { parseDurationOption, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
 import type { Declaration } from './job-options.ts'
 import type { FailureHandler, JobContext } from './job-types.ts'
-import { failureHandlerOf } from './job.ts'
-import { violationsText, write } from './json-values.ts'
-import { eventsOf, inputOf, InvalidPayload, InvalidResult } from './payloads.ts'
+import { toFailureHandlerName } from './job.ts'
+import { violationsText, serializeAndValidate } from './json-values.ts'
+import { decodeDigestEvents, decodeInput, InvalidPayload, InvalidResult } from './payloads.ts'
 import { Starter } from './starter.ts'
 
-export interface Serving {
+export interface ServedJob {
   readonly name: string
   /** The job's declaration, including any handlers that were supplied when the worker started. */
   readonly declaration: Declaration
@@ -30,25 +30,28 @@ export interface Serving {
 }
 
 /** Builds the worker handlers for a job and its failure handler, keyed by handler name. */
-export function handlersOf(job: Serving): Record<string, WorkerHandler> {
+export function buildJobHandlers(job: ServedJob): Record<string, WorkerHandler> {
   const { name, declaration } = job
   const { onFailure, hasFailureHandler } = declaration
   if (onFailure) {
-    return { [name]: handlerOf(job), [failureHandlerOf(name)]: failureHandler(job, onFailure) }
+    return {
+      [name]: buildMainHandler(job),
+      [toFailureHandlerName(name)]: failureHandler(job, onFailure),
+    }
   }
-  if (hasFailureHandler) throw lacking(name, 'onFailure')
-  return { [name]: handlerOf(job) }
+  if (hasFailureHandler) throw createMissingHandlerError(name, 'onFailure')
+  return { [name]: buildMainHandler(job) }
 }
 
-function lacking(name: string, handler: string): Error {
+function createMissingHandlerError(name: string, handler: string): Error {
   const advice = `give it, or 'elsewhere' if another program runs the job`
   return invalidArgument(`handlers.${name}`, `has no ${handler}: ${advice}`)
 }
 
-function handlerOf(job: Serving): WorkerHandler {
+function buildMainHandler(job: ServedJob): WorkerHandler {
   const { name, declaration, warn } = job
-  const run: WorkerHandler & HandlerTraits = runnerOf(job)
-  const failure = failureHandlerOf(name)
+  const run: WorkerHandler & HandlerTraits = buildRunner(job)
+  const failure = toFailureHandlerName(name)
   let checksCallback = declaration.onFailure !== undefined
   const handler: WorkerHandler = async (task, context) => {
     if (checksCallback && !task.callbacks.some(({ worker }) => worker?.handler === failure)) {
@@ -58,7 +61,10 @@ function handlerOf(job: Serving): WorkerHandler {
           `its producer has to declare that the job ${name} has a failure handler`,
       )
     }
-    const payload = await (declaration.digest ? eventsOf : inputOf)(job, task.payloadBytes)
+    const payload = await (declaration.digest ? decodeDigestEvents : decodeInput)(
+      job,
+      task.payloadBytes,
+    )
     const value = await run({ ...task, payload }, context)
     // A job's result is always JSON. Wrap a string, which the worker would otherwise send as plain
     // text.
@@ -71,7 +77,7 @@ function handlerOf(job: Serving): WorkerHandler {
  * Builds the function that calls the user's code. It takes the validated input as the task's
  * payload, and returns a validated JSON value.
  */
-function runnerOf(job: Serving): WorkerHandler {
+function buildRunner(job: ServedJob): WorkerHandler {
   const { name, declaration } = job
   const { batch, digest, runDigest, once, timeout } = declaration
   if (runDigest && !digest) throw invalidArgument(`${name}.runDigest`, 'needs digest: { wait }')
@@ -79,16 +85,17 @@ function runnerOf(job: Serving): WorkerHandler {
     throw invalidArgument(`${name}.run`, 'takes one input: with digest, give runDigest')
   }
   const run = runDigest ?? declaration.run
-  if (batch !== undefined) return batchRunnerOf(job, batch.size, msIn(batch.wait, 'batch.wait'))
+  if (batch !== undefined)
+    return buildBatchRunner(job, batch.size, parseDurationOption(batch.wait, 'batch.wait'))
   if (declaration.runBatch) throw invalidArgument(`${name}.runBatch`, 'needs batch: { size, wait }')
-  if (run === undefined) throw lacking(name, digest ? 'runDigest' : 'run')
+  if (run === undefined) throw createMissingHandlerError(name, digest ? 'runDigest' : 'run')
   // These checks run inside the transaction of `once`, so that a failed `context.start` or an
   // invalid result rolls it back.
   const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
-    const { context, starter } = attemptOf(job, task, plain)
+    const { context, starter } = createJobContext(job, task, plain)
     const returned = await run(task.payload, extendContext(context, { transaction }))
     await starter.finish()
-    return await resultOf(job, returned)
+    return await validateResult(job, returned)
   }
   if (once === undefined) return checked
   const workMsMax = optionalMs(timeout, 'timeout') ?? 0
@@ -97,20 +104,20 @@ function runnerOf(job: Serving): WorkerHandler {
 
 const hourMs = 3_600_000
 
-function batchRunnerOf(job: Serving, size: number, waitMs: number): WorkerHandler {
+function buildBatchRunner(job: ServedJob, size: number, waitMs: number): WorkerHandler {
   const { run, runBatch } = job.declaration
   if (run) throw invalidArgument(`${job.name}.run`, 'takes one job: with batch, give runBatch')
-  if (runBatch === undefined) throw lacking(job.name, 'runBatch')
+  if (runBatch === undefined) throw createMissingHandlerError(job.name, 'runBatch')
   return batched(
     async (batch) => {
-      const attempts = batch.map(({ task, context }) => attemptOf(job, task, context))
+      const attempts = batch.map(({ task, context }) => createJobContext(job, task, context))
       const items = attempts.map(({ context }) => ({ input: context.task.payload, context }))
       const outcomes = (await runBatch(items)) as unknown[]
       if (!Array.isArray(outcomes)) return outcomes
       const checks = outcomes.map(async (one, at) => {
         if (one instanceof Error) return one
         await attempts[at]?.starter.finish()
-        return await resultOf(job, one)
+        return await validateResult(job, one)
       })
       return await Promise.all(checks.map((check) => check.catch(asError)))
     },
@@ -121,7 +128,7 @@ function batchRunnerOf(job: Serving, size: number, waitMs: number): WorkerHandle
 const asError = (thrown: unknown): Error =>
   thrown instanceof Error ? thrown : new Error(String(thrown))
 
-function attemptOf({ client }: Serving, task: WorkerTask, plain: WorkerContext) {
+function createJobContext({ client }: ServedJob, task: WorkerTask, plain: WorkerContext) {
   const starter = new Starter(client, task, plain)
   const { start } = starter
   const awaited = new AwaitedJobs(client, task, plain)
@@ -129,8 +136,11 @@ function attemptOf({ client }: Serving, task: WorkerTask, plain: WorkerContext) 
   return { context, starter }
 }
 
-async function resultOf({ name, declaration }: Serving, returned: unknown): Promise<unknown> {
-  const checked = await write(returned, declaration.output)
+async function validateResult(
+  { name, declaration }: ServedJob,
+  returned: unknown,
+): Promise<unknown> {
+  const checked = await serializeAndValidate(returned, declaration.output)
   if (checked.ok) return checked.json === '' ? undefined : JSON.parse(checked.json)
   const why = violationsText(checked.violations)
   throw new InvalidResult(`the result does not fit the job ${name}: ${why}`)
@@ -151,10 +161,10 @@ interface FailureEvent {
   }
 }
 
-function failureHandler(job: Serving, onFailure: FailureHandler<unknown>): WorkerHandler {
+function failureHandler(job: ServedJob, onFailure: FailureHandler<unknown>): WorkerHandler {
   return async (task, plain) => {
     const ended = (task.payload as FailureEvent | undefined)?.task
-    if (!ended) throw new InvalidPayload(`${failureHandlerOf(job.name)} is only for callbacks`)
+    if (!ended) throw new InvalidPayload(`${toFailureHandlerName(job.name)} is only for callbacks`)
     const { taskId, payload = '', endReason = '', attemptCount = 0, lastError } = ended
     const failure = new JobFailed(job.name, {
       taskId,
@@ -164,8 +174,10 @@ function failureHandler(job: Serving, onFailure: FailureHandler<unknown>): Worke
       lastError: { message: lastError?.message ?? '', errorType: lastError?.errorType ?? '' },
     })
     const bytes = Buffer.from(payload, 'base64')
-    const inputs = job.declaration.digest ? await eventsOf(job, bytes) : [await inputOf(job, bytes)]
-    const { context, starter } = attemptOf(job, task, plain)
+    const inputs = job.declaration.digest
+      ? await decodeDigestEvents(job, bytes)
+      : [await decodeInput(job, bytes)]
+    const { context, starter } = createJobContext(job, task, plain)
     for (const input of inputs) await onFailure(input, failure, context)
     await starter.finish()
   }

@@ -1,7 +1,7 @@
 // Validates a job's options, and converts them to the inputs for tasks and schedules. Omitted
 // options stay undefined, so that the defaults of the queue and the server apply.
 
-import { shown } from '../../proto/index.ts'
+import { quoteInput } from '../../proto/index.ts'
 import { invalidArgument } from '../errors.ts'
 import type { ScheduleSettings, TaskInput } from '../generated/types.ts'
 import { type Check, elsewhere, flag, oneOf, shape, text, textOr, texts, whole } from '../shape.ts'
@@ -76,11 +76,11 @@ const enqueueOptions: codecs.OptionTable<EnqueueOptions, TaskInput> = {
 const checkEnqueueOptions = shape<EnqueueOptions>(codecs.collectChecks(enqueueOptions))
 
 /** Returns the fields that all tasks of a job share. The concurrency key is computed per task. */
-export function policyOf(declaration: Declaration): TaskInput {
+export function buildTaskTemplate(declaration: Declaration): TaskInput {
   return codecs.convertOptions(taskOptions, { ...declaration, concurrencyKey: undefined })
 }
 
-export function taskOptionsOf(options: EnqueueOptions): TaskInput {
+export function convertEnqueueOptions(options: EnqueueOptions): TaskInput {
   checkEnqueueOptions(options, '')
   if (options.in !== undefined && options.at !== undefined) {
     throw invalidArgument('in', 'and at are two times: give one')
@@ -93,7 +93,7 @@ export const hasSchedule = (declaration: Declaration): boolean =>
     (field) => declaration[field as keyof When] !== undefined,
   )
 
-export function scheduleSettingsOf(when: When): ScheduleSettings {
+export function toScheduleSettings(when: When): ScheduleSettings {
   const { cron, every, monthly, rrule } = when
   if ([cron, every, monthly, rrule].filter((one) => one !== undefined).length !== 1) {
     throw invalidArgument('cron', 'a schedule needs exactly one of cron, every, monthly and rrule')
@@ -102,10 +102,10 @@ export function scheduleSettingsOf(when: When): ScheduleSettings {
   if (monthly === undefined) return settings
   const choices = { 'last-day': 'LAST_DAY', skip: 'SKIP' } as const
   const shortMonths = monthly.shortMonths && choices[monthly.shortMonths]
-  return withoutUnset<ScheduleSettings>({ ...settings, cron: cronOf(monthly), shortMonths })
+  return withoutUnset<ScheduleSettings>({ ...settings, cron: monthlyToCron(monthly), shortMonths })
 }
 
-function cronOf({ day, at = '00:00', shortMonths }: Monthly): string {
+function monthlyToCron({ day, at = '00:00', shortMonths }: Monthly): string {
   if (!(day >= 1 && day <= 31)) throw invalidArgument('monthly.day', 'must be 1 to 31')
   if (day > 28 && shortMonths === undefined) {
     const why = `is required, since not every month has a day ${day}: give 'last-day' or 'skip'`
@@ -113,7 +113,10 @@ function cronOf({ day, at = '00:00', shortMonths }: Monthly): string {
   }
   const [, hour, minute] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(at) ?? []
   if (hour === undefined) {
-    throw invalidArgument('monthly.at', `${shown(at)} is not a time of day: write it as '09:00'`)
+    throw invalidArgument(
+      'monthly.at',
+      `${quoteInput(at)} is not a time of day: write it as '09:00'`,
+    )
   }
   return `${Number(minute)} ${Number(hour)} ${day} * *`
 }

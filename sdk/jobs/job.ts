@@ -2,16 +2,21 @@
 // is the producer's side, which turns jobs into ordinary tasks and schedules. The worker's side is
 // job-handlers.ts.
 
-import { namePatterns, shown } from '../../proto/index.ts'
+import { namePatterns, quoteInput } from '../../proto/index.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument, SchedulerError } from '../errors.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
 import { withoutUnset } from '../wire-values.ts'
-import { type Duration, msIn } from './durations.ts'
+import { type Duration, parseDurationOption } from './durations.ts'
 import { Member } from './group.ts'
 import { type HandleOwner, JobHandle } from './job-handle.ts'
 import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
-import { hasSchedule, policyOf, scheduleSettingsOf, taskOptionsOf } from './job-options.ts'
+import {
+  hasSchedule,
+  buildTaskTemplate,
+  toScheduleSettings,
+  convertEnqueueOptions,
+} from './job-options.ts'
 import type {
   EnqueueOptions,
   FailureHandler,
@@ -20,7 +25,7 @@ import type {
   JobDigest,
 } from './job-types.ts'
 import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
-import { violationsText, write } from './json-values.ts'
+import { violationsText, serializeAndValidate } from './json-values.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 
 /** The part of an application that its jobs use. */
@@ -29,7 +34,7 @@ export interface JobOwner {
   readonly client: SchedulerClient
 }
 
-export const failureHandlerOf = (job: string): string => `${job}:failure`
+export const toFailureHandlerName = (job: string): string => `${job}:failure`
 
 /**
  * A declared job. Producers pass a `Given` and get back a `Result`, while handlers receive the
@@ -64,17 +69,20 @@ export class Job<
     this.declaration = declaration
     const callback: CallbackInput = {
       events: ['DEAD_LETTER', 'MISSED'],
-      worker: { handler: failureHandlerOf(name) },
+      worker: { handler: toFailureHandlerName(name) },
       includePayload: true,
     }
     this.failureCallback = onFailure || hasFailureHandler ? callback : undefined
-    this.template = withoutUnset<TaskInput>({ ...policyOf(declaration), worker: { handler: name } })
+    this.template = withoutUnset<TaskInput>({
+      ...buildTaskTemplate(declaration),
+      worker: { handler: name },
+    })
     this.handles = { name, output, client: () => this.client() }
   }
 
   /** Checks the input, and resolves once the job is stored. */
   async enqueue(input: Given, options?: EnqueueOptions): Promise<JobHandle<Result>> {
-    const { taskId } = await this.client().submitTask(await this.taskOf(input, options, 'input'))
+    const { taskId } = await this.client().submitTask(await this.buildTask(input, options, 'input'))
     return this.handle(taskId)
   }
 
@@ -92,7 +100,7 @@ export class Job<
     }
     const tasks = inputs.map(async (input, at) => {
       const own = typeof options === 'function' ? options(input, at) : options
-      return await this.taskOf(input, own, `inputs[${at}]`)
+      return await this.buildTask(input, own, `inputs[${at}]`)
     })
     const all = await Promise.all(tasks)
     const results = await this.client().batchCreateTasks(all)
@@ -122,7 +130,7 @@ export class Job<
       )
     }
     return new Member({
-      task: this.taskOf(input, own, 'input'),
+      task: this.buildTask(input, own, 'input'),
       place: { name, after, runIfFailed },
       client: this.handles.client,
       handle: (id) => this.handle(id),
@@ -134,7 +142,7 @@ export class Job<
    * `enqueueTasks`.
    */
   toTask(input: Given, options?: EnqueueOptions): Promise<TaskInput> {
-    return this.taskOf(input, options, 'input')
+    return this.buildTask(input, options, 'input')
   }
 
   handle(id: string): JobHandle<Result> {
@@ -164,17 +172,17 @@ export class Job<
   ): Promise<ScheduleInput & { readonly scheduleId: string }> {
     this.refuseDigest('have a schedule')
     const labels = { ...this.template.labels, ...when.labels }
-    const task = await this.taskOf(input, { labels }, field)
-    return { ...scheduleSettingsOf(when), scheduleId, labels, task }
+    const task = await this.buildTask(input, { labels }, field)
+    return { ...toScheduleSettings(when), scheduleId, labels, task }
   }
 
-  private async taskOf(
+  private async buildTask(
     input: unknown,
     options: EnqueueOptions | undefined,
     root: string,
   ): Promise<TaskInput> {
-    const own = options && taskOptionsOf(options)
-    const checked = await write(input, this.declaration.input)
+    const own = options && convertEnqueueOptions(options)
+    const checked = await serializeAndValidate(input, this.declaration.input)
     if (!checked.ok) {
       const violations = checked.violations.map(({ field, description }) => ({
         field: `${root}${/^[^[]/.test(field) ? '.' : ''}${field}`,
@@ -186,14 +194,18 @@ export class Job<
     const { concurrencyKey: key = '' } = this.declaration
     const concurrencyKey = typeof key === 'string' ? key : key(checked.value)
     const contentType = checked.json === '' ? '' : 'application/json'
-    const content = { payload: checked.json, contentType, ...this.asEvent(checked, options) }
+    const content = {
+      payload: checked.json,
+      contentType,
+      ...this.buildDigestFields(checked, options),
+    }
     const task = { ...this.template, ...content, concurrencyKey, ...own }
     if (own?.labels) task.labels = { ...this.template.labels, ...own.labels }
     if (this.failureCallback) task.callbacks = [...(task.callbacks ?? []), this.failureCallback]
     return task
   }
 
-  private asEvent(
+  private buildDigestFields(
     { value, json }: { readonly value: unknown; readonly json: string },
     options: EnqueueOptions = {},
   ): TaskInput | undefined {
@@ -209,7 +221,7 @@ export class Job<
     return {
       payload: json || 'null',
       contentType: 'application/json',
-      delayMs: msIn(digest.wait, 'digest.wait'),
+      delayMs: parseDurationOption(digest.wait, 'digest.wait'),
       dedupe: { key, onConflict: 'COLLECT', maxCount: digest.max ?? 0 },
     }
   }
@@ -228,17 +240,17 @@ export class Job<
 
 function checkJob(name: string, declaration: Declaration): void {
   const isName = (text: string): boolean => namePatterns.handler.test(text)
-  if (typeof name !== 'string' || !isName(name) || !isName(failureHandlerOf(name))) {
-    throw invalidArgument('name', `${shown(name)} must be 1 to 120 of [A-Za-z0-9_.:~-]`)
+  if (typeof name !== 'string' || !isName(name) || !isName(toFailureHandlerName(name))) {
+    throw invalidArgument('name', `${quoteInput(name)} must be 1 to 120 of [A-Za-z0-9_.:~-]`)
   }
-  if (name.endsWith(failureHandlerOf(''))) {
+  if (name.endsWith(toFailureHandlerName(''))) {
     throw invalidArgument(
       'name',
-      `${shown(name)} ends in ":failure", which is reserved for failure handlers`,
+      `${quoteInput(name)} ends in ":failure", which is reserved for failure handlers`,
     )
   }
   checkDeclaration(declaration, name)
-  if (hasSchedule(declaration)) scheduleSettingsOf(declaration)
+  if (hasSchedule(declaration)) toScheduleSettings(declaration)
   const { batch, digest, once, timeout } = declaration
   if (digest !== undefined) checkDigest(`${name}.digest`, digest)
   if (digest && (batch || hasSchedule(declaration))) {
@@ -250,15 +262,16 @@ function checkJob(name: string, declaration: Declaration): void {
       `${name}.once`,
       'cannot be combined with batch, because its transaction covers one job',
     )
-  const waitMs = msIn(batch.wait, `${name}.batch.wait`)
-  if (timeout !== undefined && waitMs >= msIn(timeout, 'timeout')) {
+  const waitMs = parseDurationOption(batch.wait, `${name}.batch.wait`)
+  if (timeout !== undefined && waitMs >= parseDurationOption(timeout, 'timeout')) {
     const why = 'counts towards the timeout, and leaves no time to run: give a longer timeout'
     throw invalidArgument(`${name}.batch.wait`, why)
   }
 }
 
 function checkDigest(field: string, { wait, max = 1 }: JobDigest<unknown>): void {
-  if (msIn(wait, `${field}.wait`) <= 0) throw invalidArgument(`${field}.wait`, 'must be positive')
+  if (parseDurationOption(wait, `${field}.wait`) <= 0)
+    throw invalidArgument(`${field}.wait`, 'must be positive')
   if (max < 1 || max > 1_000) throw invalidArgument(`${field}.max`, 'must be 1 to 1000')
 }
 

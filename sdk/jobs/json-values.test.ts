@@ -4,12 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { read, violationsText, write } from './json-values.ts'
+import { parseAndValidate, violationsText, serializeAndValidate } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 async function passed(given: unknown, schema?: StandardSchema): Promise<unknown> {
-  const sent = await write(given, schema)
-  const got = sent.ok ? await read(sent.json, schema) : sent
+  const sent = await serializeAndValidate(given, schema)
+  const got = sent.ok ? await parseAndValidate(sent.json, schema) : sent
   return got.ok ? got.value : violationsText(got.violations)
 }
 
@@ -81,9 +81,11 @@ test('what JSON would lose is refused by its field, also without a schema', asyn
 
 test('an empty payload, null and {} all mean no input', async () => {
   for (const json of ['', 'null', '{}']) {
-    const defaults = await read(json, z.object({ n: z.int().default(1) }))
+    const defaults = await parseAndValidate(json, z.object({ n: z.int().default(1) }))
     assert.partialDeepStrictEqual(defaults, { ok: true, value: { n: 1 } })
-    assert.partialDeepStrictEqual(await read(json, z.void()), { ok: true })
-    assert.partialDeepStrictEqual(await read(json, z.object({ n: z.int() })), { ok: false })
+    assert.partialDeepStrictEqual(await parseAndValidate(json, z.void()), { ok: true })
+    assert.partialDeepStrictEqual(await parseAndValidate(json, z.object({ n: z.int() })), {
+      ok: false,
+    })
   }
 })

@@ -21,15 +21,16 @@ const refused = (field: string, description: string): Checked => ({
   violations: [{ field, description }],
 })
 
-export function write(
+export function serializeAndValidate(
   given: unknown,
   schema: StandardSchema | undefined,
 ): Checked | Promise<Checked> {
-  const lost = lostInJson(given, 0)
-  if (lost !== undefined) return refused(fieldOf(lost.path), `${lost.what}, which JSON cannot hold`)
+  const lost = findJsonLoss(given, 0)
+  if (lost !== undefined)
+    return refused(formatPath(lost.path), `${lost.what}, which JSON cannot hold`)
   const json = JSON.stringify(given) ?? ''
   if (schema === undefined) return { ok: true, value: given, json }
-  return /\dZ"/.test(json) ? readWithDates(given, json, schema) : read(json, schema)
+  return /\dZ"/.test(json) ? readWithDates(given, json, schema) : parseAndValidate(json, schema)
 }
 
 /**
@@ -42,21 +43,21 @@ async function readWithDates(
   json: string,
   schema: StandardSchema,
 ): Promise<Checked> {
-  const arrives = await read(json, schema)
-  const times = new Set(timesIn(given, 0))
+  const arrives = await parseAndValidate(json, schema)
+  const times = new Set(collectDateTimes(given, 0))
   if (!arrives.ok || times.size === 0) return arrives
   const meant = await schema['~standard'].validate(given)
-  const path = meant.issues ? undefined : changedDate([meant.value, arrives.value], times, 0)
+  const path = meant.issues ? undefined : findChangedDate([meant.value, arrives.value], times, 0)
   if (path === undefined) return arrives
   const why =
     'would change in transit, since a Date is sent as text: make its schema accept only a Date'
-  return refused(fieldOf(path), why)
+  return refused(formatPath(path), why)
 }
 
-function timesIn(value: unknown, depth: number): number[] {
+function collectDateTimes(value: unknown, depth: number): number[] {
   if (value instanceof Date) return [value.getTime()]
   if (!isHolder(value) || depth > depthMax) return []
-  return Object.values(value).flatMap((inner) => timesIn(inner, depth + 1))
+  return Object.values(value).flatMap((inner) => collectDateTimes(inner, depth + 1))
 }
 
 /**
@@ -64,7 +65,7 @@ function timesIn(value: unknown, depth: number): number[] {
  * compared only if the caller supplied the time, because a default such as "now" differs between
  * validations.
  */
-function changedDate(
+function findChangedDate(
   [meant, arrives]: readonly [unknown, unknown],
   times: ReadonlySet<number>,
   depth: number,
@@ -76,13 +77,16 @@ function changedDate(
   if (!isHolder(meant) || depth > depthMax) return undefined
   for (const key of Array.isArray(meant) ? meant.keys() : Object.keys(meant)) {
     const other = isHolder(arrives) ? arrives[key] : undefined
-    const path = changedDate([meant[key], other], times, depth + 1)
+    const path = findChangedDate([meant[key], other], times, depth + 1)
     if (path !== undefined) return [key, ...path]
   }
   return undefined
 }
 
-export async function read(json: string, schema: StandardSchema | undefined): Promise<Checked> {
+export async function parseAndValidate(
+  json: string,
+  schema: StandardSchema | undefined,
+): Promise<Checked> {
   const root: { value?: unknown } = {}
   try {
     if (json !== '') root.value = JSON.parse(json)
@@ -104,8 +108,8 @@ export async function read(json: string, schema: StandardSchema | undefined): Pr
   }
   if (result.issues === undefined) return { ok: true, value: result.value, json }
   const violations = issues.slice(0, violationsMax).map((one) => ({
-    field: fieldOf(keysOf(one)),
-    description: withFirst(one, firstIssues),
+    field: formatPath(keysOf(one)),
+    description: describeIssue(one, firstIssues),
   }))
   return { ok: false, violations }
 }
@@ -121,7 +125,7 @@ export async function readResult(
   if (result?.truncated) {
     throw unusable('is truncated: a result holds 64 KiB, so store a larger one elsewhere')
   }
-  const checked = await read(Buffer.from(result?.data ?? []).toString(), schema)
+  const checked = await parseAndValidate(Buffer.from(result?.data ?? []).toString(), schema)
   if (checked.ok) return checked.value
   throw unusable(`does not fit its job: ${violationsText(checked.violations)}`)
 }
@@ -144,14 +148,14 @@ const keysOf = ({ path = [] }: Issue): PropertyKey[] =>
  * Returns an issue's message. If a time was rejected both as text and as a Date, it includes both
  * messages, because either may be the relevant one.
  */
-function withFirst(issue: Issue, firstIssues: readonly Issue[]): string {
-  const field = fieldOf(keysOf(issue))
-  const firsts = firstIssues.filter((one) => fieldOf(keysOf(one)) === field)
+function describeIssue(issue: Issue, firstIssues: readonly Issue[]): string {
+  const field = formatPath(keysOf(issue))
+  const firsts = firstIssues.filter((one) => formatPath(keysOf(one)) === field)
   const isKnown = firsts.length === 0 || firsts.some(({ message }) => message === issue.message)
   return isKnown ? issue.message : `as text: ${firsts[0]?.message}; as a Date: ${issue.message}`
 }
 
-function fieldOf(keys: readonly PropertyKey[]): string {
+function formatPath(keys: readonly PropertyKey[]): string {
   const steps = keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
   return steps.join('').replace(/^\./, '')
 }
@@ -203,12 +207,12 @@ interface Loss {
  * Finds the first value that `JSON.stringify` would reject, or would silently turn into `null` or
  * `{}`.
  */
-function lostInJson(value: unknown, depth: number): Loss | undefined {
-  const what = depth > depthMax ? 'is circular or too deep' : whatIsLost(value)
+function findJsonLoss(value: unknown, depth: number): Loss | undefined {
+  const what = depth > depthMax ? 'is circular or too deep' : describeJsonLoss(value)
   if (what !== undefined) return { path: [], what }
   if (!isHolder(value) || 'toJSON' in value) return undefined
   for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
-    const loss = lostInJson(value[key], depth + 1)
+    const loss = findJsonLoss(value[key], depth + 1)
     if (loss === undefined) continue
     // Limit the path's length, because the path into a circular structure is endless.
     if (loss.path.unshift(key) > 8) loss.path.pop()
@@ -217,7 +221,7 @@ function lostInJson(value: unknown, depth: number): Loss | undefined {
   return undefined
 }
 
-function whatIsLost(value: unknown): string | undefined {
+function describeJsonLoss(value: unknown): string | undefined {
   const type = typeof value
   if (type === 'number') return Number.isFinite(value) ? undefined : `is ${String(value)}`
   if (type === 'bigint' || type === 'function' || type === 'symbol') return `is a ${type}`

@@ -4,7 +4,7 @@
 
 import type { Catchup, RetryInput } from '../generated/types.ts'
 import { type Check, type Fields, flag, listOf, oneOf, shape } from '../shape.ts'
-import { type Duration, msIn } from './durations.ts'
+import { type Duration, parseDurationOption } from './durations.ts'
 
 export interface Codec {
   readonly check: Check
@@ -38,18 +38,19 @@ export function convertOptions<Options, Input>(
 export const unchanged = (check: Check): Codec => ({ check, convert: (value) => value })
 
 export const duration: Codec = {
-  check: (value, name) => void msIn(value as Duration, name),
-  convert: msIn,
+  check: (value, name) => void parseDurationOption(value as Duration, name),
+  convert: parseDurationOption,
 }
 
 export const durations: Codec = {
   check: listOf(duration.check),
-  convert: (values: readonly Duration[], name) => values.map((value) => msIn(value, name)),
+  convert: (values: readonly Duration[], name) =>
+    values.map((value) => parseDurationOption(value, name)),
 }
 
 export const interval: Codec = {
   check: duration.check,
-  convert: (value: Duration, name) => [{ everyMs: msIn(value, name) }],
+  convert: (value: Duration, name) => [{ everyMs: parseDurationOption(value, name) }],
 }
 
 export const choice = (...words: readonly string[]): Codec => ({

@@ -2,7 +2,7 @@
 // fix. The clients of all languages report these errors under the same names.
 
 import { NonRetryableError } from '../worker-outcomes.ts'
-import { read, violationsText } from './json-values.ts'
+import { parseAndValidate, violationsText } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 export class InvalidPayload extends NonRetryableError {
@@ -26,7 +26,7 @@ export interface Schemas {
 /** This decoder removes a byte order mark, and throws on invalid UTF-8. */
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 
-export async function inputOf(
+export async function decodeInput(
   { name, declaration }: Schemas,
   payload: Uint8Array,
   what = 'the payload',
@@ -39,7 +39,7 @@ export async function inputOf(
   } catch {
     throw unfit('it is not UTF-8')
   }
-  const checked = await read(json, declaration.input)
+  const checked = await parseAndValidate(json, declaration.input)
   if (checked.ok) return checked.value
   throw unfit(violationsText(checked.violations))
 }
@@ -48,14 +48,14 @@ export async function inputOf(
  * Decodes the events that a digest job has collected. One invalid event fails the whole job before
  * any is handled, so that no event is handled twice after a redrive.
  */
-export async function eventsOf(job: Schemas, payload: Uint8Array): Promise<unknown[]> {
-  const list = await inputOf({ name: job.name, declaration: {} }, payload)
+export async function decodeDigestEvents(job: Schemas, payload: Uint8Array): Promise<unknown[]> {
+  const list = await decodeInput({ name: job.name, declaration: {} }, payload)
   // A payload that is not a list was enqueued before the job was changed into a digest.
-  if (!Array.isArray(list)) return [await inputOf(job, payload)]
+  if (!Array.isArray(list)) return [await decodeInput(job, payload)]
   const events: unknown[] = []
   for (const [at, event] of list.entries()) {
     const what = `event ${at + 1} of ${list.length}`
-    events.push(await inputOf(job, Buffer.from(JSON.stringify(event)), what))
+    events.push(await decodeInput(job, Buffer.from(JSON.stringify(event)), what))
   }
   return events
 }

@@ -9,7 +9,7 @@ import { SchedulerError } from '../errors.ts'
 import { type ChildInput, claimName, type GroupPolicy } from '../group-client.ts'
 import { findWatch } from '../worker-signal.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
-import { all, contentOf, type GroupMember, Members } from './group.ts'
+import { all, toGroupContent, type GroupMember, Members } from './group.ts'
 import { InvalidGroup } from './payloads.ts'
 
 export class Starter {
@@ -45,7 +45,7 @@ export class Starter {
   }
 
   async #send(members: Members, turn: number): Promise<void> {
-    const { children, policy } = contentOf(members, turn === 0 ? '' : `${turn}.`)
+    const { children, policy } = toGroupContent(members, turn === 0 ? '' : `${turn}.`)
     this.#policy ??= policy
     if (!isDeepStrictEqual(policy, this.#policy)) {
       const advice = 'give each start the same, or make each a group with next'

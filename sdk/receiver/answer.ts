@@ -40,7 +40,7 @@ const bodiless: ReadonlySet<number> = new Set([204, 205, 304])
  * Builds the response for a handler's return value, and reports dropped parts to `warn`. It never
  * rejects.
  */
-export async function wireAnswerOf(
+export async function buildWireAnswer(
   returned: unknown,
   warn: (why: string) => void,
 ): Promise<WireAnswer> {
@@ -48,8 +48,8 @@ export async function wireAnswerOf(
     const answer = (typeof returned === 'object' ? returned : null) ?? {}
     const { status: given, headers: named, body } = answer as Record<string, unknown>
     const isEmpty = body === undefined || body === null
-    const status = statusOf(given, warn) ?? (isEmpty ? 204 : 200)
-    const headers = headersOf(named, warn)
+    const status = parseStatus(given, warn) ?? (isEmpty ? 204 : 200)
+    const headers = sanitizeHeaders(named, warn)
     if (isEmpty || bodiless.has(status)) return { status, headers, body: noBytes }
     // Reading a fetch response decompresses its body.
     if (isFetchResponse(answer)) delete headers['content-encoding']
@@ -61,7 +61,7 @@ export async function wireAnswerOf(
   }
 }
 
-function statusOf(given: unknown, warn: (why: string) => void): number | undefined {
+function parseStatus(given: unknown, warn: (why: string) => void): number | undefined {
   if (given === undefined) return undefined
   const status = typeof given === 'string' ? Number(given) : given
   if (Number.isInteger(status) && Number(status) >= 200 && Number(status) <= 599) {
@@ -84,7 +84,7 @@ const framing: ReadonlySet<string> = new Set([
 ])
 
 /** Lower-cases the names, and drops headers that servers refuse to send. */
-function headersOf(named: unknown, warn: (why: string) => void): Record<string, string> {
+function sanitizeHeaders(named: unknown, warn: (why: string) => void): Record<string, string> {
   const headers: Record<string, string> = {}
   if (typeof named !== 'object' || named === null) return headers
   const pairs =
@@ -113,13 +113,17 @@ export function isFinal({ status, headers }: WireAnswer): boolean {
 
 type StoredAnswer = Omit<WireAnswer, 'body'> & { readonly base64: string }
 
-export function storedOf({ status, headers, body }: WireAnswer): string {
+export function serializeAnswer({ status, headers, body }: WireAnswer): string {
   const stored: StoredAnswer = { status, headers, base64: Buffer.from(body).toString('base64') }
   return JSON.stringify(stored)
 }
 
-export function answerOfStored(text: string): WireAnswer {
+export function parseStoredAnswer(text: string): WireAnswer {
   const { status, headers, base64 } = JSON.parse(text) as StoredAnswer
   // Earlier versions stored headers as they were given.
-  return { status, headers: headersOf(headers, () => {}), body: Buffer.from(base64, 'base64') }
+  return {
+    status,
+    headers: sanitizeHeaders(headers, () => {}),
+    body: Buffer.from(base64, 'base64'),
+  }
 }

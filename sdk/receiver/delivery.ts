@@ -1,6 +1,6 @@
 // The argument of a webhook handler, parsed from the request's headers.
 
-import { headerOf, type HeaderSource } from './headers.ts'
+import { getHeader, type HeaderSource } from './headers.ts'
 
 /** One attempt of a task, received as an HTTP request. */
 export interface Delivery {
@@ -42,8 +42,8 @@ export type AwaitedCounts = Readonly<
 
 export type Received = Pick<Delivery, 'id' | 'headers' | 'body'>
 
-export function deliveryOf({ id, headers, body }: Received, signal: AbortSignal): Delivery {
-  const scheduled = headerOf(headers, 'scheduled-time')
+export function parseDelivery({ id, headers, body }: Received, signal: AbortSignal): Delivery {
+  const scheduled = getHeader(headers, 'scheduled-time')
   const text = (): string => new TextDecoder().decode(body)
   return {
     // The sender escapes full stops, which separate the parts of the signed content.
@@ -51,19 +51,19 @@ export function deliveryOf({ id, headers, body }: Received, signal: AbortSignal)
     body,
     headers,
     signal,
-    contentType: headerOf(headers, 'content-type') ?? '',
-    attempt: countOf(headers, 'task-attempt') || 1,
-    fencingToken: fencingTokenOf(headers),
+    contentType: getHeader(headers, 'content-type') ?? '',
+    attempt: readIntegerHeader(headers, 'task-attempt') || 1,
+    fencingToken: readFencingToken(headers),
     scheduledTime: scheduled === undefined ? undefined : new Date(scheduled),
-    scheduleId: headerOf(headers, 'schedule-id'),
-    awaited: awaitedOf(headerOf(headers, 'task-awaited')),
-    reportToken: headerOf(headers, 'task-report-token'),
+    scheduleId: getHeader(headers, 'schedule-id'),
+    awaited: parseAwaitedHeader(getHeader(headers, 'task-awaited')),
+    reportToken: getHeader(headers, 'task-report-token'),
     text,
     json: () => JSON.parse(text()) as unknown,
   }
 }
 
-function awaitedOf(header: string | undefined): AwaitedCounts | undefined {
+function parseAwaitedHeader(header: string | undefined): AwaitedCounts | undefined {
   if (header === undefined) return undefined
   const count = (name: string): number => Number(header.match(`\\b${name}=(\\d+)`)?.[1] ?? 0)
   return {
@@ -74,11 +74,11 @@ function awaitedOf(header: string | undefined): AwaitedCounts | undefined {
   }
 }
 
-export const fencingTokenOf = (headers: HeaderSource): number =>
-  countOf(headers, 'task-fencing-token')
+export const readFencingToken = (headers: HeaderSource): number =>
+  readIntegerHeader(headers, 'task-fencing-token')
 
-function countOf(headers: HeaderSource, name: string): number {
-  const text = headerOf(headers, name) ?? ''
+function readIntegerHeader(headers: HeaderSource, name: string): number {
+  const text = getHeader(headers, name) ?? ''
   const count = /^\d{1,16}$/.test(text) ? Number(text) : 0
   return Number.isSafeInteger(count) ? count : 0
 }

@@ -9,9 +9,9 @@ export type HeaderSource =
  * Returns a header's value, or undefined if it is missing or is a list. `name` must be in lower
  * case.
  */
-export function headerOf(headers: HeaderSource, name: string): string | undefined {
+export function getHeader(headers: HeaderSource, name: string): string | undefined {
   if (isHeaders(headers)) return headers.get(name) ?? undefined
-  const value = headers[name] ?? headers[spelledOtherwise(headers, name)]
+  const value = headers[name] ?? headers[findKeyIgnoringCase(headers, name)]
   return typeof value === 'string' ? value : undefined
 }
 
@@ -21,6 +21,6 @@ const isHeaders = (headers: HeaderSource): headers is { get(name: string): strin
 /**
  * Finds a header's name in any capitalization, because serverless gateways do not lower-case names.
  */
-function spelledOtherwise(headers: object, name: string): string {
+function findKeyIgnoringCase(headers: object, name: string): string {
   return Object.keys(headers).find((key) => key.toLowerCase() === name) ?? name
 }

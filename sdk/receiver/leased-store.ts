@@ -90,7 +90,7 @@ async function finish(table: ClaimTable, held: Holder, done: Done): Promise<Resu
   if (!final) {
     // If the release fails, the lease expires.
     await table.release(held).catch(() => {})
-  } else if (!(await remembered(table, held, answer))) {
+  } else if (!(await tryStoreAnswer(table, held, answer))) {
     throw new Error('the lease ended before the work did: another attempt has taken over')
   }
   return { type: 'WORKED', answer }
@@ -100,7 +100,7 @@ async function finish(table: ClaimTable, held: Holder, done: Done): Promise<Resu
  * Stores the answer, and returns false if another attempt has taken over. If the table stays
  * unreachable it returns true, because failing the attempt would certainly repeat the work.
  */
-async function remembered(table: ClaimTable, held: Holder, answer: string): Promise<boolean> {
+async function tryStoreAnswer(table: ClaimTable, held: Holder, answer: string): Promise<boolean> {
   for (let tries = 1; ; tries += 1) {
     try {
       return await table.answer({ ...held, answer })

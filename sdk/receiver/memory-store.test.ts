@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { type Ask, suiteLeaseMs, testStore } from '../testing/store-suite.ts'
+import { type RegisterTest, suiteLeaseMs, testStore } from '../testing/store-suite.ts'
 import { leasedStore } from './leased-store.ts'
 import { memoryStore } from './memory-store.ts'
 
 test('it is a store', async (t) => {
-  const ask: Ask = (question, check) => t.test(question, check)
+  const ask: RegisterTest = (question, check) => t.test(question, check)
   await testStore(ask, async ({ keepMs }) => memoryStore({ keepMs, leaseMs: suiteLeaseMs }))
 })
 

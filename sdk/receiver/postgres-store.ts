@@ -46,7 +46,7 @@ const sweptKeysMax = 500
 export function postgresStore<Client extends PostgresClient>(
   options: PostgresStoreOptions<Client>,
 ): DedupeStore<Client> {
-  const statements = statementsFor(checkedTable(options.table ?? tableDefault))
+  const statements = buildStatements(checkedTable(options.table ?? tableDefault))
   const { keepMs = keepMsDefault } = options
   let claimCount = 0
   return {
@@ -86,7 +86,7 @@ export function postgresStore<Client extends PostgresClient>(
   }
 }
 
-function statementsFor(table: string) {
+function buildStatements(table: string) {
   return {
     // A concurrent attempt gets no row at once, instead of blocking a connection.
     claim: `insert into ${table} as known (key, token, forgotten_at)

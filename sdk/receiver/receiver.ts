@@ -5,14 +5,14 @@
 import { inProcessSpan, type Processing } from '../base/tracing.ts'
 import {
   type Answer,
-  answerOfStored,
+  parseStoredAnswer,
   isFinal,
-  storedOf,
+  serializeAnswer,
   type WireAnswer,
-  wireAnswerOf,
+  buildWireAnswer,
 } from './answer.ts'
-import { type Delivery, deliveryOf, fencingTokenOf, type Received } from './delivery.ts'
-import { headerOf } from './headers.ts'
+import { type Delivery, parseDelivery, readFencingToken, type Received } from './delivery.ts'
+import { getHeader } from './headers.ts'
 import {
   fetchHandler,
   type FetchHandler,
@@ -92,7 +92,7 @@ const retryAfterSeconds = 1
 
 export function createReceiver<Context>(options: ReceiverOptions<Context>): Receiver {
   const settings = { ...defaults, ...options }
-  const verify = verifierOf(options)
+  const verify = chooseVerifier(options)
   let requestCount = 0
   const respond: Respond = async ({ headers, read }) => {
     if (requestCount >= settings.requestsMax) return busy('too many requests at the same time')
@@ -125,29 +125,29 @@ async function handleOnce<Context>(
     }
   }
   const work = async (context: Context, signal: AbortSignal): Promise<Done> => {
-    const delivery = deliveryOf(received, signal)
+    const delivery = parseDelivery(received, signal)
     const returned: unknown = await inProcessSpan(
-      () => processingOf(delivery),
+      () => describeProcessSpan(delivery),
       () => settings.handle(delivery, context),
     )
-    const answer = await wireAnswerOf(returned, (why) => report(new TypeError(why), delivery.id))
-    return { answer: storedOf(answer), final: isFinal(answer) }
+    const answer = await buildWireAnswer(returned, (why) => report(new TypeError(why), delivery.id))
+    return { answer: serializeAnswer(answer), final: isFinal(answer) }
   }
   try {
-    const claim = { key: `${scope}${received.id}`, token: fencingTokenOf(received.headers) }
-    return answerTo(await runOnce({ ...claim, store, work, workMsMax, waitMsMax }))
+    const claim = { key: `${scope}${received.id}`, token: readFencingToken(received.headers) }
+    return resultToResponse(await runOnce({ ...claim, store, work, workMsMax, waitMsMax }))
   } catch (error) {
     report(error, received.id)
     return textResponse(500, 'the work failed; it can be tried again')
   }
 }
 
-function processingOf({ id, attempt, headers }: Delivery): Processing {
-  const traceparent = headerOf(headers, 'traceparent') ?? ''
+function describeProcessSpan({ id, attempt, headers }: Delivery): Processing {
+  const traceparent = getHeader(headers, 'traceparent') ?? ''
   return {
     queue: undefined,
     attributes: { 'schedd.task.id': id, 'schedd.attempt.number': attempt },
-    traceContext: { traceparent, tracestate: headerOf(headers, 'tracestate') ?? '' },
+    traceContext: { traceparent, tracestate: getHeader(headers, 'tracestate') ?? '' },
     isInRequest: true,
   }
 }
@@ -156,22 +156,22 @@ const logError = (error: unknown, id: string): void => console.error(`task ${id}
 
 type Trust = Pick<ReceiverOptions<unknown>, 'secrets' | 'toleranceMs'>
 
-function verifierOf({ secrets, toleranceMs }: Trust): Verify {
+function chooseVerifier({ secrets, toleranceMs }: Trust): Verify {
   if (secrets !== 'UNSIGNED') {
     return createVerifier({ secrets, ...(toleranceMs === undefined ? {} : { toleranceMs }) })
   }
   return (headers) => {
-    const id = headerOf(headers, 'webhook-id') ?? ''
+    const id = getHeader(headers, 'webhook-id') ?? ''
     if (id === '') throw new Refusal(400, 'the header webhook-id is missing')
     return { id, sentAt: new Date(0) }
   }
 }
 
-function answerTo(result: Result): WireAnswer {
+function resultToResponse(result: Result): WireAnswer {
   switch (result.type) {
     case 'WORKED':
     case 'REPEATED':
-      return answerOfStored(result.answer)
+      return parseStoredAnswer(result.answer)
     case 'BUSY':
       return busy('another attempt is at work')
     case 'STALE':

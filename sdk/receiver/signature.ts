@@ -4,7 +4,7 @@
 
 import { createHmac, createPublicKey, createSecretKey, timingSafeEqual, verify } from 'node:crypto'
 import { wallMs } from '../base/clock.ts'
-import { headerOf, type HeaderSource } from './headers.ts'
+import { getHeader, type HeaderSource } from './headers.ts'
 
 export interface VerifierOptions {
   /**
@@ -62,19 +62,19 @@ const publicKeyBytes = 32
  * SignatureError} if verification fails.
  */
 export function createVerifier(options: VerifierOptions): Verify {
-  const keys = options.secrets.map(keyOf)
+  const keys = options.secrets.map(parseSecret)
   if (keys.length === 0) throw new TypeError('secrets: give at least one, whsec_… or whpk_…')
   const toleranceMs = options.toleranceMs ?? toleranceMsDefault
   const now = options.now ?? wallMs
   return (headers, body) => {
-    const id = neededHeader(headers, 'webhook-id')
-    const timestamp = neededHeader(headers, 'webhook-timestamp')
-    const signatures = neededHeader(headers, 'webhook-signature').split(' ')
-    const sentAt = timeOf(timestamp, now(), toleranceMs)
+    const id = requireHeader(headers, 'webhook-id')
+    const timestamp = requireHeader(headers, 'webhook-timestamp')
+    const signatures = requireHeader(headers, 'webhook-signature').split(' ')
+    const sentAt = checkTimestamp(timestamp, now(), toleranceMs)
     if (signatures.length > signaturesMax) {
       throw new SignatureError('HEADER_MALFORMED', `more than ${signaturesMax} signatures`)
     }
-    const signed = Buffer.concat([Buffer.from(`${id}.${timestamp}.`), bytesOf(body)])
+    const signed = Buffer.concat([Buffer.from(`${id}.${timestamp}.`), toBytes(body)])
     if (!signatures.some((signature) => keys.some((matches) => matches(signed, signature)))) {
       throw new SignatureError('NO_MATCH', 'no signature matches any of the secrets')
     }
@@ -82,18 +82,18 @@ export function createVerifier(options: VerifierOptions): Verify {
   }
 }
 
-const bytesOf = (body: Uint8Array | string): Uint8Array =>
+const toBytes = (body: Uint8Array | string): Uint8Array =>
   typeof body === 'string' ? Buffer.from(body) : body
 
-function neededHeader(headers: HeaderSource, name: string): string {
-  const value = headerOf(headers, name)
+function requireHeader(headers: HeaderSource, name: string): string {
+  const value = getHeader(headers, name)
   if (value === undefined || value === '') {
     throw new SignatureError('HEADER_MISSING', `the header ${name} is missing`)
   }
   return value
 }
 
-function timeOf(seconds: string, nowMs: number, toleranceMs: number): Date {
+function checkTimestamp(seconds: string, nowMs: number, toleranceMs: number): Date {
   if (!/^\d{1,12}$/.test(seconds)) {
     throw new SignatureError('HEADER_MALFORMED', 'webhook-timestamp is not a number of seconds')
   }
@@ -112,7 +112,7 @@ function timeOf(seconds: string, nowMs: number, toleranceMs: number): Date {
 type Key = (signed: Uint8Array, signature: string) => boolean
 
 /** Parses a secret into a key. The error messages omit the secret, because they end up in logs. */
-function keyOf(secret: string, position: number): Key {
+function parseSecret(secret: string, position: number): Key {
   const field = `secrets[${position}]`
   if (secret.startsWith('whpk_')) {
     const bytes = decodeBase64(secret.slice('whpk_'.length))

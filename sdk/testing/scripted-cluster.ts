@@ -97,7 +97,7 @@ export class ScriptedCluster {
     const usual = this.answers.get(method)
     const left = [...script]
     this.on(method, (request, node) => {
-      const next = left.shift() ?? usual ?? this.usual(method)
+      const next = left.shift() ?? usual ?? this.defaultAnswer(method)
       return next(request, node)
     })
   }
@@ -107,7 +107,7 @@ export class ScriptedCluster {
   }
 
   /** Resolves once a total of `count` calls of the method have arrived. */
-  async arrived(method: string, count: number): Promise<void> {
+  async waitForCalls(method: string, count: number): Promise<void> {
     if (this.of(method).length >= count) return
     await new Promise<void>((resolve) => this.waiting.push({ method, count, resolve }))
   }
@@ -122,11 +122,11 @@ export class ScriptedCluster {
     for (const one of this.waiting) {
       if (one.method === method && this.of(method).length >= one.count) one.resolve()
     }
-    const answer = this.answers.get(method) ?? this.usual(method)
+    const answer = this.answers.get(method) ?? this.defaultAnswer(method)
     return Promise.resolve().then(() => answer(request, node))
   }
 
-  usual(method: string): Answer {
+  defaultAnswer(method: string): Answer {
     switch (method) {
       case 'CreateTask':
         return ({ task, requestId = '' }) => this.create(task as ScriptedTask, requestId)

@@ -12,7 +12,7 @@ export class ScriptedStream {
   readonly heard: Request[] = []
   isOver = false
   /** Whether the node responds to keepalives and reports. */
-  isWilling = true
+  isResponding = true
   /** The error with which the next report is rejected, if any. */
   refusal: object | null = null
   private readonly call: ServerDuplexStream<Request, object>
@@ -21,7 +21,7 @@ export class ScriptedStream {
   constructor(call: ServerDuplexStream<Request, object>, ttlMs: number) {
     this.call = call
     this.ttlMs = ttlMs
-    call.on('data', (message: Request) => this.hear(message))
+    call.on('data', (message: Request) => this.receive(message))
     for (const event of ['end', 'error', 'cancelled']) {
       call.on(event, () => {
         this.isOver = true
@@ -29,31 +29,33 @@ export class ScriptedStream {
     }
   }
 
-  private hear(message: Request): void {
+  private receive(message: Request): void {
     this.heard.push(message)
     const { keepalive, report } = message
-    if (!this.isWilling) return
+    if (!this.isResponding) return
     if (keepalive) {
-      this.say({ keepaliveResult: { ...keepalive, leaseTtl: wireMs(this.ttlMs) } })
+      this.send({ keepaliveResult: { ...keepalive, leaseTtl: wireMs(this.ttlMs) } })
     }
     if (!report) return
-    this.say({ reportResult: { sequence: report.sequence, error: this.refusal } })
+    this.send({ reportResult: { sequence: report.sequence, error: this.refusal } })
     this.refusal = null
   }
 
-  say(message: object): void {
+  send(message: object): void {
     if (!this.isOver) this.call.write(message)
   }
 
   welcome(lostLeases: readonly object[] = []): void {
     const keepaliveInterval = wireMs(this.ttlMs / 4)
-    this.say({ welcome: { leaseTtl: wireMs(this.ttlMs), keepaliveInterval, lostLeases } })
+    this.send({ welcome: { leaseTtl: wireMs(this.ttlMs), keepaliveInterval, lostLeases } })
   }
 
   assign(taskId: string, task: object = {}): void {
     const attempt = { attemptNumber: 1, leaseToken: '7' }
     const target = { worker: { handler: 'mail' } }
-    this.say({ assignment: { task: { taskId, target, ...task }, attempt, idempotencyKey: taskId } })
+    this.send({
+      assignment: { task: { taskId, target, ...task }, attempt, idempotencyKey: taskId },
+    })
   }
 
   get hello(): NonNullable<Request['hello']> | undefined {

@@ -12,7 +12,7 @@ export type OpenStore = (options: { readonly keepMs: number }) => Promise<Dedupe
  * Registers a test. Pass `test` from node:test, or the subtest function of a test that has started
  * the store's server.
  */
-export type Ask = (question: string, check: () => Promise<void>) => Promise<void>
+export type RegisterTest = (question: string, check: () => Promise<void>) => Promise<void>
 
 const keepMs = 3_600_000
 export const suiteLeaseMs = 1_500
@@ -21,7 +21,11 @@ let keyCount = 0
 /** A key that no test has used, in this run or another. */
 const newKey = (): string => `key ${(keyCount += 1)} ${crypto.randomUUID()} "'\\ü`
 
-const claimOf = (key: string, token = 1): Claim => ({ key, token, control: new AbortController() })
+const createClaim = (key: string, token = 1): Claim => ({
+  key,
+  token,
+  control: new AbortController(),
+})
 
 const final = (answer: string) => async (): Promise<Done> => ({ answer, final: true })
 
@@ -44,23 +48,24 @@ async function untilNotBusy(ask: () => Promise<Result>): Promise<Result> {
   }
 }
 
-export async function testStore(ask: Ask, open: OpenStore): Promise<void> {
-  for (const [question, check] of Object.entries(questions)) await ask(question, () => check(open))
+export async function testStore(ask: RegisterTest, open: OpenStore): Promise<void> {
+  for (const [question, check] of Object.entries(contractTests))
+    await ask(question, () => check(open))
 }
 
-const questions: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = {
+const contractTests: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = {
   'what is done is done once, and answered the same to everybody': async (open) => {
     const store = await open({ keepMs })
     const key = newKey()
     const answer = 'an answer with "quotes", \n lines and ✓'
-    assert.deepEqual(await store.once(claimOf(key), final(answer)), { type: 'WORKED', answer })
+    assert.deepEqual(await store.once(createClaim(key), final(answer)), { type: 'WORKED', answer })
     // The tokens represent a repeat of the same attempt, a later attempt, and a delayed earlier
     // attempt.
     for (const token of [1, 9, 0]) {
-      const again = await store.once(claimOf(key, token), () => assert.fail('worked twice'))
+      const again = await store.once(createClaim(key, token), () => assert.fail('worked twice'))
       assert.deepEqual(again, { type: 'REPEATED', answer })
     }
-    const other = await store.once(claimOf(newKey()), final('other'))
+    const other = await store.once(createClaim(newKey()), final('other'))
     assert.equal(other.type, 'WORKED')
   },
 
@@ -68,25 +73,25 @@ const questions: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = 
     const store = await open({ keepMs })
     const key = newKey()
     const notFinal = { answer: 'not now', final: false }
-    const refused = await store.once(claimOf(key, 5), async () => notFinal)
+    const refused = await store.once(createClaim(key, 5), async () => notFinal)
     assert.deepEqual(refused, { type: 'WORKED', answer: 'not now' })
-    const failing = store.once(claimOf(key, 2 ** 52), () => Promise.reject(new Error('broken')))
+    const failing = store.once(createClaim(key, 2 ** 52), () => Promise.reject(new Error('broken')))
     await assert.rejects(failing, /^Error: broken$/)
-    const late = await store.once(claimOf(key, 5), () => assert.fail('an older attempt worked'))
+    const late = await store.once(createClaim(key, 5), () => assert.fail('an older attempt worked'))
     assert.deepEqual(late, { type: 'STALE', token: 2 ** 52 })
-    assert.equal((await store.once(claimOf(key, 2 ** 52), final('done'))).type, 'WORKED')
+    assert.equal((await store.once(createClaim(key, 2 ** 52), final('done'))).type, 'WORKED')
   },
 
   'one works, the others are told so until it has ended': async (open) => {
     const store = await open({ keepMs })
     const key = newKey()
     const { work, begun, end } = heldWork()
-    const first = store.once(claimOf(key, 1), work)
+    const first = store.once(createClaim(key, 1), work)
     await begun
     // Keep trying for longer than a lease, to check that a live holder keeps its claim.
     const untilMs = monotonicMs() + 2 * suiteLeaseMs
     while (monotonicMs() < untilMs) {
-      const second = await store.once(claimOf(key, 2), () => assert.fail('two at work'))
+      const second = await store.once(createClaim(key, 2), () => assert.fail('two at work'))
       assert.deepEqual(second, { type: 'BUSY' })
       // Yield to the event loop. With an in-memory store, this loop would starve the renewal
       // timers.
@@ -94,30 +99,30 @@ const questions: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = 
     }
     end.resolve({ answer: 'first', final: true })
     assert.equal((await first).type, 'WORKED')
-    const afterwards = await store.once(claimOf(key, 2), () => assert.fail('worked twice'))
+    const afterwards = await store.once(createClaim(key, 2), () => assert.fail('worked twice'))
     assert.deepEqual(afterwards, { type: 'REPEATED', answer: 'first' })
   },
 
   'work that was given up is followed, and its answer is not taken': async (open) => {
     const store = await open({ keepMs })
     const key = newKey()
-    const claim = claimOf(key, 1)
+    const claim = createClaim(key, 1)
     const givenUp = store.once(claim, async () => {
       claim.control.abort(new Error('too long'))
       throw claim.control.signal.reason
     })
     await assert.rejects(givenUp, /too long/)
-    const second = await untilNotBusy(() => store.once(claimOf(key, 2), final('second')))
+    const second = await untilNotBusy(() => store.once(createClaim(key, 2), final('second')))
     assert.deepEqual(second, { type: 'WORKED', answer: 'second' })
   },
 
   'keys are forgotten in time': async (open) => {
     const store = await open({ keepMs: 300 })
     const key = newKey()
-    await store.once(claimOf(key, 7), final('old'))
+    await store.once(createClaim(key, 7), final('old'))
     let answer = 'old'
     while (answer === 'old') {
-      const result = await store.once(claimOf(key, 1), final('new'))
+      const result = await store.once(createClaim(key, 1), final('new'))
       assert.ok(result.type === 'WORKED' || result.type === 'REPEATED', result.type)
       answer = result.answer
       await new Promise((resolve) => setImmediate(resolve))
@@ -131,7 +136,7 @@ const questions: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = 
     const atWork = new Set<string>()
     const doneCount = new Map<string, number>()
     const attempt = (key: string, token: number): Promise<Result> =>
-      store.once(claimOf(key, token), async () => {
+      store.once(createClaim(key, token), async () => {
         assert.ok(!atWork.has(key), 'two at work on one key')
         atWork.add(key)
         await new Promise((resolve) => setImmediate(resolve))

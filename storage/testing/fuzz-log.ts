@@ -8,7 +8,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { parseArgs } from 'node:util'
 import { systemClock } from '#base/clock'
-import { count, type RotTally, runRotCases, tallyText } from './log-rot-cases.ts'
+import { count, type RotTally, runRotCases, formatTally } from './log-rot-cases.ts'
 import type { RotKind, RotOutcome } from './log-rot.ts'
 
 /** A child process reports its results after this many cases. */
@@ -27,22 +27,22 @@ const { values } = parseArgs({
   },
 })
 const range = { from: Number(values.from), until: Number(values.from) + Number(values.cases) }
-if (values.share) await work()
-else process.exitCode = (await lead(Number(values.workers))) ? 0 : 1
+if (values.share) await runShare()
+else process.exitCode = (await runInChildProcesses(Number(values.workers))) ? 0 : 1
 
 /** Runs this child process's share of the cases, and reports the results to the parent. */
-async function work(): Promise<void> {
+async function runShare(): Promise<void> {
   let cases: (readonly [RotKind, RotOutcome])[] = []
-  const tell = (): void => {
+  const sendReport = (): void => {
     process.send?.({ cases } satisfies Report)
     cases = []
   }
   try {
     await runRotCases(range, (kind, outcome) => {
       cases.push([kind, outcome])
-      if (cases.length === casesPerReport) tell()
+      if (cases.length === casesPerReport) sendReport()
     })
-    tell()
+    sendReport()
   } catch (error) {
     console.error(error)
     process.exitCode = 1
@@ -50,7 +50,7 @@ async function work(): Promise<void> {
   process.disconnect()
 }
 
-async function lead(workers: number): Promise<boolean> {
+async function runInChildProcesses(workers: number): Promise<boolean> {
   const tally: RotTally = new Map()
   const startedMs = systemClock.monotonicMs()
   let done = 0
@@ -69,7 +69,7 @@ async function lead(workers: number): Promise<boolean> {
   })
   const ok = (await Promise.all(shares)).every(Boolean)
   const seconds = (systemClock.monotonicMs() - startedMs) / 1000
-  console.log(tallyText(tally))
+  console.log(formatTally(tally))
   const rate = `${Math.round(done / seconds)} cases/s over ${workers} processes`
   console.log(`${done} cases in ${seconds.toFixed(1)} s, ${rate}: ${ok ? 'none silent' : 'BROKEN'}`)
   return ok

@@ -19,7 +19,7 @@ export const growthBytes = 512
  * A clock whose timers fire only on request. The log writes its end marker on a timer, so the test
  * decides when that happens.
  */
-export class HandClock implements Clock {
+export class ManualTimerClock implements Clock {
   #waiting: (() => void)[] = []
 
   monotonicMs(): number {
@@ -37,7 +37,7 @@ export class HandClock implements Clock {
   }
 
   /** Fires all pending timers. */
-  pass(): void {
+  fireTimers(): void {
     const due = this.#waiting
     this.#waiting = []
     for (const act of due) act()
@@ -55,7 +55,7 @@ export function open(disk: SimulatedDisk, options: Partial<WalOptions> = {}): Pr
     sealedSegmentsMax: 2,
     inlineBytesMax: 64,
     newMark: () => prng.range(1, 2 ** 32),
-    clock: new HandClock(),
+    clock: new ManualTimerClock(),
     ...options,
   })
 }
@@ -96,7 +96,7 @@ export async function record(options: RunOptions): Promise<Run> {
     neverReleased: options.neverReleased ?? [],
   })
   const model = new LogModel()
-  const clock = new HandClock()
+  const clock = new ManualTimerClock()
   const store = await open(disk, { clock, ...options.wal })
   const states = [describeRaftGroups(model.recovered())]
   const acknowledgedAt = [disk.steps.length]
@@ -112,7 +112,7 @@ export async function record(options: RunOptions): Promise<Run> {
     acknowledgedAt.push(disk.steps.length)
   }
   if (options.rest === true) {
-    clock.pass()
+    clock.fireTimers()
     // Writing the end marker takes a few turns of the event loop.
     for (let i = 0; i < 10; i += 1) await nextTurn(clock)
   }
@@ -121,11 +121,11 @@ export async function record(options: RunOptions): Promise<Run> {
 }
 
 /** Returns how many rounds had been acknowledged after `steps` disk operations. */
-export function acknowledged(run: Run, steps: number): number {
+export function countAcknowledged(run: Run, steps: number): number {
   return run.acknowledgedAt.findLastIndex((at) => at <= steps)
 }
 
-export const segmentsOf = (disk: SimulatedDisk): readonly string[] => segmentsIn(disk.image())
+export const listSegments = (disk: SimulatedDisk): readonly string[] => segmentsIn(disk.image())
 
 export function segmentsIn(image: DiskImage): readonly string[] {
   return [...image.keys()].filter((path) => segmentSequence(basename(path)) !== undefined)

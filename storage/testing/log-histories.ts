@@ -7,7 +7,7 @@ import { nextTurn } from '#base/clock'
 import { createPrng } from '#base/prng'
 import type { RecoveredRaftGroup } from '#raft/host/ports'
 import { openWal, type WalOptions } from '../wal.ts'
-import { directory, HandClock } from './log-fixture.ts'
+import { directory, ManualTimerClock } from './log-fixture.ts'
 import { LogModel } from './memory-store.ts'
 import { type DiskImage, SimulatedDisk } from './simulated-files.ts'
 import { describeRaftGroups, Workload, type WorkloadOptions } from './store-workload.ts'
@@ -115,7 +115,7 @@ export interface LogHistory {
   /**
    * The position in `states` that the end marker covers. A loss of later states can go unnoticed.
    */
-  readonly calledAt: number
+  readonly endMarkerAt: number
   /** The options with which to open the log. */
   readonly options: Pick<WalOptions, 'directory'> & Partial<WalOptions>
 }
@@ -127,11 +127,11 @@ export async function recordHistory(shape: LogShape, seed: number): Promise<LogH
   const prng = createPrng(seed)
   const workload = new Workload(prng, shape)
   const disk = new SimulatedDisk()
-  const clock = new HandClock()
+  const clock = new ManualTimerClock()
   const newMark = (): number => prng.range(1, 2 ** 32)
   const options = { directory, clock, newMark, ...shape.wal }
   const model = new LogModel()
-  const states = [byGroup(model.recovered())]
+  const states = [describeEachRaftGroup(model.recovered())]
   const earlier: DiskImage[] = []
   let calledAt = 0
   for (let life = 0; life < shape.lives; life += 1) {
@@ -144,34 +144,36 @@ export async function recordHistory(shape: LogShape, seed: number): Promise<LogH
       }
       await store.write(round)
       model.write(round)
-      states.push(byGroup(model.recovered()))
+      states.push(describeEachRaftGroup(model.recovered()))
       if (prng.range(0, 10) === 0) {
-        await rest(clock)
+        await waitForEndMarker(clock)
         calledAt = states.length - 1
       }
       if (prng.range(0, shape.rounds) < earlierImagesMax) earlier.push(disk.image())
     }
     const isLast = life === shape.lives - 1
     if (shape.rests) {
-      await rest(clock)
+      await waitForEndMarker(clock)
       calledAt = states.length - 1
     }
     if (!isLast || shape.closes) {
       await store.close()
       model.carryOutReleases()
-      states.push(byGroup(model.recovered()))
+      states.push(describeEachRaftGroup(model.recovered()))
       calledAt = states.length - 1
     }
   }
-  return { shape, image: disk.image(), earlier, states, calledAt, options }
+  return { shape, image: disk.image(), earlier, states, endMarkerAt: calledAt, options }
 }
 
 /** Lets the end marker be written, which takes a few turns of the event loop. */
-async function rest(clock: HandClock): Promise<void> {
-  clock.pass()
+async function waitForEndMarker(clock: ManualTimerClock): Promise<void> {
+  clock.fireTimers()
   for (let i = 0; i < 8; i += 1) await nextTurn(clock)
 }
 
-export function byGroup(groups: readonly RecoveredRaftGroup[]): ReadonlyMap<RaftGroupId, string> {
+export function describeEachRaftGroup(
+  groups: readonly RecoveredRaftGroup[],
+): ReadonlyMap<RaftGroupId, string> {
   return new Map(groups.map((group) => [group.group, describeRaftGroups([group])]))
 }

@@ -36,7 +36,7 @@ export async function runRotCases(
   }
 }
 
-export function tallyText(tally: RotTally): string {
+export function formatTally(tally: RotTally): string {
   const outcomes = [...new Set([...tally.values()].flatMap((row) => [...row.keys()]))].sort()
   const lines = [...tally].map(([kind, row]) => {
     const counts = outcomes.map((outcome) => `${outcome} ${row.get(outcome) ?? 0}`)

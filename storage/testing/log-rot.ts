@@ -13,7 +13,7 @@ import type { RaftGroupWrite } from '#raft/host/ports'
 import { endMarkerName } from '../wal-end-marker.ts'
 import { openWal } from '../wal.ts'
 import { segmentsIn } from './log-fixture.ts'
-import { byGroup, type LogHistory } from './log-histories.ts'
+import { describeEachRaftGroup, type LogHistory } from './log-histories.ts'
 import { type DiskImage, SimulatedDisk } from './simulated-files.ts'
 
 /** The files after the damage, and pages that can not be read. */
@@ -27,14 +27,14 @@ export type RotPlace = Pick<LogHistory, 'image' | 'earlier'>
 
 type Kind = (prng: Prng, place: RotPlace, path: string) => Rot
 
-function changed(image: DiskImage, path: string, bytes: Uint8Array | undefined): Rot {
+function replaceFile(image: DiskImage, path: string, bytes: Uint8Array | undefined): Rot {
   const next = new Map(image)
   if (bytes === undefined) next.delete(path)
   else next.set(path, bytes)
   return { image: next }
 }
 
-const bytesOf = (image: DiskImage, path: string): Buffer => Buffer.from(image.get(path) ?? [])
+const copyFileBytes = (image: DiskImage, path: string): Buffer => Buffer.from(image.get(path) ?? [])
 
 /** Draws a byte range, which is either aligned like a sector or page, or arbitrary. */
 function drawBlock(prng: Prng, size: number): { from: number; until: number } {
@@ -43,104 +43,109 @@ function drawBlock(prng: Prng, size: number): { from: number; until: number } {
   return { from, until: Math.min(size, from + Math.max(unit, prng.range(1, 600))) }
 }
 
-function another(prng: Prng, history: RotPlace, path: string): string {
+function pickOtherSegment(prng: Prng, history: RotPlace, path: string): string {
   const others = segmentsIn(history.image).filter((other) => other !== path)
   return others.length === 0 ? path : prng.pick(others)
 }
 
 /** The file as it was at some earlier moment. */
-function older(prng: Prng, { earlier, image }: RotPlace, path: string): Buffer {
+function pickOlderVersion(prng: Prng, { earlier, image }: RotPlace, path: string): Buffer {
   const found = earlier.filter((moment) => moment.has(path))
   return found.length === 0
-    ? Buffer.alloc(bytesOf(image, path).length)
-    : bytesOf(prng.pick(found), path)
+    ? Buffer.alloc(copyFileBytes(image, path).length)
+    : copyFileBytes(prng.pick(found), path)
 }
 
 export const rotKinds = {
   flipBits(prng, { image }, path) {
-    const bytes = bytesOf(image, path)
+    const bytes = copyFileBytes(image, path)
     for (let flips = prng.range(1, 9); flips > 0; flips -= 1) {
       const at = prng.range(0, bytes.length)
       bytes[at] = (bytes[at] as number) ^ (1 << prng.range(0, 8))
     }
-    return changed(image, path, bytes)
+    return replaceFile(image, path, bytes)
   },
   flipBit(prng, { image }, path) {
-    const bytes = bytesOf(image, path)
+    const bytes = copyFileBytes(image, path)
     const at = prng.range(0, bytes.length)
     bytes[at] = (bytes[at] as number) ^ (1 << prng.range(0, 8))
-    return changed(image, path, bytes)
+    return replaceFile(image, path, bytes)
   },
   zeroBlock(prng, { image }, path) {
-    const bytes = bytesOf(image, path)
+    const bytes = copyFileBytes(image, path)
     const { from, until } = drawBlock(prng, bytes.length)
-    return changed(image, path, bytes.fill(0, from, until))
+    return replaceFile(image, path, bytes.fill(0, from, until))
   },
   garbleBlock(prng, { image }, path) {
-    const bytes = bytesOf(image, path)
+    const bytes = copyFileBytes(image, path)
     const { from, until } = drawBlock(prng, bytes.length)
     for (let at = from; at < until; at += 1) bytes[at] = prng.next()
-    return changed(image, path, bytes)
+    return replaceFile(image, path, bytes)
   },
   truncate(prng, { image }, path) {
-    const bytes = bytesOf(image, path)
-    return changed(image, path, bytes.subarray(0, prng.range(0, bytes.length)))
+    const bytes = copyFileBytes(image, path)
+    return replaceFile(image, path, bytes.subarray(0, prng.range(0, bytes.length)))
   },
   extend(prng, { image }, path) {
     const more = Buffer.alloc(prng.range(1, 5000), prng.pick([0, 0xff, 0x5a]))
-    return changed(image, path, Buffer.concat([bytesOf(image, path), more]))
+    return replaceFile(image, path, Buffer.concat([copyFileBytes(image, path), more]))
   },
   /** Removes or duplicates some bytes, which shifts all that follow. */
   shift(prng, { image }, path) {
-    const bytes = bytesOf(image, path)
+    const bytes = copyFileBytes(image, path)
     const { from, until } = drawBlock(prng, bytes.length)
     const isTwice = prng.range(0, 2) === 0
     const rest = bytes.subarray(isTwice ? from : until)
-    return changed(image, path, Buffer.concat([bytes.subarray(0, isTwice ? until : from), rest]))
+    return replaceFile(
+      image,
+      path,
+      Buffer.concat([bytes.subarray(0, isTwice ? until : from), rest]),
+    )
   },
   /** Simulates a write that the disk put in the wrong place. */
   misdirect(prng, history, path) {
     const { image } = history
-    const bytes = bytesOf(image, path)
-    const source = bytesOf(image, prng.pick([path, another(prng, history, path)]))
+    const bytes = copyFileBytes(image, path)
+    const source = copyFileBytes(image, prng.pick([path, pickOtherSegment(prng, history, path)]))
     const { from, until } = drawBlock(prng, source.length)
     const unit = prng.pick([1, 512, 4096])
     const at = Math.floor(prng.range(0, bytes.length) / unit) * unit
     source.copy(bytes, at, from, until)
-    return changed(image, path, bytes)
+    return replaceFile(image, path, bytes)
   },
   /** Copies whole frames over others, so that valid frames appear in the wrong place. */
   duplicateFrame(prng, { image }, path) {
-    const bytes = bytesOf(image, path)
+    const bytes = copyFileBytes(image, path)
     const marks = frameOffsets(bytes)
-    if (marks.length < 3) return changed(image, path, undefined)
+    if (marks.length < 3) return replaceFile(image, path, undefined)
     const source = prng.range(1, marks.length)
     const from = marks[source] as number
     const until = marks[source + prng.range(1, 4)] ?? from + 200
     bytes.subarray(from, until).copy(bytes, prng.pick(marks))
-    return changed(image, path, bytes)
+    return replaceFile(image, path, bytes)
   },
   /** Simulates a write that the disk acknowledged but never performed. */
   staleBlock(prng, history, path) {
-    const bytes = bytesOf(history.image, path)
-    const before = older(prng, history, path)
+    const bytes = copyFileBytes(history.image, path)
+    const before = pickOlderVersion(prng, history, path)
     const { from, until } = drawBlock(prng, bytes.length)
     bytes.fill(0, from, until)
     bytes.set(before.subarray(from, until), from)
-    return changed(history.image, path, bytes)
+    return replaceFile(history.image, path, bytes)
   },
-  staleFile: (prng, history, path) => changed(history.image, path, older(prng, history, path)),
-  lostFile: (_prng, { image }, path) => changed(image, path, undefined),
+  staleFile: (prng, history, path) =>
+    replaceFile(history.image, path, pickOlderVersion(prng, history, path)),
+  lostFile: (_prng, { image }, path) => replaceFile(image, path, undefined),
   swapFiles(prng, history) {
     const { image } = history
     // Swap only segments. Involving the end marker would be two faults at once.
     const path = prng.pick(segmentsIn(image))
-    const other = another(prng, history, path)
-    const once = changed(image, path, bytesOf(image, other)).image
-    return changed(once, other, bytesOf(image, path))
+    const other = pickOtherSegment(prng, history, path)
+    const once = replaceFile(image, path, copyFileBytes(image, other)).image
+    return replaceFile(once, other, copyFileBytes(image, path))
   },
   unreadable(prng, { image }, path) {
-    const { from, until } = drawBlock(prng, bytesOf(image, path).length)
+    const { from, until } = drawBlock(prng, copyFileBytes(image, path).length)
     return { image, unreadable: { path, from, until } }
   },
 } as const satisfies Readonly<Record<string, Kind>>
@@ -175,23 +180,25 @@ export type RotOutcome =
 
 /** Opens the damaged log once, and throws if data was lost or changed unnoticed. */
 export async function judgeStart(history: LogHistory, rot: Rot): Promise<RotOutcome> {
-  return judgeRaftGroups(history, await reopened(history, diskOf(rot)))
+  return judgeRaftGroups(history, await openAndKill(history, createDamagedDisk(rot)))
 }
 
 /** Checks like `judgeStart`. Also checks that a second start agrees, and that writes work. */
 export async function judgeRot(history: LogHistory, rot: Rot): Promise<RotOutcome> {
-  const disk = diskOf(rot)
-  const first = await reopened(history, disk)
+  const disk = createDamagedDisk(rot)
+  const first = await openAndKill(history, disk)
   const outcome = judgeRaftGroups(history, first)
-  const again = await reopened(history, disk)
-  if (textOf(again) !== textOf(first)) {
-    throw new Error(`the second start finds something else:\n${textOf(first)}\n${textOf(again)}`)
+  const again = await openAndKill(history, disk)
+  if (formatFound(again) !== formatFound(first)) {
+    throw new Error(
+      `the second start finds something else:\n${formatFound(first)}\n${formatFound(again)}`,
+    )
   }
-  await useIt(history, disk)
+  await checkUsable(history, disk)
   return outcome
 }
 
-function diskOf({ image, unreadable }: Rot): SimulatedDisk {
+function createDamagedDisk({ image, unreadable }: Rot): SimulatedDisk {
   const disk = new SimulatedDisk(image)
   if (unreadable === undefined) return disk
   // The fault ends with the process. That is enough, since a quarantined file is not read again.
@@ -211,21 +218,21 @@ interface Found {
 }
 
 /** Opens the log and returns its content. It then simulates a kill instead of closing the log. */
-async function reopened({ options }: LogHistory, disk: SimulatedDisk): Promise<Found> {
+async function openAndKill({ options }: LogHistory, disk: SimulatedDisk): Promise<Found> {
   const store = await openWal({ ...options, files: disk.files })
   const damaged = store.damagedRaftGroups().map(({ group, reason }) => [group, reason] as const)
-  const found = { groups: byGroup(store.recovered()), damaged: new Map(damaged) }
+  const found = { groups: describeEachRaftGroup(store.recovered()), damaged: new Map(damaged) }
   disk.kill()
   return found
 }
 
-function textOf({ groups, damaged }: Found): string {
+function formatFound({ groups, damaged }: Found): string {
   return [...groups.values(), ...[...damaged].map((each) => `damaged ${each.join(' ')}`)].join('\n')
 }
 
 function judgeRaftGroups(history: LogHistory, { groups, damaged }: Found): RotOutcome {
   const truth = history.states.at(-1) as ReadonlyMap<RaftGroupId, string>
-  const legal = history.states.slice(history.calledAt)
+  const legal = history.states.slice(history.endMarkerAt)
   let isFresh = false
   for (const [group, text] of groups) {
     if (damaged.has(group)) throw new Error(`group ${group} is sound and damaged`)
@@ -252,7 +259,7 @@ function judgeRaftGroups(history: LogHistory, { groups, damaged }: Found): RotOu
  * Checks that the log is usable: damaged Raft groups can be erased, a new one can be written, and
  * all of them survive a restart.
  */
-async function useIt({ options }: LogHistory, disk: SimulatedDisk): Promise<void> {
+async function checkUsable({ options }: LogHistory, disk: SimulatedDisk): Promise<void> {
   const store = await openWal({ ...options, files: disk.files })
   const round: RaftGroupWrite[] = store.damagedRaftGroups().map(({ group }) => {
     const hardState = { term: term(1), vote: 0, commit: logIndex(0) } as const
@@ -267,7 +274,7 @@ async function useIt({ options }: LogHistory, disk: SimulatedDisk): Promise<void
   })
   await store.write(round)
   await store.close()
-  const found = await reopened({ options } as LogHistory, disk)
+  const found = await openAndKill({ options } as LogHistory, disk)
   const expected = [...sound, ...round.map(({ group }) => group)].sort((a, b) => a - b)
   const names = [...found.groups.keys()]
   const [is, should] = [names.join(), expected.join()]

@@ -11,7 +11,7 @@ import { dirname } from 'node:path'
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
 import type { Prng } from '#base/prng'
-import { type FilePort, inTwoSteps, type OpenFile } from '../files.ts'
+import { type FilePort, withWriteThenSync, type OpenFile } from '../files.ts'
 
 /** All files of a disk by path. */
 export type DiskImage = ReadonlyMap<string, Uint8Array>
@@ -100,7 +100,7 @@ export class SimulatedDisk {
   constructor(image: DiskImage = new Map()) {
     this.#base = image
     this.#load(image)
-    this.files = this.#port()
+    this.files = this.#createPort()
   }
 
   /** The journal of all changes since the last power loss. */
@@ -155,16 +155,16 @@ export class SimulatedDisk {
   /**
    * Begins an operation. It yields once, and throws if the process was killed or a fault is due.
    */
-  async #enter(process: number, request: DiskRequest): Promise<void> {
+  async #beginOperation(process: number, request: DiskRequest): Promise<void> {
     await Promise.resolve()
     if (process !== this.#process) throw diskError('EBADF', request.path)
     const fault = this.fault?.(request)
     if (fault !== undefined) throw new InjectedFault(fault, request)
   }
 
-  #port(): FilePort {
+  #createPort(): FilePort {
     const enter = (operation: DiskRequest['operation'], path: string) =>
-      this.#enter(this.#process, { operation, path, range: nowhere })
+      this.#beginOperation(this.#process, { operation, path, range: nowhere })
     return {
       makeDirectory: async () => {},
       list: async (directory) =>
@@ -206,7 +206,7 @@ export class SimulatedDisk {
   #openFile(path: string, inode: number): OpenFile {
     const process = this.#process
     const enter = (operation: DiskRequest['operation'], range: DiskRequest['range'] = nowhere) =>
-      this.#enter(process, { operation, path, range })
+      this.#beginOperation(process, { operation, path, range })
     const content = (): Uint8Array => this.#contents.get(inode) as Uint8Array
     const sync = async (): Promise<void> => {
       try {
@@ -217,7 +217,7 @@ export class SimulatedDisk {
       }
       this.#steps.push({ type: 'sync', inode })
     }
-    return inTwoSteps({
+    return withWriteThenSync({
       size: async () => content().length,
       read: async (target, position) => {
         await enter('read', { from: position, until: position + target.length })
@@ -245,7 +245,7 @@ export class SimulatedDisk {
   #write(step: DiskWrite): void {
     if (step.bytes.length === 0) return
     this.#steps.push(step)
-    this.#contents.set(step.inode, patched(this.#contents.get(step.inode) as Uint8Array, step))
+    this.#contents.set(step.inode, applyWrite(this.#contents.get(step.inode) as Uint8Array, step))
   }
 }
 
@@ -256,7 +256,7 @@ export function crashImage(
   policy: CrashPolicy,
 ): DiskImage {
   const disk = new DurableState(base)
-  for (const step of steps) disk.take(step)
+  for (const step of steps) disk.replay(step)
   return disk.image(policy)
 }
 
@@ -276,19 +276,19 @@ class DurableState {
     }
   }
 
-  take(step: DiskStep): void {
+  replay(step: DiskStep): void {
     if (step.type === 'write') this.#writesOf(step.inode).push(step)
     else if (step.type === 'sync') this.#flush(step.inode, keepEverything)
     else if (step.type === 'forget') this.#pending.delete(step.inode)
     else if (step.type === 'syncDirectory') {
-      for (const pending of this.#pendingNames) this.#rename(pending)
+      for (const pending of this.#pendingNames) this.#applyNameChange(pending)
       this.#pendingNames = []
     } else this.#pendingNames.push(step)
   }
 
   image(policy: CrashPolicy): DiskImage {
     for (const inode of this.#pending.keys()) this.#flush(inode, policy)
-    for (const step of policy.names(this.#pendingNames)) this.#rename(step)
+    for (const step of policy.names(this.#pendingNames)) this.#applyNameChange(step)
     const empty = new Uint8Array(0)
     return new Map(
       [...this.#names].map(([path, inode]) => [path, this.#contents.get(inode) ?? empty]),
@@ -306,14 +306,14 @@ class DurableState {
     for (const write of this.#pending.get(inode) ?? []) {
       for (const [from, until] of policy.data(write)) {
         const part = write.bytes.subarray(from, until)
-        bytes = patched(bytes, { position: write.position + from, bytes: part })
+        bytes = applyWrite(bytes, { position: write.position + from, bytes: part })
       }
     }
     this.#contents.set(inode, bytes)
     this.#pending.delete(inode)
   }
 
-  #rename(step: NameStep): void {
+  #applyNameChange(step: NameStep): void {
     if (step.type === 'create') this.#names.set(step.path, step.inode)
     else if (step.type === 'remove') this.#names.delete(step.path)
     else {
@@ -326,7 +326,7 @@ class DurableState {
 }
 
 /** Returns a copy of `bytes` with `write` applied. A gap before the write is filled with zeros. */
-function patched(
+function applyWrite(
   bytes: Uint8Array,
   write: { readonly position: number; readonly bytes: Uint8Array },
 ): Uint8Array {

@@ -30,7 +30,7 @@ export function temporaryDirectory(t: TestContext): string {
   return path
 }
 
-export function copyOf(directory: string, to: string): string {
+export function copyDirectory(directory: string, to: string): string {
   rmSync(to, { recursive: true, force: true })
   cpSync(directory, to, { recursive: true })
   return to
@@ -47,7 +47,11 @@ export async function writeRows(store: StateStore, rows: Iterable<Row>): Promise
   await store.write(batch)
 }
 
-export function* rowsOf(span: { from: number; until: number; bytes?: number }): Generator<Row> {
+export function* generateRows(span: {
+  from: number
+  until: number
+  bytes?: number
+}): Generator<Row> {
   for (let number = span.from; number < span.until; number += 1) yield row(number, span.bytes)
 }
 
@@ -67,7 +71,7 @@ export function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('hex')
 }
 
-export function filesOf(directory: string, pattern: RegExp): readonly string[] {
+export function listMatchingFiles(directory: string, pattern: RegExp): readonly string[] {
   return readdirSync(directory)
     .filter((name) => pattern.test(name))
     .sort()

@@ -49,20 +49,23 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
       await disk.dispose()
     }
   }
-  const reopened = async (disk: SuiteDisk): Promise<string> => {
+  const reopenAndDescribe = async (disk: SuiteDisk): Promise<string> => {
     const store = await disk.open()
     const text = describeRaftGroups(store.recovered())
     await store.close()
     return text
   }
   /** Writes the rounds one after the other and returns what a restart finds. */
-  const after = async (disk: SuiteDisk, rounds: readonly RaftGroupWrite[][]): Promise<string> => {
+  const writeAndReopen = async (
+    disk: SuiteDisk,
+    rounds: readonly RaftGroupWrite[][],
+  ): Promise<string> => {
     const store = await disk.open()
     for (const round of rounds) await store.write(round)
     await store.close()
-    return reopened(disk)
+    return reopenAndDescribe(disk)
   }
-  const refuses = async (rounds: readonly RaftGroupWrite[][], why: RegExp): Promise<void> => {
+  const assertRefused = async (rounds: readonly RaftGroupWrite[][], why: RegExp): Promise<void> => {
     await withDisk(async (disk) => {
       const store = await disk.open()
       const [last, ...before] = rounds.toReversed()
@@ -74,7 +77,8 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
 
   describe(`log store: ${name}`, () => {
     // A new node must start, and must not find a log that nobody wrote.
-    it('is empty at first', () => withDisk(async (disk) => assert.equal(await reopened(disk), '')))
+    it('is empty at first', () =>
+      withDisk(async (disk) => assert.equal(await reopenAndDescribe(disk), '')))
 
     // Acknowledged entries, votes and memberships must survive a restart unchanged.
     it('gives back every field of what was written', () =>
@@ -85,14 +89,14 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
           { ...entry(10, 4), kind: 'membership' },
         ]
         const write = { group, snapshot: snap(7, 2), entries, hardState: hard(4, 2, 9) }
-        const text = await after(disk, [[write]])
+        const text = await writeAndReopen(disk, [[write]])
         assert.equal(text, describeRaftGroups([{ ...write, snapshot: write.snapshot }]))
       }))
 
     // Entries of a deposed leader must not survive beside those that replaced them.
     it('replaces everything from the first given entry on', () =>
       withDisk(async (disk) => {
-        const text = await after(disk, [
+        const text = await writeAndReopen(disk, [
           [{ group, entries: [entry(1, 1), entry(2, 1), entry(3, 1), entry(4, 1)] }],
           [{ group, entries: [entry(3, 2, 'new')] }],
         ])
@@ -107,7 +111,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
 
     it('drops every entry when a snapshot is installed', () =>
       withDisk(async (disk) => {
-        const text = await after(disk, [
+        const text = await writeAndReopen(disk, [
           [{ group, entries: [entry(1, 1), entry(2, 1)] }],
           [{ group, snapshot: snap(2, 1), entries: [entry(3, 2)] }],
         ])
@@ -124,7 +128,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         store.release(group, snap(1, 1))
         await store.write([{ group: raftGroupId(9), entries: [], hardState: hard(1, 1, 0) }])
         await store.close()
-        const lines = (await reopened(disk)).split('\n')
+        const lines = (await reopenAndDescribe(disk)).split('\n')
         assert.match(lines[0] as string, /snapshot 2@1/)
         assert.equal(lines[1], '  3@1 command 33')
         assert.equal(lines.length, 3)
@@ -148,12 +152,12 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
           { ...fresh, snapshot },
           { ...other, snapshot },
         ]
-        assert.equal(await reopened(disk), describeRaftGroups(wanted))
+        assert.equal(await reopenAndDescribe(disk), describeRaftGroups(wanted))
       }))
     it('holds nothing of a group that was erased', () =>
       withDisk(async (disk) => {
         const old = { group, entries: [entry(1, 7)], hardState: hard(7, 2, 1) }
-        const text = await after(disk, [[old], [{ group, erase: true, entries: [] }]])
+        const text = await writeAndReopen(disk, [[old], [{ group, erase: true, entries: [] }]])
         assert.equal(text, '')
       }))
 
@@ -166,7 +170,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         await store.write([{ group, entries: [entry(2, 1)] }])
         await store.write([{ group, entries: [entry(3, 1)] }])
         await store.close()
-        const lines = (await reopened(disk)).split('\n')
+        const lines = (await reopenAndDescribe(disk)).split('\n')
         assert.match(lines[0] as string, /snapshot 2@1/)
         assert.equal(lines.length, 2)
       }))
@@ -200,14 +204,14 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
 
     // A bug in the caller must stop the process before it destroys committed entries on disk.
     it('refuses a gap (PITFALL-19)', () =>
-      refuses(
+      assertRefused(
         [[{ group, entries: [entry(1, 1)] }], [{ group, entries: [entry(3, 1)] }]],
         /PITFALL-19/,
       ))
     it('refuses a gap within a run (PITFALL-19)', () =>
-      refuses([[{ group, entries: [entry(1, 1), entry(3, 1)] }]], /PITFALL-19/))
+      assertRefused([[{ group, entries: [entry(1, 1), entry(3, 1)] }]], /PITFALL-19/))
     it('refuses to truncate what is committed (PITFALL-18)', () =>
-      refuses(
+      assertRefused(
         [
           [{ group, entries: [entry(1, 1), entry(2, 1)], hardState: hard(1, 0, 2) }],
           [{ group, entries: [entry(2, 2)] }],
@@ -215,16 +219,16 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         /PITFALL-18/,
       ))
     it('refuses a commit beyond the last entry (RAFT-3)', () =>
-      refuses([[{ group, entries: [entry(1, 1)], hardState: hard(1, 0, 2) }]], /RAFT-3/))
+      assertRefused([[{ group, entries: [entry(1, 1)], hardState: hard(1, 0, 2) }]], /RAFT-3/))
     it('refuses a second vote in a term, and an earlier term (RAFT-1, RAFT-2)', async () => {
-      await refuses(
+      await assertRefused(
         [
           [{ group, entries: [], hardState: hard(2, 1, 0) }],
           [{ group, entries: [], hardState: hard(2, 3, 0) }],
         ],
         /RAFT-2/,
       )
-      await refuses(
+      await assertRefused(
         [
           [{ group, entries: [], hardState: hard(2, 1, 0) }],
           [{ group, entries: [], hardState: hard(1, 1, 0) }],
@@ -233,7 +237,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
       )
     })
     it('refuses to write below a snapshot (PITFALL-19)', () =>
-      refuses(
+      assertRefused(
         [[{ group, snapshot: snap(5, 1), entries: [] }], [{ group, entries: [entry(5, 1)] }]],
         /PITFALL-19/,
       ))
@@ -246,7 +250,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
           ...entry(i + 1, 1),
           payload: new Uint8Array(size).fill(i + 1),
         }))
-        const text = await after(disk, [[{ group, entries }]])
+        const text = await writeAndReopen(disk, [[{ group, entries }]])
         const none = {
           voters: [],
           votersOutgoing: [],

@@ -151,17 +151,17 @@ export class Workload {
       return {
         index: logIndex(first + i),
         term: next,
-        kind: this.#kind(),
-        payload: this.#payload(),
+        kind: this.#drawKind(),
+        payload: this.#drawPayload(),
       }
     })
   }
 
-  #kind(): EntryKind {
+  #drawKind(): EntryKind {
     return this.#prng.pick(['command', 'command', 'command', 'empty', 'membership'] as const)
   }
 
-  #payload(): Uint8Array {
+  #drawPayload(): Uint8Array {
     const payload = new Uint8Array(this.#prng.range(0, this.#options.payloadBytesMax + 1))
     // Runs of zeros and repeated bytes, as real payloads have them, make the fault tests harder.
     const fill = this.#prng.range(0, 4)

@@ -7,8 +7,8 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { TestContext } from 'node:test'
-import type { Path, Place, Run, Seen } from './path.ts'
-import { queueOf, rows } from './table.ts'
+import type { Path, RowContext, Run, TargetEvents } from './path.ts'
+import { buildQueueName, rows } from './table.ts'
 
 const name = 'exec'
 const schedctl = join(import.meta.dirname, '../../cli/main.ts')
@@ -27,7 +27,9 @@ const script = [
 
 export function execPath(t: TestContext): Path {
   // Rows share one worker where they can, because a process for each row would cost a minute.
-  const sharedQueues = rows.filter((row) => !row.worker?.isOwn).map((row) => queueOf({ name }, row))
+  const sharedQueues = rows
+    .filter((row) => !row.worker?.isOwn)
+    .map((row) => buildQueueName({ name }, row))
   let shared: Promise<ChildProcess> | undefined
   return {
     name,
@@ -37,7 +39,7 @@ export function execPath(t: TestContext): Path {
       const sockets: Socket[] = []
       const server = createServer((socket) => {
         sockets.push(socket)
-        attend(socket, seen)
+        handleCommandConnection(socket, seen)
       })
       await once(server.listen(0, '127.0.0.1'), 'listening')
       let own: ChildProcess | undefined
@@ -65,7 +67,7 @@ export function execPath(t: TestContext): Path {
 
 async function startWorker(
   t: TestContext,
-  { node, seen }: Place,
+  { node, seen }: RowContext,
   queues: readonly string[],
   concurrency: number,
 ): Promise<ChildProcess> {
@@ -82,16 +84,18 @@ async function startWorker(
   })
   t.after(() => worker.kill('SIGKILL'))
   await new Promise((resolve, reject) => {
-    worker.on('exit', () => reject(new Error(`the worker has ended: ${seen.said.all.join('\n')}`)))
+    worker.on('exit', () =>
+      reject(new Error(`the worker has ended: ${seen.logLines.all.join('\n')}`)),
+    )
     createInterface({ input: worker.stderr }).on('line', (line) => {
-      seen.said.add(line)
+      seen.logLines.add(line)
       if (line.includes('waiting for tasks')) resolve(line)
     })
   })
   return worker
 }
 
-function attend(socket: Socket, seen: Seen): void {
+function handleCommandConnection(socket: Socket, seen: TargetEvents): void {
   let run: Run | undefined
   // A command that is killed resets its connection.
   const lines = createInterface({ input: socket }).on('error', () => {})

@@ -8,7 +8,7 @@ import { type DriverOptions, DriverProcess } from '../conformance/driver-process
 import { waitMsMax } from '../conformance/event-log.ts'
 import type { Commands, Op } from '../conformance/protocol.ts'
 import { buildGoDriver, findPythonDriver, typescriptDriver } from '../clients/drivers.ts'
-import type { Path, Place, Run } from './path.ts'
+import type { Path, RowContext, Run } from './path.ts'
 
 export const nodePath = (t: TestContext): Path => libraryPath(t, 'Node', typescriptDriver)
 
@@ -44,9 +44,10 @@ function libraryPath(t: TestContext, name: string, options: DriverOptions): Path
           worker = new DrivenWorker(place.needs.isKilled ? newDriver() : shared, place)
           await worker.start()
         },
-        stop: async () => await worker?.ok('stopWorker', { deadlineMs: 1 }),
+        stop: async () => await worker?.sendOrFail('stopWorker', { deadlineMs: 1 }),
         kill: () => worker?.driver.kill(),
-        close: () => (place.needs.isKilled ? worker?.driver.kill() : worker?.ok('close', {})),
+        close: () =>
+          place.needs.isKilled ? worker?.driver.kill() : worker?.sendOrFail('close', {}),
       }
     },
   }
@@ -54,10 +55,10 @@ function libraryPath(t: TestContext, name: string, options: DriverOptions): Path
 
 class DrivenWorker {
   readonly driver: DriverProcess
-  private readonly place: Place
+  private readonly place: RowContext
   private readonly session = randomUUID()
 
-  constructor(driver: DriverProcess, place: Place) {
+  constructor(driver: DriverProcess, place: RowContext) {
     this.driver = driver
     this.place = place
   }
@@ -65,7 +66,7 @@ class DrivenWorker {
   async start(): Promise<void> {
     const { node, queue, needs } = this.place
     this.listen()
-    await this.ok('connect', {
+    await this.sendOrFail('connect', {
       grpc: [node.client],
       rest: [`http://${node.admin}`],
       namespace: 'default',
@@ -74,10 +75,10 @@ class DrivenWorker {
       attemptTimeoutMs: 20_000,
     })
     const { concurrency, leaseTtlMs } = needs
-    await this.ok('startWorker', { concurrency, leaseTtlMs, queue })
+    await this.sendOrFail('startWorker', { concurrency, leaseTtlMs, queue })
   }
 
-  async ok<O extends Op>(op: O, fields: Commands[O]): Promise<void> {
+  async sendOrFail<O extends Op>(op: O, fields: Commands[O]): Promise<void> {
     const { error } = await this.driver.send({ op, session: this.session, ...fields }).reply
     assert.equal(error, undefined, `${op} failed: ${JSON.stringify(error)}`)
   }
@@ -91,12 +92,12 @@ class DrivenWorker {
         taskId: about.taskId ?? '',
         attempt: about.attempt ?? 0,
         isLast: about.lastAttempt,
-        finish: (outcome) => this.ok('finish', { run: number, outcome }),
+        finish: (outcome) => this.sendOrFail('finish', { run: number, outcome }),
       }
       runs.set(number, run)
       if (event === 'started') seen.runs.add(run)
       else if (event === 'aborted') seen.stops.add({ run, cause: about.cause })
-      else seen.said.add(about.text ?? '')
+      else seen.logLines.add(about.text ?? '')
     })
   }
 }

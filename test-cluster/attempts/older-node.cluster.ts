@@ -21,8 +21,11 @@ const rows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await run.finish({ type: 'retryAfter', text: 'later', delayMs: 21 * dayMs })
-      assert.match((await s.waits(run, 7 * dayMs)).lastError?.message ?? '', /waits 7 days/)
-      await s.says(/was refused .* waits 7 days/)
+      assert.match(
+        (await s.assertNextAttemptIn(run, 7 * dayMs)).lastError?.message ?? '',
+        /waits 7 days/,
+      )
+      await s.awaitLogLine(/was refused .* waits 7 days/)
     },
   },
   {
@@ -30,8 +33,8 @@ const rows: readonly Row[] = [
     task: { attemptTimeoutMs },
     async run(s) {
       const run = await s.begin()
-      await s.waits(run, backoffMs)
-      await s.says(/still runs/)
+      await s.assertNextAttemptIn(run, backoffMs)
+      await s.awaitLogLine(/still runs/)
       // By then a poll has carried the count of overdue handlers, which this node does not know.
       await s.add({ delayMs: 3_000 })
       await s.run(2)
@@ -40,7 +43,8 @@ const rows: readonly Row[] = [
   ...[true, false].map(
     (obeys): Row => ({
       name: obeys ? 'its worker stops' : 'keeps running after its worker stops',
-      run: async (s) => void (await s.waits(await stopDuring(s, { obeys }), backoffMs)),
+      run: async (s) =>
+        void (await s.assertNextAttemptIn(await stopDuring(s, { obeys }), backoffMs)),
     }),
   ),
 ]

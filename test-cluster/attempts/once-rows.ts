@@ -7,7 +7,7 @@ import { done, failure, once, onlyWorkers, type Row, withoutRequests } from './r
 import {
   attemptTimeoutMs,
   killedWorker,
-  overlapped,
+  startOverlappingRuns,
   ownWorker,
   stopDuring,
   timeOut,
@@ -19,7 +19,7 @@ interface Ending extends Omit<Row, 'run'> {
   readonly cause: (trial: Trial) => Promise<Run>
 }
 
-async function begunThen(s: Trial, then: (run: Run) => unknown): Promise<Run> {
+async function beginAndThen(s: Trial, then: (run: Run) => unknown): Promise<Run> {
   const run = await s.begin()
   await then(run)
   return run
@@ -29,14 +29,14 @@ const endings: readonly Ending[] = [
   {
     name: 'fails',
     endsAs: 'FAILED MAX_ATTEMPTS',
-    cause: (s) => begunThen(s, (run) => run.finish(failure)),
+    cause: (s) => beginAndThen(s, (run) => run.finish(failure)),
   },
   {
     name: 'asks for a retry',
     without: withoutRequests,
     endsAs: 'FAILED MAX_ATTEMPTS',
     cause: (s) =>
-      begunThen(s, (run) => run.finish({ ...failure, type: 'retryAfter', delayMs: 1_000 })),
+      beginAndThen(s, (run) => run.finish({ ...failure, type: 'retryAfter', delayMs: 1_000 })),
   },
   {
     name: 'times out',
@@ -47,14 +47,14 @@ const endings: readonly Ending[] = [
   {
     name: 'is cancelled',
     endsAs: 'CANCELLED CANCELLED_BY_REQUEST',
-    cause: (s) => begunThen(s, (run) => s.admin.cancelTask(run.taskId)),
+    cause: (s) => beginAndThen(s, (run) => s.admin.cancelTask(run.taskId)),
   },
   {
     name: 'is replaced',
     endsAs: 'CANCELLED REPLACED',
     async cause(s) {
-      const run = await overlapped(s, 'CANCEL_OTHER')
-      await s.told(run, 'REPLACED')
+      const run = await startOverlappingRuns(s, 'CANCEL_OTHER')
+      await s.awaitStopRequest(run, 'REPLACED')
       if (s.isWorker) await run.finish(failure)
       return run
     },
@@ -70,7 +70,7 @@ const endings: readonly Ending[] = [
     name: 'its process is killed',
     worker: killedWorker,
     endsAs: 'FAILED OUTCOME_UNKNOWN',
-    cause: (s) => begunThen(s, () => s.target.kill()),
+    cause: (s) => beginAndThen(s, () => s.target.kill()),
   },
 ]
 
@@ -82,7 +82,7 @@ export const onceRows: readonly Row[] = [
       task: { ...task, ...once },
       async run(s) {
         const run = await cause(s)
-        await s.endsAs(run, endsAs)
+        await s.assertEndsAs(run, endsAs)
         assert.equal(s.seen.runs.all.filter(({ taskId }) => taskId === run.taskId).length, 1)
         if (s.isWorker) assert.equal(run.isLast, true)
       },
@@ -93,9 +93,9 @@ export const onceRows: readonly Row[] = [
     without: withoutRequests,
     task: once,
     async run(s) {
-      const run = await begunThen(s, (first) => first.finish({ type: 'snooze', delayMs: 2_000 }))
+      const run = await beginAndThen(s, (first) => first.finish({ type: 'snooze', delayMs: 2_000 }))
       await (await s.run(2)).finish(done)
-      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      await s.assertEndsAs(run, 'COMPLETED SUCCEEDED')
     },
   },
 ]

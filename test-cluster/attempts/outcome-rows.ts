@@ -14,7 +14,7 @@ function retryAfter(name: string, delayMs: number, expectedMs: number): Row {
       const run = await s.begin()
       await run.finish({ type: 'retryAfter', text: 'later', delayMs })
       const mostMs = s.kind === 'webhook' ? 60 * minuteMs : Infinity
-      assert.equal((await s.waits(run, Math.min(expectedMs, mostMs))).attemptCount, 1)
+      assert.equal((await s.assertNextAttemptIn(run, Math.min(expectedMs, mostMs))).attemptCount, 1)
     },
   }
 }
@@ -25,7 +25,7 @@ export const outcomeRows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await run.finish(done)
-      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      await s.assertEndsAs(run, 'COMPLETED SUCCEEDED')
       const { data } = await s.admin.getTaskResult(run.taskId)
       const other = { broker: /^{"id":"\d+-\d+"}$/, exec: /^{"exitCode":0,"output":"done",/ }
       const expected = s.kind === 'broker' || s.kind === 'exec' ? other[s.kind] : /^done$/
@@ -56,7 +56,7 @@ export const outcomeRows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await run.finish(failure)
-      const { lastError } = await s.waits(run, backoffMs)
+      const { lastError } = await s.assertNextAttemptIn(run, backoffMs)
       const kind = { webhook: 'HTTP_STATUS', broker: 'BROKER' }[s.kind as string] ?? 'WORKER'
       assert.equal(lastError?.kind, kind)
       if (s.isWorker) assert.match(lastError.message, /not now/)
@@ -70,7 +70,7 @@ export const outcomeRows: readonly Row[] = [
       await first.finish(failure)
       const second = await s.run(2)
       await second.finish(failure)
-      await s.endsAs(second, 'FAILED MAX_ATTEMPTS')
+      await s.assertEndsAs(second, 'FAILED MAX_ATTEMPTS')
       assert.deepEqual([first.attempt, second.attempt], [1, 2])
       if (s.kind !== 'broker') assert.deepEqual([first.isLast, second.isLast], [false, true])
     },
@@ -81,7 +81,7 @@ export const outcomeRows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await run.finish({ type: 'permanent', text: 'not ever' })
-      await s.endsAs(run, 'FAILED PERMANENT_ERROR')
+      await s.assertEndsAs(run, 'FAILED PERMANENT_ERROR')
     },
   },
   {
@@ -90,7 +90,7 @@ export const outcomeRows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await run.finish(failure)
-      await s.endsAs(run, 'FAILED PERMANENT_ERROR')
+      await s.assertEndsAs(run, 'FAILED PERMANENT_ERROR')
     },
   },
   retryAfter('asks for a retry in half an hour', 30 * minuteMs, 30 * minuteMs),
@@ -103,7 +103,7 @@ export const outcomeRows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await run.finish({ type: 'snooze', delayMs: 21 * dayMs })
-      assert.equal((await s.waits(run, 21 * dayMs)).attemptCount, 0)
+      assert.equal((await s.assertNextAttemptIn(run, 21 * dayMs)).attemptCount, 0)
     },
   },
   {
@@ -112,8 +112,8 @@ export const outcomeRows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await run.finish({ type: 'snooze', delayMs: 1_095 * dayMs })
-      assert.equal((await s.waits(run, 366 * dayMs)).attemptCount, 0)
-      if (s.isWorker) await s.says(/was refused .* put off by 366 days/)
+      assert.equal((await s.assertNextAttemptIn(run, 366 * dayMs)).attemptCount, 0)
+      if (s.isWorker) await s.awaitLogLine(/was refused .* put off by 366 days/)
     },
   },
   {
@@ -126,9 +126,9 @@ export const outcomeRows: readonly Row[] = [
       if (!s.isWorker) await s.admin.queues.update(s.queue, { limit: { concurrency: 1 } })
       const first = await s.begin()
       const old = await s.add({ priority: 0 })
-      await s.staysAt(1, 3_000)
+      await s.assertRunCountStays(1, 3_000)
       const [higher, highest] = await Promise.all([1, 9].map((priority) => s.add({ priority })))
-      await s.staysAt(1, 500)
+      await s.assertRunCountStays(1, 500)
       await first.finish(done)
       for (const position of [2, 3, 4]) await (await s.run(position)).finish(done)
       const order = s.seen.runs.all.slice(1).map(({ taskId }) => taskId)
@@ -142,7 +142,7 @@ export const outcomeRows: readonly Row[] = [
     worker: { isOwn: true },
     async run(s) {
       await s.target.start?.()
-      await s.says(new RegExp(`there is no queue .*${s.queue}\\b`))
+      await s.awaitLogLine(new RegExp(`there is no queue .*${s.queue}\\b`))
       await s.admin.queues.create({ queueId: s.queue })
       await s.add()
       await s.run(1)

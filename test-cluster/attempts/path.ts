@@ -16,14 +16,14 @@ export interface Path {
   readonly name: string
   readonly kind: Kind
   /** Sets up the target for one row. */
-  open(place: Place): Promise<Target>
+  open(place: RowContext): Promise<Target>
 }
 
-export interface Place {
+export interface RowContext {
   readonly node: ClusterNode
   readonly admin: SchedulerClient
   readonly queue: string
-  readonly seen: Seen
+  readonly seen: TargetEvents
   readonly needs: WorkerNeeds
 }
 
@@ -57,10 +57,10 @@ export interface Run {
 }
 
 /** Records the events at a row's target. */
-export class Seen {
+export class TargetEvents {
   readonly runs = new EventLog<Run>()
   /** Requests to stop. A closed connection and a signal have no cause. */
   readonly stops = new EventLog<{ readonly run: Run; readonly cause?: string | undefined }>()
   /** The worker's log lines and the warnings that it received. */
-  readonly said = new EventLog<string>()
+  readonly logLines = new EventLog<string>()
 }

@@ -4,8 +4,8 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SchedulerClient, SchedulerError } from '#sdk'
-import { type Assigned, RawWorker, type Said } from '../rig/raw-worker.ts'
-import type { Outcome, Path, Place, Run, Target } from './path.ts'
+import { type Assigned, RawWorker, type ServerMessage } from '../rig/raw-worker.ts'
+import type { Outcome, Path, RowContext, Run, Target } from './path.ts'
 
 const beatMs = 1_000
 
@@ -26,10 +26,10 @@ class Handlers {
   readonly stopping = new AbortController()
   /** Maps each running handler to the reason why it was asked to stop, if it was. */
   readonly running = new Map<Run, string | undefined>()
-  private readonly place: Place
+  private readonly place: RowContext
   private readonly encoding: Encoding
 
-  constructor(place: Place, encoding: Encoding) {
+  constructor(place: RowContext, encoding: Encoding) {
     this.place = place
     this.encoding = encoding
   }
@@ -61,7 +61,7 @@ class Handlers {
       // REST responses omit fields that are false.
       isLast: lastAttempt === true,
       finish: async (outcome) => {
-        await report(this.reportOf(outcome, this.running.get(run)))
+        await report(this.buildReport(outcome, this.running.get(run)))
         this.running.delete(run)
       },
     }
@@ -70,14 +70,14 @@ class Handlers {
     return run
   }
 
-  tell(run: Run | undefined, reason: string): void {
+  requestStop(run: Run | undefined, reason: string): void {
     if (run === undefined || !this.running.has(run) || this.running.get(run) !== undefined) return
     const cause = reason.replace('REVOCATION_REASON_', '')
     this.running.set(run, cause)
     this.place.seen.stops.add({ run, cause })
   }
 
-  private reportOf(outcome: Outcome, cause: string | undefined): object {
+  private buildReport(outcome: Outcome, cause: string | undefined): object {
     const { span, bytes } = this.encoding
     if (outcome.type === 'snooze') return { snoozed: { delay: span(outcome.delayMs) } }
     const { type, text: message } = outcome
@@ -96,9 +96,9 @@ class Handlers {
 function rawPath(
   name: string,
   encoding: Encoding,
-  work: (place: Place, handlers: Handlers) => void,
+  work: (place: RowContext, handlers: Handlers) => void,
 ): Path {
-  const open = async (place: Place): Promise<Target> => {
+  const open = async (place: RowContext): Promise<Target> => {
     const all: Handlers[] = []
     const kill = (): void => {
       for (const handlers of all) handlers.ended.abort()
@@ -113,7 +113,7 @@ function rawPath(
       async stop() {
         for (const handlers of all) {
           handlers.stopping.abort()
-          for (const run of handlers.running.keys()) handlers.tell(run, 'WORKER_STOPPED')
+          for (const run of handlers.running.keys()) handlers.requestStop(run, 'WORKER_STOPPED')
         }
       },
       kill,
@@ -123,12 +123,12 @@ function rawPath(
   return { name, kind: 'raw', open }
 }
 
-function stream({ node, queue, needs, seen }: Place, handlers: Handlers): void {
+function stream({ node, queue, needs, seen }: RowContext, handlers: Handlers): void {
   const runs = new Map<string, Run>()
-  const onSaid = ({ welcome, assignment, revocation }: Said): void => {
-    for (const { message } of welcome?.warnings ?? []) seen.said.add(message)
+  const onSaid = ({ welcome, assignment, revocation }: ServerMessage): void => {
+    for (const { message } of welcome?.warnings ?? []) seen.logLines.add(message)
     if (revocation)
-      handlers.tell(runs.get(revocation.leaseToken + revocation.taskId), revocation.reason)
+      handlers.requestStop(runs.get(revocation.leaseToken + revocation.taskId), revocation.reason)
     if (!assignment) return
     const run = handlers.begin(assignment, (outcome) => {
       if (handlers.isStopping) worker.write({ drain: {} })
@@ -169,7 +169,7 @@ type Call = (verb: Verb, request: object, taskId?: string) => Promise<Answer>
 async function poll(
   call: Call,
   { span }: Encoding,
-  place: Place,
+  place: RowContext,
   handlers: Handlers,
 ): Promise<void> {
   const { queue, needs, seen } = place
@@ -178,14 +178,18 @@ async function poll(
   for (let wait = span(0); !handlers.isStopping; wait = span(30_000)) {
     const { room, overdueCount } = handlers
     const answer = await call('Lease', { ...worker, wait, maxTasks: room || -1, overdueCount })
-    for (const { message } of answer.warnings ?? []) seen.said.add(message)
+    for (const { message } of answer.warnings ?? []) seen.logLines.add(message)
     for (const assigned of answer.assignments ?? [])
-      void attend(call, assigned, handlers).catch(ignoreAbort)
+      void runWithHeartbeats(call, assigned, handlers).catch(ignoreAbort)
     if (room === 0) await sleep(beatMs)
   }
 }
 
-async function attend(call: Call, assigned: Assigned, handlers: Handlers): Promise<void> {
+async function runWithHeartbeats(
+  call: Call,
+  assigned: Assigned,
+  handlers: Handlers,
+): Promise<void> {
   const { taskId } = assigned.task
   const report = { taskId, leaseToken: assigned.attempt.leaseToken }
   const run = handlers.begin(assigned, (outcome) => {
@@ -194,8 +198,8 @@ async function attend(call: Call, assigned: Assigned, handlers: Handlers): Promi
   })
   while (handlers.running.has(run)) {
     const { stopReason = 'UNSPECIFIED', refused } = await call('Heartbeat', { report }, taskId)
-    if (refused) return handlers.tell(run, refused['stop_reason'] ?? 'LEASE_LOST')
-    if (!stopReason.endsWith('UNSPECIFIED')) handlers.tell(run, stopReason)
+    if (refused) return handlers.requestStop(run, refused['stop_reason'] ?? 'LEASE_LOST')
+    if (!stopReason.endsWith('UNSPECIFIED')) handlers.requestStop(run, stopReason)
     await sleep(beatMs)
   }
 }
@@ -205,7 +209,7 @@ function ignoreAbort(error: Error): void {
   if (error.name !== 'AbortError') throw error
 }
 
-function overGrpc({ node }: Place, handlers: Handlers): Call {
+function createGrpcCaller({ node }: RowContext, handlers: Handlers): Call {
   const patient = { deadlineMs: 60_000, attemptTimeoutMs: 60_000, onWarning: () => {} }
   const client = new SchedulerClient({ endpoints: [node.client], ...patient })
   handlers.ended.signal.addEventListener('abort', () => client.close())
@@ -223,7 +227,7 @@ function overGrpc({ node }: Place, handlers: Handlers): Call {
   }
 }
 
-function overRest({ node }: Place, handlers: Handlers): Call {
+function createRestCaller({ node }: RowContext, handlers: Handlers): Call {
   return async (verb, request, taskId) => {
     const signal = handlers.signalOf(verb)
     const task = taskId === undefined ? '' : `/${encodeURIComponent(taskId)}`
@@ -246,7 +250,7 @@ function overRest({ node }: Place, handlers: Handlers): Call {
   }
 }
 
-function polling(name: string, encoding: Encoding, over: typeof overRest): Path {
+function createPollingPath(name: string, encoding: Encoding, over: typeof createRestCaller): Path {
   return rawPath(name, encoding, (place, handlers) => {
     void poll(over(place, handlers), encoding, place, handlers).catch(ignoreAbort)
   })
@@ -254,6 +258,6 @@ function polling(name: string, encoding: Encoding, over: typeof overRest): Path 
 
 export const rawPaths: readonly Path[] = [
   rawPath('stream', protobuf, stream),
-  polling('poll over gRPC', protobuf, overGrpc),
-  polling('poll over REST', json, overRest),
+  createPollingPath('poll over gRPC', protobuf, createGrpcCaller),
+  createPollingPath('poll over REST', json, createRestCaller),
 ]

@@ -4,7 +4,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Redis } from 'ioredis'
-import type { Outcome, Path, Place } from './path.ts'
+import type { Outcome, Path, RowContext } from './path.ts'
 
 export function redisPath(port: number): Path {
   return {
@@ -44,7 +44,11 @@ export function redisPath(port: number): Path {
  * Holds back an XADD and forwards everything else. No row sends two messages at once, so each
  * message is one chunk.
  */
-function hold(chunk: Buffer, to: { broker: Socket; redis: Redis }, { seen, queue }: Place): void {
+function hold(
+  chunk: Buffer,
+  to: { broker: Socket; redis: Redis },
+  { seen, queue }: RowContext,
+): void {
   const words = chunk.toString().split('\r\n')
   if (!words.some((word) => word.toLowerCase() === 'xadd')) {
     to.broker.write(chunk)

@@ -18,7 +18,7 @@ async function assertTimedOut(s: Trial, run: Run): Promise<void> {
   const { outcome, error } = await s.record(run)
   assert.deepEqual([outcome, error?.kind], ['TIMED_OUT', 'TIMEOUT'])
   assert.notEqual(error?.message, '')
-  await s.waits(run, backoffMs)
+  await s.assertNextAttemptIn(run, backoffMs)
 }
 
 /**
@@ -28,7 +28,7 @@ async function assertTimedOut(s: Trial, run: Run): Promise<void> {
 export async function timeOut(s: Trial): Promise<Run> {
   const run = await s.begin()
   if (s.kind !== 'library') return run
-  await s.told(run, 'TIMED_OUT')
+  await s.awaitStopRequest(run, 'TIMED_OUT')
   await run.finish(failure)
   return run
 }
@@ -46,19 +46,19 @@ async function cancelBeforeAnother(s: Trial, busyMs?: number): Promise<void> {
   const run = await s.begin()
   const next = await s.add()
   await s.admin.cancelTask(run.taskId)
-  await s.told(run, 'CANCELLED')
+  await s.awaitStopRequest(run, 'CANCELLED')
   if (s.isWorker) {
-    await s.staysAt(1, busyMs)
+    await s.assertRunCountStays(1, busyMs)
     await run.finish(done)
   }
   assert.equal((await s.run(2)).taskId, next)
   assert.equal((await s.task(run)).state, 'CANCELLED')
   // The node refuses the outcome of a cancelled task. The library must not log that as a problem.
-  if (s.kind === 'library') assert.doesNotMatch(s.seen.said.all.join(), /not in force/)
+  if (s.kind === 'library') assert.doesNotMatch(s.seen.logLines.all.join(), /not in force/)
 }
 
 /** Starts a run of a schedule, and then a second one. */
-export async function overlapped(s: Trial, overlap: OverlapPolicy): Promise<Run> {
+export async function startOverlappingRuns(s: Trial, overlap: OverlapPolicy): Promise<Run> {
   const { queue: scheduleId, admin } = s
   await s.target.start?.()
   await admin.schedules.create({
@@ -76,7 +76,7 @@ export async function overlapped(s: Trial, overlap: OverlapPolicy): Promise<Run>
 export async function stopDuring(s: Trial, { obeys }: { readonly obeys: boolean }): Promise<Run> {
   const run = await s.begin()
   const stopped = s.target.stop?.()
-  await s.told(run, 'WORKER_STOPPED')
+  await s.awaitStopRequest(run, 'WORKER_STOPPED')
   if (obeys) await run.finish(failure)
   await stopped
   return run
@@ -85,10 +85,10 @@ export async function stopDuring(s: Trial, { obeys }: { readonly obeys: boolean 
 async function assertRunsElsewhere(s: Trial, first: Run): Promise<void> {
   await s.target.start?.()
   await (await s.run(2)).finish(done)
-  await s.endsAs(first, 'COMPLETED SUCCEEDED')
+  await s.assertEndsAs(first, 'COMPLETED SUCCEEDED')
 }
 
-function listed(s: Trial, expected: { readonly overdueCount: number }): Promise<true> {
+function awaitListedWorker(s: Trial, expected: { readonly overdueCount: number }): Promise<true> {
   const look = async (): Promise<true | string> => {
     const { workers } = await s.admin.call('ListWorkers', { queues: [s.queue] })
     return workers[0]?.overdueCount === expected.overdueCount || JSON.stringify(workers)
@@ -102,7 +102,7 @@ export const stopRows: readonly Row[] = [
     task: { attemptTimeoutMs },
     async run(s) {
       const run = await s.begin()
-      await s.told(run, 'TIMED_OUT')
+      await s.awaitStopRequest(run, 'TIMED_OUT')
       if (s.isWorker) await run.finish(failure)
       await assertTimedOut(s, run)
     },
@@ -112,10 +112,11 @@ export const stopRows: readonly Row[] = [
     task: { attemptTimeoutMs },
     async run(s) {
       const run = await s.begin()
-      if (s.kind === 'library') await Promise.all([awaitOverrun(s, run), s.told(run, 'TIMED_OUT')])
+      if (s.kind === 'library')
+        await Promise.all([awaitOverrun(s, run), s.awaitStopRequest(run, 'TIMED_OUT')])
       else await assertTimedOut(s, run)
       await run.finish(done)
-      await s.staysAt(1)
+      await s.assertRunCountStays(1)
       await assertTimedOut(s, run)
     },
   },
@@ -126,16 +127,16 @@ export const stopRows: readonly Row[] = [
     async run(s) {
       const run = await s.begin()
       await awaitOverrun(s, run)
-      await s.says(new RegExp(`task ${run.taskId} still runs`))
+      await s.awaitLogLine(new RegExp(`task ${run.taskId} still runs`))
       await run.finish(done)
-      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      await s.assertEndsAs(run, 'COMPLETED SUCCEEDED')
       assert.equal(s.seen.runs.all.length, 1)
     },
   },
   {
     name: 'times out, and matches a retry rule',
     task: { attemptTimeoutMs, retry: { rules: [{ kinds: ['TIMEOUT'], action: 'FAIL' }] } },
-    run: async (s) => s.endsAs(await timeOut(s), 'FAILED PERMANENT_ERROR'),
+    run: async (s) => s.assertEndsAs(await timeOut(s), 'FAILED PERMANENT_ERROR'),
   },
   {
     name: 'ignores the request to stop',
@@ -144,14 +145,14 @@ export const stopRows: readonly Row[] = [
     task: { attemptTimeoutMs },
     async run(s) {
       const run = await s.begin()
-      if (s.kind === 'library') await s.says(new RegExp(`task ${run.taskId} still runs`))
-      await listed(s, { overdueCount: 1 })
+      if (s.kind === 'library') await s.awaitLogLine(new RegExp(`task ${run.taskId} still runs`))
+      await awaitListedWorker(s, { overdueCount: 1 })
       const next = await s.add({ attemptTimeoutMs: 600_000 })
-      await s.staysAt(1)
+      await s.assertRunCountStays(1)
       await run.finish(done)
       assert.equal((await s.run(2)).taskId, next)
       await (await s.run(2)).finish(done)
-      await listed(s, { overdueCount: 0 })
+      await awaitListedWorker(s, { overdueCount: 0 })
     },
   },
   {
@@ -171,13 +172,13 @@ export const stopRows: readonly Row[] = [
   {
     name: 'is replaced by `CANCEL_OTHER`',
     async run(s) {
-      const run = await overlapped(s, 'CANCEL_OTHER')
-      await s.told(run, 'REPLACED')
+      const run = await startOverlappingRuns(s, 'CANCEL_OTHER')
+      await s.awaitStopRequest(run, 'REPLACED')
       if (s.isWorker) {
-        await s.staysAt(1)
+        await s.assertRunCountStays(1)
         await run.finish(failure)
       }
-      await s.endsAs(run, 'CANCELLED REPLACED')
+      await s.assertEndsAs(run, 'CANCELLED REPLACED')
       assert.notEqual((await s.run(2)).taskId, run.taskId)
     },
   },
@@ -189,18 +190,18 @@ export const stopRows: readonly Row[] = [
       exec: 'a command that was stopped has failed, whatever its exit code',
     },
     async run(s) {
-      const run = await overlapped(s, 'CANCEL_OTHER')
-      await s.told(run, 'REPLACED')
+      const run = await startOverlappingRuns(s, 'CANCEL_OTHER')
+      await s.awaitStopRequest(run, 'REPLACED')
       await run.finish(done)
-      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      await s.assertEndsAs(run, 'COMPLETED SUCCEEDED')
       await s.run(2)
     },
   },
   {
     name: 'is ended by `TERMINATE_OTHER`',
     async run(s) {
-      const run = await overlapped(s, 'TERMINATE_OTHER')
-      await s.told(run, 'TERMINATED')
+      const run = await startOverlappingRuns(s, 'TERMINATE_OTHER')
+      await s.awaitStopRequest(run, 'TERMINATED')
       assert.notEqual((await s.run(2)).taskId, run.taskId)
       assert.equal((await s.task(run)).state, 'CANCELLED')
     },
@@ -219,7 +220,7 @@ export const stopRows: readonly Row[] = [
     worker: ownWorker,
     async run(s) {
       const run = await stopDuring(s, { obeys: false })
-      if (s.kind === 'library') await s.waits(run, shortLeaseMs)
+      if (s.kind === 'library') await s.assertNextAttemptIn(run, shortLeaseMs)
       await assertRunsElsewhere(s, run)
     },
   },
@@ -247,16 +248,16 @@ export const stopRows: readonly Row[] = [
     worker: killedWorker,
     async run(s) {
       await s.target.start?.()
-      await listed(s, { overdueCount: 0 })
+      await awaitListedWorker(s, { overdueCount: 0 })
       await s.target.kill()
       // This call reaches the node after the end of the worker's connection.
       await s.admin.queues.get(s.queue)
       await s.add()
-      await s.staysAt(0)
+      await s.assertRunCountStays(0)
       await s.target.start?.()
       const run = await s.run(1)
       await run.finish(done)
-      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      await s.assertEndsAs(run, 'COMPLETED SUCCEEDED')
     },
   },
 ]

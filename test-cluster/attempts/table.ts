@@ -7,7 +7,7 @@ import { waitMsMax } from '../conformance/event-log.ts'
 import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
 import { onceRows } from './once-rows.ts'
 import { outcomeRows } from './outcome-rows.ts'
-import { type Path, type Place, Seen } from './path.ts'
+import { type Path, type RowContext, TargetEvents } from './path.ts'
 import type { Row } from './row.ts'
 import { stopRows } from './stop-rows.ts'
 import { queueDefaults, Trial } from './trial.ts'
@@ -22,7 +22,7 @@ const defaultNeeds = {
   isKilled: false,
 } as const
 
-export const queueOf = (path: Pick<Path, 'name'>, row: Row): string =>
+export const buildQueueName = (path: Pick<Path, 'name'>, row: Row): string =>
   `${path.name} ${row.name}`
     .toLowerCase()
     .match(/[a-z]+/g)
@@ -44,7 +44,7 @@ export async function runTable(
   const cluster = await clusterFor(t, { nodes: 1, shards: 1, of })
   await cluster.start()
   const admin = clientFor(t, cluster, { deadlineMs: waitMsMax, onWarning: () => {} })
-  const [node] = cluster.nodes as [Place['node']]
+  const [node] = cluster.nodes as [RowContext['node']]
   const chosen = (older?.rows ?? rows).filter(({ name }) =>
     name.includes(process.env['CASES'] ?? ''),
   )
@@ -60,12 +60,17 @@ export async function runTable(
   })
 }
 
-async function runRow(path: Path, row: Row, at: Pick<Place, 'node' | 'admin'>): Promise<void> {
-  const queue = queueOf(path, row)
+async function runRow(path: Path, row: Row, at: Pick<RowContext, 'node' | 'admin'>): Promise<void> {
+  const queue = buildQueueName(path, row)
   if (row.queue !== null) {
     await at.admin.queues.create({ queueId: queue, ...queueDefaults, ...row.queue })
   }
-  const place = { ...at, queue, seen: new Seen(), needs: { ...defaultNeeds, ...row.worker } }
+  const place = {
+    ...at,
+    queue,
+    seen: new TargetEvents(),
+    needs: { ...defaultNeeds, ...row.worker },
+  }
   const target = await path.open(place)
   try {
     await row.run(new Trial(path.kind, target, place, row.task ?? {}))

@@ -6,7 +6,7 @@ import { pause, systemClock } from '#base/clock'
 import type { Attempt, QueueSettings, SchedulerClient, Task, TaskInput, TaskState } from '#sdk'
 import { waitMsMax } from '../conformance/event-log.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
-import type { Kind, Place, Run, Seen, Target } from './path.ts'
+import type { Kind, RowContext, Run, TargetEvents, Target } from './path.ts'
 
 export const minuteMs = 60_000
 export const dayMs: number = 1_440 * minuteMs
@@ -26,11 +26,11 @@ export class Trial {
   readonly target: Target
   readonly admin: SchedulerClient
   readonly queue: string
-  readonly seen: Seen
+  readonly seen: TargetEvents
   /** The fields that all tasks of the row share. */
   readonly fields: Fields
 
-  constructor(kind: Kind, target: Target, { admin, queue, seen }: Place, more: Fields) {
+  constructor(kind: Kind, target: Target, { admin, queue, seen }: RowContext, more: Fields) {
     this.kind = kind
     this.target = target
     this.admin = admin
@@ -64,18 +64,18 @@ export class Trial {
    * Waits until the handler is asked to stop. Does nothing for a broker, because a published
    * message cannot be recalled.
    */
-  async told(run: Run, expected: string): Promise<void> {
+  async awaitStopRequest(run: Run, expected: string): Promise<void> {
     if (this.kind === 'broker') return
     const { cause } = await this.seen.stops.find('the request to stop', (stop) => stop.run === run)
     if (this.kind === 'raw' || this.kind === 'library') assert.equal(cause, expected)
   }
 
-  async says(pattern: RegExp): Promise<void> {
-    await this.seen.said.find(`the words ${pattern}`, (text) => pattern.test(text))
+  async awaitLogLine(pattern: RegExp): Promise<void> {
+    await this.seen.logLines.find(`the words ${pattern}`, (text) => pattern.test(text))
   }
 
   /** Waits for `waitMs`, then asserts that the handler has been called exactly `count` times. */
-  async staysAt(count: number, waitMs = 1_500): Promise<void> {
+  async assertRunCountStays(count: number, waitMs = 1_500): Promise<void> {
     await pause(systemClock, waitMs)
     assert.equal(this.seen.runs.all.length, count, 'another handler was called')
   }
@@ -85,7 +85,7 @@ export class Trial {
     return this.admin.waitTask(taskId, { states, timeoutMs: waitMsMax })
   }
 
-  async endsAs(run: Run, expected: string): Promise<void> {
+  async assertEndsAs(run: Run, expected: string): Promise<void> {
     const { state, endReason, lastError } = await this.task(run)
     const actual = `${state} ${endReason}`
     assert.equal(actual, expected, `${actual} instead of ${expected}: ${lastError?.message}`)
@@ -104,7 +104,7 @@ export class Trial {
    * Asserts that the next attempt is planned `expectedMs` after the task's creation, with three
    * minutes of tolerance for the duration of the test.
    */
-  async waits(run: Run, expectedMs: number): Promise<Task> {
+  async assertNextAttemptIn(run: Run, expectedMs: number): Promise<Task> {
     const task = await this.task(run, 'RETRYING', 'PENDING')
     const waitMs = Number(task.nextAttemptTime) - Number(task.createTime)
     const what = `${task.state}, ${waitMs} ms instead of ${expectedMs}: ${task.lastError?.message}`

@@ -15,9 +15,17 @@ import type { Arrival } from '../receiver/receiver-arrivals.ts'
 import { type Receiver, startReceiver } from '../receiver/receiver.ts'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import { Load } from '../rig/load.ts'
-import { minioBucket, s3ConfigOf, startMinio } from '../servers/minio.ts'
+import { minioBucket, buildS3Config, startMinio } from '../servers/minio.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { configure, finished, keyFor, metric, patiently, schedctl, startWith } from './operator.ts'
+import {
+  configure,
+  awaitOperation,
+  createEncryptionKey,
+  readBackupMetric,
+  patiently,
+  schedctl,
+  startWith,
+} from './operator.ts'
 
 const lostMsMax = 10_000
 const rootKey = 'root'.repeat(10)
@@ -28,15 +36,16 @@ const rootKey = 'root'.repeat(10)
 async function startArchiving(t: TestContext, options: ClusterOptions) {
   const server = await serverFor(t, startMinio)
   if (server === undefined) return undefined
-  const key = await keyFor(t)
-  const store = { location: `s3://${minioBucket}/schedd`, s3: s3ConfigOf(server) }
+  const key = await createEncryptionKey(t)
+  const store = { location: `s3://${minioBucket}/schedd`, s3: buildS3Config(server) }
   // The next due time is half a year away, so only the archive has what follows.
   const offset = `${(Date.now() + 180 * 86_400_000) % (360 * 86_400_000)}ms`
   const backup = { ...store, every: '360d', offset, continuous: true, encryptTo: [key.recipient] }
   const { cluster } = await startWith(t, options, backup)
   const asRoot = { deadlineMs: 60_000, ...(options.access && { apiKey: rootKey }) }
   const client = clientFor(t, cluster, asRoot)
-  const isDone = async () => (await metric(cluster, 'last_success_timestamp_seconds')) > 0 || 'no'
+  const isDone = async () =>
+    (await readBackupMetric(cluster, 'last_success_timestamp_seconds')) > 0 || 'no'
   await eventually('the first backup is done', isDone, patiently)
   const receiver = await startReceiver()
   t.after(() => receiver.close())
@@ -60,7 +69,7 @@ async function startArchiving(t: TestContext, options: ClusterOptions) {
 async function archivedUntil(cluster: ProcessCluster, ms: number): Promise<void> {
   const ask = async (): Promise<true | string> => {
     const askedMs = Date.now()
-    const ageMs = 1_000 * (await metric(cluster, 'archive_age_seconds'))
+    const ageMs = 1_000 * (await readBackupMetric(cluster, 'archive_age_seconds'))
     return askedMs - ageMs > ms || `it is ${ageMs} ms old`
   }
   await eventually('the archive has caught up', ask, patiently)
@@ -122,9 +131,9 @@ test('all nodes and disks are lost under load', { timeout: 500_000 }, async (t) 
     dueInMs: (position) => (position % 8) * 1_000,
   })
   const running = load.run()
-  await within(90_000, 'many tasks are there', load.reached(1_000))
+  await within(90_000, 'many tasks are there', load.awaitAcknowledged(1_000))
   await archivedUntil(cluster, Date.now())
-  await within(90_000, 'more are there', load.reached(load.acknowledged.size + 120))
+  await within(90_000, 'more are there', load.awaitAcknowledged(load.acknowledged.size + 120))
   // The tasks acknowledged so far must survive, whenever the nodes die.
   const safe = [...load.acknowledged.keys()]
   const safeMs = Date.now()
@@ -197,7 +206,7 @@ test('a restore to a time undoes a bulk delete', { timeout: 400_000 }, async (t)
   await client.queues.create({ queueId: 'after' })
   for (const method of ['BulkCancelTasks', 'BulkDeleteTasks'] as const) {
     const { operation } = await client.call(method, { filter: {} })
-    assert.equal(await finished(client, operation?.operationId), '')
+    assert.equal(await awaitOperation(client, operation?.operationId), '')
   }
   assert.equal((await tasksOf(client)).size, 0)
   await archivedUntil(cluster, Date.now())

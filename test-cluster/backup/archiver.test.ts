@@ -39,7 +39,7 @@ async function keptLog(t: TestContext, count: number) {
   const trio = new Trio({ seed: 1, keptAfter: () => archiver.keptAfter(group1) })
   t.after(() => trio.stop())
   trio.node(1).handle.campaign()
-  const { handle } = await trio.leading()
+  const { handle } = await trio.waitForLeader()
   for (let i = 0; i < count; i += 1) {
     await new Promise((resolve) => handle.propose(payload, Number.MAX_VALUE, resolve))
   }
@@ -53,7 +53,10 @@ async function keptLog(t: TestContext, count: number) {
     tick()
   }
   const hearOfArchive = (last: number): void =>
-    void archiver.hear({ archive: '', spans: [[group1, { after: 0, last, completeMs: 0 }]] })
+    void archiver.mergePeerProgress({
+      archive: '',
+      spans: [[group1, { after: 0, last, completeMs: 0 }]],
+    })
   return { node, archiver, handle, last: durable.index, secondPasses, hearOfArchive }
 }
 

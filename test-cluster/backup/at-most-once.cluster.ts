@@ -13,7 +13,7 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { SchedulerClient, Task } from '#sdk'
 import { startReceiver } from '../receiver/receiver.ts'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
-import { finished, metric, patiently, schedctl, startWith } from './operator.ts'
+import { awaitOperation, readBackupMetric, patiently, schedctl, startWith } from './operator.ts'
 
 const single = { nodes: 1, shards: 1 }
 const dayMs = 86_400_000
@@ -32,7 +32,8 @@ async function startArchiving(t: TestContext) {
   const archivedNow = async (): Promise<void> => {
     const nowMs = Date.now()
     const ask = async (): Promise<true | string> =>
-      Date.now() - 1_000 * (await metric(cluster, 'archive_age_seconds')) > nowMs || 'not yet'
+      Date.now() - 1_000 * (await readBackupMetric(cluster, 'archive_age_seconds')) > nowMs ||
+      'not yet'
     await eventually('the archive has caught up', ask, patiently)
   }
   const restore = async (...flags: string[]) => {
@@ -91,7 +92,7 @@ test('what ran ahead of its time in the last moment is in doubt', {
 
   for (const flags of [[], ['--to', new Date(toMs).toISOString()]]) {
     const reader = await restore(...flags)
-    assert.equal(await finished(reader, operation?.operationId), '')
+    assert.equal(await awaitOperation(reader, operation?.operationId), '')
     const allEnded = async (): Promise<true | string> => {
       assert.equal(await leaseCount(reader), 0)
       const tasks: Task[] = []

@@ -12,8 +12,8 @@ import type { SchedulerClient } from '#sdk'
 import { clientFor, clusterFor, eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { Load } from '../rig/load.ts'
-import { openTasks } from '../checkers/records-check.ts'
-import { backUp, finished } from './operator.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
+import { backUp, awaitOperation } from './operator.ts'
 
 const shards = 4
 const main = join(import.meta.dirname, '../../cli/main.ts')
@@ -88,7 +88,7 @@ test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, 
     dueInMs: (position) => (position % 3 === 0 ? 30_000 : 100),
   })
   const running = load.run()
-  await within(30_000, 'some tasks are there', load.reached(400))
+  await within(30_000, 'some tasks are there', load.awaitAcknowledged(400))
   const before = new Map(load.acknowledged)
   const done = new Set<string>()
   for await (const task of client.tasks({ pageSize: 1_000 })) {
@@ -97,7 +97,7 @@ test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, 
   assert.ok(done.size > 50, `${done.size} were done before the backup`)
   const backupId = await backUp(client, location)
   const verified = await client.call('VerifyBackup', { backupId, location })
-  assert.equal(await finished(client, verified.operation?.operationId ?? ''), '')
+  assert.equal(await awaitOperation(client, verified.operation?.operationId ?? ''), '')
   const listed = (await client.call('ListBackups', { location })).backups
   assert.equal(listed[0]?.backupId, backupId)
   assert.ok(listed[0]?.completeTime && listed[0].verifyTime)
@@ -111,7 +111,7 @@ test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, 
   await restoreAll(restored, location, backupId)
   await restored.start()
   const reader = clientFor(t, restored)
-  await eventually('every task of before is at its end', () => openTasks(reader, before), {
+  await eventually('every task of before is at its end', () => checkTasksEnded(reader, before), {
     timeoutMs: 60_000,
   })
   const after = [...receiver.arrivals].slice(lostAt)
@@ -140,7 +140,7 @@ test('a backup that can not be made says why', async (t) => {
   await assert.rejects(client.call('CreateBackup', { location: 'here' }), /an absolute path/)
   const nowhere = '/proc/no-such-place'
   const { operation } = await client.call('CreateBackup', { location: nowhere })
-  assert.match(await finished(client, operation?.operationId ?? ''), /no-such-place/)
+  assert.match(await awaitOperation(client, operation?.operationId ?? ''), /no-such-place/)
   await assert.rejects(
     client.call('RestoreBackup', { location: nowhere }),
     /schedctl backup restore/,

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
-import { minioBucket, s3ConfigOf, startMinio } from '../servers/minio.ts'
+import { minioBucket, buildS3Config, startMinio } from '../servers/minio.ts'
 import { serverFor } from '../servers/server-for.ts'
 
 test('a viewer lists backups in no other bucket', { timeout: 240_000 }, async (t) => {
@@ -21,7 +21,7 @@ test('a viewer lists backups in no other bucket', { timeout: 240_000 }, async (t
   const own = `s3://${minioBucket}/prod`
   const { configPath } = cluster.process(1)
   const config = JSON.parse(readFileSync(configPath, 'utf8')) as object
-  const backup = { location: own, s3: s3ConfigOf(minio) }
+  const backup = { location: own, s3: buildS3Config(minio) }
   writeFileSync(configPath, JSON.stringify({ ...config, backup }))
   await cluster.start()
   const operator = clientFor(t, cluster, { apiKey: root })

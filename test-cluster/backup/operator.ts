@@ -52,12 +52,18 @@ export async function startWith(t: TestContext, options: ClusterOptions, backup:
   return { cluster, client: clientFor(t, cluster, { deadlineMs: 60_000 }) }
 }
 
-export async function metric(cluster: ProcessCluster, name: string, node = 1): Promise<number> {
+export async function readBackupMetric(
+  cluster: ProcessCluster,
+  name: string,
+  node = 1,
+): Promise<number> {
   const page = await (await fetch(`http://${cluster.nodes[node - 1]?.admin}/metrics`)).text()
   return Number(new RegExp(`^schedd_backup_${name} (.*)$`, 'm').exec(page)?.[1])
 }
 
-export async function keyFor(t: TestContext): Promise<{ recipient: string; flag: string[] }> {
+export async function createEncryptionKey(
+  t: TestContext,
+): Promise<{ recipient: string; flag: string[] }> {
   const file = join(temporaryDirectory(t), 'key')
   const identity = await generateX25519Identity()
   writeFileSync(file, `# a comment\n${identity}\n`)
@@ -65,7 +71,7 @@ export async function keyFor(t: TestContext): Promise<{ recipient: string; flag:
 }
 
 /** Waits for an operation to end. Returns its error message, or '' if it succeeded. */
-export async function finished(client: SchedulerClient, operationId = ''): Promise<string> {
+export async function awaitOperation(client: SchedulerClient, operationId = ''): Promise<string> {
   for (;;) {
     const { operation } = await client.call('WaitOperation', { operationId })
     if (operation?.state === 'OPERATION_STATE_SUCCEEDED') return ''
@@ -75,6 +81,6 @@ export async function finished(client: SchedulerClient, operationId = ''): Promi
 
 export async function backUp(client: SchedulerClient, location: string): Promise<string> {
   const { operation, backup } = await client.call('CreateBackup', { location })
-  assert.equal(await finished(client, operation?.operationId), '')
+  assert.equal(await awaitOperation(client, operation?.operationId), '')
   return backup?.backupId ?? ''
 }

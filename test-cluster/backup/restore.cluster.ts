@@ -11,7 +11,7 @@ import { startEndpoint } from '#engine/api/testing/notification-fixture'
 import { closedPort } from '#engine/delivery/testing/test-servers'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
-import { backUp, finished, patiently, schedctl, schedctlWith, startWith } from './operator.ts'
+import { backUp, awaitOperation, patiently, schedctl, schedctlWith, startWith } from './operator.ts'
 
 const single = { nodes: 1, shards: 2 }
 
@@ -164,6 +164,6 @@ test('a backup fails if one node lacks the share', { timeout: 170_000 }, async (
   const of = (node: number) => (node === 2 ? { launcher } : {})
   const { client } = await startWith(t, { shards: 1, of }, {})
   const { operation } = await client.call('CreateBackup', { location })
-  assert.match(await finished(client, operation?.operationId), /node \d: .* check the mount/)
+  assert.match(await awaitOperation(client, operation?.operationId), /node \d: .* check the mount/)
   assert.deepEqual(readdirSync(location), [])
 })

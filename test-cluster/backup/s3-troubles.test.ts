@@ -9,13 +9,13 @@ import { test } from 'node:test'
 import { describeBackup } from '#engine/cluster/backup/backup-listing'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { uploadPieceBytes } from '#engine/cluster/backup/s3-store'
-import { scripted } from './scripted-s3.ts'
+import { startScriptedS3 } from './scripted-s3.ts'
 
 const id = '20261127T132600Z-1a2b3c4d'
 
 test('a store that may retry for long outlasts more than a few failures', async (t) => {
   const slowDown = [503, '<Error><Code>SlowDown</Code></Error>'] as const
-  const { s3 } = await scripted(t, [...Array(4).fill(slowDown), [200, 'ok']])
+  const { s3 } = await startScriptedS3(t, [...Array(4).fill(slowDown), [200, 'ok']])
   assert.equal(String(await buffer(openBackupStore('s3://my_bkt', s3, 60_000).read(id, 'f'))), 'ok')
 })
 
@@ -29,7 +29,11 @@ test('an upload is complete only by its result, or by the size of the object', a
     [404, '<Error><Code>NoSuchUpload</Code></Error>'],
     [200, `<ListBucketResult><Contents><Key>${id}/f</Key><Size>${size}</Size></Contents>`],
   ]
-  const { s3, headers } = await scripted(t, [...upload(content.length), ...upload(1), [204, '']])
+  const { s3, headers } = await startScriptedS3(t, [
+    ...upload(content.length),
+    ...upload(1),
+    [204, ''],
+  ])
   const store = openBackupStore('s3://bkt', { ...s3, serverSideEncryption: 'AES256' })
   await store.write(id, 'f', [content])
   const asked = headers.map((sent) => sent['x-amz-server-side-encryption'])
@@ -39,6 +43,6 @@ test('an upload is complete only by its result, or by the size of the object', a
 
 test('a backup in cold storage does not fail the list', async (t) => {
   const cold = [403, '<Error><Code>InvalidObjectState</Code></Error>'] as const
-  const { store } = await scripted(t, [cold, cold, cold])
+  const { store } = await startScriptedS3(t, [cold, cold, cold])
   assert.equal(await describeBackup(store, id), undefined)
 })

@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import test, { type TestContext } from 'node:test'
-import { beginBackup, readBegun } from '#engine/cluster/backup/backup-folder'
+import { beginBackup, readStartMarker } from '#engine/cluster/backup/backup-folder'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
@@ -16,9 +16,16 @@ import type { ProcessCluster } from '#cli/local-cluster'
 import { startReceiver } from '../receiver/receiver.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { firstRelease, unpackReleased } from '../released/released-program.ts'
-import { minioBucket, minioKey, s3ConfigOf, startMinio } from '../servers/minio.ts'
+import { minioBucket, minioKey, buildS3Config, startMinio } from '../servers/minio.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { configure, keyFor, metric, patiently, schedctl, startWith } from './operator.ts'
+import {
+  configure,
+  createEncryptionKey,
+  readBackupMetric,
+  patiently,
+  schedctl,
+  startWith,
+} from './operator.ts'
 
 const single = { nodes: 1, shards: 2 }
 
@@ -30,7 +37,7 @@ const lastSuccess = 'last_success_timestamp_seconds'
 
 function grown(cluster: ProcessCluster, name: string, from: number, node = 1): Promise<number> {
   const ask = async (): Promise<number | string> => {
-    const value = await metric(cluster, name, node)
+    const value = await readBackupMetric(cluster, name, node)
     return value > from ? value : `it is ${value}`
   }
   return eventually(`${name} exceeds ${from}`, ask, patiently)
@@ -63,8 +70,8 @@ test('one backup for a due time, whichever node is down', { timeout: 170_000 }, 
   await cluster.killAll()
   await cluster.start()
   for (const node of [1, 2, 3]) assert.equal(await grown(cluster, lastSuccess, 0, node), first)
-  assert.equal(await metric(cluster, 'interval_seconds'), 360 * 86_400)
-  assert.equal(await metric(cluster, 'failures_total'), 0)
+  assert.equal(await readBackupMetric(cluster, 'interval_seconds'), 360 * 86_400)
+  assert.equal(await readBackupMetric(cluster, 'failures_total'), 0)
   const manual = await schedctl(t, '-e', cluster.endpoints.join(), 'backup', 'create', '--wait')
   assert.equal(manual.code, 0, manual.text)
   const [, manualId = '', ...more] = readdirSync(location).sort()
@@ -85,8 +92,8 @@ test('one backup for a due time, whichever node is down', { timeout: 170_000 }, 
 test('encrypted backups in S3 outlast an outage, and restore', { timeout: 175_000 }, async (t) => {
   const server = await serverFor(t, startMinio)
   if (server === undefined) return
-  const [key, wrongKey] = [await keyFor(t), await keyFor(t)]
-  const store = { location: `s3://${minioBucket}/schedd`, s3: s3ConfigOf(server) }
+  const [key, wrongKey] = [await createEncryptionKey(t), await createEncryptionKey(t)]
+  const store = { location: `s3://${minioBucket}/schedd`, s3: buildS3Config(server) }
   const backup = { ...store, every: '1s', keepLast: 99, encryptTo: [key.recipient] }
   const { cluster, client } = await startWith(t, single, backup)
   const receiver = await startReceiver({ respond: () => ({ status: 503 }) })
@@ -142,7 +149,7 @@ test('encrypted backups in S3 outlast an outage, and restore', { timeout: 175_00
     patiently,
   )
   assert.equal(await payloadOf(t, restored, taskId), 'private words')
-  assert.equal(await metric(restored, 'failures_total'), 0, 'its schedule starts anew')
+  assert.equal(await readBackupMetric(restored, 'failures_total'), 0, 'its schedule starts anew')
   // Retention has run before a second backup begins.
   await grown(restored, lastSuccess, await grown(restored, lastSuccess, 0))
   assert.ok((await bucket.folders()).includes(id), "the old cluster's backups stay (BACKUP-13)")
@@ -151,13 +158,13 @@ test('encrypted backups in S3 outlast an outage, and restore', { timeout: 175_00
 // If it broke, whoever can write to the location could have the nodes encrypt to a key of theirs.
 test('the location has no say in the keys of a backup', { timeout: 170_000 }, async (t) => {
   const location = temporaryDirectory(t)
-  const [key, other] = [await keyFor(t), await keyFor(t)]
+  const [key, other] = [await createEncryptionKey(t), await createEncryptionKey(t)]
   const { client } = await startWith(t, single, { location, encryptTo: [key.recipient] })
   // Throttle the backup, so that later parts begin after the marker is replaced.
   const { backup } = await client.call('CreateBackup', { maxBytesPerSecond: '1000' })
   const id = backup?.backupId ?? ''
   const store = openBackupStore(location, { addressing: 'path' })
-  const marker = async () => (await readBegun(store, id)) ?? 'it has not'
+  const marker = async () => (await readStartMarker(store, id)) ?? 'it has not'
   const begun = await eventually('the backup begins', marker, { ...patiently, everyMs: 10 })
   await beginBackup(store, { ...begun, recipients: [other.recipient] })
   const isComplete = async () => existsSync(join(location, id, 'manifest.json')) || 'not yet'
@@ -179,8 +186,8 @@ test('a full disk fails the backup, not the node (BACKUP-9)', { timeout: 170_000
   const of = () => ({ launcher: ['unshare', ...unshare, `${script} && exec "$@"`, location] })
   const { cluster, client } = await startWith(t, { ...single, of }, { location, every: '1s' })
   await cluster.process(1).event('warning', (line) => /is full but for/.test(JSON.stringify(line)))
-  assert.ok((await metric(cluster, 'failures_total')) > 0)
-  assert.equal(await metric(cluster, lastSuccess), 0)
+  assert.ok((await readBackupMetric(cluster, 'failures_total')) > 0)
+  assert.equal(await readBackupMetric(cluster, lastSuccess), 0)
   await client.createTask({ webhook: 'http://127.0.0.1:1/', payload: 'x', delayMs: 3_600_000 })
   const mounted = `/proc/${cluster.process(1).pid}/root${location}`
   rmSync(join(mounted, 'other'))

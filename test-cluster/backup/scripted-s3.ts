@@ -10,7 +10,10 @@ import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { S3Client } from '#engine/cluster/backup/s3-client'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 
-export async function scripted(t: TestContext, answers: readonly (readonly [number, string])[]) {
+export async function startScriptedS3(
+  t: TestContext,
+  answers: readonly (readonly [number, string])[],
+) {
   const paths: string[] = []
   const headers: IncomingHttpHeaders[] = []
   const server = createServer((request, response) => {

@@ -11,7 +11,7 @@ import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { nextTurn, systemClock } from '#base/clock'
-import { throughAge } from '#engine/cluster/backup/age-stream'
+import { pipeThroughAge } from '#engine/cluster/backup/age-stream'
 import { type BackupStore, MissingFileError } from '#engine/cluster/backup/backup-store'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
@@ -22,9 +22,9 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { debianProgram } from '../servers/debian-packages.ts'
 import { installed } from '../servers/installed.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { minioBucket, minioKey, s3ConfigOf, startMinio } from '../servers/minio.ts'
+import { minioBucket, minioKey, buildS3Config, startMinio } from '../servers/minio.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { scripted } from './scripted-s3.ts'
+import { startScriptedS3 } from './scripted-s3.ts'
 
 const id = '20261127T132600Z-1a2b3c4d'
 
@@ -87,7 +87,7 @@ test('a hung directory takes one thread, and its calls time out (BACKUP-10)', as
 test('a bucket does too, and its refusals say what to do', { timeout: 240_000 }, async (t) => {
   const server = await serverFor(t, startMinio)
   if (server === undefined) return
-  const s3 = s3ConfigOf(server)
+  const s3 = buildS3Config(server)
   const store = openBackupStore(`s3://${minioBucket}/a=1/b`, s3)
   await conforms(store)
 
@@ -122,7 +122,7 @@ test('a bucket does too, and its refusals say what to do', { timeout: 240_000 },
 
 test('redirects are not followed (BACKUP-11), and passing failures are retried', async (t) => {
   const failedLate = '<Error><Code>InternalError</Code></Error>'
-  const { client, paths } = await scripted(t, [
+  const { client, paths } = await startScriptedS3(t, [
     [307, ''],
     [503, ''],
     [200, failedLate],
@@ -155,7 +155,7 @@ test('a listing is read to its last page, and a web page is none', async (t) => 
     ] as const
   const more =
     '<IsTruncated>true</IsTruncated><NextContinuationToken>a+&amp;</NextContinuationToken>'
-  const { store, paths } = await scripted(t, [page('a', more), page('b'), [200, '<html>']])
+  const { store, paths } = await startScriptedS3(t, [page('a', more), page('b'), [200, '<html>']])
   assert.deepEqual(await store.folders(), ['a', 'b'])
   assert.match(paths[1] ?? '', /continuation-token=a%2B%26$/)
   await assert.rejects(store.folders(), /does not answer as S3/)
@@ -165,13 +165,13 @@ test('encryption passes on failures, and never passes a shortened file', async (
   const identities = [await generateX25519Identity()]
   const recipients = await Promise.all(identities.map(identityToRecipient))
   const content = contentOf(1 << 20)
-  const file = await buffer(throughAge({ recipients }, chunksOf(content)))
-  assert.ok((await buffer(throughAge({ identities }, chunksOf(file)))).equals(content))
+  const file = await buffer(pipeThroughAge({ recipients }, chunksOf(content)))
+  assert.ok((await buffer(pipeThroughAge({ identities }, chunksOf(file)))).equals(content))
   const shortened = chunksOf(file.subarray(0, -(65_536 + 16)))
-  await assert.rejects(buffer(throughAge({ identities }, shortened)), { name: 'AgeError' })
+  await assert.rejects(buffer(pipeThroughAge({ identities }, shortened)), { name: 'AgeError' })
   const failing = chunksOf(content, new Error('cut off'))
-  await assert.rejects(buffer(throughAge({ recipients }, failing)), /cut off/)
-  const mistyped = throughAge({ identities: [`${identities[0]}Q`] }, chunksOf(file))
+  await assert.rejects(buffer(pipeThroughAge({ recipients }, failing)), /cut off/)
+  const mistyped = pipeThroughAge({ identities: [`${identities[0]}Q`] }, chunksOf(file))
   await assert.rejects(buffer(mistyped), { message: 'a key in the identity file is mistyped' })
 })
 
@@ -187,7 +187,7 @@ test('an abandoned encryption has stopped reading when it returns', async () => 
       isReading = false
     }
   }
-  const output = throughAge({ recipients }, endless())
+  const output = pipeThroughAge({ recipients }, endless())
   await output.next()
   await output.return(undefined)
   assert.equal(isReading, false)
@@ -203,7 +203,7 @@ test('the program age opens what is encrypted to its key', { timeout: 240_000 },
   const other = await identityToRecipient(await generateX25519Identity())
   const recipients = [other, run('age-keygen', '-y', 'key').trim()]
   const content = contentOf(700_000)
-  writeFileSync(join(cwd, 'f.age'), await buffer(throughAge({ recipients }, chunksOf(content))))
+  writeFileSync(join(cwd, 'f.age'), await buffer(pipeThroughAge({ recipients }, chunksOf(content))))
   run('age', '--decrypt', '-i', 'key', '-o', 'f', 'f.age')
   assert.ok((await readFile(join(cwd, 'f'))).equals(content))
 })

@@ -12,7 +12,7 @@ import { startRedis } from '../servers/redis.ts'
 import type { ServerProcess } from '../servers/server-process.ts'
 import { sqsKey, startSqs } from '../servers/sqs.ts'
 
-export interface Arrived {
+export interface ReceivedMessage {
   /** The message's headers, with lower-case names. */
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
@@ -41,7 +41,7 @@ export interface Broker {
   /** A destination that is full after one message, if this kind of broker supports that. */
   readonly small?: MessageDestination
   /** Returns all messages that `good` has received. */
-  read(): Promise<Arrived[]>
+  read(): Promise<ReceivedMessage[]>
   /** The broker's process, if the broker keeps its messages across a crash. */
   readonly process?: ServerProcess
   stop(): Promise<void>
@@ -49,7 +49,7 @@ export interface Broker {
 
 const guest = { type: 'basic', username: 'guest', password: 'guest' } as const
 
-function placeOf(process: ServerProcess) {
+function commonBrokerFields(process: ServerProcess) {
   return { process, port: process.port, stop: () => process.stop(), credential: guest }
 }
 
@@ -75,7 +75,7 @@ export async function startRabbitmqBroker(): Promise<Broker> {
   await admin.queueDeclare({ queue: 'small', durable: true, arguments: reject })
   await admin.close()
   return {
-    ...placeOf(server),
+    ...commonBrokerFields(server),
     kind: 'RABBITMQ',
     good: to('orders'),
     missing: [to('nowhere'), to('orders', 'no-exchange'), to('nobody', 'amq.direct')],
@@ -83,7 +83,7 @@ export async function startRabbitmqBroker(): Promise<Broker> {
     async read() {
       const connection = await connect()
       const channel = await connection.acquire()
-      const found: Arrived[] = []
+      const found: ReceivedMessage[] = []
       for (;;) {
         const message = await channel.basicGet('orders')
         if (message === undefined) break
@@ -113,7 +113,7 @@ export async function startNatsBroker(): Promise<Broker> {
   await admin.close()
   const to = (subject: string): MessageDestination => ({ type: 'NATS', subject })
   return {
-    ...placeOf(server),
+    ...commonBrokerFields(server),
     kind: 'NATS',
     good: to('orders.new'),
     missing: [to('nowhere')],
@@ -122,7 +122,7 @@ export async function startNatsBroker(): Promise<Broker> {
       const connection = await open()
       const manager = await jetstreamManager(connection)
       const { state } = await manager.streams.info('ORDERS')
-      const found: Arrived[] = []
+      const found: ReceivedMessage[] = []
       for (let seq = state.first_seq; seq <= state.last_seq && state.messages > 0; seq += 1) {
         const message = await manager.streams.getMessage('ORDERS', { seq })
         if (message === null) continue
@@ -147,7 +147,7 @@ export async function startRedisBroker(): Promise<Broker> {
   admin.disconnect()
   const to = (key: string): MessageDestination => ({ type: 'REDIS', key, maxLength: 0 })
   return {
-    ...placeOf(server),
+    ...commonBrokerFields(server),
     kind: 'REDIS',
     good: to('orders'),
     missing: [to('text')],
@@ -168,7 +168,7 @@ export async function startRedisBroker(): Promise<Broker> {
 
 export async function startKafkaBroker(): Promise<Broker> {
   const { server, ports, read } = await startKafka()
-  const headersOf = (text: string): Record<string, string> =>
+  const parseHeaders = (text: string): Record<string, string> =>
     Object.fromEntries(text.split(',').map((pair) => pair.split('=') as [string, string]))
   return {
     port: ports[0] ?? 0,
@@ -182,7 +182,7 @@ export async function startKafkaBroker(): Promise<Broker> {
       const lines = (await read('orders', '%h\t%s\n')).split('\n').slice(0, -1)
       return lines.map((line) => {
         const [headers = '', body = ''] = line.split('\t')
-        return { headers: headersOf(headers), body }
+        return { headers: parseHeaders(headers), body }
       })
     },
   }

@@ -71,6 +71,6 @@ export function deliveryTo(
 }
 
 /** Joins the outcome and the error, so that a test can compare both at once. */
-export function told({ outcome, error }: AttemptReport): string {
+export function formatOutcome({ outcome, error }: AttemptReport): string {
   return `${outcome} ${error}`.trim()
 }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { type KafkaTopic, startKafkaAnswers } from '../servers/kafka-answers.ts'
-import { deliveryTo, told } from './delivery.ts'
+import { deliveryTo, formatOutcome } from './delivery.ts'
 
 async function started(t: TestContext, topics: Readonly<Record<string, KafkaTopic>>) {
   const server = await startKafkaAnswers(topics)
@@ -16,7 +16,9 @@ async function started(t: TestContext, topics: Readonly<Record<string, KafkaTopi
       destination: { type: 'KAFKA', topic, key },
       body,
     })
-    return report.outcome === 'SUCCEEDED' ? Buffer.from(report.response).toString() : told(report)
+    return report.outcome === 'SUCCEEDED'
+      ? Buffer.from(report.response).toString()
+      : formatOutcome(report)
   }
   return { records: server.records, send }
 }
@@ -121,5 +123,8 @@ test('a user who may not begin is told so', async (t) => {
   const destination = { type: 'KAFKA', topic: 'orders', key: '' } as const
   const report = await delivery.send({ taskId: 'a', destination })
   assert.equal(report.details?.kind, 'CONFIGURATION')
-  assert.match(told(report), /^FAILED_RETRYABLE never sent: .*\(CLUSTER_AUTHORIZATION_FAILED\)$/)
+  assert.match(
+    formatOutcome(report),
+    /^FAILED_RETRYABLE never sent: .*\(CLUSTER_AUTHORIZATION_FAILED\)$/,
+  )
 })

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import type { Attempt, BrokerKind, MessageInput, SchedulerClient, Task, TaskInput } from '#sdk'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 import {
-  type Arrived,
+  type ReceivedMessage,
   type Broker,
   brokerFor,
   startNatsBroker,
@@ -114,7 +114,7 @@ test('every task is where it says, as often as it may', async (t) => {
 async function checkTask(
   client: SchedulerClient,
   task: Task,
-  arrived: readonly Arrived[],
+  arrived: readonly ReceivedMessage[],
 ): Promise<void> {
   const { taskId, state, deliveryGuarantee } = task
   const count = arrived.length

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { startNats } from '../servers/nats.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { type Delivery, deliveryTo, told } from './delivery.ts'
+import { type Delivery, deliveryTo, formatOutcome } from './delivery.ts'
 
 const guest = { type: 'basic', username: 'guest', password: 'guest' } as const
 const to = (subject: string) => ({ type: 'NATS', subject }) as const
@@ -67,7 +67,13 @@ test('headers count, and what is refused harms no other', async (t) => {
     delivery.send({ taskId: 'secret', destination: to('orders.secret') }),
     ...[1, 2, 3].map((id) => delivery.send({ taskId: `other-${id}`, destination, body })),
   ])
-  assert.match(told(large), /^FAILED_PERMANENT never sent: .* with its headers, .* takes 2048$/)
-  assert.match(told(secret), /^FAILED_RETRYABLE not taken: .* not let us publish to orders.secret$/)
-  assert.deepEqual(others.map(told), ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED'])
+  assert.match(
+    formatOutcome(large),
+    /^FAILED_PERMANENT never sent: .* with its headers, .* takes 2048$/,
+  )
+  assert.match(
+    formatOutcome(secret),
+    /^FAILED_RETRYABLE not taken: .* not let us publish to orders.secret$/,
+  )
+  assert.deepEqual(others.map(formatOutcome), ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED'])
 })

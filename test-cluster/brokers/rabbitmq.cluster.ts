@@ -11,7 +11,7 @@ import { test, type TestContext } from 'node:test'
 import { Connection } from 'rabbitmq-client'
 import { startRabbitmq } from '../servers/rabbitmq.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { type Delivery, deliveryTo, type TestMessage, told } from './delivery.ts'
+import { type Delivery, deliveryTo, type TestMessage, formatOutcome } from './delivery.ts'
 
 const othersCount = 300
 const messageBytesMax = 2_000
@@ -93,7 +93,7 @@ test('what RabbitMQ refuses has an answer of its own, and harms no other', async
     const destination = { type: 'RABBITMQ', exchange, routingKey, transient: false } as const
     const report = await delivery.send({ taskId: `task-${id}`, destination, ...more })
     if (report.outcome === 'SUCCEEDED') wanted += 1
-    return told(report)
+    return formatOutcome(report)
   }
   await t.test('an exchange that is closed to us, or is not there', () => exchanges(send))
   await t.test('an exchange that was used, and is gone', () => gone(send, connection))

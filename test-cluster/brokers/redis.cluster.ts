@@ -9,7 +9,7 @@ import { freePorts } from '#engine/kernel/free-ports'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { startRedis } from '../servers/redis.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { deliveryTo, told } from './delivery.ts'
+import { deliveryTo, formatOutcome } from './delivery.ts'
 
 const to = (key: string) => ({ type: 'REDIS', key, maxLength: 0 }) as const
 
@@ -30,15 +30,21 @@ test('a replica is passed over, also once it becomes one', async (t) => {
     /master_link_status:up/.test(await second.info('replication')) ? true : 'it does not yet',
   )
   const delivery = deliveryTo(t, { kind: 'REDIS', ports: [secondPort, firstPort] })
-  assert.equal(told(await delivery.send({ taskId: '1', destination: to('orders') })), 'SUCCEEDED')
+  assert.equal(
+    formatOutcome(await delivery.send({ taskId: '1', destination: to('orders') })),
+    'SUCCEEDED',
+  )
   assert.equal(await first.xlen('orders'), 1)
   await eventually('the replica has it', async () => (await second.xlen('orders')) || 'not yet')
 
   await second.replicaof('NO', 'ONE')
   await first.replicaof('127.0.0.1', secondPort)
   const refused = await delivery.send({ taskId: '2', destination: to('orders') })
-  assert.match(told(refused), /^FAILED_RETRYABLE not taken: Redis refused it: READONLY /)
-  assert.equal(told(await delivery.send({ taskId: '2', destination: to('orders') })), 'SUCCEEDED')
+  assert.match(formatOutcome(refused), /^FAILED_RETRYABLE not taken: Redis refused it: READONLY /)
+  assert.equal(
+    formatOutcome(await delivery.send({ taskId: '2', destination: to('orders') })),
+    'SUCCEEDED',
+  )
   assert.equal(await second.xlen('orders'), 2)
 })
 
@@ -48,7 +54,7 @@ test('replicas only: it is said so', async (t) => {
   await admin.replicaof('127.0.0.1', 1)
   const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port] })
   const report = await delivery.send({ taskId: '1', destination: to('orders') })
-  assert.match(told(report), /^FAILED_RETRYABLE never sent: localhost:\d+ is a replica, /)
+  assert.match(formatOutcome(report), /^FAILED_RETRYABLE never sent: localhost:\d+ is a replica, /)
 })
 
 test('a database that the server lacks is refused, not replaced by database 0', async (t) => {
@@ -56,7 +62,7 @@ test('a database that the server lacks is refused, not replaced by database 0', 
   if (port === 0) return
   const sendTo = async (db: string) => {
     const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port], options: { db } })
-    return told(await delivery.send({ taskId: db, destination: to('orders') }))
+    return formatOutcome(await delivery.send({ taskId: db, destination: to('orders') }))
   }
   assert.match(await sendTo('2'), /^FAILED_RETRYABLE never sent: .*DB index is out of range/)
   assert.equal(await sendTo('1'), 'SUCCEEDED')
@@ -68,9 +74,12 @@ test('a user that may add to its stream and nothing else', async (t) => {
   if (port === 0) return
   const credential = { type: 'basic', username: 'sender', password: 'secret' } as const
   const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port], credential })
-  assert.equal(told(await delivery.send({ taskId: '1', destination: to('orders') })), 'SUCCEEDED')
+  assert.equal(
+    formatOutcome(await delivery.send({ taskId: '1', destination: to('orders') })),
+    'SUCCEEDED',
+  )
   const refused = await delivery.send({ taskId: '2', destination: to('invoices') })
-  assert.match(told(refused), /^FAILED_RETRYABLE not taken: Redis refused it: NOPERM /)
+  assert.match(formatOutcome(refused), /^FAILED_RETRYABLE not taken: Redis refused it: NOPERM /)
   assert.equal(await admin.xlen('orders'), 1)
 })
 
@@ -92,7 +101,7 @@ test('a cluster: each message goes to the server that has its stream', async (t)
   const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port] })
   const streams = Array.from({ length: 20 }, (_, i) => `orders-${i}`)
   const send = async (key: string) =>
-    told(await delivery.send({ taskId: key, destination: to(key) }))
+    formatOutcome(await delivery.send({ taskId: key, destination: to(key) }))
   const all = await Promise.all(streams.map(send))
   assert.deepEqual(new Set(all), new Set(['SUCCEEDED']))
   const counts = [await first.dbsize(), await other.dbsize()]

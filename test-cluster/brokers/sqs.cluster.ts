@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { type Message, SQS } from '@aws-sdk/client-sqs'
 import { startMoto } from '../servers/moto.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { type Delivery, deliveryTo, told } from './delivery.ts'
+import { type Delivery, deliveryTo, formatOutcome } from './delivery.ts'
 
 interface Moto {
   readonly admin: SQS
@@ -57,7 +57,7 @@ async function standard({ admin, delivery }: Moto): Promise<void> {
   const text = '<größe> & "😀"\n'
   const headers = { 'x-team': 'ö' }
   const report = await delivery.send({ taskId: 'a', destination, headers, body: Buffer.from(text) })
-  assert.equal(told(report), 'SUCCEEDED')
+  assert.equal(formatOutcome(report), 'SUCCEEDED')
   const [message, ...more] = await receiveAll(admin, destination)
   assert.deepEqual([message?.Body, more], [text, []])
   const { 'x-team': team, 'idempotency-key': key } = message?.MessageAttributes ?? {}
@@ -69,7 +69,7 @@ async function fifo({ admin, delivery }: Moto): Promise<void> {
   const destination = await createQueue(admin, 'orders.fifo', 'acme')
   for (const namespace of ['default', 'billing', 'default', 'billing']) {
     const report = await delivery.send({ taskId: 'monthly', namespace, destination })
-    assert.equal(told(report), 'SUCCEEDED')
+    assert.equal(formatOutcome(report), 'SUCCEEDED')
   }
   const found = (await receiveAll(admin, destination)).map(
     ({ Attributes = {} }) => `${Attributes.MessageGroupId} ${Attributes.MessageDeduplicationId}`,
@@ -85,7 +85,7 @@ async function large({ admin, delivery }: Moto): Promise<void> {
       delivery.send({ taskId: `${i}`, destination, body: Buffer.from(body) }),
     ),
   )
-  assert.deepEqual(new Set(reports.map(told)), new Set(['SUCCEEDED']))
+  assert.deepEqual(new Set(reports.map(formatOutcome)), new Set(['SUCCEEDED']))
   const found = (await receiveAll(admin, destination)).map(({ Body = '' }) => Body)
   assert.deepEqual(found.toSorted(), bodies.toSorted())
 }
@@ -97,6 +97,6 @@ async function missing({ admin, delivery }: Moto): Promise<void> {
     delivery.send({ taskId: 'a', destination: nowhere }),
     delivery.send({ taskId: 'b', destination }),
   ])
-  assert.match(told(refused), /^FAILED_RETRYABLE not taken: SQS refused it: .*not exist/)
-  assert.equal(told(taken), 'SUCCEEDED')
+  assert.match(formatOutcome(refused), /^FAILED_RETRYABLE not taken: SQS refused it: .*not exist/)
+  assert.equal(formatOutcome(taken), 'SUCCEEDED')
 }

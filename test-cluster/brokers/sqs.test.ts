@@ -8,7 +8,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { sqsKey, type SqsServer, startSqs } from '../servers/sqs.ts'
-import { deliveryTo, told } from './delivery.ts'
+import { deliveryTo, formatOutcome } from './delivery.ts'
 
 async function started(t: TestContext, options?: { readonly hasFairQueues: boolean }) {
   const server: SqsServer = await startSqs(['orders.fifo', 'orders'], options)
@@ -28,7 +28,7 @@ test('two namespaces have a task of one name: each arrives, once', async (t) => 
   for (const namespace of ['default', 'billing', 'default', 'billing']) {
     const destination = to('orders.fifo')
     const report = await delivery.send({ taskId: 'monthly', namespace, destination })
-    assert.equal(told(report), 'SUCCEEDED')
+    assert.equal(formatOutcome(report), 'SUCCEEDED')
   }
   const ids = server.messages('orders.fifo').map(({ deduplicationId }) => deduplicationId)
   assert.deepEqual(ids, ['monthly', 'billing/monthly'])
@@ -42,7 +42,7 @@ for (const hasFairQueues of [true, false]) {
     const reports = await Promise.all(
       groups.map((group, i) => delivery.send({ taskId: `${i}`, destination: to('orders', group) })),
     )
-    assert.deepEqual(reports.map(told), ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED'])
+    assert.deepEqual(reports.map(formatOutcome), ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED'])
     const found = server.messages('orders').map(({ groupId }) => groupId)
     assert.deepEqual(found.toSorted(), hasFairQueues ? ['', 'acme', 'globex'] : ['', '', ''])
   })
@@ -64,7 +64,10 @@ test("the machine's settings for AWS are not the connection's", async (t) => {
     AWS_USE_DUALSTACK_ENDPOINT: 'true',
   })
   const { delivery } = await started(t)
-  assert.equal(told(await delivery.send({ taskId: '1', destination: to('orders') })), 'SUCCEEDED')
+  assert.equal(
+    formatOutcome(await delivery.send({ taskId: '1', destination: to('orders') })),
+    'SUCCEEDED',
+  )
   assert.deepEqual(asked, [])
 })
 
@@ -80,5 +83,5 @@ test('attributes count by their bytes, so that no batch is too long', async (t) 
       }),
     ),
   )
-  assert.deepEqual(new Set(reports.map(told)), new Set(['SUCCEEDED']))
+  assert.deepEqual(new Set(reports.map(formatOutcome)), new Set(['SUCCEEDED']))
 })

@@ -15,7 +15,7 @@ import {
   startRedisBroker,
   startSqsBroker,
 } from './brokers.ts'
-import { deliveryTo, told } from './delivery.ts'
+import { deliveryTo, formatOutcome } from './delivery.ts'
 
 // Timers run at their usual pace, but can jump. All tests share them, because a library may clear
 // a timer after its test has ended.
@@ -56,7 +56,8 @@ async function connectThroughRelay(t: TestContext, { kind, port, credential, goo
     relay.close()
     for (const socket of sockets) socket.destroy()
   })
-  const send = async (taskId: string) => told(await delivery.send({ taskId, destination: good }))
+  const send = async (taskId: string) =>
+    formatOutcome(await delivery.send({ taskId, destination: good }))
   assert.equal(await send('opens-the-connection'), 'SUCCEEDED')
   return {
     /** Publishes a message. When its answer is due, all timers run before any socket is read. */

@@ -8,7 +8,7 @@ import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/error
 import { SchedulerError as ClientError } from '#sdk'
 import { Connection } from '../../sdk/connection.ts'
 import { type MethodName, methodOf } from '../../sdk/methods.ts'
-import { securityOf } from '../../sdk/security.ts'
+import { createClientSecurity } from '../../sdk/security.ts'
 import { ReadingChecker } from '../sim/checkers/readings.ts'
 import { Client, type ClientContext } from '../sim/client.ts'
 import type { History } from '../sim/history.ts'
@@ -36,7 +36,7 @@ export class Clients {
   constructor(options: ClientsOptions) {
     this.options = options
     const { rig, plan, history, recorder, violated } = options
-    const open = { security: securityOf({}), batchesInFlightMax: 1 }
+    const open = { security: createClientSecurity({}), batchesInFlightMax: 1 }
     this.connections = rig.cluster.endpoints.map((address) => new Connection(address, open))
     this.readings = new ReadingChecker(history, violated, () => recorder.nowMs())
     const sim = this.sim()

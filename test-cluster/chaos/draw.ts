@@ -5,7 +5,7 @@ import { createPrng, type Prng } from '#base/prng'
 import { shuffled } from '../sim/plan.ts'
 import type { Manner } from '../sim/receivers.ts'
 import { type Fault, type FaultType, needsNetwork, type Scenario, type Step } from './scenario.ts'
-import { directionsOf } from './scenarios.ts'
+import { decodeLinkMask } from './scenarios.ts'
 
 const someone = (prng: Prng) => prng.pick(['leader', 'leader', 'other'] as const)
 
@@ -18,7 +18,7 @@ const draws: { readonly [T in Exclude<FaultType, 'version' | 'moves'>]: Draw } =
   stop: (prng) => ({ type: 'stop', who: oneOrMore(prng) }),
   stalledDisk: (prng) => ({ type: 'stalledDisk', who: oneOrMore(prng) }),
   restart: (prng) => ({ type: 'restart', who: someone(prng) }),
-  cut: (prng) => ({ type: 'cut', directions: directionsOf(prng.range(1, 64)) }),
+  cut: (prng) => ({ type: 'cut', directions: decodeLinkMask(prng.range(1, 64)) }),
   isolate: (prng) => ({
     type: 'isolate',
     who: someone(prng),
@@ -55,7 +55,7 @@ const draws: { readonly [T in Exclude<FaultType, 'version' | 'moves'>]: Draw } =
 }
 
 const kindsMax = 6
-const rude: readonly Manner[] = ['asksForRetry', 'refuses', 'hangs', 'losesAnswer']
+const failingManners: readonly Manner[] = ['asksForRetry', 'refuses', 'hangs', 'losesAnswer']
 
 export function drawScenario(
   seed: number,
@@ -68,7 +68,8 @@ export function drawScenario(
   )
   // Use only some kinds in each run, so that the others cannot mask their bugs.
   const kinds = shuffled(prng, possible).slice(0, prng.range(2, kindsMax + 1))
-  const manners = prng.range(0, 2) === 0 ? [] : [prng.pick(rude), prng.pick(rude)]
+  const manners =
+    prng.range(0, 2) === 0 ? [] : [prng.pick(failingManners), prng.pick(failingManners)]
   return {
     name: 'random',
     about: `faults as the seed has them, ${options.minutes} minutes of them`,

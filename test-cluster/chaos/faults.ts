@@ -16,13 +16,13 @@ export interface ActiveFault {
 }
 
 /** The nodes that a fault targets. No other fault picks them until it has ended. */
-interface Struck {
+interface FaultTargets {
   readonly nodes: readonly number[]
 }
 
 type Inflict<T extends FaultType> = (
   rig: Rig,
-  fault: Extract<Fault, { readonly type: T }> & Struck,
+  fault: Extract<Fault, { readonly type: T }> & FaultTargets,
 ) => Promise<ActiveFault>
 
 const table: { readonly [T in FaultType]: Inflict<T> } = {
@@ -47,7 +47,7 @@ const table: { readonly [T in FaultType]: Inflict<T> } = {
   lostDisk,
 }
 
-export function inflict(rig: Rig, fault: Fault & Struck): Promise<ActiveFault> {
-  const act = table[fault.type] as (rig: Rig, fault: Fault & Struck) => Promise<ActiveFault>
+export function inflict(rig: Rig, fault: Fault & FaultTargets): Promise<ActiveFault> {
+  const act = table[fault.type] as (rig: Rig, fault: Fault & FaultTargets) => Promise<ActiveFault>
   return act(rig, fault)
 }

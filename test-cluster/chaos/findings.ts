@@ -4,7 +4,7 @@
 import { epochMs } from '../sim/machine-clock.ts'
 import type { RunResult } from './run.ts'
 
-export interface Late {
+export interface DelaySample {
   /** The later of the task's due time and the acknowledgement of its creation. */
   readonly dueMs: number
   readonly lateMs: number
@@ -35,8 +35,8 @@ export function inconclusiveReasons(result: RunResult): string[] {
 }
 
 /** Returns the delays of first attempts, for tasks that were never changed or paused. */
-export function dispatchDelayOf({ history, target }: RunResult): Late[] {
-  const found: Late[] = []
+export function measureDispatchDelays({ history, target }: RunResult): DelaySample[] {
+  const found: DelaySample[] = []
   for (const { key, attempt, scheduleId, scheduledMs, arrivedMs } of target.arrivals) {
     const story = scheduleId === '' && attempt === 1 ? history.tasks.get(key) : undefined
     const [created, ...changes] = story?.writes ?? []
@@ -52,7 +52,7 @@ export function dispatchDelayOf({ history, target }: RunResult): Late[] {
  * Returns the durations for which shards had no leader, according to the nodes' logs. A leader that
  * is cut off or paused counts until it logs that it has stepped down.
  */
-export function gapsOf({ recorder, healedMs }: RunResult): number[] {
+export function measureLeaderGaps({ recorder, healedMs }: RunResult): number[] {
   const gaps: number[] = []
   const leading = new Map<number, Set<number>>()
   const goneMs = new Map<number, number>()
@@ -71,7 +71,7 @@ export function gapsOf({ recorder, healedMs }: RunResult): number[] {
 }
 
 /** Formats the median, the 99th percentile and the maximum. */
-export function spread(values: readonly number[]): string {
+export function formatPercentiles(values: readonly number[]): string {
   if (values.length === 0) return 'none'
   const [half, most, all] = [0.5, 0.99, 1].map((share) => Math.round(quantile(values, share)))
   return `half ${half} ms, 99 % ${most} ms, all ${all} ms`

@@ -52,7 +52,7 @@ export interface Verdict {
   readonly violations: readonly string[]
 }
 
-interface Place {
+interface ShardRecord {
   readonly shard: number
   readonly record: TaskRecord
 }
@@ -61,7 +61,7 @@ export function judge(evidence: Evidence): Verdict {
   const violations: string[] = []
   const violated = (what: string): void => void violations.push(what)
   const { history, beganMs, slackMs, aheadMs, holdLagMs } = evidence
-  const places = placesOf(evidence.stored)
+  const places = collectNewestRecords(evidence.stored)
   const recordOf = (key: string): TaskRecord | undefined => places.get(key)?.record
   const came = new Map(
     evidence.arrivals.map(({ key, token, arrivedMs }) => [`${key} ${token}`, arrivedMs]),
@@ -76,9 +76,9 @@ export function judge(evidence: Evidence): Verdict {
   const seen = { history, starts, occurrences, callbacks, aheadMsMax: () => aheadMs }
   const deliveries = new DeliveryChecker(seen, violated)
   for (const arrival of evidence.arrivals) {
-    deliveries.arrived(asSent(evidence, arrival, recordOf(arrival.key)))
+    deliveries.arrived(addSenderDetails(evidence, arrival, recordOf(arrival.key)))
   }
-  const open = whatIsOpen(evidence, { recordOf, occurrences, callbacks })
+  const open = describeUnfinished(evidence, { recordOf, occurrences, callbacks })
   if (open !== '') return { open, violations }
   const arrivalsOf = (key: string): readonly Arrival[] => deliveries.byTask.get(key) ?? []
   const ending = { history, isCalm: evidence.isCalm, slackMs, arrivalsOf, recordOf }
@@ -86,7 +86,7 @@ export function judge(evidence: Evidence): Verdict {
   const repeats = {
     successes: evidence.arrivals
       .filter((arrival) => hasSucceededInTime(evidence, arrival, recordOf(arrival.key)))
-      .map((arrival) => asSent(evidence, arrival, recordOf(arrival.key))),
+      .map((arrival) => addSenderDetails(evidence, arrival, recordOf(arrival.key))),
     arrivals: evidence.arrivals,
     recordOf,
     faults: evidence.executorFaults,
@@ -107,12 +107,12 @@ export function judge(evidence: Evidence): Verdict {
 }
 
 /** Returns each task's record from the most advanced replica of its shard. */
-function placesOf(stored: readonly StoredNode[]): ReadonlyMap<string, Place> {
+function collectNewestRecords(stored: readonly StoredNode[]): ReadonlyMap<string, ShardRecord> {
   const best = new Map<number, StoredShard>()
   for (const [shard, state] of stored.flatMap(({ shards }) => [...shards])) {
     if (state.appliedIndex > (best.get(shard)?.appliedIndex ?? -1)) best.set(shard, state)
   }
-  const places = new Map<string, Place>()
+  const places = new Map<string, ShardRecord>()
   for (const [shard, { records }] of best) {
     for (const [key, record] of records) places.set(key, { shard, record })
   }
@@ -123,7 +123,11 @@ function placesOf(stored: readonly StoredNode[]): ReadonlyMap<string, Place> {
  * Adds the sender from the task's record to an arrival. If that node was paused or cut off, the
  * request may have been sent at any time since the attempt began, so the earliest time is assumed.
  */
-function asSent(evidence: Evidence, arrival: Arrival, record: TaskRecord | undefined): Arrival {
+function addSenderDetails(
+  evidence: Evidence,
+  arrival: Arrival,
+  record: TaskRecord | undefined,
+): Arrival {
   const isIt = ({ token }: AttemptRecord): boolean => token === arrival.token
   const attempt = record?.attempts.find(isIt)
   if (attempt === undefined) return arrival
@@ -149,7 +153,7 @@ function hasSucceededInTime(
   return answeredMs - startedMs <= timelyAnswerMsMax
 }
 
-function whatIsOpen(
+function describeUnfinished(
   { history, untilMs }: Evidence,
   by: {
     readonly recordOf: (key: string) => TaskRecord | undefined

@@ -11,9 +11,9 @@ import { lastRelease, unpackReleased } from '../released/released-program.ts'
 import { MissingTool } from '../servers/missing-tool.ts'
 import { drawScenario } from './draw.ts'
 import type { NetworkParts } from './network.ts'
-import { pageOf } from './page.ts'
+import { renderPage } from './page.ts'
 import { build, ipProgram, ownNamespaces } from './programs.ts'
-import { linesOf, outcomeOf } from './report.ts'
+import { formatReport, decideOutcome } from './report.ts'
 import { runScenario } from './run.ts'
 import type { Scenario } from './scenario.ts'
 import { scenarios } from './scenarios.ts'
@@ -45,7 +45,7 @@ process.exitCode = await main().catch((error: unknown) => {
 })
 
 async function main(): Promise<number> {
-  const problem = whatIsWrong()
+  const problem = validateArguments()
   if (problem !== undefined) {
     console.log(problem)
     return 2
@@ -53,12 +53,12 @@ async function main(): Promise<number> {
   const inside = process.env[insideName]
   if (inside !== undefined) return await runHere(JSON.parse(inside) as NetworkParts)
   const namespaces = ownNamespaces()
-  if (namespaces !== undefined) return await goInside(namespaces)
+  if (namespaces !== undefined) return await rerunInNamespaces(namespaces)
   console.log('network namespaces are not permitted here: all is on loopback, no link can be cut')
   return await runHere(undefined)
 }
 
-function whatIsWrong(): string | undefined {
+function validateArguments(): string | undefined {
   const scenario = scenarios.find(({ name }) => name === values.scenario)
   if (scenario === undefined && values.random === undefined) {
     const names = scenarios.map(({ name, about }) => `  ${name.padEnd(12)} ${about}`)
@@ -85,7 +85,7 @@ function outFolder(): string {
 }
 
 /** Runs this program again in new network and process namespaces. */
-async function goInside([program = '', ...args]: readonly string[]): Promise<number> {
+async function rerunInNamespaces([program = '', ...args]: readonly string[]): Promise<number> {
   const folder = outFolder()
   mkdirSync(folder, { recursive: true })
   const device = join(folder, `network-switch-${process.pid}`)
@@ -105,7 +105,10 @@ async function goInside([program = '', ...args]: readonly string[]): Promise<num
   return code
 }
 
-function chosen(hasNetwork: boolean): { readonly scenario: Scenario; readonly seed: number } {
+function selectScenario(hasNetwork: boolean): {
+  readonly scenario: Scenario
+  readonly seed: number
+} {
   const named = scenarios.find(({ name }) => name === values.scenario)
   if (named !== undefined) return { scenario: named, seed: Number(values.seed) }
   const seed = Number(values.random)
@@ -115,7 +118,7 @@ function chosen(hasNetwork: boolean): { readonly scenario: Scenario; readonly se
 async function runHere(network: NetworkParts | undefined): Promise<number> {
   // The first process of a namespace ignores signals for which it has no handler.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
-  const { scenario, seed } = chosen(network !== undefined)
+  const { scenario, seed } = selectScenario(network !== undefined)
   const directory = join(outFolder(), `${scenario.name}-${seed}`)
   rmSync(directory, { recursive: true, force: true })
   const old = await oldFolder(scenario)
@@ -132,9 +135,9 @@ async function runHere(network: NetworkParts | undefined): Promise<number> {
     batchMax,
     onSay,
   })
-  for (const line of linesOf(result)) console.log(line)
+  for (const line of formatReport(result)) console.log(line)
   const page = join(directory, 'report.html')
-  writeFileSync(page, pageOf(result))
+  writeFileSync(page, renderPage(result))
   console.log(`  timeline  ${page}`)
-  return exitCodes[outcomeOf(result)]
+  return exitCodes[decideOutcome(result)]
 }

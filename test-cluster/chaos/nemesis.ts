@@ -33,11 +33,11 @@ export async function play(
 }
 
 /** Chooses the fault's targets, and waits while other faults occupy all of them. */
-async function victimsOf(rig: Rig, fault: Fault): Promise<readonly number[]> {
+async function chooseVictims(rig: Rig, fault: Fault): Promise<readonly number[]> {
   if (fault.type === 'churn' || fault.type === 'moves') return []
   if (fault.type === 'cut') return [...new Set(fault.directions.flat())]
   for (;;) {
-    const nodes = rig.whoIs(fault.who)
+    const nodes = rig.resolveTargets(fault.who)
     if (nodes.length > 0) return nodes
     await delay(freeEveryMs)
   }
@@ -45,11 +45,11 @@ async function victimsOf(rig: Rig, fault: Fault): Promise<readonly number[]> {
 
 async function strike(rig: Rig, fault: Fault, lastsMs: number): Promise<void> {
   const { recorder } = rig
-  const nodes = await victimsOf(rig, fault)
+  const nodes = await chooseVictims(rig, fault)
   // The nodes at the ends of a cut link remain available to other faults.
   const reserved = fault.type === 'cut' ? [] : nodes
   for (const node of reserved) rig.faulty.add(node)
-  const what = wordsOf(fault)
+  const what = describeFault(fault)
   recorder.say('nemesis', what)
   const fromMs = recorder.nowMs()
   const untilMs = Number.POSITIVE_INFINITY
@@ -64,7 +64,7 @@ async function strike(rig: Rig, fault: Fault, lastsMs: number): Promise<void> {
   recorder.say('nemesis', `${what} is over: ${record.proof ?? 'NOTHING shows that it took effect'}`)
 }
 
-export function wordsOf({ type, ...more }: Fault): string {
+export function describeFault({ type, ...more }: Fault): string {
   const details = Object.entries(more).map(([name, value]: readonly [string, unknown]) => {
     if (name === 'who') return typeof value === 'number' ? `node ${value}` : value
     if (name === 'directions') return (value as Direction[]).map((way) => way.join('→')).join(' ')

@@ -9,7 +9,7 @@ import { once } from 'node:events'
 import { createInterface, type Interface } from 'node:readline'
 import type { Program } from '../servers/debian-packages.ts'
 
-export interface Way {
+export interface LinkSettings {
   readonly cut?: boolean
   readonly delayMs?: number
   /** The maximum random extra delay. It reorders frames that are closer together than this. */
@@ -35,7 +35,7 @@ export interface NetworkParts {
 const frameBytes = 9_000
 
 const addressOf = (place: number): string => `10.77.0.${place === 0 ? 100 : place}`
-const hardwareOf = (place: number): string =>
+const macAddressOf = (place: number): string =>
   `02:00:00:00:00:${place.toString(16).padStart(2, '0')}`
 
 export class Network {
@@ -77,10 +77,10 @@ export class Network {
     const neighbours = Array.from({ length: this.places }, (_, other) => other)
       .filter((other) => other !== place)
       // Permanent neighbour entries avoid waiting for ARP after a cut.
-      .map((other) => `${addressOf(other)} lladdr ${hardwareOf(other)} dev sw${place}`)
+      .map((other) => `${addressOf(other)} lladdr ${macAddressOf(other)} dev sw${place}`)
     await this.ip(place, [
       'link set lo up',
-      `link set sw${place} address ${hardwareOf(place)} mtu ${frameBytes} up`,
+      `link set sw${place} address ${macAddressOf(place)} mtu ${frameBytes} up`,
       `addr add ${addressOf(place)}/24 dev sw${place}`,
       ...neighbours.map((neighbour) => `neigh add ${neighbour} nud permanent`),
     ])
@@ -105,7 +105,7 @@ export class Network {
     return place === 0 ? [] : ['nsenter', `--net=${this.namespaces[place]}`]
   }
 
-  set([from, to]: Direction, way: Way): void {
+  set([from, to]: Direction, way: LinkSettings): void {
     const { delayMs = 0, jitterMs = 0, lossPpm = 0, doublePpm = 0, cut = false } = way
     const numbers = [delayMs * 1_000, jitterMs * 1_000, lossPpm, doublePpm, cut ? 1 : 0]
     this.switch?.stdin?.write(`link ${from} ${to} ${numbers.map(Math.round).join(' ')}\n`)

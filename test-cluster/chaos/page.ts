@@ -1,9 +1,14 @@
 // Renders the report of a chaos run as a self-contained HTML page. timeline.ts draws its chart.
 
-import { dispatchDelayOf, gapsOf, inconclusiveReasons, spread } from './findings.ts'
+import {
+  measureDispatchDelays,
+  measureLeaderGaps,
+  inconclusiveReasons,
+  formatPercentiles,
+} from './findings.ts'
 import { shardCount } from './rig.ts'
 import type { RunResult } from './run.ts'
-import { drawTimeline, escaped } from './timeline.ts'
+import { drawTimeline, escapeHtml } from './timeline.ts'
 
 const style = `
   :root { color-scheme: light dark; --ink: #1c2430; --soft: #667085; --line: #e4e7ec; --back: #fff;
@@ -30,33 +35,33 @@ const style = `
   .refused { fill: var(--refused) } .lost { fill: var(--lost) }
   .late { fill: var(--leads); fill-opacity: .6 } .grid, .tick { stroke: var(--line); fill: none }`
 
-export function pageOf(result: RunResult): string {
+export function renderPage(result: RunResult): string {
   const { scenario, seed, recorder, history, target, violations } = result
   const voids = inconclusiveReasons(result)
-  const late = dispatchDelayOf(result).map(({ lateMs }) => lateMs)
+  const late = measureDispatchDelays(result).map(({ lateMs }) => lateMs)
   const title = `${scenario.name}, seed ${seed}`
   const seconds = (at: number): string => ((at - recorder.beganMs) / 1_000).toFixed(1)
-  const proofOf = (proof: string | undefined): string =>
-    proof === undefined ? '<span class="bad">nothing</span>' : escaped(proof)
+  const renderProof = (proof: string | undefined): string =>
+    proof === undefined ? '<span class="bad">nothing</span>' : escapeHtml(proof)
   const faults = recorder.faults.map(({ what, fromMs, untilMs, proof }) => {
     const when = `${seconds(fromMs)} to ${seconds(untilMs)} s`
-    return `<tr><td>${when}</td><td>${escaped(what)}</td><td>${proofOf(proof)}</td></tr>`
+    return `<tr><td>${when}</td><td>${escapeHtml(what)}</td><td>${renderProof(proof)}</td></tr>`
   })
   const rows = [
     ['Tasks acknowledged', history.acknowledged().length],
     ['Attempts that arrived', target.arrivals.length],
     ['Calls', recorder.calls.length],
-    ['Dispatch delay', spread(late)],
-    ['Shards without a leader', spread(gapsOf(result))],
+    ['Dispatch delay', formatPercentiles(late)],
+    ['Shards without a leader', formatPercentiles(measureLeaderGaps(result))],
     ['From the heal until all was over', `${(result.settledMs / 1_000).toFixed(1)} s`],
     ['States of replicas compared', result.stateHashesCompared],
   ].map(([name, value]) => `<tr><td>${name}</td><td>${value}</td></tr>`)
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-<title>schedd chaos: ${escaped(title)}</title><style>${style}</style>
-<h1>${escaped(title)}</h1>
-<p>${escaped(scenario.about)}</p>
-${verdictOf(violations, voids)}
+<title>schedd chaos: ${escapeHtml(title)}</title><style>${style}</style>
+<h1>${escapeHtml(title)}</h1>
+<p>${escapeHtml(scenario.about)}</p>
+${renderVerdict(violations, voids)}
 ${drawTimeline(result)}
 <p>Blue in a node's lane: how many of the ${shardCount} shards it leads. Red: something is done to
 it.</p>
@@ -69,9 +74,9 @@ ${faults.join('\n')}</table>
 `
 }
 
-function verdictOf(violations: readonly string[], voids: readonly string[]): string {
+function renderVerdict(violations: readonly string[], voids: readonly string[]): string {
   const list = (items: readonly string[]): string =>
-    `<ul>${items.map((item) => `<li>${escaped(item)}</li>`).join('')}</ul>`
+    `<ul>${items.map((item) => `<li>${escapeHtml(item)}</li>`).join('')}</ul>`
   if (violations.length > 0) {
     return `<div class="verdict bad">Violated ${violations.length} times</div>${list(violations)}`
   }

@@ -54,7 +54,7 @@ export class Rig {
   /** Nodes that say that their disks are slow. */
   private readonly slow: ReadonlySet<number>
   /** A fault calls this to report a violation when the cluster does not react as it should. */
-  disappointed: (what: string) => void = () => {}
+  reportViolation: (what: string) => void = () => {}
   private readonly machines: ReadonlyMap<number, Machine>
   /** The version that each node runs from its next start. The default is the current code. */
   readonly versions: Map<number, Version>
@@ -109,7 +109,7 @@ export class Rig {
         onLine: (line) => {
           if (line['isSlow'] === true) slow.add(id)
           if (line['isSlow'] === false || line.event === 'exit') slow.delete(id)
-          note(recorder, leaders, { id, line })
+          recordLogLine(recorder, leaders, { id, line })
         },
         env: machines.get(id)?.env ?? {},
         program: () => folderOf(id),
@@ -149,7 +149,7 @@ export class Rig {
   }
 
   /** Resolves a target such as `leader` to node ids, among the nodes without a fault. */
-  whoIs(who: Who): number[] {
+  resolveTargets(who: Who): number[] {
     const free = this.ids.filter((id) => !this.faulty.has(id))
     if (who === 'all') return free
     if (typeof who === 'number') return free.filter((id) => id === who)
@@ -181,7 +181,7 @@ export class Rig {
     for (const process of processes) process.start()
     const ready = processes.map((process) => process.event('ready'))
     await within(readyMsMax, 'the start of a node', Promise.all(ready)).catch((error: Error) =>
-      this.disappointed(`nodes ${nodes.join(', ')} did not come back: ${error.message}`),
+      this.reportViolation(`nodes ${nodes.join(', ')} did not come back: ${error.message}`),
     )
   }
 
@@ -193,7 +193,7 @@ export class Rig {
   }
 }
 
-function note(
+function recordLogLine(
   recorder: Recorder,
   leaders: Leaders,
   { id, line }: { readonly id: number; readonly line: NodeLine },

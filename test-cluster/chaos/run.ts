@@ -17,7 +17,7 @@ import { readStoredShards } from '../rig/stored-state.ts'
 import { Clients } from './clients.ts'
 import { deriveExecutorFaults, type FaultSpan } from './executor-faults.ts'
 import { type Evidence, judge, type StoredNode, type Verdict } from './judge.ts'
-import { play, wordsOf } from './nemesis.ts'
+import { play, describeFault } from './nemesis.ts'
 import type { NetworkParts } from './network.ts'
 import { build } from './programs.ts'
 import { Recorder } from './recorder.ts'
@@ -72,7 +72,7 @@ export async function runScenario(options: RunOptions): Promise<RunResult> {
   const prng = createPrng(seed)
   const steps = scenario.steps(prng).filter(({ fault }) => {
     const isPossible = network !== undefined || !needsNetwork.has(fault.type)
-    if (!isPossible) recorder.say('run', `left out without a network: ${wordsOf(fault)}`)
+    if (!isPossible) recorder.say('run', `left out without a network: ${describeFault(fault)}`)
     return isPossible
   })
   const machineLibrary = join(directory, 'machine.so')
@@ -93,7 +93,7 @@ export async function runScenario(options: RunOptions): Promise<RunResult> {
   try {
     await target.open()
     await within(startMsMax, 'the start of the cluster', rig.cluster.start())
-    return await new Run(options, { recorder, rig, target, steps }).live()
+    return await new Run(options, { recorder, rig, target, steps }).execute()
   } finally {
     await rig.close()
     await target.close()
@@ -133,7 +133,7 @@ class Run {
     this.target = parts.target
     const { history, rig, recorder } = this
     const violated = (what: string): void => this.violated(what)
-    rig.disappointed = violated
+    rig.reportViolation = violated
     const work = {
       weights: workKinds.map((kind) => [kind, weightOf(kind, options.batchMax)] as const),
       attempts: [30, 30, 1],
@@ -156,7 +156,7 @@ class Run {
         leases: new LeaseChecker(violated),
         recordOf,
         stateOf: (key) => this.states.get(key),
-        aheadMsMax: () => recorder.aheadMs() + misledMsOf(parts.steps),
+        aheadMsMax: () => recorder.aheadMs() + computeSharedClockLeadMs(parts.steps),
       },
       workers,
     )
@@ -167,7 +167,7 @@ class Run {
     this.violations.push(what)
   }
 
-  async live(): Promise<RunResult> {
+  async execute(): Promise<RunResult> {
     const { recorder, rig, target, watch, steps } = this
     const { scenario, seed } = this.options
     recorder.beganMs = recorder.nowMs()
@@ -182,7 +182,7 @@ class Run {
     isHealed = true
     const healedMs = recorder.nowMs()
     recorder.say('run', 'everything is healed; what is under way comes to its end')
-    target.isKind = true
+    target.isHealed = true
     const polling = this.pollStates(healedMs + settleMsMax)
     await within(settleMsMax, 'the end of the clients', calling)
     await polling
@@ -216,7 +216,7 @@ class Run {
     try {
       while (recorder.nowMs() < givenUpMs) {
         // Nodes that have just come back may not answer yet.
-        const seen = await lookAtTasks(client).catch(() => undefined)
+        const seen = await readTaskStates(client).catch(() => undefined)
         if (seen !== undefined) this.states = seen.states
         if (seen?.open === 0 && this.workers.describeUnfinished() === '') return
         await delay(1_000)
@@ -280,8 +280,8 @@ class Run {
       executorFaults: deriveExecutorFaults([...recorder.faults, ...this.finalStops], this.rig.ids),
       sessionTtlMs,
       beganMs: Math.floor(recorder.beganMs / 1_000) * 1_000,
-      slackMs: slackMsOf(this.steps),
-      aheadMs: recorder.aheadMs() + misledMsOf(this.steps),
+      slackMs: computeClockSlackMs(this.steps),
+      aheadMs: recorder.aheadMs() + computeSharedClockLeadMs(this.steps),
       holdLagMs: isCalm ? 1_000 : 20_000,
       notYetMs: (shard, index) => watch.times.notYetMs(shard as never, index),
       mayBeHeldUp: (node, fromMs, until) =>
@@ -298,7 +298,7 @@ class Run {
 }
 
 /** Lists the state of each task, and counts the unfinished ones other than recent schedule runs. */
-async function lookAtTasks(
+async function readTaskStates(
   client: SchedulerClient,
 ): Promise<{ readonly states: ReadonlyMap<string, TaskState>; readonly open: number }> {
   const states = new Map<string, TaskState>()
@@ -313,7 +313,7 @@ async function lookAtTasks(
 }
 
 /** Returns the maximum error of the time that a node assigns to a call. */
-function slackMsOf(steps: readonly Step[]): number {
+function computeClockSlackMs(steps: readonly Step[]): number {
   const types = new Set(steps.map(({ fault }) => fault.type))
   if (!types.has('clock')) return 50
   // A node stays close to the majority's time as long as it can reach the majority (CLOCK-3).
@@ -322,7 +322,7 @@ function slackMsOf(steps: readonly Step[]): number {
 }
 
 /** Returns how far all clocks may be ahead together, which the cluster cannot detect. */
-function misledMsOf(steps: readonly Step[]): number {
+function computeSharedClockLeadMs(steps: readonly Step[]): number {
   const ahead = steps.map(({ fault, lastsMs }) =>
     fault.type === 'clock' && fault.who === 'all'
       ? (fault.aheadMs ?? 0) + (lastsMs * (fault.ratePpm ?? 0)) / 1_000_000

@@ -4,7 +4,7 @@
 import type { Prng } from '#base/prng'
 import type { Manner } from '../sim/receivers.ts'
 import type { DiskError } from './machine.ts'
-import type { Direction, Way } from './network.ts'
+import type { Direction, LinkSettings } from './network.ts'
 
 /**
  * The target of a fault: a node id, or a role that is resolved when the fault begins. `leader` is
@@ -36,7 +36,7 @@ export type Fault =
   /** Alternately isolates and reconnects the node, every `everyMs`. */
   | { readonly type: 'flap'; readonly who: Who; readonly everyMs: number }
   /** Delays, drops, duplicates and reorders the frames between this node and the others. */
-  | { readonly type: 'badLinks'; readonly who: Who; readonly way: Way }
+  | { readonly type: 'badLinks'; readonly who: Who; readonly way: LinkSettings }
   /** Lets the process run for only this share of the time, in slices of 10 ms. */
   | { readonly type: 'starve'; readonly who: Who; readonly share: number }
   /** Keeps transferring leaderships. */

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { drawScenario } from './draw.ts'
-import { directionsOf, scenarios } from './scenarios.ts'
+import { decodeLinkMask, scenarios } from './scenarios.ts'
 
 test('every kind of fault that can be drawn has a scenario', () => {
   const faults = scenarios.flatMap(({ steps }) => steps(createPrng(1)).map(({ fault }) => fault))
@@ -30,7 +30,7 @@ test('steps end before the work does', () => {
 })
 
 test('63 masks are 63 ways to cut', () => {
-  const ways = Array.from({ length: 63 }, (_, i) => JSON.stringify(directionsOf(i + 1)))
+  const ways = Array.from({ length: 63 }, (_, i) => JSON.stringify(decodeLinkMask(i + 1)))
   assert.equal(new Set(ways).size, 63)
 })
 

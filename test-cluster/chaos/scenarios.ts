@@ -60,7 +60,7 @@ function timedTurns(
 }
 
 /** Decodes a mask from 0 to 63, with one bit for each of the six links between three nodes. */
-export function directionsOf(mask: number): Direction[] {
+export function decodeLinkMask(mask: number): Direction[] {
   const all = [1, 2, 3].flatMap((from) =>
     [1, 2, 3].filter((to) => to !== from).map((to) => [from, to] as const),
   )
@@ -126,7 +126,7 @@ const links: readonly Scenario[] = [
     faults: [
       { type: 'isolate', who: 'leader' },
       { type: 'isolate', who: 'leader', isDeaf: true },
-      { type: 'cut', directions: directionsOf(0b000001) },
+      { type: 'cut', directions: decodeLinkMask(0b000001) },
       { type: 'isolate', who: 'other' },
     ],
     lastsMs: 6_000,
@@ -143,7 +143,7 @@ const links: readonly Scenario[] = [
   turns('masks', 'every way to cut some of the six directions among three nodes', {
     faults: Array.from({ length: 63 }, (_, i) => ({
       type: 'cut',
-      directions: directionsOf(i + 1),
+      directions: decodeLinkMask(i + 1),
     })),
     lastsMs: 3_000,
     pauseMs: 1_500,

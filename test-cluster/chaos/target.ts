@@ -25,7 +25,7 @@ export class Target {
   /** When each success had been answered. On a busy machine that is later than planned. */
   readonly answeredMs = new Map<Arrival, number>()
   /** Set when the faults end. Every attempt then succeeds. */
-  isKind = false
+  isHealed = false
   private readonly options: TargetOptions
   private receiver: Receiver | undefined
 
@@ -34,7 +34,7 @@ export class Target {
   }
 
   async open(): Promise<void> {
-    const respond = (request: ReceivedRequest): Answer => this.take(request)
+    const respond = (request: ReceivedRequest): Answer => this.handleRequest(request)
     this.receiver = await startReceiver({ host: this.options.host, respond })
   }
 
@@ -46,10 +46,10 @@ export class Target {
     await this.receiver?.close()
   }
 
-  private take(request: ReceivedRequest): Answer {
+  private handleRequest(request: ReceivedRequest): Answer {
     const { recorder, prng, manners } = this.options
     const ms = recorder.nowMs()
-    const manner = this.isKind ? 'answers' : prng.pick(manners)
+    const manner = this.isHealed ? 'answers' : prng.pick(manners)
     const arrival: Arrival = {
       key: `default/${request.taskId}`,
       scheduleId: headerOf(request.head, 'schedule-id'),
@@ -66,7 +66,7 @@ export class Target {
     recorder.aheadMs()
     this.arrivals.push(arrival)
     recorder.write('arrival', { ...arrival, dueMs: request.scheduledMs - epochMs })
-    const answer = answerOf(manner, prng)
+    const answer = buildAnswer(manner, prng)
     if (manner === 'answers') {
       const note = (): void => void this.answeredMs.set(arrival, recorder.nowMs())
       setTimeout(note, (answer.delayMs ?? 0) + 1).unref()
@@ -75,7 +75,7 @@ export class Target {
   }
 }
 
-function answerOf(manner: Manner, prng: Prng): Answer {
+function buildAnswer(manner: Manner, prng: Prng): Answer {
   switch (manner) {
     case 'asksForRetry':
       return { status: 503 }

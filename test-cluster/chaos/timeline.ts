@@ -1,6 +1,6 @@
 // Draws the timeline of a chaos run as SVG: its faults, leaders, call results and dispatch delays.
 
-import { dispatchDelayOf, type Late } from './findings.ts'
+import { measureDispatchDelays, type DelaySample } from './findings.ts'
 import type { CallRecord } from './recorder.ts'
 import { shardCount } from './rig.ts'
 import type { RunResult } from './run.ts'
@@ -17,7 +17,7 @@ type Scale = (ms: number) => number
 
 const round = (value: number): string => value.toFixed(1)
 
-export function escaped(text: string): string {
+export function escapeHtml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;')
 }
 
@@ -38,7 +38,7 @@ export function drawTimeline(result: RunResult): string {
   top += gap
   parts.push(callChart(recorder.calls, { top, x, beganMs: recorder.beganMs, span }))
   top += chartHeight + gap
-  parts.push(delayChart(dispatchDelayOf(result), { top, x }))
+  parts.push(delayChart(measureDispatchDelays(result), { top, x }))
   top += chartHeight
   parts.unshift(...backdrop(result, { bottom: top, x }))
   parts.push(axis(span, { top, x, beganMs: recorder.beganMs }))
@@ -85,7 +85,7 @@ function lane(
   const names: string[] = []
   for (const { nodes, what, fromMs, untilMs, proof } of recorder.faults) {
     if (!nodes.includes(node)) continue
-    const title = `<title>${escaped(`${what}: ${proof ?? 'no effect'}`)}</title>`
+    const title = `<title>${escapeHtml(`${what}: ${proof ?? 'no effect'}`)}</title>`
     const from = x(fromMs)
     const wide = Math.max(2, x(untilMs) - from)
     const box = `x="${round(from)}" y="${top}" width="${round(wide)}" height="${laneHeight}"`
@@ -99,7 +99,7 @@ function lane(
   const wide = width - left - right
   return [
     `<text class="name" x="${left - 10}" y="${top + 15}">node ${node}</text>`,
-    `<text class="small" x="${left - 10}" y="${top + 29}">zone ${escaped(zone)}</text>`,
+    `<text class="small" x="${left - 10}" y="${top + 29}">zone ${escapeHtml(zone)}</text>`,
     `<rect class="lane" x="${left}" y="${top}" width="${wide}" height="${laneHeight}"/>`,
     ...boxes,
     `<path class="leads" d="M${left} ${bottom}${steps.join('')}H${width - right}V${bottom}Z"/>`,
@@ -165,7 +165,7 @@ const legend = (top: number): string[] =>
   })
 
 function delayChart(
-  late: readonly Late[],
+  late: readonly DelaySample[],
   at: { readonly top: number; readonly x: Scale },
 ): string {
   const { top, x } = at

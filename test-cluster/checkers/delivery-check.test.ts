@@ -5,7 +5,7 @@ import test from 'node:test'
 import {
   type AttemptOnRecord,
   checkDeliveries,
-  some,
+  summarizeList,
   unexplainedRepetitions,
 } from './delivery-check.ts'
 import type { Arrival } from '../receiver/receiver-arrivals.ts'
@@ -96,6 +96,6 @@ test('a repetition needs the death of the executor, between the two arrivals', (
 })
 
 test('a long list is cut', () => {
-  assert.equal(some(['a', 'b', 'c'], 2), '3: a; b, and 1 more')
-  assert.equal(some(['a']), '1: a')
+  assert.equal(summarizeList(['a', 'b', 'c'], 2), '3: a; b, and 1 more')
+  assert.equal(summarizeList(['a']), '1: a')
 })

@@ -146,7 +146,7 @@ function wasSentBefore(kill: Kill, arrival: Arrival, { startTime }: AttemptOnRec
 }
 
 /** Formats a list for an error message, as its length and its first few items. */
-export function some(list: readonly string[], shown = 5): string {
+export function summarizeList(list: readonly string[], shown = 5): string {
   const rest = list.length > shown ? `, and ${list.length - shown} more` : ''
   return `${list.length}: ${list.slice(0, shown).join('; ')}${rest}`
 }

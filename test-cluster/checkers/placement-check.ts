@@ -5,7 +5,10 @@ import type { SchedulerClient } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 
 /** Waits until an operation has succeeded; rejects with its reason when it failed. */
-export async function succeeded(client: SchedulerClient, id: string | undefined): Promise<void> {
+export async function awaitOperationSuccess(
+  client: SchedulerClient,
+  id: string | undefined,
+): Promise<void> {
   await eventually(
     'the operation ends',
     async () => {
@@ -22,7 +25,7 @@ export async function succeeded(client: SchedulerClient, id: string | undefined)
 }
 
 /** Returns the replicas' nodes, such as `1 2 3`, for the metadata group and for each shard. */
-export async function replicasOf(client: SchedulerClient): Promise<readonly string[]> {
+export async function listReplicaNodes(client: SchedulerClient): Promise<readonly string[]> {
   const { shards } = await client.call('ListShards', {})
   return shards.map(({ replicas }) => replicas.map(({ nodeId }) => nodeId).join(' '))
 }

@@ -22,7 +22,7 @@ export async function listAll(
 /**
  * A condition for `eventually`: all expected tasks are in the state `end`. Throws if one is lost.
  */
-export async function openTasks(
+export async function checkTasksEnded(
   client: SchedulerClient,
   expected: ReadonlyMap<string, unknown>,
   end: TaskState = 'COMPLETED',

@@ -6,14 +6,14 @@ import { clientFor, eventually } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 
 /** Waits until every replica of the node is a voter. */
-export async function untilWhole(
+export async function awaitAllReplicasVote(
   t: TestContext,
   cluster: ProcessCluster,
   id: number,
 ): Promise<void> {
   // Ask the node itself. The others may not know yet that it has rejoined as a new member.
   const client = clientFor(t, cluster, { endpoints: [cluster.endpoints[id - 1] ?? ''] })
-  await eventually(`every replica of node ${id} votes`, () => whatIsNotWhole(client, [id]))
+  await eventually(`every replica of node ${id} votes`, () => checkAllReplicasVote(client, [id]))
 }
 
 /**
@@ -21,7 +21,7 @@ export async function untilWhole(
  * otherwise a description. During a change, a shard also needs a majority of its former members.
  * This assumes that every shard has a replica on each of the nodes.
  */
-export async function whatIsNotWhole(
+export async function checkAllReplicasVote(
   client: SchedulerClient,
   ids: readonly number[],
 ): Promise<true | string> {

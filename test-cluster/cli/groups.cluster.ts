@@ -6,11 +6,11 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'node:test'
-import { type Ran, schedctlOfFile } from '../../cli/testing/schedctl-process.ts'
+import { type Ran, setUpSchedctl } from '../../cli/testing/schedctl-process.ts'
 import { startFixture } from '../rig/cluster-fixture.ts'
 
 const main = join(import.meta.dirname, '../../cli/main.ts')
-const { home, run } = schedctlOfFile()
+const { home, run } = setUpSchedctl()
 
 function fileOf(...lines: string[]): string {
   writeFileSync(join(home, 'rows'), lines.join('\n'))

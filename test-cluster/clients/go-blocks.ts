@@ -20,7 +20,7 @@ const blockPattern = new RegExp(
   'gm',
 )
 
-export function blocksOf(page: string, language: string): Block[] {
+export function parseBlocks(page: string, language: string): Block[] {
   return [...page.matchAll(blockPattern)].flatMap(({ groups = {} }) => {
     const { skipped, code = '', trigger = '', output = '' } = groups
     return groups['language'] === language ? [{ code, isRun: !skipped, trigger, output }] : []
@@ -44,7 +44,7 @@ const imports = {
 }
 
 /** Builds the source of a program that takes the index of the block to run and an endpoint. */
-export function programOf(blocks: readonly Block[]): string {
+export function buildProgram(blocks: readonly Block[]): string {
   const functions = blocks.map(
     ({ code }, at) =>
       `"${at}": func(ctx context.Context, client *schedd.Client, db *sql.DB) error {

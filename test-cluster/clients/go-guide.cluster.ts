@@ -14,10 +14,10 @@ import type { SchedulerClient } from '#sdk'
 import { offlineNamespaces } from '../chaos/programs.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { missingLine, root } from '../manual/page.ts'
-import { type Go, goFor, testServerIn } from '../servers/go.ts'
+import { findMissingLine, root } from '../manual/page.ts'
+import { type Go, goFor, writeTestServerScript } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { blocksOf, programOf } from './go-blocks.ts'
+import { parseBlocks, buildProgram } from './go-blocks.ts'
 
 const guide = readFileSync(join(root, 'docs/guides/go.md'), 'utf8')
 const secret = `whsec_${Buffer.alloc(32, 1).toString('base64')}`
@@ -47,7 +47,7 @@ test('a Go project', async (t) => {
     SCHEDD_REPOSITORY: `file://${scratch}/repository`,
     SCHEDD_ENDPOINTS: cluster.nodes.map(({ admin }) => `http://${admin}`).join(),
     SCHEDD_API_KEY: '',
-    SCHEDD_TESTING_BIN: testServerIn(scratch),
+    SCHEDD_TESTING_BIN: writeTestServerScript(scratch),
     WEBHOOK_SECRET: secret,
     SCHEDD_WEBHOOK_SECRET: secret,
     SCHEDCTL_ENDPOINTS: cluster.endpoints.join(),
@@ -60,7 +60,7 @@ test('a Go project', async (t) => {
     const commit = 'git -c user.name=test -c user.email=test@localhost commit -qm client'
     await toolchain.run(`git init -qb main; git add .; ${commit}`, join(scratch, 'repository'))
     mkdirSync(project.folder)
-    writeFileSync(join(project.folder, 'install.sh'), blocksOf(guide, 'sh')[0]?.code ?? 'false')
+    writeFileSync(join(project.folder, 'install.sh'), parseBlocks(guide, 'sh')[0]?.code ?? 'false')
     await toolchain.run(`go mod init app; ${offline.join(' ')} bash -e install.sh`, project.folder)
     assert.match(await toolchain.run('go list -m all', project.folder), /clients\/go v0\.0\.0-/)
   })
@@ -81,7 +81,7 @@ function start(t: TestContext, { go, folder }: Project, program: string, ...args
     lines: (): string[] => output.split('\n').slice(0, -1),
     prints(expected: string): Promise<true> {
       const lacks = (line?: string) => line === undefined || `no "${line}" in: ${output}${errors}`
-      const ask = async () => lacks(missingLine(expected, output))
+      const ask = async () => lacks(findMissingLine(expected, output))
       return eventually(program, ask, { timeoutMs: waitMs })
     },
     async succeeds(): Promise<void> {
@@ -96,7 +96,7 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
   const admin = cluster.nodes[0]?.admin ?? ''
   const page = guide.replaceAll('127.0.0.1:7402', admin).replaceAll(':8080', `:${port}`)
   // Whole files make up the application `shop`. The other blocks may use what these declare.
-  const blocks = blocksOf(page, 'go')
+  const blocks = parseBlocks(page, 'go')
   const files = blocks.filter(({ code }) => code.startsWith('package '))
   const snippets = blocks.filter((block) => !files.includes(block))
   for (const name of ['shop', 'rest']) mkdirSync(join(folder, name))
@@ -105,7 +105,7 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
     writeFileSync(join(folder, 'shop', name), code)
     writeFileSync(join(folder, 'rest', name), code.replace('func main()', 'func work()'))
   }
-  writeFileSync(join(folder, 'rest/main.go'), programOf(snippets))
+  writeFileSync(join(folder, 'rest/main.go'), buildProgram(snippets))
   const tested = await go.run('go build -o bin/ ./shop ./rest; go test -v ./shop', folder)
   assert.match(tested, /--- PASS/)
   const shop = start(t, project, 'shop')

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { DriverProcess, workCommand } from '../conformance/driver-process.ts'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { goFor, testServerIn } from '../servers/go.ts'
+import { goFor, writeTestServerScript } from '../servers/go.ts'
 import { buildGoDriver } from './drivers.ts'
 
 const module = join(import.meta.dirname, '../../clients/go')
@@ -20,7 +20,7 @@ after(() => rmSync(scratch, { recursive: true }))
 test('jobs pass their tests on the test clock', async (t) => {
   const go = await goFor(t)
   if (go === undefined) return
-  const env = { SCHEDD_TESTING_BIN: testServerIn(scratch) }
+  const env = { SCHEDD_TESTING_BIN: writeTestServerScript(scratch) }
   const output = await go.run('go test -count=1 -timeout 3m -v ./scheddtest', module, env)
   assert.match(output, /--- PASS: TestJobs /)
 })

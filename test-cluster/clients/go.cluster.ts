@@ -10,7 +10,7 @@ import { after, test } from 'node:test'
 import { makeCa, makeClientCertificate, makeNodeCertificate } from '#engine'
 import { runConformance } from '../conformance/suite.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
-import { goFor, testServerIn } from '../servers/go.ts'
+import { goFor, writeTestServerScript } from '../servers/go.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
 import { buildGoDriver, writePostgresWorkspace } from './drivers.ts'
@@ -67,7 +67,7 @@ test('the PostgreSQL store works with a real server and driver', async (t) => {
   const folder = join(module, 'internal/pgtest')
   const SCHEDD_TEST_POSTGRES = `postgres://postgres@127.0.0.1:${server.port}/?sslmode=disable`
   const script = 'go test -vet=all -count=1 -v .'
-  const env = { GOWORK, SCHEDD_TEST_POSTGRES, SCHEDD_TESTING_BIN: testServerIn(scratch) }
+  const env = { GOWORK, SCHEDD_TEST_POSTGRES, SCHEDD_TESTING_BIN: writeTestServerScript(scratch) }
   assertAllRan(await go.run(script, folder, env))
 })
 

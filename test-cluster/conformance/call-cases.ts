@@ -115,7 +115,7 @@ export const callCases: readonly Case[] = [
       const { task } = await s.admin.call('GetTask', { namespace: s.namespace, taskId: 'a' })
       s.script.next('WaitTask', async () => ({ task, timedOut: true }), cut)
       const waited = s.ok('waitTask', { taskId: 'a', timeoutMs: 45_000 })
-      await Promise.race([waited, s.script.arrived('WaitTask', 3)])
+      await Promise.race([waited, s.script.waitForCalls('WaitTask', 3)])
       await s.admin.cancelTask('a')
       assert.equal((await waited).state, 'CANCELLED')
     },

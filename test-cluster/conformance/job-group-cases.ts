@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict'
 import { waitMsMax } from './event-log.ts'
-import type { Cases, Scene } from './job-program.ts'
+import type { Cases, CaseContext } from './job-program.ts'
 
 const addends = (count: number) => Array.from({ length: count }, (_, a) => ({ a, b: 1 }))
 const dayMs = 86_400_000
 
-export const groupProducerCases: Cases<Scene> = {
+export const groupProducerCases: Cases<CaseContext> = {
   async 'a group that broke off stays open, and a second try completes it'(scene) {
     const { producer, admin, unique: taskId } = scene
     const inputs = addends(1_010)
-    const broken = await producer.refusal('group', 'add', { taskId, inputs, breaks: true })
+    const broken = await producer.expectFailure('group', 'add', { taskId, inputs, breaks: true })
     assert.match(broken.message, /broken/)
     const { awaited, scheduleTime } = await admin.getTask(taskId)
     assert.partialDeepStrictEqual(awaited, {
@@ -20,7 +20,10 @@ export const groupProducerCases: Cases<Scene> = {
       toleratedFailures: 0,
     })
     assert.equal(Math.round((Number(awaited?.deadlineTime) - Number(scheduleTime)) / dayMs), 30)
-    const shifted = await producer.refusal('group', 'add', { taskId, inputs: inputs.slice(1, 3) })
+    const shifted = await producer.expectFailure('group', 'add', {
+      taskId,
+      inputs: inputs.slice(1, 3),
+    })
     assert.match(shifted.message, /children\["#0"\]\.name/)
     const whole = { total: 1_010, listed: 1_010 }
     assert.deepEqual(await producer.ask('group', 'add', { taskId, inputs }), whole)
@@ -41,7 +44,7 @@ export const groupProducerCases: Cases<Scene> = {
   },
 }
 
-export const groupPairCases: Cases<Scene> = {
+export const groupPairCases: Cases<CaseContext> = {
   async 'the last job of a group reads its members'({ producer, unique: taskId }) {
     await producer.ask('group', 'add', { taskId, inputs: addends(2) })
     assert.deepEqual(await producer.result('list', taskId), ['2 of 2', '#0: 0 1', '#1: 1 2'])
@@ -55,7 +58,7 @@ export const groupPairCases: Cases<Scene> = {
   },
 }
 
-export const groupWorkerCases: Cases<Scene> = {
+export const groupWorkerCases: Cases<CaseContext> = {
   async 'a retried handler starts its groups once, and lasts as long'({ producer, admin }) {
     const parentId = await producer.enqueue('fan', { n: 0 })
     await producer.result('fan', parentId)
@@ -70,14 +73,16 @@ export const groupWorkerCases: Cases<Scene> = {
 
   async 'a group that differs in a retry fails its job, which has ignored that'({ producer }) {
     const taskId = await producer.enqueue('fan', { n: 1 })
-    const { errorType, endReason, message } = await producer.refusal('result', 'fan', { taskId })
+    const { errorType, endReason, message } = await producer.expectFailure('result', 'fan', {
+      taskId,
+    })
     assert.deepEqual([errorType, endReason], ['InvalidGroup', 'PERMANENT_ERROR'])
     assert.match(message, /children\["x"\]/)
   },
 
   async 'a result that no member of the group has is an error'({ producer }) {
     const taskId = await producer.enqueue('minus')
-    const { errorType, endReason } = await producer.refusal('result', 'minus', { taskId })
+    const { errorType, endReason } = await producer.expectFailure('result', 'minus', { taskId })
     assert.deepEqual([errorType, endReason], ['InvalidResult', 'PERMANENT_ERROR'])
   },
 

@@ -3,18 +3,18 @@
 
 import assert from 'node:assert/strict'
 import type { Task } from '#sdk'
-import type { Cases, Scene } from './job-program.ts'
+import type { Cases, CaseContext } from './job-program.ts'
 
 const inMs = 3_600_000
 
-export const jsonOf = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
+export const parseJson = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 
 type Definition = Pick<Task, 'queue' | 'priority' | 'callbacks' | 'concurrencyKey' | 'retry'> &
   Pick<Task, 'attemptTimeoutMs' | 'startDeadlineMs' | 'worker' | 'payload' | 'contentType'>
 
 function assertIsCharge(task: Definition, customer: string): void {
   assert.deepEqual([task.worker?.handler, task.contentType], ['charge', 'application/json'])
-  assert.deepEqual(jsonOf(task.payload), { customer })
+  assert.deepEqual(parseJson(task.payload), { customer })
   assert.deepEqual([task.queue, task.priority, task.concurrencyKey], ['billing', 3, customer])
   assert.deepEqual([task.attemptTimeoutMs, task.startDeadlineMs], [45_000, 3_600_000])
   assert.deepEqual(task.retry?.waitsMs, [100, 200])
@@ -24,7 +24,7 @@ function assertIsCharge(task: Definition, customer: string): void {
   )
 }
 
-export const producerCases: Cases<Scene> = {
+export const producerCases: Cases<CaseContext> = {
   async 'a job without options is a task without options'({ producer, admin }) {
     const options = { inMs, labels: { team: 'a' } }
     const task = await admin.getTask(await producer.enqueue('add', { a: 1, b: 2 }, options))
@@ -33,7 +33,7 @@ export const producerCases: Cases<Scene> = {
     const same = ['queue', 'worker', 'contentType', 'priority', 'retry', 'callbacks'] as const
     const more = ['attemptTimeoutMs', 'startDeadlineMs', 'deliveryGuarantee'] as const
     for (const field of [...same, ...more]) assert.deepEqual(task[field], plain[field], field)
-    assert.deepEqual([jsonOf(task.payload), task.labels], [{ a: 1, b: 2 }, { team: 'a' }])
+    assert.deepEqual([parseJson(task.payload), task.labels], [{ a: 1, b: 2 }, { team: 'a' }])
     const delayMs = Number(task.scheduleTime) - Number(task.createTime)
     assert.ok(Math.abs(delayMs - inMs) < 60_000, `it is due after ${delayMs} ms`)
   },
@@ -51,17 +51,17 @@ export const producerCases: Cases<Scene> = {
   async 'bad input is refused by its field, and nothing is sent'({ producer, admin, unique }) {
     if (producer.program.isTyped) return
     const command = { input: { a: 1, b: 'two' }, taskId: unique }
-    const { code, fields = [], message } = await producer.refusal('enqueue', 'add', command)
+    const { code, fields = [], message } = await producer.expectFailure('enqueue', 'add', command)
     assert.equal(code, 'INVALID_ARGUMENT')
     assert.match(fields.join(), /^(\w+\.)?b$/, message)
     await assert.rejects(admin.getTask(unique), { code: 'TASK_NOT_FOUND' })
   },
 
   async 'an id that is taken is refused, kept or replaced'({ producer, admin, unique: taskId }) {
-    const stored = async () => jsonOf((await admin.getTask(taskId)).payload)
+    const stored = async () => parseJson((await admin.getTask(taskId)).payload)
     assert.equal(await producer.enqueue('add', { a: 1, b: 1 }, { taskId, inMs }), taskId)
     const again = { input: { a: 2, b: 2 }, taskId, inMs }
-    assert.equal((await producer.refusal('enqueue', 'add', again)).code, 'TASK_EXISTS')
+    assert.equal((await producer.expectFailure('enqueue', 'add', again)).code, 'TASK_EXISTS')
     assert.equal(await producer.enqueue('add', undefined, { ...again, ifExists: 'keep' }), taskId)
     assert.deepEqual(await stored(), { a: 1, b: 1 })
     await producer.enqueue('add', undefined, { ...again, ifExists: 'replace' })
@@ -70,13 +70,13 @@ export const producerCases: Cases<Scene> = {
 
   async 'cancel says whether it did, and the result is then JobFailed'({ producer, unique }) {
     const taskId = await producer.enqueue('add', { a: 1, b: 2 }, { inMs })
-    const early = await producer.refusal('result', 'add', { taskId, timeoutMs: 50 })
+    const early = await producer.expectFailure('result', 'add', { taskId, timeoutMs: 50 })
     assert.equal(early.code, 'DEADLINE_EXCEEDED')
     const cancel = async (id: string) =>
       (await producer.ask('cancel', 'add', { taskId: id }))['cancelled']
     const answers = [await cancel(taskId), await cancel(taskId), await cancel(unique)]
     assert.deepEqual(answers, [true, false, false])
-    const { code, state, endReason } = await producer.refusal('result', 'add', { taskId })
+    const { code, state, endReason } = await producer.expectFailure('result', 'add', { taskId })
     assert.deepEqual([code, state, endReason], ['JOB_FAILED', 'CANCELLED', 'CANCELLED_BY_REQUEST'])
   },
 

@@ -31,7 +31,7 @@ export class Producer {
     return await this.process.ask(op, { job, ...fields })
   }
 
-  async refusal(op: string, job: string, fields: Fields): Promise<Failure> {
+  async expectFailure(op: string, job: string, fields: Fields): Promise<Failure> {
     const command = { op, session: '', job, ...fields }
     const reply = await this.process.send(command).reply
     assert.ok(reply.error, `${op} of ${job} has to fail, but gave ${JSON.stringify(reply.ok)}`)
@@ -47,7 +47,7 @@ export class Producer {
   }
 }
 
-export interface Scene {
+export interface CaseContext {
   readonly producer: Producer
   /** A client with which the case inspects the node. */
   readonly admin: SchedulerClient
@@ -55,7 +55,7 @@ export interface Scene {
   readonly unique: string
 }
 
-export interface WorkScene extends Scene {
+export interface WorkerCaseContext extends CaseContext {
   /** Waits for the event that the worker's failure handler writes for this task. */
   readonly failureOf: (taskId: string) => Promise<Fields>
 }

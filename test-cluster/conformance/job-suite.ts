@@ -10,7 +10,7 @@ import { waitMsMax } from './event-log.ts'
 import { RealNode, rootKey } from './real-node.ts'
 import { groupPairCases, groupProducerCases, groupWorkerCases } from './job-group-cases.ts'
 import { producerCases } from './job-producer-cases.ts'
-import { type Cases, Producer, type Program, type Scene } from './job-program.ts'
+import { type Cases, Producer, type Program, type CaseContext } from './job-program.ts'
 import { pairCases, workerCases } from './job-worker-cases.ts'
 
 export type { Program }
@@ -59,9 +59,9 @@ export async function runJobConformance(
 
 let caseCount = 0
 
-async function run<In extends Omit<Scene, 'unique'>>(
+async function run<In extends Omit<CaseContext, 'unique'>>(
   t: TestContext,
-  cases: Cases<In & Scene>,
+  cases: Cases<In & CaseContext>,
   scene: In,
 ): Promise<void> {
   const chosen = Object.entries(cases).filter(([name]) => name.includes(process.env['CASES'] ?? ''))

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import type { TaskInput } from '#sdk'
 import { waitMsMax } from './event-log.ts'
-import { jsonOf } from './job-producer-cases.ts'
-import type { Cases, WorkScene } from './job-program.ts'
+import { parseJson } from './job-producer-cases.ts'
+import type { Cases, WorkerCaseContext } from './job-program.ts'
 
 const firstLines = [
   { level: 'INFO', message: 'read rows=3' },
@@ -13,7 +13,7 @@ const firstLines = [
 ]
 
 /** These cases run for each combination of a producer and a worker. */
-export const pairCases: Cases<WorkScene> = {
+export const pairCases: Cases<WorkerCaseContext> = {
   async 'results come back in their types'({ producer }) {
     const run = async (job: string, input?: Record<string, unknown>) =>
       await producer.result(job, await producer.enqueue(job, input))
@@ -26,7 +26,10 @@ export const pairCases: Cases<WorkScene> = {
 
   async 'a truncated result is an error'({ producer }) {
     const taskId = await producer.enqueue('repeat', { count: 70_000 })
-    assert.match((await producer.refusal('result', 'repeat', { taskId })).message, /truncated/)
+    assert.match(
+      (await producer.expectFailure('result', 'repeat', { taskId })).message,
+      /truncated/,
+    )
   },
 
   async 'after its listed waits a job fails, and its failure handler runs'(scene) {
@@ -34,7 +37,7 @@ export const pairCases: Cases<WorkScene> = {
     const taskId = await producer.enqueue('charge', { customer })
     const message = `the card of ${customer} was declined`
     const [state, endReason] = ['FAILED', 'MAX_ATTEMPTS']
-    const error = await producer.refusal('result', 'charge', { taskId })
+    const error = await producer.expectFailure('result', 'charge', { taskId })
     assert.deepEqual([error.code, error.state, error.endReason], ['JOB_FAILED', state, endReason])
     assert.ok(error.message.includes(message), error.message)
     const attempts = await admin.listAttempts(taskId)
@@ -52,7 +55,7 @@ export const pairCases: Cases<WorkScene> = {
   },
 }
 
-async function ended({ admin }: WorkScene, handler: string, input: TaskInput = {}) {
+async function runTaskToEnd({ admin }: WorkerCaseContext, handler: string, input: TaskInput = {}) {
   const { taskId } = await admin.createTask({ worker: { handler }, ...input })
   await admin.waitTask(taskId, { timeoutMs: waitMsMax })
   return await admin.getTask(taskId)
@@ -61,30 +64,30 @@ async function ended({ admin }: WorkScene, handler: string, input: TaskInput = {
 const contentType = 'application/json'
 
 /** These cases run once for each worker, with the producer of the same language. */
-export const workerCases: Cases<WorkScene> = {
+export const workerCases: Cases<WorkerCaseContext> = {
   async 'a result is JSON, also a string, and nothing is empty'(scene) {
-    const { result } = await ended(scene, 'repeat', { payload: { count: 1, unknown: true } })
-    assert.deepEqual([result?.contentType, result && jsonOf(result.data)], [contentType, 'x'])
+    const { result } = await runTaskToEnd(scene, 'repeat', { payload: { count: 1, unknown: true } })
+    assert.deepEqual([result?.contentType, result && parseJson(result.data)], [contentType, 'x'])
     for (const payload of ['', 'null', '{}']) {
-      const task = await ended(scene, 'ping', { payload, contentType })
+      const task = await runTaskToEnd(scene, 'ping', { payload, contentType })
       assert.deepEqual([task.state, task.result?.data.length ?? 0], ['COMPLETED', 0], payload)
     }
   },
 
   async 'a payload that does not fit is a dead letter at once'(scene) {
-    const wrong = await ended(scene, 'add', { payload: { a: 1, b: 'two' } })
-    const broken = await ended(scene, 'add', { payload: '{"a":', contentType })
+    const wrong = await runTaskToEnd(scene, 'add', { payload: { a: 1, b: 'two' } })
+    const broken = await runTaskToEnd(scene, 'add', { payload: '{"a":', contentType })
     for (const { state, attemptCount, lastError } of [wrong, broken]) {
       assert.deepEqual([state, attemptCount, lastError?.errorType], ['FAILED', 1, 'InvalidPayload'])
       assert.match(lastError?.message ?? '', /^the payload does not fit the job add: /)
     }
     assert.match(wrong.lastError?.message ?? '', /add: b: ./)
-    const error = await scene.producer.refusal('result', 'add', { taskId: wrong.taskId })
+    const error = await scene.producer.expectFailure('result', 'add', { taskId: wrong.taskId })
     assert.deepEqual([error.errorType, error.endReason], ['InvalidPayload', 'PERMANENT_ERROR'])
   },
 
   async 'the failure handler also runs for a job that started too late'(scene) {
-    const { taskId } = await ended(scene, 'nobody', {
+    const { taskId } = await runTaskToEnd(scene, 'nobody', {
       queue: 'billing',
       payload: { customer: 'late' },
       startDeadlineMs: 1_000,
@@ -97,7 +100,7 @@ export const workerCases: Cases<WorkScene> = {
   },
 
   async 'the log and the last progress of a short job are kept'(scene) {
-    const { taskId } = await ended(scene, 'report', { payload: { millis: 0 } })
+    const { taskId } = await runTaskToEnd(scene, 'report', { payload: { millis: 0 } })
     const { lines } = await scene.producer.ask('watch', 'report', { taskId, lines: 9 })
     assert.deepEqual(lines, [...firstLines, { level: 'INFO', message: 'done' }])
     const [attempt] = await scene.admin.listAttempts(taskId)
@@ -111,10 +114,10 @@ export const workerCases: Cases<WorkScene> = {
     const [first = '', taskId = '', third = ''] = taskIds as string[]
     assert.deepEqual(await producer.result('double', first), { value: 2, size: 3 })
     assert.deepEqual(await producer.result('double', third), { value: 6, size: 3 })
-    const { message, endReason } = await producer.refusal('result', 'double', { taskId })
+    const { message, endReason } = await producer.expectFailure('result', 'double', { taskId })
     assert.deepEqual([message.includes('negative'), endReason], [true, 'PERMANENT_ERROR'])
     const [unfit, alone] = await Promise.all([
-      ended(scene, 'double', { payload: { n: 'one' } }),
+      runTaskToEnd(scene, 'double', { payload: { n: 'one' } }),
       producer.enqueue('double', { n: 4 }).then((id) => producer.result('double', id)),
     ])
     assert.equal(unfit.lastError?.errorType, 'InvalidPayload')

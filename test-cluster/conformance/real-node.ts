@@ -61,26 +61,26 @@ export class RealNode {
         write,
         read,
         request,
-        shown(authorization),
-        (e, answer) => (e === null ? resolve(answer ?? {}) : reject(errorOf(e))),
+        buildMetadata(authorization),
+        (e, answer) => (e === null ? resolve(answer ?? {}) : reject(decodeNodeError(e))),
       )
     })
   }
 
   stream(method: Method, authorization: string): ClientDuplexStream<object, object> {
     const { path, requestSerialize: write, responseDeserialize: read } = method
-    return this.channel.makeBidiStreamRequest(path, write, read, shown(authorization))
+    return this.channel.makeBidiStreamRequest(path, write, read, buildMetadata(authorization))
   }
 }
 
-function shown(authorization: string): Metadata {
+function buildMetadata(authorization: string): Metadata {
   const metadata = new Metadata()
   if (authorization !== '') metadata.set('authorization', authorization)
   return metadata
 }
 
 /** Decodes a gRPC error back into the SchedulerError that the node has thrown. */
-export function errorOf(failure: ServiceError): Error {
+export function decodeNodeError(failure: ServiceError): Error {
   const bytes = failure.metadata.get(statusDetailsKey)[0]
   const rich = Buffer.isBuffer(bytes) ? decodeStatus(bytes) : undefined
   const info = rich?.details.find((detail) => detail.type === 'ErrorInfo')

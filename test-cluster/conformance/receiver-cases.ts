@@ -28,7 +28,7 @@ interface DedupeVector {
   readonly attempts: readonly (Attempt & { handler?: Outcome; expect: Expected })[]
 }
 
-const vectors = (name: string): unknown =>
+const readVectors = (name: string): unknown =>
   JSON.parse(readFileSync(new URL(`vectors/${name}.json`, import.meta.url), 'utf8'))
 
 const key = Buffer.alloc(32, 1)
@@ -75,7 +75,7 @@ export const receiverCases: readonly Case[] = [
   {
     name: 'signatures: the shared vectors',
     async run(s) {
-      for (const { name, expect, ...fields } of vectors('signatures') as SignatureVector[]) {
+      for (const { name, expect, ...fields } of readVectors('signatures') as SignatureVector[]) {
         const { ok, error } = await s.send('verify', fields).reply
         assert.equal(`${name}: ${error?.code ?? 'VALID'}`, `${name}: ${expect}`)
         if (error === undefined) assert.deepEqual(ok, { id: fields.headers['webhook-id'] })
@@ -83,7 +83,7 @@ export const receiverCases: readonly Case[] = [
       }
     },
   },
-  ...(vectors('deduplication') as DedupeVector[]).map(
+  ...(readVectors('deduplication') as DedupeVector[]).map(
     (vector): Case => ({
       name: `deduplication: ${vector.name}`,
       run: (s) => checkAttempts(s, vector),

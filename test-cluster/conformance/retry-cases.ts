@@ -15,7 +15,7 @@ import {
   requestIdOf,
   type Step,
 } from './script.ts'
-import { type Case, failureOf, type Session } from './session.ts'
+import { type Case, assertFailure, type Session } from './session.ts'
 
 /** The task has no id, so a client that retries under a new request id creates a second task. */
 const job = { payload: 'hi' }
@@ -188,7 +188,7 @@ export const retryCases: readonly Case[] = [
       const { id, reply } = s.send('createTask', job)
       await Promise.race([applied.promise, reply])
       await s.ok('abort', { call: id })
-      const { requestId } = failureOf(await reply, 'CANCELLED sameRequestId')
+      const { requestId } = assertFailure(await reply, 'CANCELLED sameRequestId')
       assert.ok(requestId, 'the error has no request id')
       const { taskId } = await s.ok('createTask', { ...job, requestId })
       assert.deepEqual(await s.taskIds(), [taskId])
@@ -200,12 +200,12 @@ export const retryCases: readonly Case[] = [
     async run(s) {
       s.script.always('GetTask', refuse(overloaded('test', 'full', hourMs)))
       const { id, reply } = s.send('getTask', { taskId: 'a', deadlineMs: 2 * hourMs })
-      await s.script.arrived('GetTask')
+      await s.script.waitForCalls('GetTask')
       // Once this later call has been answered, the first call has received its refusal too, and is
       // waiting to retry.
       await s.ok('createTask', job)
       await s.ok('abort', { call: id })
-      failureOf(await reply, 'CANCELLED yes')
+      assertFailure(await reply, 'CANCELLED yes')
     },
   },
 ]

@@ -75,12 +75,12 @@ export class Script {
     return this.seen.all.filter((call) => call.kind === kind)
   }
 
-  async arrived(kind: Kind, count = 1): Promise<void> {
+  async waitForCalls(kind: Kind, count = 1): Promise<void> {
     await this.seen.find(`${count} calls of kind ${kind}`, () => this.calls(kind).length >= count)
   }
 
   /** Records the call and returns its step, or undefined if it should pass unchanged. */
-  stepFor({ kind, node, request }: Call): Step | undefined {
+  takeStep({ kind, node, request }: Call): Step | undefined {
     this.seen.add({ kind, node, request, atMs: systemClock.monotonicMs() })
     if (this.isPartitioned) return ignore
     return this.queued.get(kind)?.shift() ?? this.standing.get(kind)

@@ -65,7 +65,7 @@ export class ScriptedNode {
     this.id = options.id
     this.grpc = `127.0.0.1:${options.grpcPort}`
     this.rest = `http://127.0.0.1:${options.restPort}`
-    const createHandler = (name: string): unknown => this.grpcHandler(name)
+    const createHandler = (name: string): unknown => this.createGrpcHandler(name)
     this.grpcServer = new FakeNode({ port: options.grpcPort, createHandler })
   }
 
@@ -94,10 +94,10 @@ export class ScriptedNode {
         return caller.cut()
       })
     const call: Call = { ...caller, kind: kinds[name] ?? 'other', node: this.id, request, forward }
-    const answer = await (script.stepFor(call) ?? pass)(call)
+    const answer = await (script.takeStep(call) ?? pass)(call)
     if (!(answer as { assignments?: object[] }).assignments?.length) return answer
     const assignment: Call = { ...call, kind: 'assignment', forward: async () => answer }
-    return await (script.stepFor(assignment) ?? pass)(assignment)
+    return await (script.takeStep(assignment) ?? pass)(assignment)
   }
 
   private async serveRest(response: ServerResponse): Promise<void> {
@@ -120,13 +120,13 @@ export class ScriptedNode {
     response.writeHead(status, { ...headers, 'content-type': 'application/json' }).end(body)
   }
 
-  private grpcHandler(name: string): unknown {
+  private createGrpcHandler(name: string): unknown {
     const { script, real, id: node } = this.options
     const method = methods.get(name)
     if (method === undefined) return undefined
     if (name === 'PollTasks') {
       return serverStream((call) => {
-        const caller = this.grpcCaller(call, (error) => call.emit('error', error))
+        const caller = this.createGrpcCaller(call, (error) => call.emit('error', error))
         const upstream = real.stream(method, caller.authorization)
         return relayWorkerStream(call as unknown as WorkerStream, upstream, {
           script,
@@ -137,12 +137,13 @@ export class ScriptedNode {
     }
     if (method.responseStream) return undefined
     return (call: ServerUnaryCall<object, object>, done: (error: unknown) => void): void => {
-      const handle = (request: object) => this.answer(name, request, this.grpcCaller(call, done))
+      const handle = (request: object) =>
+        this.answer(name, request, this.createGrpcCaller(call, done))
       unary({ clock: systemClock, maxMs: waitMaxMs }, handle, rethrow)(call, done)
     }
   }
 
-  private grpcCaller(
+  private createGrpcCaller(
     call: Pick<ServerUnaryCall<object, object>, 'metadata' | 'getPeer'>,
     fail: (error: object) => void,
   ): Caller {

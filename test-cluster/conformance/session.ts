@@ -112,7 +112,7 @@ export class Session {
    * no`.
    */
   async fails<O extends Op>(op: O, fields: Commands[O], expected: string): Promise<Failure> {
-    return failureOf(await this.send(op, fields).reply, expected)
+    return assertFailure(await this.send(op, fields).reply, expected)
   }
 
   /** Reads the ids of all tasks from the real node. */
@@ -154,7 +154,7 @@ export class Session {
   }
 }
 
-export function failureOf({ error }: Reply, expected: string): Failure {
+export function assertFailure({ error }: Reply, expected: string): Failure {
   assert.ok(error !== undefined, `the call succeeded, instead of failing with ${expected}`)
   const actual = `${error.code} ${error.tryAgain}`
   assert.equal(actual, expected, `${actual} instead of ${expected}: ${error.message}`)

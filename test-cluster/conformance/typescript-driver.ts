@@ -35,10 +35,11 @@ const sessions = new Map<string, Session>()
 const calls = new Map<number, AbortController>()
 const runs = new Map<number, (outcome: Outcome) => void>()
 
-const say = (message: Reply | Partial<HandlerEvent>): void => console.log(JSON.stringify(message))
+const writeMessage = (message: Reply | Partial<HandlerEvent>): void =>
+  console.log(JSON.stringify(message))
 
-const tellOf = (session: string) => (what: { readonly message: string }) =>
-  say({ event: 'said', session, text: what.message })
+const createReporter = (session: string) => (what: { readonly message: string }) =>
+  writeMessage({ event: 'said', session, text: what.message })
 
 type Operation<O extends Op> = (
   command: Command<O>,
@@ -51,7 +52,7 @@ const operations: { [O in Op]: Operation<O> } = {
     // The default of 50 tries lasts about 22 seconds, which is less than the cases' deadlines.
     const retry = { attemptsMax: Infinity }
     const settings = { endpoints, namespace, apiKey, deadlineMs, attemptTimeoutMs, retry }
-    const client = new SchedulerClient({ ...settings, onWarning: tellOf(name) })
+    const client = new SchedulerClient({ ...settings, onWarning: createReporter(name) })
     sessions.set(name, { name, namespace, client })
   },
   async close(_, { worker, server, client }) {
@@ -64,19 +65,21 @@ const operations: { [O in Op]: Operation<O> } = {
     const task = {
       worker: { handler: 'job' },
       payload,
-      ...defined({ taskId, at, labels, priority }),
+      ...omitUndefined({ taskId, at, labels, priority }),
     }
-    return client.createTask(task, options).then(resultOf)
+    return client.createTask(task, options).then(describeTask)
   },
-  getTask: ({ taskId }, { client }, options) => client.getTask(taskId, options).then(resultOf),
+  getTask: ({ taskId }, { client }, options) => client.getTask(taskId, options).then(describeTask),
   async cancelTask({ taskId, etag }, { client }, options) {
-    return resultOf((await client.cancelTask(taskId, { ...options, ...defined({ etag }) })).task)
+    return describeTask(
+      (await client.cancelTask(taskId, { ...options, ...omitUndefined({ etag }) })).task,
+    )
   },
   waitTask: ({ taskId, timeoutMs }, { client }, options) =>
-    client.waitTask(taskId, { ...options, timeoutMs }).then(resultOf),
+    client.waitTask(taskId, { ...options, timeoutMs }).then(describeTask),
   async listTasks({ pageSize, labelSelector }, { client }, options) {
     const taskIds: string[] = []
-    const tasks = client.tasks({ ...options, pageSize, ...defined({ labelSelector }) })
+    const tasks = client.tasks({ ...options, pageSize, ...omitUndefined({ labelSelector }) })
     for await (const { taskId } of tasks) taskIds.push(taskId)
     return { taskIds }
   },
@@ -104,7 +107,7 @@ function startWorker(command: Commands['startWorker'], session: Session): void {
     concurrency,
     leaseTtlMs,
     queues: [queue],
-    onError: tellOf(session.name),
+    onError: createReporter(session.name),
     onHandlerError: () => {},
     handlers: {
       async unaware({ taskId }, { attemptNumber }) {
@@ -152,18 +155,18 @@ async function startReceiver({ secrets, waitMs }: Commands['startReceiver'], ses
 /** Announces the call of a handler, and waits for its outcome. */
 function handle({ name: session }: Session, task: object, signal?: AbortSignal): Promise<Outcome> {
   const run = runs.size + 1
-  say({ event: 'started', session, run, ...task })
+  writeMessage({ event: 'started', session, run, ...task })
   signal?.addEventListener('abort', () => {
-    say({ event: 'aborted', session, run, cause: (signal.reason as AttemptAborted).cause })
+    writeMessage({ event: 'aborted', session, run, cause: (signal.reason as AttemptAborted).cause })
   })
   return new Promise((resolve) => runs.set(run, resolve))
 }
 
-function resultOf({ taskId, state, payload, scheduleTime }: Task): TaskResult {
+function describeTask({ taskId, state, payload, scheduleTime }: Task): TaskResult {
   return { taskId, state, payload: Buffer.from(payload).toString(), dueMs: Number(scheduleTime) }
 }
 
-function failureOf(error: Error, op: Op): Failure {
+function describeError(error: Error, op: Op): Failure {
   const { message } = error
   if (error instanceof JobFailed) {
     const { errorType, state, endReason } = error
@@ -178,7 +181,7 @@ function failureOf(error: Error, op: Op): Failure {
   return { code: op === 'verify' ? 'BAD_SECRET' : error.name, tryAgain: 'no', message }
 }
 
-function defined<Fields extends object>(fields: Fields) {
+function omitUndefined<Fields extends object>(fields: Fields) {
   const entries = Object.entries(fields).filter(([, value]) => value !== undefined)
   return Object.fromEntries(entries) as { [Name in keyof Fields]?: NonNullable<Fields[Name]> }
 }
@@ -187,15 +190,15 @@ async function execute(command: Command): Promise<void> {
   const { id, op, session, deadlineMs, requestId } = command
   const control = new AbortController()
   calls.set(id, control)
-  const options = { signal: control.signal, ...defined({ deadlineMs, requestId }) }
+  const options = { signal: control.signal, ...omitUndefined({ deadlineMs, requestId }) }
   try {
     const result =
       'job' in command
         ? await runJobCommand(command as object as JobCommand)
         : await operations[op](command as never, sessions.get(session) as Session, options)
-    say({ id, ok: result ?? {} })
+    writeMessage({ id, ok: result ?? {} })
   } catch (error) {
-    say({ id, error: failureOf(error as Error, op) })
+    writeMessage({ id, error: describeError(error as Error, op) })
   } finally {
     calls.delete(id)
   }

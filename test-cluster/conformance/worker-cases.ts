@@ -31,7 +31,10 @@ export async function addTask(s: Session, taskId: string, more: Partial<TaskInpu
 }
 
 /** Starts a worker with room for one task, and waits until it runs the task `a`. */
-export async function runningTask(s: Session, leaseTtlMs = longLeaseMs): Promise<HandlerEvent> {
+export async function startRunningTask(
+  s: Session,
+  leaseTtlMs = longLeaseMs,
+): Promise<HandlerEvent> {
   await addTask(s, 'a')
   await s.ok('startWorker', { concurrency: 1, leaseTtlMs })
   return await s.started()
@@ -41,10 +44,10 @@ export async function runningTask(s: Session, leaseTtlMs = longLeaseMs): Promise
 export async function assertDoneOnce(s: Session): Promise<void> {
   const { state, attemptCount } = await s.ended('a')
   assert.deepEqual([state, attemptCount, s.runs.length], ['COMPLETED', 1, 1])
-  assert.equal(await resultOf(s), 'done')
+  assert.equal(await readResult(s), 'done')
 }
 
-async function resultOf(s: Session): Promise<string> {
+async function readResult(s: Session): Promise<string> {
   return Buffer.from((await s.admin.getTaskResult('a')).data).toString()
 }
 
@@ -69,7 +72,7 @@ export const workerCases: readonly Case[] = [
   {
     name: 'leases: a handler is stopped before another worker can get its task',
     async run(s) {
-      const run = await runningTask(s, shortLeaseMs)
+      const run = await startRunningTask(s, shortLeaseMs)
       s.script.isPartitioned = true
       const leaseToken = await leaseAsRival(s)
       assert.equal(s.events.at(-1)?.cause, 'LEASE_LOST', 'two workers run the task')
@@ -81,7 +84,7 @@ export const workerCases: readonly Case[] = [
       await assertStillWorks(s)
       const report = { namespace: s.namespace, taskId: 'a', leaseToken }
       await s.admin.call('CompleteTask', { report, completed: { data: Buffer.from('rival') } })
-      assert.equal(await resultOf(s), 'rival')
+      assert.equal(await readResult(s), 'rival')
     },
   },
   {
@@ -105,7 +108,7 @@ export const workerCases: readonly Case[] = [
     name: 'leases: heartbeats keep one beyond its time, also if one of them is lost',
     async run(s) {
       s.script.next('renew', cut)
-      const run = await runningTask(s, shortLeaseMs)
+      const run = await startRunningTask(s, shortLeaseMs)
       await pause(systemClock, sessionLifeMs(shortLeaseMs) + 500)
       assert.deepEqual(s.events, [run])
       await s.finish(run, done)
@@ -116,14 +119,14 @@ export const workerCases: readonly Case[] = [
     name: 'leases: a task whose assignment is lost does not wait for its lease to expire',
     async run(s) {
       s.script.next('assignment', cut)
-      await s.finish(await runningTask(s), done)
+      await s.finish(await startRunningTask(s), done)
       assert.equal((await s.ended('a')).state, 'COMPLETED')
     },
   },
   {
     name: 'cancellation: the handler of a cancelled task is stopped',
     async run(s) {
-      const run = await runningTask(s, 2 * shortLeaseMs)
+      const run = await startRunningTask(s, 2 * shortLeaseMs)
       await s.admin.cancelTask('a')
       assert.equal(await s.aborted(run), 'CANCELLED')
       await s.finish(run, done)
@@ -148,7 +151,7 @@ export const workerCases: readonly Case[] = [
   {
     name: 'outcomes: a handler gets its task, and its result is kept',
     async run(s) {
-      const run = await runningTask(s)
+      const run = await startRunningTask(s)
       const { inFlightAttempt } = await s.admin.getTask('a')
       assert.deepEqual(
         [run.taskId, run.payload, run.attempt, run.fencingToken],
@@ -161,7 +164,7 @@ export const workerCases: readonly Case[] = [
   {
     name: 'outcomes: an error is retried, a permanent one is not',
     async run(s) {
-      const first = await runningTask(s)
+      const first = await startRunningTask(s)
       await s.finish(first, { type: 'throw', text: 'not now' })
       const second = await s.started(2)
       assert.equal(second.attempt, 2)
@@ -176,7 +179,7 @@ export const workerCases: readonly Case[] = [
     (type): Case => ({
       name: `outcomes: ${type} delays the next attempt`,
       async run(s) {
-        await s.finish(await runningTask(s), { type, text: 'later', delayMs: 1_800_000 })
+        await s.finish(await startRunningTask(s), { type, text: 'later', delayMs: 1_800_000 })
         const states = ['PENDING', 'RETRYING'] as const
         const task = await s.admin.waitTask('a', { states, timeoutMs: waitMsMax })
         const delayMs = Number(task.nextAttemptTime) - Number(task.createTime)
@@ -189,7 +192,7 @@ export const workerCases: readonly Case[] = [
     name: 'reports: one is repeated until a node has taken it',
     async run(s) {
       s.script.next('report', cut, refuse(overloaded('test', 'full')), applyThen(cut))
-      await s.finish(await runningTask(s), done)
+      await s.finish(await startRunningTask(s), done)
       await assertDoneOnce(s)
       await assertStillWorks(s)
     },
@@ -220,7 +223,7 @@ export const workerCases: readonly Case[] = [
   {
     name: 'reports: one reaches another node when the first has died',
     async run(s) {
-      const run = await runningTask(s)
+      const run = await startRunningTask(s)
       s.nodes.find(({ id }) => id === s.script.calls('assignment')[0]?.node)?.kill()
       await s.finish(run, done)
       await assertDoneOnce(s)
@@ -230,7 +233,7 @@ export const workerCases: readonly Case[] = [
     name: 'overload: a worker that is refused asks again',
     async run(s) {
       s.script.next('lease', refuse(overloaded('test', 'full')), cut)
-      await s.finish(await runningTask(s), done)
+      await s.finish(await startRunningTask(s), done)
       await assertDoneOnce(s)
     },
   },
@@ -250,13 +253,13 @@ export const workerCases: readonly Case[] = [
   {
     name: 'stop: a running handler ends and is reported, and no other begins',
     async run(s) {
-      const run = await runningTask(s, 2 * shortLeaseMs)
+      const run = await startRunningTask(s, 2 * shortLeaseMs)
       let isStopped = false
       const stopping = s.ok('stopWorker', { deadlineMs: waitMsMax }).finally(() => {
         isStopped = true
       })
       // Two more heartbeats show that the lease is kept while the worker stops.
-      const renewed = s.script.arrived('renew', s.script.calls('renew').length + 2)
+      const renewed = s.script.waitForCalls('renew', s.script.calls('renew').length + 2)
       await Promise.race([stopping, renewed])
       assert.ok(!isStopped, 'the worker did not wait for its handler')
       await addTask(s, 'b')
@@ -271,7 +274,7 @@ export const workerCases: readonly Case[] = [
     name: 'stop: an idle worker leaves no long poll behind that takes a task',
     async run(s) {
       await s.ok('startWorker', { concurrency: 1, leaseTtlMs: longLeaseMs })
-      await s.script.arrived('lease')
+      await s.script.waitForCalls('lease')
       await s.ok('stopWorker', { deadlineMs: waitMsMax })
       await addTask(s, 'a')
       await leaseAsRival(s)
@@ -281,7 +284,7 @@ export const workerCases: readonly Case[] = [
   {
     name: 'stop: at its deadline the handlers are told to stop',
     async run(s) {
-      const run = await runningTask(s)
+      const run = await startRunningTask(s)
       await s.ok('stopWorker', { deadlineMs: 100 })
       assert.equal(await s.aborted(run), 'WORKER_STOPPED')
     },

@@ -2,10 +2,10 @@
 // as the call that a REST worker would make, so the same cases test both kinds of worker.
 
 import type { ClientDuplexStream, ServerDuplexStream, ServiceError } from '@grpc/grpc-js'
-import { richStatusOf } from '#engine/api/request/status'
+import { toRichStatus } from '#engine/api/request/status'
 import { SchedulerError } from '#engine/kernel/errors'
 import { type MessageOutputs, statusObject } from '#proto'
-import { errorOf } from './real-node.ts'
+import { decodeNodeError } from './real-node.ts'
 import type { Call, Kind, Script } from './script.ts'
 
 type FromWorker = MessageOutputs['PollTasksRequest']
@@ -34,30 +34,30 @@ export function relayWorkerStream(
   worker.on('data', (message: FromWorker) => {
     const forward = (): Promise<object> =>
       new Promise((answered) => {
-        awaited.set(exchangeOf(message), answered)
+        awaited.set(computeExchangeKey(message), answered)
         upstream.write(message)
       })
-    const call: Call = { ...caller, kind: kindOf(message), node, request: {}, forward }
-    const step = script.stepFor(call)
+    const call: Call = { ...caller, kind: classifyMessage(message), node, request: {}, forward }
+    const step = script.takeStep(call)
     if (step === undefined) return void upstream.write(message)
     step(call).then(send, (error: Error) => {
       if (!message.report) return reject(error)
       const { sequence } = message.report
-      send({ reportResult: { sequence, error: statusObject(richStatusOf(error)) } })
+      send({ reportResult: { sequence, error: statusObject(toRichStatus(error)) } })
     })
   })
   upstream.on('data', (message: FromNode) => {
-    const answered = awaited.get(exchangeOf(message))
+    const answered = awaited.get(computeExchangeKey(message))
     if (answered !== undefined) return answered(message)
     if (!message.assignment) return send(message)
     const forward = async (): Promise<object> => message
     const call: Call = { ...caller, kind: 'assignment', node, request: {}, forward }
-    const step = script.stepFor(call)
+    const step = script.takeStep(call)
     if (step === undefined) send(message)
     else step(call).then(send, reject)
   })
   upstream.on('error', (failure: ServiceError) => {
-    const error = errorOf(failure)
+    const error = decodeNodeError(failure)
     if (error instanceof SchedulerError) reject(error)
     else if (!worker.cancelled) void caller.cut()
   })
@@ -66,14 +66,14 @@ export function relayWorkerStream(
   return promise.finally(() => upstream.end())
 }
 
-function kindOf({ hello, keepalive, report }: FromWorker): Kind {
+function classifyMessage({ hello, keepalive, report }: FromWorker): Kind {
   if (hello) return 'lease'
   if (keepalive) return 'renew'
   return report?.completed || report?.failed || report?.snoozed ? 'report' : 'other'
 }
 
 /** Returns a key that is the same for a message and its response. */
-function exchangeOf(
+function computeExchangeKey(
   message: Partial<Omit<FromWorker, 'message'> & Omit<FromNode, 'message'>>,
 ): string {
   const report = message.report ?? message.reportResult

@@ -12,8 +12,8 @@ import {
   assertAccessible,
   assertFits,
   runShownCommand,
-  screenshots,
-  type Shown,
+  saveScreenshots,
+  type DashboardFixture,
   startDashboard,
 } from './support.ts'
 
@@ -38,12 +38,12 @@ const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
   within.getByRole('button', { name, exact: true }).click()
 
 async function look(page: Page, name: string): Promise<void> {
-  await screenshots(page, name)
+  await saveScreenshots(page, name)
   await assertAccessible(page)
   await assertFits(page)
 }
 
-async function causes({ t, page, client, receiver }: Shown): Promise<void> {
+async function causes({ t, page, client, receiver }: DashboardFixture): Promise<void> {
   const broken = await startReceiver({
     respond: ({ taskId }) => ({
       status: 422,
@@ -77,7 +77,7 @@ async function causes({ t, page, client, receiver }: Shown): Promise<void> {
   await card('Expired in queue default').getByRole('link', { name: '1 expired' }).click()
   await page.getByRole('row', { name: /^Select late/ }).waitFor()
   assert.equal(await page.getByLabel('Which time').inputValue(), 'ended')
-  await screenshots(page, 'expired')
+  await saveScreenshots(page, 'expired')
 
   await page.goto('/#/default/dead-letters?error=invoice-v2')
   await page.getByRole('link', { name: 'invoice-2' }).waitFor()
@@ -93,7 +93,7 @@ async function causes({ t, page, client, receiver }: Shown): Promise<void> {
   await dialog.getByLabel('New URL').fill(`${receiver.url}invoices/render`)
   await press(dialog, 'Retry 3 dead letters')
   await dialog.getByText('different endpoints (/invoices/*/render, /refunds)').waitFor()
-  await screenshots(page, 'differences')
+  await saveScreenshots(page, 'differences')
   await dialog.getByLabel('New URL').fill('')
   await dialog.getByLabel('New host').fill(new URL(receiver.url).host)
   await press(dialog, 'Retry 3 dead letters')
@@ -107,7 +107,7 @@ async function causes({ t, page, client, receiver }: Shown): Promise<void> {
   }
 }
 
-async function schedules(shown: Shown): Promise<void> {
+async function schedules(shown: DashboardFixture): Promise<void> {
   const { page, client, receiver } = shown
   await client.call('CreateQueue', { queue: { queueId: 'night' } })
   const webhook = { url: `${receiver.url}jobs`, headers: { authorization: 'Bearer hunter' } }
@@ -135,7 +135,7 @@ async function schedules(shown: Shown): Promise<void> {
   await look(page, 'schedule-list')
 }
 
-async function schedule({ page, client }: Shown): Promise<void> {
+async function schedule({ page, client }: DashboardFixture): Promise<void> {
   await client.queues.pause('night', { reason: 'moving the bucket' })
   await page.goto('/#/default/schedules/audit')
   await page.getByText(/is paused, so no run starts: moving the bucket/).waitFor()

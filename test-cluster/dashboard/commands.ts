@@ -10,7 +10,7 @@ import type { Page } from 'playwright-core'
 import { createProgram } from '../../cli/program.ts'
 
 /** Creates schedctl's real parser, with every action replaced by a no-op. */
-function parser(): Command {
+function createNoOpParser(): Command {
   const program = createProgram()
   const disarm = (command: Command): void => {
     command.exitOverride().configureOutput({ writeErr: () => {} })
@@ -31,7 +31,7 @@ export async function assertParsed(commands: readonly string[]): Promise<void> {
   for (const [at, call] of calls.slice(0, -1).entries()) {
     const words = call.split('\0').slice(0, -1)
     await assert.doesNotReject(
-      async () => parser().parseAsync(words, { from: 'user' }),
+      async () => createNoOpParser().parseAsync(words, { from: 'user' }),
       commands[at],
     )
   }
@@ -123,7 +123,7 @@ export function assertCallersHaveCommands(): void {
   const program = createProgram()
   for (const { name, text } of sources) {
     for (const [, words = ''] of text.matchAll(
-      /(?:schedctl\(|withPayload\([^,]*, )'([a-z][a-z -]*?)(?: --.*?)?'/g,
+      /(?:schedctl\(|buildCommandWithPayload\([^,]*, )'([a-z][a-z -]*?)(?: --.*?)?'/g,
     )) {
       const found = words
         .split(' ')

@@ -7,9 +7,9 @@ import { seed } from './sample-data.ts'
 import {
   assertAccessible,
   assertFits,
-  screenshots,
-  settled,
-  type Shown,
+  saveScreenshots,
+  awaitRendered,
+  type DashboardFixture,
   startDashboard,
 } from './support.ts'
 
@@ -17,7 +17,7 @@ import {
 const detailPages = ['tasks/invoice-1001', 'schedules/nightly-backup', 'queues/mail', 'nothing']
 
 /** Adds resources with long names, which the layout must accommodate. */
-async function addLongNames({ client }: Shown, url: string): Promise<void> {
+async function addLongNames({ client }: DashboardFixture, url: string): Promise<void> {
   const queue = 'quarterly_revenue_recognition_exports_for_the_auditors'
   const task = {
     queue,
@@ -39,7 +39,7 @@ test('every page is accessible in both themes, and fits every screen', {
   await addLongNames(shown, (await seed(shown)).billingUrl)
   const { page } = shown
   await page.goto('/')
-  await settled(page)
+  await awaitRendered(page)
   const linked = async (): Promise<string[]> =>
     await page.evaluate(`[...document.querySelectorAll('nav a')].map((link) => link.hash)`)
   // The set grows while it is walked: the tabs of a page are pages too.
@@ -50,10 +50,10 @@ test('every page is accessible in both themes, and fits every screen', {
     await t.test(name, async () => {
       await page.goto(`/${place}`)
       await page.evaluate('new Promise(requestAnimationFrame)')
-      await settled(page)
+      await awaitRendered(page)
       // The tabs of the forecast and the history differ only in their numbers.
       for (const link of await linked()) if (!/horizon=|history\?/.test(link)) places.add(link)
-      await screenshots(page, name)
+      await saveScreenshots(page, name)
       await assertAccessible(page)
       await assertFits(page)
     })

@@ -14,12 +14,12 @@ import {
   assertAccessible,
   assertFits,
   runShownCommand,
-  screenshots,
-  type Shown,
+  saveScreenshots,
+  type DashboardFixture,
   startDashboard,
 } from './support.ts'
 
-type Scene = Shown & Sample & { readonly dialog: Locator }
+type FailuresFixture = DashboardFixture & Sample & { readonly dialog: Locator }
 
 test('tasks, failures and receivers, by hand', async (t) => {
   const shown = await startDashboard(t, {
@@ -57,7 +57,7 @@ test('tasks, failures and receivers, by hand', async (t) => {
 })
 
 async function look(page: Page, name: string): Promise<void> {
-  await screenshots(page, name)
+  await saveScreenshots(page, name)
   await assertAccessible(page)
   await assertFits(page)
 }
@@ -88,7 +88,7 @@ async function untilCount(client: SchedulerClient, filter: TaskFilterOptions, wa
   )
 }
 
-async function whyNot({ page, client, receiver }: Scene): Promise<void> {
+async function whyNot({ page, client, receiver }: FailuresFixture): Promise<void> {
   await client.call('CreateQueue', { queue: { queueId: 'exports' } })
   await client.queues.pause('exports', { reason: 'moving the bucket' })
   await client.createTask({
@@ -100,14 +100,20 @@ async function whyNot({ page, client, receiver }: Scene): Promise<void> {
   await page.goto('/#/default/tasks')
   await page.getByRole('button', { name: 'failed 12' }).waitFor()
   await page.getByRole('row').nth(1).getByText('export-1').waitFor()
-  await screenshots(page, 'tasks')
+  await saveScreenshots(page, 'tasks')
   await page.getByRole('link', { name: 'export-1' }).click()
   await page.getByText(/Queue exports is paused since .*moving the bucket/).waitFor()
   await page.getByRole('link', { name: 'Open the queue' }).waitFor()
-  await screenshots(page, 'task-waiting')
+  await saveScreenshots(page, 'task-waiting')
 }
 
-async function receivers({ page, client, receiver, billingUrl, dialog }: Scene): Promise<void> {
+async function receivers({
+  page,
+  client,
+  receiver,
+  billingUrl,
+  dialog,
+}: FailuresFixture): Promise<void> {
   const goneUrl = `${receiver.url}gone`
   await client.createTask({ taskId: 'status-410', webhook: goneUrl, delayMs: 0 })
   await navigate(page, 'Receivers')
@@ -142,7 +148,7 @@ async function receivers({ page, client, receiver, billingUrl, dialog }: Scene):
   assert.ok(listed.every(({ disabledCount }) => disabledCount === 0))
 }
 
-async function editAndRetry(scene: Scene): Promise<void> {
+async function editAndRetry(scene: FailuresFixture): Promise<void> {
   const { t, page, browser, cluster, client, receiver, dialog } = scene
   const other = await open(t, browser, cluster.nodes[0]?.admin ?? '')
   other.setDefaultTimeout(40_000)
@@ -160,7 +166,7 @@ async function editAndRetry(scene: Scene): Promise<void> {
   await press(dialog, 'Retry')
   await dialog.getByText('The task has changed since you opened this form').waitFor()
   assert.equal(receiver.of('invoice-1001').length, 0)
-  await screenshots(page, 'edit-and-retry')
+  await saveScreenshots(page, 'edit-and-retry')
   await page.keyboard.press('Escape')
   await page.getByText('after 2 attempts').waitFor()
   await look(page, 'task-failed')
@@ -171,7 +177,7 @@ async function editAndRetry(scene: Scene): Promise<void> {
   assert.equal(Buffer.from(payload).toString(), '{"id":12345678901234567890}')
 }
 
-async function retryGroup(scene: Scene): Promise<void> {
+async function retryGroup(scene: FailuresFixture): Promise<void> {
   const { page, client, receiver, billingUrl, repair, dialog } = scene
   // The same host as the 410, so that only the status tells the two groups apart.
   await client.createTask({ taskId: 'status-422', webhook: receiver.url, delayMs: 0 })
@@ -224,7 +230,7 @@ async function retryGroup(scene: Scene): Promise<void> {
   assert.equal(await countOf(client, { states: ['FAILED'] }), 1)
 }
 
-async function newTask(scene: Scene): Promise<void> {
+async function newTask(scene: FailuresFixture): Promise<void> {
   const { page, client, receiver, dialog } = scene
   await navigate(page, 'Tasks')
   await press(page, 'New task')
@@ -285,7 +291,7 @@ async function newTask(scene: Scene): Promise<void> {
     .waitFor()
 }
 
-async function selectedRows({ page, client, dialog }: Scene): Promise<void> {
+async function selectedRows({ page, client, dialog }: FailuresFixture): Promise<void> {
   await page.goto('/#/default/tasks?id=report-&range=1h')
   await page.getByRole('button', { name: 'pending 3' }).waitFor()
   await page.getByLabel('Select all rows').check()
@@ -302,7 +308,7 @@ async function selectedRows({ page, client, dialog }: Scene): Promise<void> {
   await page.getByText('2 tasks cancelled. 1 had changed meanwhile').waitFor()
 }
 
-async function operations({ page, client, dialog }: Scene): Promise<void> {
+async function operations({ page, client, dialog }: FailuresFixture): Promise<void> {
   await page.goto('/#/default/tasks?id=cart-')
   await page.getByText('Change all').click()
   await press(page, 'Cancel all matching')
@@ -314,7 +320,7 @@ async function operations({ page, client, dialog }: Scene): Promise<void> {
   await dialog.getByLabel('Per second').fill('0.1')
   await press(dialog, 'Cancel 30 tasks')
   await page.getByText(/of 30 done/).waitFor()
-  await screenshots(page, 'tasks-operation')
+  await saveScreenshots(page, 'tasks-operation')
   const options = { dryRun: true }
   await client.call('BulkDeleteTasks', { filter: { taskIdPrefix: 'sync-' }, options })
   await navigate(page, 'Operations')
@@ -335,7 +341,7 @@ async function operations({ page, client, dialog }: Scene): Promise<void> {
   )
 }
 
-async function typed({ page, receiver, dialog }: Scene): Promise<void> {
+async function typed({ page, receiver, dialog }: FailuresFixture): Promise<void> {
   const types = [
     ['status-400-json', '{"name":"Zoë"}', 'application/json', '"name": "Zoë"'],
     ['text', 'a: 1', 'text/plain; charset=utf-8', 'a: 1'],
@@ -357,7 +363,7 @@ async function typed({ page, receiver, dialog }: Scene): Promise<void> {
   }
 }
 
-async function dueOrder({ page, client, receiver }: Scene): Promise<void> {
+async function dueOrder({ page, client, receiver }: FailuresFixture): Promise<void> {
   const task = (taskId: string, hours: number) => ({
     taskId,
     webhook: receiver.url,
@@ -374,7 +380,7 @@ async function dueOrder({ page, client, receiver }: Scene): Promise<void> {
   assert.deepEqual(shown, ['order-1', 'order-3', 'order-0', 'order-2'])
 }
 
-async function deadLetterPages({ page, client, receiver }: Scene): Promise<void> {
+async function deadLetterPages({ page, client, receiver }: FailuresFixture): Promise<void> {
   const ids = Array.from({ length: 120 }, (_, i) => `status-400-${i}`)
   await client.batchCreateTasks(
     ids.map((taskId) => ({ taskId, webhook: receiver.url, delayMs: 0 })),
@@ -399,7 +405,7 @@ async function deadLetterPages({ page, client, receiver }: Scene): Promise<void>
   assert.equal(await page.evaluate('scrollY'), place)
 }
 
-async function workers({ page, client, cluster }: Scene): Promise<void> {
+async function workers({ page, client, cluster }: FailuresFixture): Promise<void> {
   const finished = Promise.withResolvers<void>()
   const worker = new Worker({
     endpoints: cluster.endpoints,
@@ -420,7 +426,7 @@ async function workers({ page, client, cluster }: Scene): Promise<void> {
   }
 }
 
-async function workerGroups({ client, cluster }: Scene): Promise<void> {
+async function workerGroups({ client, cluster }: FailuresFixture): Promise<void> {
   const fail = (): never => {
     throw new NonRetryableError('no such picture')
   }
@@ -442,7 +448,7 @@ async function workerGroups({ client, cluster }: Scene): Promise<void> {
   assert.deepEqual(found.sort(), ['(unnamed) plain-1', 'crop crop-1'])
 }
 
-async function breakers({ t, page, client }: Scene): Promise<void> {
+async function breakers({ t, page, client }: FailuresFixture): Promise<void> {
   const answers = { down: { reset: 'all' }, throttled: { status: 429 } } as const
   await navigate(page, 'Receivers')
   for (const [state, answer] of Object.entries(answers)) {
@@ -455,5 +461,5 @@ async function breakers({ t, page, client }: Scene): Promise<void> {
     const name = new RegExp(`^${new URL(server.url).origin} .* ${state} ${since} .* waiting`)
     await page.getByRole('row', { name }).waitFor()
   }
-  await screenshots(page, 'receivers-down')
+  await saveScreenshots(page, 'receivers-down')
 }

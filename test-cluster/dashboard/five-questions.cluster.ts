@@ -8,9 +8,14 @@ import type { Locator, Page } from 'playwright-core'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { expectOutage } from './tab.ts'
 import { type Sample, seed } from './sample-data.ts'
-import { assertAccessible, screenshots, type Shown, startDashboard } from './support.ts'
+import {
+  assertAccessible,
+  saveScreenshots,
+  type DashboardFixture,
+  startDashboard,
+} from './support.ts'
 
-type Scene = Shown & Sample
+type QuestionsFixture = DashboardFixture & Sample
 
 test('five questions, each in two clicks, while nodes die', async (t) => {
   const shown = await startDashboard(t, { cluster: { nodes: 3 } })
@@ -54,7 +59,7 @@ const problems = (page: Page): Locator =>
 const hostOf = (url: string): string => new URL(url).host
 
 /** Answers "Is everything fine?" without a click. */
-async function isAllFine({ page, billingUrl, crmUrl }: Scene): Promise<void> {
+async function isAllFine({ page, billingUrl, crmUrl }: QuestionsFixture): Promise<void> {
   await page.getByRole('heading', { name: /^\d problems need attention\.$/ }).waitFor()
   const expected = [
     new RegExp(`12 dead letters in queue billing.*${hostOf(billingUrl)}.*invoice-v2 not found`),
@@ -65,7 +70,7 @@ async function isAllFine({ page, billingUrl, crmUrl }: Scene): Promise<void> {
 }
 
 /** Answers "Which receiver is failing?" with one click. */
-async function whichReceiver({ page, crmUrl, receiver }: Scene): Promise<void> {
+async function whichReceiver({ page, crmUrl, receiver }: QuestionsFixture): Promise<void> {
   await link(page, 'Receivers').click()
   const row = (url: string): Locator => page.getByRole('row').filter({ hasText: hostOf(url) })
   await row(crmUrl)
@@ -74,7 +79,7 @@ async function whichReceiver({ page, crmUrl, receiver }: Scene): Promise<void> {
   await row(receiver.url).getByText('ok', { exact: true }).waitFor()
 }
 
-async function otherNodeDies({ page, cluster }: Scene): Promise<void> {
+async function otherNodeDies({ page, cluster }: QuestionsFixture): Promise<void> {
   /** The attempts of each step of the charts but the last, which is still being counted. */
   const started = async (): Promise<number[]> => {
     const answer = await fetch(`http://${cluster.nodes[0]?.admin}/v1/cluster/activity`)
@@ -95,14 +100,14 @@ async function otherNodeDies({ page, cluster }: Scene): Promise<void> {
     .filter({ hasText: /does not answer|replica|leader/ })
   await causes.getByText('with fewer replicas: 2 shards and the metadata group').waitFor()
   assert.equal(await causes.count(), 1)
-  await screenshots(page, 'cluster-degraded')
+  await saveScreenshots(page, 'cluster-degraded')
   await assertAccessible(page)
   // Two of three replicas of each shard are left, and have counted the same.
   assert.deepEqual((await started()).slice(0, before.length), before)
 }
 
 /** Answers "Why has this task not run?" with two clicks and the start of its id. */
-async function whyNot({ page }: Scene): Promise<void> {
+async function whyNot({ page }: QuestionsFixture): Promise<void> {
   await page.getByRole('button', { name: 'Search' }).click()
   await page.getByRole('combobox', { name: 'Search' }).fill('export-4')
   await page.getByRole('option', { name: /^export-42/ }).click()
@@ -113,7 +118,7 @@ async function whyNot({ page }: Scene): Promise<void> {
   await page.getByText('Node 3 does not answer.').waitFor()
 }
 
-async function servingNodeDies({ page, cluster }: Scene): Promise<void> {
+async function servingNodeDies({ page, cluster }: QuestionsFixture): Promise<void> {
   await cluster.restart(3)
   await page.getByRole('link', { name: 'Cluster ok' }).waitFor()
   await link(page, 'Schedules').click()
@@ -126,14 +131,14 @@ async function servingNodeDies({ page, cluster }: Scene): Promise<void> {
   // The data that was already loaded stays visible, under a single banner.
   await page.getByRole('link', { name: 'nightly-backup' }).waitFor()
   assert.equal(await page.getByRole('alert').count(), 0)
-  await screenshots(page, 'offline')
+  await saveScreenshots(page, 'offline')
   await page.getByRole('link', { name: 'Open on node 2' }).click()
   await page.getByText('Node 1 does not answer.').waitFor()
   assert.equal(page.url(), `http://${cluster.nodes[1]?.admin}/#/default/schedules`)
 }
 
 /** Answers "What runs tonight?" with one click. */
-async function tonight({ page }: Scene): Promise<void> {
+async function tonight({ page }: QuestionsFixture): Promise<void> {
   await page.getByRole('link', { name: 'See what runs' }).click()
   await page.getByRole('heading', { name: 'Forecast', level: 1 }).waitFor()
   await page
@@ -143,7 +148,7 @@ async function tonight({ page }: Scene): Promise<void> {
 }
 
 /** Answers "What failed?" with one click. */
-async function whatFailed({ page, billingUrl }: Scene): Promise<void> {
+async function whatFailed({ page, billingUrl }: QuestionsFixture): Promise<void> {
   await page.getByRole('link', { name: /^success rate/i }).click()
   await page
     .getByText(`500 from ${hostOf(billingUrl)}/invoices/render`)
@@ -154,7 +159,7 @@ async function whatFailed({ page, billingUrl }: Scene): Promise<void> {
 }
 
 /** Retries the failed tasks with two clicks. */
-async function retry({ page, client, repair }: Scene): Promise<void> {
+async function retry({ page, client, repair }: QuestionsFixture): Promise<void> {
   repair()
   const problem = problems(page).filter({ hasText: 'dead letters in queue' })
   await problem.getByRole('button', { name: /^Retry 12/ }).click()

@@ -11,8 +11,8 @@ import {
   assertAccessible,
   assertFits,
   runShownCommand,
-  screenshots,
-  type Shown,
+  saveScreenshots,
+  type DashboardFixture,
   startDashboard,
 } from './support.ts'
 
@@ -39,7 +39,7 @@ test('the forecast and the schedules, by hand', { timeout: 280_000 }, async (t) 
 async function look(page: Page, name: string): Promise<void> {
   await assertAccessible(page)
   await assertFits(page)
-  await screenshots(page, name)
+  await saveScreenshots(page, name)
 }
 
 const dialogOf = (page: Page) => page.getByRole('dialog')
@@ -47,7 +47,7 @@ const press = (page: Page, name: string) => page.getByRole('button', { name, exa
 const shownCommand = (page: Page) => dialogOf(page).locator('.command code').innerText()
 
 /** A peak is found, tried with jitter, and flattened. */
-async function flatten(shown: Shown): Promise<void> {
+async function flatten(shown: DashboardFixture): Promise<void> {
   const { page, client, receiver } = shown
   const queue = { queueId: 'reports', rateLimit: { maxDispatchesPerSecond: 0.05 } }
   await client.call('CreateQueue', { queue })
@@ -130,7 +130,7 @@ async function whatRuns(page: Page): Promise<void> {
   await page.getByLabel('Search what runs').fill('')
 }
 
-async function listAndCalendar({ page, client, receiver }: Shown): Promise<void> {
+async function listAndCalendar({ page, client, receiver }: DashboardFixture): Promise<void> {
   const task = { webhook: `${receiver.url}broken`, retry: { maxAttempts: 1 } }
   await client.createSchedule({ scheduleId: 'export', cron: ['0 0 1 1 *'], task })
   for (const overrides of [{ webhook: receiver.url }, {}, {}]) {
@@ -160,7 +160,7 @@ async function listAndCalendar({ page, client, receiver }: Shown): Promise<void>
 }
 
 /** The form and the command that it shows create the same schedule. */
-async function create(shown: Shown): Promise<void> {
+async function create(shown: DashboardFixture): Promise<void> {
   const { page, receiver } = shown
   const form = dialogOf(page)
   await press(page, 'New schedule')
@@ -207,7 +207,7 @@ async function create(shown: Shown): Promise<void> {
 }
 
 /** What the form sets, without the defaults that only the form or the command spells out. */
-async function definitionOf({ client }: Shown, scheduleId: string): Promise<object> {
+async function definitionOf({ client }: DashboardFixture, scheduleId: string): Promise<object> {
   const { schedule } = await client.call('GetSchedule', { scheduleId })
   assert.ok(schedule !== null)
   const { spec, taskTemplate, jitter, labels, callbacks, overlapPolicy, maxRuns } = schedule
@@ -229,7 +229,7 @@ async function definitionOf({ client }: Shown, scheduleId: string): Promise<obje
 }
 
 /** Runs are explained and backfilled. */
-async function runs({ page, client }: Shown): Promise<void> {
+async function runs({ page, client }: DashboardFixture): Promise<void> {
   await page.goto('/#/default/schedules/export')
   await page.getByText(/^The last 2 runs failed/).waitFor()
   await page.getByRole('img', { name: /^Durations of the last 3 runs/ }).waitFor()
@@ -258,7 +258,7 @@ async function runs({ page, client }: Shown): Promise<void> {
 }
 
 /** A skipped run says why, and links to no task. The schedule is paused and resumed. */
-async function skipped({ page, client, receiver }: Shown): Promise<void> {
+async function skipped({ page, client, receiver }: DashboardFixture): Promise<void> {
   const task = { webhook: `${receiver.url}slow`, attemptTimeoutMs: 600_000 }
   await client.createSchedule({ scheduleId: 'slow', cron: ['0 0 1 1 *'], task })
   await page.goto('/#/default/schedules/slow')
@@ -277,7 +277,7 @@ async function skipped({ page, client, receiver }: Shown): Promise<void> {
 }
 
 /** An edit notices a second user's, and is saved while a node dies. */
-async function edit(shown: Shown): Promise<void> {
+async function edit(shown: DashboardFixture): Promise<void> {
   const { t, page, browser, cluster, client } = shown
   const other = await open(t, browser, cluster.nodes[1]?.admin ?? '')
   for (const tab of [page, other]) {
@@ -329,7 +329,7 @@ async function edit(shown: Shown): Promise<void> {
 }
 
 /** Checks that the forecast is complete despite the dead node, and then deletes schedules. */
-async function remove({ page, client }: Shown): Promise<void> {
+async function remove({ page, client }: DashboardFixture): Promise<void> {
   await page.goto('/#/default/forecast?queue=reports')
   await page.getByText(/^1[23] schedule runs and \d+ tasks?$/).waitFor()
   await page.goto('/#/default/schedules?id=report-')

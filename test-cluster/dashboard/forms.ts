@@ -36,7 +36,7 @@ export function dismissNotices(page: Page): Promise<void> {
   return page.evaluate(`for (const closer of ${closers}) closer.click()`)
 }
 
-export const commandIn = (within: Locator): Promise<string> =>
+export const readShownCommand = (within: Locator): Promise<string> =>
   within.locator('.command code').innerText()
 
 /** Presses the dialog's main button, and waits for the notice. */
@@ -47,5 +47,5 @@ export async function submit(page: Page, notice: string | RegExp): Promise<void>
   await page.getByText(notice).last().waitFor()
 }
 
-export const alertIn = (within: Page | Locator, text: string | RegExp): Promise<void> =>
+export const awaitAlert = (within: Page | Locator, text: string | RegExp): Promise<void> =>
   within.getByRole('alert').filter({ hasText: text }).first().waitFor()

@@ -10,9 +10,9 @@ import {
   assertAccessible,
   assertFits,
   runShownCommand,
-  screenshots,
-  settled,
-  type Shown,
+  saveScreenshots,
+  awaitRendered,
+  type DashboardFixture,
   startDashboard,
 } from './support.ts'
 
@@ -48,12 +48,12 @@ const focused = (page: Page): Promise<string> =>
 const navigation = (page: Page) => page.getByRole('navigation', { name: 'Main' })
 
 async function look(page: Page, name: string): Promise<void> {
-  await screenshots(page, name)
+  await saveScreenshots(page, name)
   await assertAccessible(page)
   await assertFits(page)
 }
 
-async function firstVisit({ page, cluster }: Shown): Promise<void> {
+async function firstVisit({ page, cluster }: DashboardFixture): Promise<void> {
   const urls: URL[] = []
   page.on('request', (request) => urls.push(new URL(request.url())))
   const script = page.waitForResponse('/ui/main.js')
@@ -66,7 +66,7 @@ async function firstVisit({ page, cluster }: Shown): Promise<void> {
   await look(page, 'overview-empty')
 }
 
-async function keyboard({ page }: Shown): Promise<void> {
+async function keyboard({ page }: DashboardFixture): Promise<void> {
   await page.keyboard.press('Tab')
   assert.equal(await focused(page), 'Skip to content')
   await page.keyboard.press('Enter')
@@ -87,7 +87,7 @@ async function keyboard({ page }: Shown): Promise<void> {
   await page.setViewportSize({ width: 1_280, height: 720 })
 }
 
-async function search({ page, client, receiver }: Shown): Promise<void> {
+async function search({ page, client, receiver }: DashboardFixture): Promise<void> {
   const task = { namespace: 'cluster', target: { webhook: { url: receiver.url } } }
   for (const taskId of ['order-7', 'order-70'])
     await client.call('CreateTask', { task: { ...task, taskId } })
@@ -108,7 +108,7 @@ async function search({ page, client, receiver }: Shown): Promise<void> {
   await page.keyboard.press('Escape')
 }
 
-async function pauseAll(shown: Shown): Promise<void> {
+async function pauseAll(shown: DashboardFixture): Promise<void> {
   const { page, client } = shown
   const form = page.getByRole('dialog')
   const reason = `it's "$HOME" & <b>more</b>`
@@ -144,7 +144,7 @@ async function pauseAll(shown: Shown): Promise<void> {
   assert.equal((await client.call('GetClusterStatus', {})).pause?.reason, reason)
 }
 
-async function remedies(shown: Shown): Promise<void> {
+async function remedies(shown: DashboardFixture): Promise<void> {
   const { page, client, receiver } = shown
   await client.call('PauseQueue', { queueId: 'order-7-mail', reason: 'migration' })
   await client.createTask({
@@ -169,7 +169,7 @@ async function remedies(shown: Shown): Promise<void> {
   await page.getByRole('link', { name: /success rate 100 % 1 of 1 tasks/i }).waitFor()
 }
 
-async function audit(shown: Shown): Promise<void> {
+async function audit(shown: DashboardFixture): Promise<void> {
   const { page, client } = shown
   await runShownCommand(shown, 'schedctl queue update order-7-mail --rate 25')
   await page.goto('/#/default/events')
@@ -204,7 +204,7 @@ async function audit(shown: Shown): Promise<void> {
   assert.match(decodeURIComponent(page.url()), /range=2020-02-28T09:00:00.000Z\.\./)
 }
 
-async function events({ page }: Shown): Promise<void> {
+async function events({ page }: DashboardFixture): Promise<void> {
   // This namespace has the name of a page, whose cached answer must not be shown here.
   await page.goto('/#/cluster/cluster')
   await page.getByRole('heading', { name: 'Nodes' }).waitFor()
@@ -219,7 +219,7 @@ async function events({ page }: Shown): Promise<void> {
   assert.equal(await page.getByRole('row').count(), 2)
 }
 
-async function alerts({ t, page, client }: Shown): Promise<void> {
+async function alerts({ t, page, client }: DashboardFixture): Promise<void> {
   const refusing = await startReceiver({ respond: () => ({ status: 404 }) })
   t.after(() => refusing.close())
   await client.call('CreateNotificationChannel', {
@@ -247,7 +247,7 @@ async function alerts({ t, page, client }: Shown): Promise<void> {
   await navigation(page).getByTitle('1 firing').waitFor()
 }
 
-async function missing({ page }: Shown): Promise<void> {
+async function missing({ page }: DashboardFixture): Promise<void> {
   await page.goto('/#/nowhere/overview')
   await page.getByText('There is no namespace "nowhere"').waitFor()
   assert.equal(await page.getByRole('main').getByText('0').count(), 0)
@@ -256,7 +256,7 @@ async function missing({ page }: Shown): Promise<void> {
   assert.match(await page.title(), /^(\(\d\) )?100% · Tasks · schedd$/)
 }
 
-async function longTable({ t, page, client, receiver }: Shown): Promise<void> {
+async function longTable({ t, page, client, receiver }: DashboardFixture): Promise<void> {
   const ids = Array.from({ length: 5_000 }, (_, i) => `bulk-${i}`)
   await client.batchCreateTasks(
     ids.map((taskId) => ({ taskId, webhook: receiver.url, delayMs: 9e7 })),
@@ -264,7 +264,7 @@ async function longTable({ t, page, client, receiver }: Shown): Promise<void> {
   await page.goto('/#/default/tasks?id=bulk-')
   await page.getByLabel('Rows a page').selectOption('5,000 rows')
   await page.locator('table[aria-rowcount="5001"]').waitFor({ timeout: 90_000 })
-  await settled(page)
+  await awaitRendered(page)
   const devtools = await page.context().newCDPSession(page)
   await devtools.send('Performance.enable', { timeDomain: 'threadTicks' })
   const rowCounts = await page.evaluate<number[]>(`(async () => {

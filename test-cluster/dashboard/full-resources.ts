@@ -2,9 +2,9 @@
 
 /** Returns the file, with the ids `full-a` and `full-b`. The channel `ops` must already exist. */
 export const fullResources = (url: string): string =>
-  ['full-a', 'full-b'].map((id) => resourcesOf(id, url)).join('\n---\n')
+  ['full-a', 'full-b'].map((id) => buildResourceYaml(id, url)).join('\n---\n')
 
-const resourcesOf = (id: string, url: string): string => `
+const buildResourceYaml = (id: string, url: string): string => `
 - queue:
     queueId: ${id}
     description: 1.10

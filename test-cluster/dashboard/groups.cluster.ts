@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assertAccessible, assertFits, screenshots, startDashboard } from './support.ts'
+import { assertAccessible, assertFits, saveScreenshots, startDashboard } from './support.ts'
 
 const work = (handler: string) => ({ target: { worker: { handler } } })
 
@@ -43,7 +43,7 @@ test('a group shows its failed children first, and goes on when they are retried
   assert.doesNotMatch(await page.locator('.verdict').innerText(), /\bdue\b/)
   await assertAccessible(page)
   await assertFits(page)
-  await screenshots(page, 'group')
+  await saveScreenshots(page, 'group')
 
   await follow('convert')
   await sees('tasks that it waited for did not succeed')
@@ -66,7 +66,7 @@ test('a group shows its failed children first, and goes on when they are retried
   await client.call('CompleteTask', { report })
   await sees('Its own attempt succeeded. It waits for 1 of 1 child')
   await page.getByRole('button', { name: 'Complete now' }).waitFor()
-  await screenshots(page, 'group-started')
+  await saveScreenshots(page, 'group-started')
   await page.getByText('More', { exact: true }).click()
   await press('Cancel task')
   await sees('also cancels its 108 unfinished children')

@@ -7,9 +7,15 @@ import { test } from 'node:test'
 import type { Locator, Page } from 'playwright-core'
 import { button } from './forms.ts'
 import { type Sample, seed } from './sample-data.ts'
-import { assertAccessible, screenshots, settled, type Shown, startDashboard } from './support.ts'
+import {
+  assertAccessible,
+  saveScreenshots,
+  awaitRendered,
+  type DashboardFixture,
+  startDashboard,
+} from './support.ts'
 
-type Scene = Shown & Sample
+type KeyboardFixture = DashboardFixture & Sample
 
 test('the dashboard by keyboard', { timeout: 280_000 }, async (t) => {
   const shown = await startDashboard(t)
@@ -50,7 +56,7 @@ async function use(target: Locator, key = 'Tab'): Promise<void> {
 async function visit(page: Page, place: string): Promise<void> {
   await page.goto(`/#/${place}`)
   await page.evaluate('new Promise(requestAnimationFrame)')
-  await settled(page)
+  await awaitRendered(page)
 }
 
 /** The buttons on each page that together open every type of dialog. */
@@ -62,7 +68,7 @@ const openers = {
   cluster: ['Drain node 1', 'Keyboard shortcuts'],
 }
 
-async function dialogs({ page }: Scene): Promise<void> {
+async function dialogs({ page }: KeyboardFixture): Promise<void> {
   const dialog = page.getByRole('dialog')
   for (const [place, names] of Object.entries(openers)) {
     await visit(page, `default/${place}`)
@@ -72,7 +78,7 @@ async function dialogs({ page }: Scene): Promise<void> {
       await page.evaluate(
         `for (const one of document.querySelectorAll('dialog details')) one.open = true`,
       )
-      await screenshots(page, `dialog-${place} ${name}`.replace(/\W+/g, '-'))
+      await saveScreenshots(page, `dialog-${place} ${name}`.replace(/\W+/g, '-'))
       await assertAccessible(page)
       await page.keyboard.press('Escape')
       await dialog.waitFor({ state: 'detached' })
@@ -81,7 +87,7 @@ async function dialogs({ page }: Scene): Promise<void> {
   }
 }
 
-async function shortcuts({ page }: Scene): Promise<void> {
+async function shortcuts({ page }: KeyboardFixture): Promise<void> {
   const { keyboard } = page
   await keyboard.type('gt')
   await heading(page, 'Tasks')
@@ -115,7 +121,7 @@ async function shortcuts({ page }: Scene): Promise<void> {
   assert.ok((await page.evaluate<string>('location.hash')).endsWith(third))
 }
 
-async function savedViews({ page }: Scene): Promise<void> {
+async function savedViews({ page }: KeyboardFixture): Promise<void> {
   const name = '<b>CRM</b> & retries'
   await visit(page, 'default/tasks?states=RETRYING&queue=crm')
   await button(page, 'Save this view').press('Enter')
@@ -137,7 +143,7 @@ async function savedViews({ page }: Scene): Promise<void> {
   await link(page, name).waitFor({ state: 'detached' })
 }
 
-async function freeze({ page, client, receiver }: Scene): Promise<void> {
+async function freeze({ page, client, receiver }: KeyboardFixture): Promise<void> {
   const create = (taskId: string) =>
     client.createTask({ taskId, webhook: receiver.url, delayMs: 9e7 })
   await create('new-1')
@@ -153,14 +159,14 @@ async function freeze({ page, client, receiver }: Scene): Promise<void> {
       async (one) => /\/tasks\?/.test(one.url()) && (await one.text()).includes('new-2'),
     ),
   ])
-  await settled(page)
+  await awaitRendered(page)
   assert.equal(await link(page, 'new-2').count(), 0)
   // A user's action unfreezes the page, so that its result is visible.
   await button(page, 'Resume cluster').press('Enter')
   await link(page, 'new-2').waitFor()
 }
 
-async function fiveQuestions({ page, billingUrl, crmUrl, repair }: Scene): Promise<void> {
+async function fiveQuestions({ page, billingUrl, crmUrl, repair }: KeyboardFixture): Promise<void> {
   const navigate = (name: string) =>
     use(page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }), 'Shift+Tab')
   await visit(page, 'default/overview')
@@ -199,7 +205,7 @@ async function fiveQuestions({ page, billingUrl, crmUrl, repair }: Scene): Promi
     .waitFor({ state: 'detached' })
 }
 
-async function firstSteps({ page, receiver }: Scene): Promise<void> {
+async function firstSteps({ page, receiver }: KeyboardFixture): Promise<void> {
   await visit(page, 'staging/overview')
   await use(button(page, 'Create a task'))
   await page.getByRole('dialog').getByLabel('URL', { exact: true }).fill(receiver.url)

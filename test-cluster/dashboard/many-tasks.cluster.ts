@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { settled, type Shown, startDashboard } from './support.ts'
+import { awaitRendered, type DashboardFixture, startDashboard } from './support.ts'
 
 test('many tasks on three nodes', async (t) => {
   const started = await startDashboard(t, { cluster: { nodes: 3, shards: 3 } })
@@ -31,7 +31,7 @@ test('many tasks on three nodes', async (t) => {
 })
 
 async function createTasks(
-  { client, receiver }: Shown,
+  { client, receiver }: DashboardFixture,
   from: number,
   until: number,
 ): Promise<void> {
@@ -48,7 +48,7 @@ async function createTasks(
   }
 }
 
-async function newestFirst({ page, client }: Shown): Promise<void> {
+async function newestFirst({ page, client }: DashboardFixture): Promise<void> {
   const tasks = []
   const options = { orderBy: 'create_time desc', queues: ['old'], pageSize: 70 } as const
   for await (const task of client.tasks(options)) tasks.push(task)
@@ -76,12 +76,15 @@ async function longList(page: Page): Promise<void> {
   await page.getByRole('heading', { name: `${id} pending` }).waitFor()
   await page.goBack()
   await link.getByText(id).waitFor()
-  await settled(page)
+  await awaitRendered(page)
   const top = (await link.boundingBox())?.y ?? -1
   assert.ok(top >= 0 && top < (page.viewportSize()?.height ?? 0), `the row is at ${top} px`)
 }
 
-async function bulkAction({ page, client, cluster }: Shown, leader: number): Promise<void> {
+async function bulkAction(
+  { page, client, cluster }: DashboardFixture,
+  leader: number,
+): Promise<void> {
   const countOf = async (state: 'CANCELLED' | 'PENDING'): Promise<number> =>
     (await client.countTasks({ states: [state], deadlineMs: 60_000 })).count
   await page.goto('/#/default/tasks?queue=old')

@@ -12,8 +12,8 @@ import {
   assertAccessible,
   assertFits,
   runShownCommand,
-  screenshots,
-  type Shown,
+  saveScreenshots,
+  type DashboardFixture,
   startDashboard,
 } from './support.ts'
 
@@ -35,7 +35,7 @@ const attention = (page: Page): Locator =>
 const line = (page: Page, hasText: string | RegExp): Locator =>
   attention(page).getByRole('listitem').filter({ hasText })
 
-async function elsewhere(shown: Shown): Promise<void> {
+async function elsewhere(shown: DashboardFixture): Promise<void> {
   const { page } = shown
   await page.goto('/#/staging/overview')
   await page.getByRole('heading', { name: /\d (problems )?in default/ }).waitFor()
@@ -50,7 +50,7 @@ async function elsewhere(shown: Shown): Promise<void> {
     .getByRole('link', { name: /^\d problems$/ })
     .waitFor()
   assert.match(await page.title(), /^\(\d\) Overview · schedd$/)
-  await screenshots(page, 'problems-elsewhere')
+  await saveScreenshots(page, 'problems-elsewhere')
   await assertFits(page)
   await page.goto('/')
   await page.waitForURL('**/#/staging/overview')
@@ -58,7 +58,7 @@ async function elsewhere(shown: Shown): Promise<void> {
   assert.match(said, /\d problems in namespace default: see "schedctl problems -A"/)
 }
 
-async function everyKind({ page, client, receiver }: Shown): Promise<void> {
+async function everyKind({ page, client, receiver }: DashboardFixture): Promise<void> {
   const webhook = receiver.url
   await client.call('CreateQueue', { queue: { queueId: 'night' } })
   await client.call('PauseQueue', { queueId: 'night', reason: 'migration' })
@@ -98,7 +98,7 @@ async function everyKind({ page, client, receiver }: Shown): Promise<void> {
   await assertParsed(problems.map(({ command }) => command))
 }
 
-async function acknowledging(shown: Shown): Promise<void> {
+async function acknowledging(shown: DashboardFixture): Promise<void> {
   const { page, client } = shown
   await page.getByRole('button', { name: 'Acknowledge: queue night is paused' }).click()
   const form = page.getByRole('dialog')
@@ -107,7 +107,7 @@ async function acknowledging(shown: Shown): Promise<void> {
   await assertParsed([await form.locator('.command code').innerText()])
   await form.getByRole('button', { name: 'Acknowledge', exact: true }).click()
   await line(page, /Queue night is paused.*planned until Monday\. It returns in [67] d/).waitFor()
-  await screenshots(page, 'problems')
+  await saveScreenshots(page, 'problems')
   await assertAccessible(page)
   await assertFits(page)
   const said = await runShownCommand(shown, 'schedctl problems; echo "exit $?"')

@@ -6,10 +6,10 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { alertIn, button, commandIn, dismissNotices, openForm, submit } from './forms.ts'
+import { awaitAlert, button, readShownCommand, dismissNotices, openForm, submit } from './forms.ts'
 import { type Guarded, rootKey, signIn, startGuarded } from './guarded.ts'
 import { seed } from './sample-data.ts'
-import { assertAccessible, assertFits, runShownCommand, screenshots } from './support.ts'
+import { assertAccessible, assertFits, runShownCommand, saveScreenshots } from './support.ts'
 
 type Setting = Guarded & { readonly page: Page }
 
@@ -43,9 +43,9 @@ async function createAndPause(all: Setting): Promise<void> {
     'First backoff': 'soon',
   })
   await button(form, 'Create').click()
-  await alertIn(form, /^First backoff: /)
+  await awaitAlert(form, /^First backoff: /)
   await assertAccessible(page)
-  await screenshots(page, 'queue-new')
+  await saveScreenshots(page, 'queue-new')
   await form.getByLabel('First backoff').fill('1m30s')
   await submit(page, 'Created queue reports.')
   assert.equal((await queueOf(all))?.retryPolicy?.minBackoff?.seconds, '90')
@@ -61,7 +61,7 @@ async function createAndPause(all: Setting): Promise<void> {
   await page.getByRole('row', { name: /customer-2/ }).waitFor()
   await assertAccessible(page)
   await assertFits(page)
-  await screenshots(page, 'queue')
+  await saveScreenshots(page, 'queue')
 }
 
 async function viewer(t: TestContext, all: Setting): Promise<void> {
@@ -70,7 +70,7 @@ async function viewer(t: TestContext, all: Setting): Promise<void> {
     .getByRole('row', { name: /reports.*paused.*30.*ago the queue is paused/ })
     .waitFor()
   await assertFits(all.page)
-  await screenshots(all.page, 'queues')
+  await saveScreenshots(all.page, 'queues')
   const page = await all.newBrowser(t)
   await signIn(page, (await all.keyFor('VIEWER')).key, '/#/default/queues')
   const controls = page.getByRole('main').getByRole('button', { name: /^(?!Copy)/ })
@@ -86,7 +86,7 @@ async function conflict(t: TestContext, all: Setting): Promise<void> {
   await page.goto('/#/default/queues/reports')
   const form = await openForm(page, 'Edit queue reports', { 'Tasks at a time': '4' })
   assert.equal(
-    await commandIn(form),
+    await readShownCommand(form),
     'schedctl queue update reports --concurrency 4 --namespace default',
   )
 
@@ -98,8 +98,8 @@ async function conflict(t: TestContext, all: Setting): Promise<void> {
   await other.getByRole('button', { name: /^20\/s: change/ }).waitFor()
 
   await button(form, 'Save').click()
-  await alertIn(form, /Somebody changed queue reports meanwhile: Starts per second is now 20/)
-  await screenshots(page, 'queue-conflict')
+  await awaitAlert(form, /Somebody changed queue reports meanwhile: Starts per second is now 20/)
+  await saveScreenshots(page, 'queue-conflict')
   assert.equal((await queueOf(all))?.rateLimit?.maxConcurrentDispatches, 0)
   await submit(page, 'Saved queue reports.')
   const { maxDispatchesPerSecond, maxConcurrentDispatches } = (await queueOf(all))?.rateLimit ?? {}
@@ -110,7 +110,7 @@ async function conflict(t: TestContext, all: Setting): Promise<void> {
   await all.client.call('UpdateQueue', { queue: { queueId: 'reports', description: 'PDFs' } })
   await page.getByLabel('Tasks at a time', { exact: true }).fill('')
   await page.keyboard.press('Enter')
-  await alertIn(page, /Description is now PDFs/)
+  await awaitAlert(page, /Description is now PDFs/)
   await page.keyboard.press('Enter')
   await page.getByRole('button', { name: /^no limit: change tasks at a time of/ }).waitFor()
 }
@@ -120,11 +120,11 @@ async function keys(all: Setting): Promise<void> {
   const form = await openForm(page, 'Edit key customer-1', { 'Tasks at a time': '2' })
   await client.call('SetKeyLimit', { queueId: 'reports', key: 'customer-1', weight: 7 })
   await button(form, 'Save').click()
-  await alertIn(form, /Weight among keys is now 7/)
+  await awaitAlert(form, /Weight among keys is now 7/)
   await submit(page, 'Saved key customer-1.')
   await page.getByRole('row', { name: /customer-1.*2 at a time, weight 7/ }).waitFor()
   const pause = await openForm(page, 'Pause key customer-1', { Reason: "it's late", Ends: '1d' })
-  await runShownCommand(all, await commandIn(pause), { SCHEDCTL_API_KEY: rootKey })
+  await runShownCommand(all, await readShownCommand(pause), { SCHEDCTL_API_KEY: rootKey })
   await button(page, 'Resume key customer-1').click()
   await page.getByRole('row', { name: /customer-1 active/ }).waitFor()
 }
@@ -141,7 +141,7 @@ async function death({ page, cluster, behind, ...all }: Setting, others: string[
     },
   )
   await button(form, 'Save').click()
-  await alertIn(form, /may or may not have been made/)
+  await awaitAlert(form, /may or may not have been made/)
   await page.unrouteAll()
   const written = await queueOf({ ...all, cluster, behind })
   assert.equal(written?.maxTasks, '500')

@@ -4,7 +4,7 @@
 import type { SchedulerClient } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { type Answer, startReceiver } from '../receiver/receiver.ts'
-import type { Shown } from './support.ts'
+import type { DashboardFixture } from './support.ts'
 
 export interface Sample {
   /** A receiver that responds with 500. It has 12 dead letters named `invoice-…`. */
@@ -18,7 +18,9 @@ export interface Sample {
 const minuteMs = 60_000
 
 /** Fills the namespace `default`, adds the namespace `staging`, and waits for the failures. */
-export async function seed(shown: Pick<Shown, 't' | 'client' | 'receiver'>): Promise<Sample> {
+export async function seed(
+  shown: Pick<DashboardFixture, 't' | 'client' | 'receiver'>,
+): Promise<Sample> {
   const { t, client, receiver } = shown
   let isRepaired = false
   const broken = async (answer: Answer): Promise<string> => {

@@ -18,9 +18,9 @@ import {
   commandsByField,
 } from './commands.ts'
 import {
-  alertIn,
+  awaitAlert,
   button,
-  commandIn,
+  readShownCommand,
   dismissNotices,
   type Entries,
   openForm,
@@ -28,7 +28,7 @@ import {
 } from './forms.ts'
 import { fullResources } from './full-resources.ts'
 import { type Guarded, rootKey, signIn, startGuarded } from './guarded.ts'
-import { assertAccessible, assertFits, runShownCommand, screenshots } from './support.ts'
+import { assertAccessible, assertFits, runShownCommand, saveScreenshots } from './support.ts'
 
 type Setting = Guarded & { readonly page: Page }
 
@@ -58,7 +58,7 @@ test('settings, by hand', { timeout: 280_000 }, async (t) => {
       await step(all, one)
       await assertAccessible(page)
       await assertFits(page)
-      await screenshots(page, `settings-${name}`)
+      await saveScreenshots(page, `settings-${name}`)
     })
   }
   await t.test('each role sees what it can use', (one) => roles(all, one))
@@ -90,12 +90,12 @@ interface Twins {
 async function createTwins(all: Setting, { noun, collection, entries, files = {} }: Twins) {
   const { page, cluster } = all
   const form = await openForm(page, `New ${noun}`, { ...entries, Name: `${entries.Name}-2` })
-  const command = await commandIn(form)
+  const command = await readShownCommand(form)
   for (const [name, text] of Object.entries(files)) {
     assert.ok(!command.includes(text), command)
     writeFileSync(join(cluster.directory, name), text)
   }
-  await screenshots(page, `new-${noun}`)
+  await saveScreenshots(page, `new-${noun}`)
   await form.getByLabel('Name', { exact: true }).fill(entries.Name)
   await Promise.all([run(all, command), submit(page, `Created ${noun} ${entries.Name}.`)])
   await assertSame(all, collection, [entries.Name, `${entries.Name}-2`])
@@ -218,7 +218,7 @@ async function calendars(all: Setting): Promise<void> {
   }
   await upload('<html>Not found</html>')
   await button(form, 'Save').click()
-  await alertIn(form, /^Import an .ics file: /)
+  await awaitAlert(form, /^Import an .ics file: /)
   await form.getByLabel('Import an .ics file').setInputFiles([])
   await form.getByText('--ics calendar.ics').waitFor({ state: 'detached' })
   await upload(holidays)
@@ -281,10 +281,10 @@ async function keys(all: Setting, t: TestContext): Promise<void> {
     Role: 'admin',
     In: 'shop',
   })
-  await run(all, (await commandIn(form)).replace('shop backend', 'by command'))
+  await run(all, (await readShownCommand(form)).replace('shop backend', 'by command'))
   await button(form, 'Create').click()
   const apiKey = await page.getByRole('group', { name: 'Secret', exact: true }).innerText()
-  await screenshots(page, 'shown-once')
+  await saveScreenshots(page, 'shown-once')
   await button(page, 'Done').click()
   for (const name of ['shop backend', 'by command'])
     await row(page, new RegExp(`${name}.*admin in shop.*in 89 d`))
@@ -309,7 +309,7 @@ async function backups({ page }: Setting, t: TestContext): Promise<void> {
   await page.getByText('No location for backups').waitFor()
   const form = await openForm(page, 'Back up now', { Location: 'somewhere' })
   await button(form, 'Back up').click()
-  await alertIn(form, /^Location: must be an absolute path/)
+  await awaitAlert(form, /^Location: must be an absolute path/)
   await form.getByLabel('Location').fill(temporaryDirectory(t))
   await submit(page, /The backup (is complete|has begun)/)
   await page.getByRole('button', { name: /^Verify/ }).click()
@@ -344,7 +344,7 @@ async function apply(all: Setting): Promise<void> {
   await button(page, 'Apply').click()
   await page.getByText(/Nothing was applied/).waitFor()
   await page.getByText('− description: "theirs"').waitFor()
-  await screenshots(page, 'diff')
+  await saveScreenshots(page, 'diff')
   const rateNow = async () =>
     (await client.call('GetQueue', { queueId: 'mail' })).queue?.rateLimit?.maxDispatchesPerSecond
   assert.equal(await rateNow(), 50)
@@ -383,7 +383,7 @@ async function edits(all: Setting): Promise<void> {
     ['schedules/full-a', 'Edit', namespaced('schedules')],
   ] as const
   const saveTwins = async (collection: string): Promise<void> => {
-    const command = (await commandIn(page.getByRole('dialog'))).replace('full-a', 'full-b')
+    const command = (await readShownCommand(page.getByRole('dialog'))).replace('full-a', 'full-b')
     await Promise.all([run(all, command), submit(page, /Saved .* full-a|full-a saved/)])
     await assertSame(all, collection, ['full-a', 'full-b'])
   }
@@ -429,14 +429,14 @@ async function prune({ page, client }: Setting): Promise<void> {
     '3 resources would change: 1 created, 2 deleted.',
   )
   assert.match(
-    await commandIn(page.locator('.card', { hasText: 'would change' })),
+    await readShownCommand(page.locator('.card', { hasText: 'would change' })),
     /--prune from=git --max-deletions 2/,
   )
   // Create more resources than the preview showed, and more than the default deletion limit.
   for (let i = 0; i < 9; i += 1) await create(`late-${i}`)
   await button(page, 'Apply, and delete 2').click()
   await page.getByText(/Nothing was applied.*11 deleted/).waitFor()
-  await screenshots(page, 'prune')
+  await saveScreenshots(page, 'prune')
   await button(page, 'Apply, and delete 11').click()
   await page.getByText('Changed 12 resources.').waitFor()
   const { queues } = await client.call('ListQueues', {})

@@ -12,7 +12,7 @@ import { eventually } from '../rig/cluster-fixture.ts'
 import { type IdentityProvider, providerClient } from '../servers/identity-provider.ts'
 import { startIdentityProvider } from '../servers/identity-provider.ts'
 import { type Guarded, newTab, rootKey, signIn, startGuarded } from './guarded.ts'
-import { assertAccessible, assertFits, runShownCommand, screenshots } from './support.ts'
+import { assertAccessible, assertFits, runShownCommand, saveScreenshots } from './support.ts'
 
 type Setting = Guarded & { readonly provider: IdentityProvider }
 
@@ -53,7 +53,7 @@ async function withKey(t: TestContext, { newBrowser, keyFor, client }: Setting):
   await alert(page, /not known/)
   await assertAccessible(page)
   await assertFits(page)
-  await screenshots(page, 'sign-in')
+  await saveScreenshots(page, 'sign-in')
   await signIn(page, key)
   await page.waitForURL('**/#/crm/overview')
   await page
@@ -199,7 +199,7 @@ async function withProvider(t: TestContext, all: Setting): Promise<void> {
   await page.getByLabel('Account').fill('alice')
   await page.getByRole('button', { name: 'Log in' }).click()
   await heading(page, 'No role yet')
-  await screenshots(page, 'no-role')
+  await saveScreenshots(page, 'no-role')
   const command = await page.locator('.command code').innerText()
   await runShownCommand(all, command, { SCHEDCTL_API_KEY: rootKey })
   await heading(page, 'Queues')

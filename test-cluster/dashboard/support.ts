@@ -12,7 +12,7 @@ import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { type Fixture, type FixtureOptions, startFixture } from '../rig/cluster-fixture.ts'
 import { browserFor, open } from './tab.ts'
 
-export interface Shown extends Fixture {
+export interface DashboardFixture extends Fixture {
   readonly t: TestContext
   readonly browser: Browser
   readonly page: Page
@@ -25,7 +25,7 @@ export interface Shown extends Fixture {
 export async function startDashboard(
   t: TestContext,
   options: FixtureOptions = {},
-): Promise<Shown | undefined> {
+): Promise<DashboardFixture | undefined> {
   const browser = await browserFor(t)
   if (browser === undefined) return undefined
   const cluster = { nodes: 1, shards: 2, ...options.cluster }
@@ -38,7 +38,7 @@ const widths = [390, 1_024, 1_920]
 const themes = ['light', 'dark'] as const
 
 /** Resolves when the page has a heading, no part of it is loading, and it has been drawn. */
-export async function settled(page: Page): Promise<void> {
+export async function awaitRendered(page: Page): Promise<void> {
   await page.locator('body:has(h1):not(:has(.loading))').waitFor({ state: 'attached' })
   await page.evaluate(
     'new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))',
@@ -47,7 +47,7 @@ export async function settled(page: Page): Promise<void> {
 
 /** Runs axe-core's default rules. The colour rules run in both themes. */
 export async function assertAccessible(page: Page): Promise<void> {
-  await settled(page)
+  await awaitRendered(page)
   if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source)
   const faults: string[] = []
   for (const colorScheme of themes.toReversed()) {
@@ -78,7 +78,7 @@ export async function assertFits(page: Page): Promise<void> {
 }
 
 /** Saves six pictures in the folder SCHEDD_SCREENSHOTS, if that is set, for a person to look at. */
-export async function screenshots(page: Page, name: string): Promise<void> {
+export async function saveScreenshots(page: Page, name: string): Promise<void> {
   const folder = process.env['SCHEDD_SCREENSHOTS']
   if (folder === undefined) return
   const fullPage = (await page.getByRole('dialog').count()) === 0
@@ -87,7 +87,7 @@ export async function screenshots(page: Page, name: string): Promise<void> {
     const clip = { x: 0, y: 0, width, height: Math.min(heightPx, 2_000) }
     for (const colorScheme of themes.toReversed()) {
       await page.emulateMedia({ colorScheme })
-      await settled(page)
+      await awaitRendered(page)
       const path = join(folder, `${name}-${width}-${colorScheme}.png`)
       await page.screenshot({ path, fullPage, clip, animations: 'disabled' })
     }
@@ -103,7 +103,7 @@ async function atEachWidth(
   try {
     for (const width of all) {
       await page.setViewportSize({ width, height: 900 })
-      await settled(page)
+      await awaitRendered(page)
       await look(width)
     }
   } finally {

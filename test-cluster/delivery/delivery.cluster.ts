@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { Task, TaskInput } from '#sdk'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { headerOf, type ReceivedRequest } from '../receiver/receiver.ts'
 
 const taskCount = 1_000
@@ -90,7 +90,7 @@ async function statesOf(
       if (states.has(task.taskId)) twice.push(task.taskId)
       states.set(task.taskId, task.state)
     }
-    assert.equal(twice.length, 0, `listed twice: ${some(twice)}`)
+    assert.equal(twice.length, 0, `listed twice: ${summarizeList(twice)}`)
     assert.equal(states.size, count, 'every task is listed')
     const open = [...states].filter(([, state]) => state === 'RUNNING' || state === 'READY')
     return open.length === 0 ? states : `${open.length} are not`

@@ -7,8 +7,8 @@ import test, { type TestContext } from 'node:test'
 import type { Attempt } from '#sdk'
 import { eventually, type Fixture, startFixture } from '../rig/cluster-fixture.ts'
 import type { ClusterOptions } from '#cli/local-cluster'
-import { checkDeliveries, some } from '../checkers/delivery-check.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const concurrency = 4
 const nodes = [1, 2, 3]
@@ -52,7 +52,7 @@ test('what the leader has no room for is sent by the others', async (t) => {
   const fixture = await start(t, delayMs)
   const { client, receiver } = fixture
   const tasks = await createTasks(fixture, 60)
-  await eventually('all have ended', () => openTasks(client, tasks), { timeoutMs: 60_000 })
+  await eventually('all have ended', () => checkTasksEnded(client, tasks), { timeoutMs: 60_000 })
   const { missing, faults, repeated } = checkDeliveries(tasks, receiver.arrivals)
   assert.deepEqual([missing, faults, [...repeated.keys()]], [[], [], []])
   const all = (await attemptsOf(fixture, tasks.keys())).flat()
@@ -84,7 +84,7 @@ async function allRunning(fixture: Fixture, nodeCount = nodes.length): Promise<R
     const { task } = await fixture.client.call('GetTask', { taskId })
     nodeOf.set(taskId, task?.inFlightAttempt?.executor ?? '')
   }
-  assert.equal(new Set(nodeOf.values()).size, nodeCount, some([...nodeOf.values()]))
+  assert.equal(new Set(nodeOf.values()).size, nodeCount, summarizeList([...nodeOf.values()]))
   return { tasks, nodeOf }
 }
 
@@ -95,7 +95,7 @@ async function checkRepeated(
   dead?: number,
 ): Promise<void> {
   const { client, receiver } = fixture
-  await eventually('all have ended', () => openTasks(client, tasks), { timeoutMs: 60_000 })
+  await eventually('all have ended', () => checkTasksEnded(client, tasks), { timeoutMs: 60_000 })
   // This also checks that attempt numbers and tokens increase.
   const { missing, faults, repeated } = checkDeliveries(tasks, receiver.arrivals)
   assert.deepEqual([missing, faults], [[], []])

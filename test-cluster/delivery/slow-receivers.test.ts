@@ -71,7 +71,7 @@ for (const { name, hostOf, connections } of scenes) {
       return slowReceivers(clock, limits, delaysMs)
     }
     const cluster = new VirtualCluster(3, executor, 16)
-    await cluster.live(async () => {
+    await cluster.runScript(async () => {
       await cluster.until(15)
       await cluster.call('TargetService/SetHostLimit', { host: 'https://h0.example', connections })
       for (let from = 0; from < taskCount; from += 1_000) {

@@ -51,8 +51,8 @@ const read = async (client: SchedulerClient, taskId: string): Promise<Told> => {
 }
 
 async function given(worker: RawWorker, taskId: string): Promise<Assigned> {
-  await eventually(`${taskId} is assigned`, () => worker.of(taskId) !== undefined)
-  return worker.of(taskId) as Assigned
+  await eventually(`${taskId} is assigned`, () => worker.findAssignment(taskId) !== undefined)
+  return worker.findAssignment(taskId) as Assigned
 }
 
 /** Reports until the server answers, as a worker does whose node is between leaders. */
@@ -113,8 +113,8 @@ test('what a dead worker held comes back; its late result is refused', async (t)
   const held = await given(dying, 'a')
   dying.vanish()
   const successor = worker(2, { workerId: 'successor' })
-  await eventually('it comes back', () => successor.of('a') !== undefined, 30_000)
-  const again = successor.of('a') as Assigned
+  await eventually('it comes back', () => successor.findAssignment('a') !== undefined, 30_000)
+  const again = successor.findAssignment('a') as Assigned
   assert.equal(again.attempt.attemptNumber, held.attempt.attemptNumber + 1)
   assert.ok(Number(again.attempt.leaseToken) > Number(held.attempt.leaseToken))
   const zombie = worker(3, { workerId: 'zombie' }, 1)
@@ -228,7 +228,7 @@ test('a paused queue gives workers nothing; what misses its start meanwhile is o
   const eager = worker(1, { workerId: 'eager', queues: ['slow', 'default'] })
   await create(client, 'other')
   await given(eager, 'other')
-  assert.equal(eager.of('kept'), undefined, 'it is paused')
+  assert.equal(eager.findAssignment('kept'), undefined, 'it is paused')
   await client.call('ResumeQueue', { queueId: 'slow' })
   await given(eager, 'kept')
   assert.equal(eager.assigned.length, 2)

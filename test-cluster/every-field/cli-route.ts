@@ -5,23 +5,26 @@
 import assert from 'node:assert/strict'
 import { fromJson, snakeCase, toJson } from '#proto'
 import { type ListedField, listFields } from '#proto/fields'
-import { idNames, type Kind, type Route, type Step, stepByStep } from './route.ts'
+import { idNames, type Kind, type Route, type Step, createSequentialRunner } from './route.ts'
 import type { Json, JsonObject } from './samples.ts'
 
 /** Runs a schedctl command and returns its output. */
 export type RunSchedctl = (args: readonly string[]) => Promise<string>
 
 export function cliRoute(schedctl: RunSchedctl, url: string): Route {
-  const take = async (step: Step): Promise<unknown> => {
+  const runStep = async (step: Step): Promise<unknown> => {
     assert.ok(step.op !== 'decode', 'schedctl has no types of its own')
     const { kind, op } = step
     const id = step.op === 'create' ? [] : [step.id]
-    const options = step.op === 'get' ? [] : optionsOf(kind, step.value)
+    const options = step.op === 'get' ? [] : buildArguments(kind, step.value)
     const printed = await schedctl([kind.toLowerCase(), op, ...id, ...options, '-o', 'json'])
     const json = toJson(kind, fromJson(kind, JSON.parse(printed))) as JsonObject
     return op === 'create' ? json[idNames[kind]] : json
   }
-  return { run: stepByStep(take), offered: (kind, sample) => offered(kind, sample, url) }
+  return {
+    run: createSequentialRunner(runStep),
+    selectSupportedFields: (kind, sample) => offered(kind, sample, url),
+  }
 }
 
 /**
@@ -35,7 +38,7 @@ function offered(kind: Kind, sample: JsonObject, url: string): JsonObject {
     target: { webhook: { url } },
     ...(kind === 'Schedule' && { consecutiveFailures: 7 }),
   }
-  const kept = (json: JsonObject, prefix: string): JsonObject => {
+  const keepSupportedFields = (json: JsonObject, prefix: string): JsonObject => {
     const entries = Object.entries(json).flatMap(([name, value]): [string, Json][] => {
       const field = fields.find(({ path }) => path === prefix + name)
       assert.ok(field !== undefined, `proto/fields.ts has no row for ${prefix}${name}`)
@@ -43,38 +46,42 @@ function offered(kind: Kind, sample: JsonObject, url: string): JsonObject {
       // A schedule has options for its own callbacks, but none for those of its tasks.
       if (name === 'callbacks') return prefix === '' ? [[name, [callback]]] : []
       const isMessage = fields.some(({ parent }) => parent === field) && !field.isList
-      return [[name, isMessage ? kept(value as JsonObject, `${field.path}.`) : value]]
+      return [
+        [name, isMessage ? keepSupportedFields(value as JsonObject, `${field.path}.`) : value],
+      ]
     })
     return Object.fromEntries(entries)
   }
-  return kept(sample, '')
+  return keepSupportedFields(sample, '')
 }
 
-function optionsOf(kind: Kind, sample: JsonObject): string[] {
+function buildArguments(kind: Kind, sample: JsonObject): string[] {
   const fields = listFields(kind)
-  const within = (json: JsonObject, prefix: string): string[] =>
+  const collectArguments = (json: JsonObject, prefix: string): string[] =>
     Object.entries(json).flatMap(([name, value]) => {
       const field = fields.find(({ path }) => path === prefix + name) as ListedField
       const own = ownSyntax[field.type] ?? ownSyntax[name]
       const items = Array.isArray(value) ? value : [value]
       if (own !== undefined) return items.flatMap((item) => own(item as never))
       const flag = /--[\w-]+/.exec(field.flag ?? field.byHand ?? '')?.[0]
-      if (flag === undefined) return within(value as JsonObject, `${field.path}.`)
+      if (flag === undefined) return collectArguments(value as JsonObject, `${field.path}.`)
       if (field.type === 'bool' || field.sets !== undefined) return [flag]
-      return items.flatMap((item) => wordsOf(field, item)).flatMap((word) => [flag, word])
+      return items
+        .flatMap((item) => formatOptionValues(field, item))
+        .flatMap((word) => [flag, word])
     })
-  return within(sample, '')
+  return collectArguments(sample, '')
 }
 
-function wordsOf({ type, prefix = '' }: ListedField, value: Json): string[] {
-  if (typeof value === 'object') return pairsOf(value)
-  if (type === 'enum') return [spelled(`${value}`, prefix)]
+function formatOptionValues({ type, prefix = '' }: ListedField, value: Json): string[] {
+  if (typeof value === 'object') return formatPairs(value)
+  if (type === 'enum') return [formatEnumValue(`${value}`, prefix)]
   return [type === 'bytes' ? Buffer.from(`${value}`, 'base64').toString() : `${value}`]
 }
 
-const pairsOf = (map: object): string[] => Object.entries(map).map((pair) => pair.join('='))
+const formatPairs = (map: object): string[] => Object.entries(map).map((pair) => pair.join('='))
 
-const spelled = (value: string, prefix: string): string =>
+const formatEnumValue = (value: string, prefix: string): string =>
   value.slice(prefix.length).toLowerCase().replaceAll('_', '-')
 
 type Texts = Readonly<Record<string, string>>
@@ -97,24 +104,24 @@ const ownSyntax: Readonly<Record<string, (value: never) => string[]>> = {
     const { connection, headers = {} } = target
     const [kind] = snakeCase(connection).split('_')
     const destination = Object.values(target[connection] ?? {}).join('/')
-    const headerOptions = pairsOf(headers).flatMap((pair) => ['--header', pair])
+    const headerOptions = formatPairs(headers).flatMap((pair) => ['--header', pair])
     return ['--message', `${connection}:${kind}:${destination}`, ...headerOptions]
   },
   IntervalSpec: ({ every, anchor = '', phase }: Texts) => [
     '--every',
-    `${every},anchor=${spelled(anchor, 'INTERVAL_ANCHOR_')},phase=${phase}`,
+    `${every},anchor=${formatEnumValue(anchor, 'INTERVAL_ANCHOR_')},phase=${phase}`,
   ],
   CalendarUse: ({ calendarId, mode = '' }: Texts) => [
     '--calendar',
-    `${calendarId}=${spelled(mode, 'CALENDAR_MODE_')}`,
+    `${calendarId}=${formatEnumValue(mode, 'CALENDAR_MODE_')}`,
   ],
   RetryRule({ httpStatuses, kinds, errorTypes, action, backoff }: Rule) {
     const when = [
       ...httpStatuses.map(({ first, last }) => `${first}-${last}`),
-      ...kinds.map((kind) => spelled(kind, 'FAILURE_KIND_')),
+      ...kinds.map((kind) => formatEnumValue(kind, 'FAILURE_KIND_')),
       ...errorTypes.map((type) => `type:${type}`),
     ]
-    return ['--retry-rule', `${when.join()}=${spelled(action, 'RETRY_ACTION_')}:${backoff}`]
+    return ['--retry-rule', `${when.join()}=${formatEnumValue(action, 'RETRY_ACTION_')}:${backoff}`]
   },
   Callback: (callback: { target: { webhook: { url: string } }; consecutiveFailures?: number }) => {
     const { target, consecutiveFailures: count } = callback

@@ -4,7 +4,7 @@
 import type { TestContext } from 'node:test'
 import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
 import { buildGoDriver, findPythonDriver } from '../clients/drivers.ts'
-import { type Route, stepByStep } from './route.ts'
+import { type Route, createSequentialRunner } from './route.ts'
 import { namespace } from './samples.ts'
 
 export async function pythonRoute(t: TestContext, admin: string): Promise<Route | undefined> {
@@ -32,7 +32,10 @@ async function startRoute(t: TestContext, options: DriverOptions, admin: string)
   const driver = new DriverProcess({ ...options, env })
   t.after(() => driver.close())
   await driver.connect(admin, namespace)
-  const take = async (step: object): Promise<unknown> =>
+  const runStep = async (step: object): Promise<unknown> =>
     (await driver.ask<{ value: unknown }>('takeStep', { step })).value
-  return { run: stepByStep(take), createByJob: (sample) => take({ op: 'createByJob', ...sample }) }
+  return {
+    run: createSequentialRunner(runStep),
+    createByJob: (sample) => runStep({ op: 'createByJob', ...sample }),
+  }
 }

@@ -16,9 +16,9 @@ import { startFixture } from '../rig/cluster-fixture.ts'
 import { cliRoute, type RunSchedctl } from './cli-route.ts'
 import { goRoute, pythonRoute } from './driver-routes.ts'
 import { buildJobSamples } from './job-samples.ts'
-import { askerOf, createNamespace, restRoute } from './rest-route.ts'
+import { createRestCaller, createNamespace, restRoute } from './rest-route.ts'
 import type { Kind, Route, Step } from './route.ts'
-import { filled, type JsonObject, namespace, samplesOf, typeOf } from './samples.ts'
+import { fillPlaceholders, type JsonObject, namespace, buildSamples, typeOf } from './samples.ts'
 import { sdkRoute } from './sdk-route.ts'
 
 const kinds = ['Task', 'Schedule', 'Queue'] as const
@@ -39,7 +39,7 @@ test('every field arrives, stays and comes back', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, options)
   const admin = cluster.nodes[0]?.admin ?? ''
   const { host } = new URL(receiver.url)
-  const ask = askerOf(admin)
+  const ask = createRestCaller(admin)
   const rest = restRoute(ask, namespace)
   const schedctl = await schedctlFor(t, cluster.endpoints.join())
   await createNamespace(ask, { namespace, host })
@@ -47,9 +47,9 @@ test('every field arrives, stays and comes back', async (t) => {
   /** Sends all samples through the route, and verifies them through REST. */
   const send = async (route: Route, how: typeof created, prefix: string): Promise<Stored[]> => {
     const samples = kinds.flatMap((kind) =>
-      samplesOf(kind, 'request').map((sample, at) => {
-        const value = filled(sample, { tag: `${prefix}-${at}`, host })
-        return { kind, value: route.offered?.(kind, value) ?? value }
+      buildSamples(kind, 'request').map((sample, at) => {
+        const value = fillPlaceholders(sample, { tag: `${prefix}-${at}`, host })
+        return { kind, value: route.selectSupportedFields?.(kind, value) ?? value }
       }),
     )
     const sent = await how(route, samples, rest)
@@ -210,8 +210,9 @@ function delayOf(task: unknown): string {
  */
 async function assertDecodes(route: Route, host: string): Promise<void> {
   const steps = ([...kinds, 'Attempt', 'DeadLetter'] as const).flatMap((kind) =>
-    samplesOf(kind, 'response').map(
-      (one) => ({ op: 'decode', kind, value: filled(one, { tag: 'a', host }) }) satisfies Step,
+    buildSamples(kind, 'response').map(
+      (one) =>
+        ({ op: 'decode', kind, value: fillPlaceholders(one, { tag: 'a', host }) }) satisfies Step,
     ),
   )
   const results = await route.run(steps)

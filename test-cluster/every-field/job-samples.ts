@@ -3,7 +3,7 @@
 
 import { internalRoot, type JobOption, listJobOptions } from '#proto'
 import type { JobSample } from './route.ts'
-import { filled, type JsonObject, samplesOf } from './samples.ts'
+import { fillPlaceholders, type JsonObject, buildSamples } from './samples.ts'
 
 /** `expected` holds the fields that the server has to return for the new resource. */
 type Case = JobSample & { readonly expected: JsonObject }
@@ -26,8 +26,8 @@ function pickOptions(json: unknown, scope: JobOption['scope']): JsonObject {
 
 export function buildJobSamples(prefix: string, host: string): Case[] {
   const fill = (kind: JobSample['kind'], use: string): JsonObject[] =>
-    samplesOf(kind, 'request').map((one, at) =>
-      filled(one, { tag: `${prefix}-${use}-${at}`, host }),
+    buildSamples(kind, 'request').map((one, at) =>
+      fillPlaceholders(one, { tag: `${prefix}-${use}-${at}`, host }),
     )
   const tasks = ['defined', 'called'].flatMap((use) =>
     fill('Task', use).map((task): Case => {

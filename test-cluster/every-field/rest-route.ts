@@ -2,13 +2,13 @@
 // and schedctl. This file also creates the resources that the samples refer to.
 
 import assert from 'node:assert/strict'
-import { idNames, type Route, type Step, stepByStep } from './route.ts'
+import { idNames, type Route, type Step, createSequentialRunner } from './route.ts'
 import { type JsonObject, queueId } from './samples.ts'
 
 /** Makes a REST call to `/v1/` plus `path`. An error response fails the test. */
-export type Ask = (verb: string, path: string, body?: object) => Promise<JsonObject>
+export type RestCaller = (verb: string, path: string, body?: object) => Promise<JsonObject>
 
-export function askerOf(admin: string): Ask {
+export function createRestCaller(admin: string): RestCaller {
   return async (method, path, body) => {
     const headers = { 'content-type': 'application/json' }
     const sent = body === undefined ? {} : { body: JSON.stringify(body), headers }
@@ -19,8 +19,8 @@ export function askerOf(admin: string): Ask {
   }
 }
 
-export function restRoute(ask: Ask, namespace: string): Route {
-  const take = async (step: Step): Promise<unknown> => {
+export function restRoute(ask: RestCaller, namespace: string): Route {
+  const runStep = async (step: Step): Promise<unknown> => {
     assert.ok(step.op !== 'decode', 'REST has no types of its own')
     const name = step.kind.toLowerCase()
     const path = `namespaces/${namespace}/${name}s`
@@ -32,7 +32,7 @@ export function restRoute(ask: Ask, namespace: string): Route {
     }
     return ((await ask('POST', path, body))[name] as JsonObject)[idNames[step.kind]]
   }
-  return { run: stepByStep(take) }
+  return { run: createSequentialRunner(runStep) }
 }
 
 /**
@@ -40,7 +40,7 @@ export function restRoute(ask: Ask, namespace: string): Route {
  * because the only queue with due tasks is paused.
  */
 export async function createNamespace(
-  ask: Ask,
+  ask: RestCaller,
   { namespace, host }: { readonly namespace: string; readonly host: string },
 ): Promise<void> {
   await ask('POST', 'namespaces', { namespace: { namespace } })

@@ -34,7 +34,7 @@ export interface Route {
   /** Runs the steps and returns one result for each. */
   run(steps: readonly Step[]): Promise<unknown[]>
   /** Reduces a sample to the fields that this route supports. By default it supports all. */
-  offered?(kind: Kind, sample: JsonObject): JsonObject
+  selectSupportedFields?(kind: Kind, sample: JsonObject): JsonObject
   /**
    * Converts a response to the form that this route should return. By default that is the same
    * JSON.
@@ -44,7 +44,7 @@ export interface Route {
 
 export const idNames = { Task: 'taskId', Schedule: 'scheduleId', Queue: 'queueId' } as const
 
-export function stepByStep(take: (step: Step) => Promise<unknown>): Route['run'] {
+export function createSequentialRunner(take: (step: Step) => Promise<unknown>): Route['run'] {
   return async (steps) => {
     const results: unknown[] = []
     for (const step of steps) {

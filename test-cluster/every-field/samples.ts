@@ -82,27 +82,37 @@ export const typeOf = (name: MessageName): protobuf.Type =>
 type Side = 'request' | 'response'
 
 /** Builds as few samples as are needed to set each field at least once. */
-export function samplesOf(name: MessageName, side: Side): JsonObject[] {
-  return messages(typeOf(name), name, side)
+export function buildSamples(name: MessageName, side: Side): JsonObject[] {
+  return buildMessageSamples(typeOf(name), name, side)
 }
 
-export function filled(sample: JsonObject, words: { tag: string; host: string }): JsonObject {
+export function fillPlaceholders(
+  sample: JsonObject,
+  words: { tag: string; host: string },
+): JsonObject {
   const text = JSON.stringify(sample)
   return JSON.parse(text.replaceAll('{tag}', words.tag).replaceAll('{host}', words.host))
 }
 
-function messages(type: protobuf.Type, path: string, side: Side): JsonObject[] {
+function buildMessageSamples(type: protobuf.Type, path: string, side: Side): JsonObject[] {
   const isWanted = (field: protobuf.Field): boolean =>
     side === 'response'
       ? behaviorOf(field) !== 'INPUT_ONLY'
       : behaviorOf(field) !== 'OUTPUT_ONLY' && field.name !== 'etag'
   const wanted = type.fieldsArray.filter(isWanted)
-  const together = (names: readonly string[]): JsonObject[] =>
-    sideBySide(wanted.filter(({ name }) => names.includes(name)).map((f) => members(f, path, side)))
+  const buildCombinedSamples = (names: readonly string[]): JsonObject[] =>
+    mergeByPosition(
+      wanted
+        .filter(({ name }) => names.includes(name))
+        .map((f) => buildFieldSamples(f, path, side)),
+    )
   const oneofs = type.oneofsArray.map(({ oneof }) => oneof.map((name) => [name]))
   const choices = [...oneofs, ...(exclusive[type.name] ?? [])]
   const free = wanted.map(({ name }) => name).filter((name) => !choices.flat(2).includes(name))
-  const samples = sideBySide([together(free), ...choices.map((sides) => sides.flatMap(together))])
+  const samples = mergeByPosition([
+    buildCombinedSamples(free),
+    ...choices.map((sides) => sides.flatMap(buildCombinedSamples)),
+  ])
   return type.name === 'QueueTarget' ? samples.map(withConnection) : samples
 }
 
@@ -118,25 +128,27 @@ function withConnection(target: JsonObject): JsonObject {
 /**
  * Merges the first items of all lists, then the second items, and so on. Shorter lists wrap around.
  */
-function sideBySide(lists: readonly JsonObject[][]): JsonObject[] {
+function mergeByPosition(lists: readonly JsonObject[][]): JsonObject[] {
   const length = Math.max(1, ...lists.map((list) => list.length))
   return Array.from({ length }, (_, at) =>
     Object.assign({}, ...lists.map((list) => list[at % list.length])),
   )
 }
 
-function members(field: protobuf.Field, parentPath: string, side: Side): JsonObject[] {
+function buildFieldSamples(field: protobuf.Field, parentPath: string, side: Side): JsonObject[] {
   const { name, resolvedType } = field
   const path = `${parentPath}.${name}`
   const given = path in valid ? valid[path] : valid[`${field.parent?.name}.${name}`]
   if (given === null) return []
   const isMessage = resolvedType instanceof protobuf.Type && !field.type.startsWith('google.')
-  const values = isMessage ? messages(resolvedType, path, side) : [given ?? valueOf(field)]
+  const values = isMessage
+    ? buildMessageSamples(resolvedType, path, side)
+    : [given ?? generateValue(field)]
   return values.map((value) => ({ [name]: field.repeated ? [value] : value }))
 }
 
 /** Derives a value from the field's name or number, so that two swapped fields are noticed. */
-function valueOf({ id, name, map, parent, type, resolvedType }: protobuf.Field): Json {
+function generateValue({ id, name, map, parent, type, resolvedType }: protobuf.Field): Json {
   const text = `${name}-{tag}`
   if (map) return { [`x-${parent?.name.toLowerCase()}-${name}`]: text }
   // Use an enum's last value, because the first means "unspecified" and the second is usually the

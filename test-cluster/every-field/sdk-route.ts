@@ -13,7 +13,7 @@ import {
   taskOf,
 } from '../../sdk/generated/from-wire.ts'
 import { scheduleOf } from '../../sdk/schedule-codec.ts'
-import { type Answer, type Kind, type Route, type Step, stepByStep } from './route.ts'
+import { type Answer, type Kind, type Route, type Step, createSequentialRunner } from './route.ts'
 import { type Json, type JsonObject, typeOf } from './samples.ts'
 import { createByJob } from './sdk-jobs.ts'
 
@@ -51,24 +51,24 @@ const flat = /\.target$|^Schedule\.(spec|jitter|pausePolicy|completion|retention
 
 export function sdkRoute(client: SchedulerClient): Route {
   return {
-    run: stepByStep((step) => take(client, step)),
+    run: createSequentialRunner((step) => runStep(client, step)),
     shown,
     createByJob: ({ kind, definition, value }) =>
-      createByJob(client, inputOf('Task', definition), inputOf(kind, value)),
+      createByJob(client, toSdkInput('Task', definition), toSdkInput(kind, value)),
   }
 }
 
 const shown = (kind: Answer, json: JsonObject): Record<string, unknown> =>
-  messageOf(typeOf(kind), json, kind)
+  toSdkMessage(typeOf(kind), json, kind)
 
-async function take(client: SchedulerClient, step: Step): Promise<unknown> {
+async function runStep(client: SchedulerClient, step: Step): Promise<unknown> {
   const { schedules, queues } = client
   if (step.op === 'decode') return decoders[step.kind](step.value)
   if (step.op === 'get') {
     if (step.kind === 'Task') return await client.getTask(step.id)
     return await (step.kind === 'Schedule' ? schedules : queues).get(step.id)
   }
-  const input = inputOf(step.kind, step.value)
+  const input = toSdkInput(step.kind, step.value)
   if (step.op === 'update') {
     if (step.kind === 'Task') return await client.updateTask(step.id, input)
     return await (step.kind === 'Schedule' ? schedules : queues).update(step.id, input)
@@ -94,17 +94,21 @@ const decoders: Readonly<Record<Answer, (json: JsonObject) => unknown>> = {
  * Converts a sample to an SDK input. The cast is safe because the SDK validates its inputs at run
  * time.
  */
-function inputOf(kind: Kind, json: JsonObject): never {
+function toSdkInput(kind: Kind, json: JsonObject): never {
   const { scheduleTime: at, ...others } = shown(kind, json)
   return (at === undefined ? others : { ...others, at }) as never
 }
 
-function messageOf(type: protobuf.Type, json: JsonObject, path: string): Record<string, unknown> {
+function toSdkMessage(
+  type: protobuf.Type,
+  json: JsonObject,
+  path: string,
+): Record<string, unknown> {
   const entries = type.fieldsArray.flatMap((field): [string, unknown][] => {
     const given = json[field.name]
     if (given === undefined) return []
     const at = `${path}.${field.name}`
-    const value = Array.isArray(given) ? listOf(field, given, at) : valueOf(field, given, at)
+    const value = Array.isArray(given) ? toSdkList(field, given, at) : toSdkValue(field, given, at)
     if (flat.test(at)) return Object.entries(value as object)
     const usual = field.name + (field.type.endsWith('.Duration') ? 'Ms' : '')
     return [[names[at] ?? names[`${type.name}.${field.name}`] ?? names[field.name] ?? usual, value]]
@@ -112,16 +116,20 @@ function messageOf(type: protobuf.Type, json: JsonObject, path: string): Record<
   return Object.fromEntries(entries)
 }
 
-function listOf(field: protobuf.Field, list: readonly Json[], path: string): unknown {
-  const items = list.map((one) => valueOf(field, one, path))
+function toSdkList(field: protobuf.Field, list: readonly Json[], path: string): unknown {
+  const items = list.map((one) => toSdkValue(field, one, path))
   const pairs = (): unknown[][] => items.map((one) => Object.values(one as object))
   if (field.type === 'HttpStatusRange') return pairs()
   return ['StateRetention', 'SkipCount'].includes(field.type) ? Object.fromEntries(pairs()) : items
 }
 
-function valueOf({ name, type, resolvedType }: protobuf.Field, json: Json, path: string): unknown {
+function toSdkValue(
+  { name, type, resolvedType }: protobuf.Field,
+  json: Json,
+  path: string,
+): unknown {
   if (typeof json === 'object' && resolvedType instanceof protobuf.Type) {
-    return messageOf(resolvedType, json as JsonObject, path)
+    return toSdkMessage(resolvedType, json as JsonObject, path)
   }
   if (typeof json !== 'string') return json
   if (type.endsWith('.Duration')) return Math.round(Number.parseFloat(json) * 1_000)

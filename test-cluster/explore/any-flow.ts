@@ -51,7 +51,7 @@ function isOwnLog({ log }: Raft, message: AppendEntries): boolean {
 }
 
 /** Expands an acknowledgement into acknowledgements of every index up to its own. */
-export function withLesser(message: PeerMessage): readonly PeerMessage[] {
+export function expandAcknowledgement(message: PeerMessage): readonly PeerMessage[] {
   if (message.type !== 'AppendEntriesReply' || !message.accepted) return [message]
   const messages: PeerMessage[] = []
   for (let index = 1; index <= message.index; index++) {

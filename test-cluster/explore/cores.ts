@@ -11,14 +11,14 @@ import { createHash } from 'node:crypto'
 import { assert } from '#base/assert'
 import { logIndex, nodeId, term } from '#base/brand'
 import { leaderMessages } from './any-flow.ts'
-import { termOfText } from './entry-text.ts'
-import { type Facts, factsOf } from './facts.ts'
+import { termOfEntryId } from './entry-text.ts'
+import { type Facts, collectFacts } from './facts.ts'
 import { decodeInput, encodeInput, inputsMax } from './inputs.ts'
-import { Life, NotEnabled } from './life.ts'
+import { ReplicaRunner, NotEnabled } from './life.ts'
 import { MessageTable } from './message-table.ts'
 import { NumberTable } from './number-table.ts'
 import type { Core } from './open-core.ts'
-import { compose, permutations, picture, type Renaming } from './picture.ts'
+import { compose, permutations, serializeState, type Renaming } from './picture.ts'
 import type { Scope } from './scope.ts'
 
 /** Thrown when the Raft core violates an invariant. */
@@ -89,7 +89,7 @@ export class Cores {
     this.#scope = scope
     const nodes = [...scope.voters, ...scope.blank]
     this.renamings = scope.symmetry ? permutations(nodes) : [[0, ...nodes]]
-    this.#leftOut = leftOutIn(scope)
+    this.#leftOut = listIgnoredFields(scope)
   }
 
   get count(): number {
@@ -117,7 +117,7 @@ export class Cores {
   }
 
   #step(state: number, input: number): Effect | undefined {
-    const life = this.revive(state)
+    const life = this.replay(state)
     life.sent.clear()
     life.led.clear()
     this.stepsOfCore++
@@ -135,12 +135,12 @@ export class Cores {
     return { core, sent: [...life.sent, ...left], led: [...life.led], writes: life.writes }
   }
 
-  #newLife(self: number): Life {
-    return new Life(this.#core, this.#scope, this.messages, self)
+  #newLife(self: number): ReplicaRunner {
+    return new ReplicaRunner(this.#core, this.#scope, this.messages, self)
   }
 
   /** Rebuilds the replica in state `id` by replaying its inputs from the start (EXPLORE-8). */
-  revive(id: number): Life {
+  replay(id: number): ReplicaRunner {
     const inputs: number[] = []
     let at = id
     let renaming: Renaming = this.renamings[0] as Renaming
@@ -171,17 +171,17 @@ export class Cores {
     return encodeInput(kind, this.messages.renamed(argument, renaming), cut)
   }
 
-  #text(life: Life, renaming: number): string {
+  #text(life: ReplicaRunner, renaming: number): string {
     const names = this.renamings[renaming] as Renaming
     const { known, commits, reads } = life
     // Once a replica has voted, it no longer matters which leader it knows (see voting.ts).
     const leader = life.raft.vote === 0 ? names[life.raft.leader] : -1
     const facts = JSON.stringify([known, commits, [...reads], leader])
-    const whole = picture(life.replica, names, this.#leftOut)
+    const whole = serializeState(life.replica, names, this.#leftOut)
     return createHash('sha1').update(whole).update(facts).digest('base64')
   }
 
-  #intern(life: Life, origin: CoreState['origin']): number {
+  #intern(life: ReplicaRunner, origin: CoreState['origin']): number {
     const text = this.#text(life, 0)
     const known = this.#ids.get(text)
     if (known !== undefined) return known
@@ -194,7 +194,7 @@ export class Cores {
       byText.set(other, id)
       return id
     })
-    const facts = this.#factId(factsOf(life))
+    const facts = this.#factId(collectFacts(life))
     this.knownMax = Math.max(this.knownMax, life.known.length)
     for (const [i, id] of orbit.entries()) {
       if (id !== this.#states.length) continue
@@ -211,7 +211,7 @@ export class Cores {
     return first
   }
 
-  #summary(life: Life, names: Renaming): Omit<CoreState, 'facts' | 'images' | 'origin'> {
+  #summary(life: ReplicaRunner, names: Renaming): Omit<CoreState, 'facts' | 'images' | 'origin'> {
     const { raft, replica, known } = life
     const { tail } = raft.log
     const self = names[raft.self] as number
@@ -241,14 +241,14 @@ export class Cores {
    * message from a term that its receiver has left can cause nothing that these refusals cannot, so
    * locals.ts can drop it.
    */
-  #refusals(life: Life, self: number, to: number): readonly number[] {
+  #refusals(life: ReplicaRunner, self: number, to: number): readonly number[] {
     if (this.#scope.flow === 'real' || to === 0 || to === self) return []
     const { raft, known } = life
     const now = Math.min(raft.log.tail.durableTerm, raft.term)
     const head = { from: nodeId(self), to: nodeId(to), term: term(now) }
     const commit = {
       commitIndex: logIndex(known.length),
-      commitTerm: term(termOfText(known.at(-1))),
+      commitTerm: term(termOfEntryId(known.at(-1))),
     }
     const denial = { ...head, type: 'RequestVoteReply', granted: false, ...commit } as const
     const refused = { accepted: false, index: logIndex(0), hintIndex: logIndex(0) }
@@ -261,7 +261,7 @@ export class Cores {
   /**
    * Returns every message that a leader is allowed to send to `to`, if the scope's flow is `any`.
    */
-  #flow(life: Life, names: Renaming, to: number): readonly number[] {
+  #flow(life: ReplicaRunner, names: Renaming, to: number): readonly number[] {
     const { raft } = life
     const before = names.indexOf(to)
     if (this.#scope.flow === 'real' || raft.role !== 'leader' || to === 0) return []
@@ -286,7 +286,7 @@ export class Cores {
   }
 }
 
-function matchAt(raft: Life['raft'], node: number): number {
+function matchAt(raft: ReplicaRunner['raft'], node: number): number {
   return raft.leadership?.peers.find((peer) => peer.node === node)?.match ?? 0
 }
 
@@ -294,7 +294,7 @@ function matchAt(raft: Life['raft'], node: number): number {
  * Returns the fields that cannot affect behaviour in this scope. picture.ts lists those that never
  * can.
  */
-function leftOutIn(scope: Scope): ReadonlySet<string> {
+function listIgnoredFields(scope: Scope): ReadonlySet<string> {
   // These fields are only reported to the host.
   const names = ['Progress.answeredNow', 'Progress.answeredBefore']
   // Only quorum checks, and leaders that have compacted their log, read this field.

@@ -6,7 +6,7 @@ import type { Entry } from '../../raft/core/index.ts'
 const ids = new Map<string, number>()
 const terms: number[] = []
 
-export function entryText({ term, kind, payload }: Entry): number {
+export function internEntry({ term, kind, payload }: Entry): number {
   const text = `${term} ${kind} ${Buffer.from(payload).toString('latin1')}`
   const known = ids.get(text)
   if (known !== undefined) return known
@@ -17,6 +17,6 @@ export function entryText({ term, kind, payload }: Entry): number {
 }
 
 /** Returns the term of the entry with this id, or 0 if there is no entry. */
-export function termOfText(text: number | undefined): number {
+export function termOfEntryId(text: number | undefined): number {
   return text === undefined ? 0 : (terms[text] as number)
 }

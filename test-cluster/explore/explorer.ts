@@ -39,11 +39,11 @@ export interface ExploreResult {
   readonly stepsOfCore: number
   readonly ms: number
   readonly isComplete: boolean
-  readonly violation: Found | undefined
+  readonly violation: Counterexample | undefined
 }
 
 /** A violated property, and the steps that lead to it from the initial state. */
-export interface Found {
+export interface Counterexample {
   readonly message: string
   readonly steps: readonly Step[]
 }
@@ -75,7 +75,7 @@ export class Explorer {
   #unreduced = 0
   #depth = 0
   #startedAt = 0
-  #violation: Found | undefined = undefined
+  #violation: Counterexample | undefined = undefined
 
   constructor(core: Core, scope: Scope, limits: ExploreLimits) {
     const nodes = [...scope.voters, ...scope.blank]
@@ -150,7 +150,7 @@ export class Explorer {
     const locals = this.#localsOf(at)
     const used = this.#usedOf(at)
     this.#possible.forEach(locals, used, (place, input, usedThen) => {
-      const message = violationOf(() => {
+      const message = catchViolation(() => {
         this.#transition(at, { locals, place, input, used: usedThen })
       })
       if (message !== undefined) this.#violation = { message, steps: this.#stepsTo(at) }
@@ -204,7 +204,7 @@ export class Explorer {
     }
     for (let from = 0; from < 3; from++) {
       if (from === place) continue
-      const [any, real] = this.locals.meetings(core, locals[from] as number)
+      const [any, real] = this.locals.listDeliveryResults(core, locals[from] as number)
       local = this.locals.withAnswers(this.locals.withAnswers(local, any), real)
     }
     locals[place] = local
@@ -307,7 +307,7 @@ export class Explorer {
     }
     let last: Step | undefined
     this.#possible.forEach(locals, used, (place, input, usedThen) => {
-      const again = violationOf(() => {
+      const again = catchViolation(() => {
         const then = this.#after({ locals, place, input, used: usedThen })
         if (then !== undefined) this.#check(then)
       })
@@ -334,7 +334,7 @@ export class Explorer {
   }
 }
 
-function violationOf(act: () => void): string | undefined {
+function catchViolation(act: () => void): string | undefined {
   try {
     act()
     return undefined

@@ -2,8 +2,8 @@
 // Raft paper, and the lemmas of their proof. raft/core/invariants.ts checks a single replica.
 
 import { assert } from '#base/assert'
-import { entryText, termOfText } from './entry-text.ts'
-import type { Life } from './life.ts'
+import { internEntry, termOfEntryId } from './entry-text.ts'
+import type { ReplicaRunner } from './life.ts'
 
 /** A log as the ids of its entries (see entry-text.ts), starting at index 1. */
 type Log = readonly number[]
@@ -26,14 +26,14 @@ export interface Facts {
   readonly disk: Log
 }
 
-export function factsOf(life: Life): Facts {
+export function collectFacts(life: ReplicaRunner): Facts {
   const { raft, replica, known, commits } = life
   const memory = known.slice(0, raft.log.snapshotIndex)
   for (let at = Number(raft.firstIndex); at <= raft.lastIndex; at++) {
-    memory.push(entryText(raft.log.entryAt(at)))
+    memory.push(internEntry(raft.log.entryAt(at)))
   }
   const disk = known.slice(0, replica.disk.snapshot.index)
-  for (const entry of replica.disk.entries) disk.push(entryText(entry))
+  for (const entry of replica.disk.entries) disk.push(internEntry(entry))
   return {
     term: raft.term,
     isLeader: raft.role === 'leader',
@@ -138,5 +138,5 @@ function isUpToDate(candidate: Log, voter: Log): boolean {
 }
 
 function termAt(log: Log, i: number): number {
-  return termOfText(log[i])
+  return termOfEntryId(log[i])
 }

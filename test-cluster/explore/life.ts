@@ -9,8 +9,8 @@ import { logIndex, nodeId, term } from '#base/brand'
 import type { Membership, MembershipChange, PeerMessage } from '../../raft/core/index.ts'
 import type { Raft } from '../../raft/core/raft.ts'
 import type { Replica } from '../../raft/core/testing/simulated-replica.ts'
-import { isAllowed, withLesser } from './any-flow.ts'
-import { entryText, termOfText } from './entry-text.ts'
+import { isAllowed, expandAcknowledgement } from './any-flow.ts'
+import { internEntry, termOfEntryId } from './entry-text.ts'
 import type { Facts } from './facts.ts'
 import { decodeInput, type Input } from './inputs.ts'
 import type { MessageTable, Sent } from './message-table.ts'
@@ -27,7 +27,7 @@ const zero = logIndex(0)
 /** Thrown for an input that is impossible in the current state. */
 export class NotEnabled extends Error {}
 
-export class Life {
+export class ReplicaRunner {
   readonly replica: Replica
   readonly sent = new Set<number>()
   readonly led = new Set<number>()
@@ -59,7 +59,7 @@ export class Life {
       {
         ...core.core.defaultRaftConfig,
         self: nodeId(self),
-        seed: seedOf(self, 0),
+        seed: computeSeed(self, 0),
         electionTicks,
         preVote: scope.preVote,
         checkQuorum: scope.checkQuorum,
@@ -135,7 +135,9 @@ export class Life {
         this.#read(argument)
         return
       case 'change':
-        this.#mustBeTaken(replica.node.proposeMembership(changeOf(this.#scope, argument)).ok)
+        this.#mustBeTaken(
+          replica.node.proposeMembership(buildMembershipChange(this.#scope, argument)).ok,
+        )
         return
       case 'compact':
         replica.flush()
@@ -157,7 +159,7 @@ export class Life {
   #recall(): void {
     const { raft, known } = this
     const commitIndex = logIndex(known.length)
-    const commitTerm = term(termOfText(known.at(-1)))
+    const commitTerm = term(termOfEntryId(known.at(-1)))
     const denial = { type: 'RequestVoteReply', preVote: false, granted: false } as const
     const head = { from: nodeId(raft.self === 1 ? 2 : 1), to: raft.self, term: term(0) }
     raft.step({ ...denial, ...head, commitIndex, commitTerm })
@@ -203,7 +205,7 @@ export class Life {
     if (this.#scope.flow === 'any') {
       replica.disk.hardState = { ...replica.disk.hardState, commit: zero }
     }
-    this.replica.restart(seedOf(this.replica.id, this.#lives))
+    this.replica.restart(computeSeed(this.replica.id, this.#lives))
     this.#reads.clear()
   }
 
@@ -271,14 +273,14 @@ export class Life {
     // A refused append only shows the leader where to resume, and the `any` flow tries every index.
     const isRefusal = message.type === 'AppendEntriesReply' && !message.accepted
     if (isRefusal && message.term === this.raft.term) return
-    for (const one of withLesser(message)) this.sent.add(this.#messages.add(one))
+    for (const one of expandAcknowledgement(message)) this.sent.add(this.#messages.add(one))
   }
 
   #observe(): void {
     const { raft } = this
     if (raft.role === 'leader') this.led.add(raft.term)
     for (let index = Number(raft.firstIndex); index <= raft.committed; index++) {
-      const text = entryText(raft.log.entryAt(index))
+      const text = internEntry(raft.log.entryAt(index))
       const before = this.known[index - 1]
       assert(before === undefined || before === text, 'what is committed never changes (RAFT-4)')
       if (before !== undefined) continue
@@ -312,7 +314,7 @@ export class Life {
   }
 }
 
-function changeOf(scope: Scope, at: number): MembershipChange {
+function buildMembershipChange(scope: Scope, at: number): MembershipChange {
   const change = scope.changes[at] as Change
   return {
     changes: [
@@ -324,6 +326,6 @@ function changeOf(scope: Scope, at: number): MembershipChange {
 }
 
 /** The core mixes its node id into the seed. This cancels that, so replicas differ only by id. */
-function seedOf(self: number, lives: number): number {
+function computeSeed(self: number, lives: number): number {
   return (Math.imul(self, 0x9e3779b1) ^ (lives + 1)) >>> 0
 }

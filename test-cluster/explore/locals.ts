@@ -22,7 +22,7 @@ export interface Local {
 }
 
 /** The possible results of delivering one replica's messages to another replica. */
-export interface Meeting {
+export interface DeliveryResults {
   /** An id for `answers`, or 0 if there are none. */
   readonly id: number
   /** The replies that the receiver sends without changing its state. */
@@ -34,10 +34,10 @@ export interface Meeting {
 }
 
 const noNumbers: readonly number[] = []
-const noMeeting: Meeting = { id: 0, answers: noNumbers, moves: noNumbers, cuts: noNumbers }
+const noMeeting: DeliveryResults = { id: 0, answers: noNumbers, moves: noNumbers, cuts: noNumbers }
 
 /** The part of a replica's state that determines which messages it will ignore forever. */
-interface Ear {
+interface ReceiverFilter {
   readonly term: number
   readonly hasVoted: boolean
   readonly isCandidate: boolean
@@ -54,7 +54,7 @@ export class Locals {
   readonly #sets: (readonly number[])[] = []
   readonly #setIds = new Map<string, number>()
   readonly #earIds = new Map<string, number>()
-  readonly #ears: Ear[] = []
+  readonly #ears: ReceiverFilter[] = []
   readonly #earOfCore: number[] = []
   /** Message ids, indexed by set id and then by receiver. */
   readonly #setsTo: (readonly (readonly number[])[])[] = []
@@ -63,7 +63,7 @@ export class Locals {
   readonly #unions = new NumberTable(16)
   readonly #answered = new NumberTable(16)
   readonly #meetingIds = new NumberTable(16)
-  readonly #meetings: Meeting[] = [noMeeting]
+  readonly #meetings: DeliveryResults[] = [noMeeting]
   readonly #cutsMax: number
 
   /** A crash may happen before each of the first `cutsMax` writes of an input. */
@@ -142,11 +142,14 @@ export class Locals {
     const { self, durableTerm } = this.cores.at(core)
     const nodes = [1, 2, 3].filter((node) => node !== self)
     const ears = others.map(
-      (other) => this.#ears[this.#internFilter(this.#locals.first(other))] as Ear,
+      (other) => this.#ears[this.#internFilter(this.#locals.first(other))] as ReceiverFilter,
     )
     const kept = (this.#sets[sent] as number[]).filter((message) => {
       const { to } = this.cores.messages.at(message)
-      return hears(ears[nodes.indexOf(to)] as Ear, this.cores.messages.at(message))
+      return canAffectReceiver(
+        ears[nodes.indexOf(to)] as ReceiverFilter,
+        this.cores.messages.at(message),
+      )
     })
     // Forget leaderships in terms that all replicas have left, since no second leader can appear.
     const oldest = Math.min(durableTerm, ...ears.map(({ term }) => term))
@@ -158,7 +161,7 @@ export class Locals {
   /**
    * Returns the possible results of delivering the messages of `from` to a replica in state `core`.
    */
-  meetings(core: number, from: number): readonly [Meeting, Meeting] {
+  listDeliveryResults(core: number, from: number): readonly [DeliveryResults, DeliveryResults] {
     const other = this.at(from)
     const { self } = this.cores.at(core)
     // One cache key is for the messages that `from` is assumed to send, and one for those it did
@@ -172,12 +175,12 @@ export class Locals {
     ]
   }
 
-  #known(key: number): Meeting | undefined {
+  #known(key: number): DeliveryResults | undefined {
     const known = this.#meetingIds.get(key)
     return known === -1 ? undefined : this.#meetings[known]
   }
 
-  #computeResults(key: number, core: number, messages: readonly number[]): Meeting {
+  #computeResults(key: number, core: number, messages: readonly number[]): DeliveryResults {
     const answers = new Set<number>()
     const moves = new Map<string, number>()
     for (const message of messages) {
@@ -211,7 +214,7 @@ export class Locals {
     return then === sent ? id : this.#intern({ core, sent: then, led })
   }
 
-  withAnswers(id: number, meeting: Meeting): number {
+  withAnswers(id: number, meeting: DeliveryResults): number {
     if (meeting.id === 0) return id
     const key = id * 2 ** 26 + meeting.id
     const known = this.#answered.get(key)
@@ -276,7 +279,7 @@ export class Locals {
 }
 
 /** Returns true if the message could still affect the receiver more than a refusal would. */
-function hears(ear: Ear, message: PeerMessage): boolean {
+function canAffectReceiver(ear: ReceiverFilter, message: PeerMessage): boolean {
   if (message.term < ear.term) return false
   if (message.term > ear.term || ('preVote' in message && message.preVote)) return true
   switch (message.type) {

@@ -8,7 +8,7 @@
 import { parseArgs } from 'node:util'
 import { Explorer, type ExploreResult } from './explorer.ts'
 import { type Core, openCore } from './open-core.ts'
-import { scenarioOf } from './scenario.ts'
+import { formatScenario } from './scenario.ts'
 import type { Scope } from './scope.ts'
 import { findScope, fullScopes, quickScopes, scopeWith } from './scopes.ts'
 
@@ -38,14 +38,14 @@ async function main(): Promise<number> {
     minutes: Number(values.minutes ?? minutesDefault),
   }
   let worst = 0
-  for (const scope of chosen({ ...values, positionals })) {
+  for (const scope of selectScopes({ ...values, positionals })) {
     worst = Math.max(worst, await explore(scope, bounds))
     if (worst === 1) break
   }
   return worst
 }
 
-function chosen(options: {
+function selectScopes(options: {
   readonly share?: boolean | undefined
   readonly scope?: string | undefined
   readonly positionals: readonly string[]
@@ -64,16 +64,16 @@ async function explore(scope: Scope, bounds: Bounds): Promise<number> {
     onProgress: showProgress,
   })
   const result = explorer.run()
-  console.log(lineOf(scope, result))
+  console.log(formatResult(scope, result))
   if (result.violation === undefined) return result.isComplete ? 0 : 2
   const words = { scope, messages: explorer.cores.messages, lines: core.lines }
-  const scenario = scenarioOf(result.violation, words)
-  console.log(`\nviolated: ${result.violation.message}\n\n${played(core, scenario)}`)
+  const scenario = formatScenario(result.violation, words)
+  console.log(`\nviolated: ${result.violation.message}\n\n${tryPlayScenario(core, scenario)}`)
   return 1
 }
 
 /** Returns the scenario with the replicas' output, or the bare scenario if playing it throws. */
-function played(core: Core, scenario: string): string {
+function tryPlayScenario(core: Core, scenario: string): string {
   try {
     return core.player.playScenario(scenario)
   } catch {
@@ -86,10 +86,10 @@ let shownAt = 0
 function showProgress(result: ExploreResult): void {
   if (!process.stderr.isTTY || performance.now() - shownAt < 1000) return
   shownAt = performance.now()
-  process.stderr.write(`\r${count(result.states)} states, depth ${result.depth} ...`)
+  process.stderr.write(`\r${formatCount(result.states)} states, depth ${result.depth} ...`)
 }
 
-function lineOf(scope: Scope, result: ExploreResult): string {
+function formatResult(scope: Scope, result: ExploreResult): string {
   const { termMax, entriesMax, crashesMax, writing, flow } = scope
   const more = [
     ...(scope.preVote ? ['pre-vote'] : []),
@@ -107,14 +107,14 @@ function lineOf(scope: Scope, result: ExploreResult): string {
       : 'FAILED'
   return (
     `${scope.name.padEnd(18)} ${size}; ${how}: ${seen}\n` +
-    `  ${count(result.states)} states (${count(result.unreducedStates)} without symmetry), ` +
-    `${count(result.transitions)} transitions, depth ${result.depth}, ` +
-    `${count(result.coreStates)} states of a replica, ` +
-    `${count(result.stepsOfCore)} steps of the core, ` +
+    `  ${formatCount(result.states)} states (${formatCount(result.unreducedStates)} without symmetry), ` +
+    `${formatCount(result.transitions)} transitions, depth ${result.depth}, ` +
+    `${formatCount(result.coreStates)} states of a replica, ` +
+    `${formatCount(result.stepsOfCore)} steps of the core, ` +
     `${(result.ms / 1000).toFixed(1)} s, ${Math.round(process.memoryUsage().rss / 2 ** 20)} MiB`
   )
 }
 
-function count(value: number): string {
+function formatCount(value: number): string {
   return value.toLocaleString('en-US')
 }

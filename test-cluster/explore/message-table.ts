@@ -3,7 +3,7 @@
 
 import { nodeId } from '#base/brand'
 import type { PeerMessage } from '../../raft/core/index.ts'
-import { picture, type Renaming } from './picture.ts'
+import { serializeState, type Renaming } from './picture.ts'
 
 /** A snapshot message carries the ids of the entries that it covers, in place of real state. */
 export type Sent = PeerMessage & { readonly image?: readonly number[] }
@@ -17,7 +17,7 @@ export class MessageTable {
   }
 
   add(message: Sent): number {
-    const text = picture(message)
+    const text = serializeState(message)
     const known = this.#ids.get(text)
     if (known !== undefined) return known
     const id = this.#messages.length

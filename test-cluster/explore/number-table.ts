@@ -123,9 +123,9 @@ export class TripleTable {
 
   #grow(): void {
     const size = this.#a.length * 2
-    this.#a = larger(this.#a, size)
-    this.#b = larger(this.#b, size)
-    this.#c = larger(this.#c, size)
+    this.#a = growArray(this.#a, size)
+    this.#b = growArray(this.#b, size)
+    this.#c = growArray(this.#c, size)
     this.#table = new Int32Array(size * 2).fill(free)
     this.#mask = size * 2 - 1
     for (let at = 0; at < this.count; at++) {
@@ -137,7 +137,7 @@ export class TripleTable {
   }
 }
 
-function larger(old: Uint32Array, size: number): Uint32Array<ArrayBuffer> {
+function growArray(old: Uint32Array, size: number): Uint32Array<ArrayBuffer> {
   const grown = new Uint32Array(size)
   grown.set(old)
   return grown

@@ -20,7 +20,7 @@ const leftOut: ReadonlySet<string> = new Set([
   'Raft.ticks',
   'Replica.private_config',
   'Leadership.config',
-  'Machine.digest',
+  'Machine.stateHash',
   'RaftOutput.sendNow',
   'RaftOutput.committed',
   'RaftOutput.readStates',
@@ -54,13 +54,13 @@ interface Window {
 const nothing: ReadonlySet<string> = new Set()
 let moreLeftOut = nothing
 
-export function picture(
+export function serializeState(
   value: object,
   renaming: Renaming = sameNames,
   without: ReadonlySet<string> = nothing,
 ): string {
   moreLeftOut = without
-  return object(value, renaming)
+  return serializeObject(value, renaming)
 }
 
 /** Returns the renaming that applies `inner` and then `outer`. */
@@ -79,14 +79,14 @@ export function permutations(nodes: readonly number[]): readonly Renaming[] {
   return found
 }
 
-function object(value: object, renaming: Renaming): string {
-  if ('private_lastIndexes' in value) return inflights(value as Window)
+function serializeObject(value: object, renaming: Renaming): string {
+  if ('private_lastIndexes' in value) return serializeInflights(value as Window)
   const kind = kindOf(value)
   let text = '{'
   for (const [name, field] of Object.entries(value)) {
     if (kind !== '' && isLeftOut(`${kind}.${name}`)) continue
     if (typeof field === 'function') continue
-    text += `${name}:${named(name, field, renaming)};`
+    text += `${name}:${serializeField(name, field, renaming)};`
   }
   return `${text}}`
 }
@@ -95,20 +95,20 @@ function isLeftOut(name: string): boolean {
   return leftOut.has(name) || moreLeftOut.has(name)
 }
 
-function named(name: string, field: unknown, renaming: Renaming): string {
+function serializeField(name: string, field: unknown, renaming: Renaming): string {
   if (typeof field === 'number' && nodeFields.has(name)) return String(renaming[field])
-  if (!Array.isArray(field)) return any(field, renaming)
+  if (!Array.isArray(field)) return serializeValue(field, renaming)
   if (nodeLists.has(name)) {
     return String(
       (field as readonly number[]).map((id) => renaming[id] ?? -1).sort((a, b) => a - b),
     )
   }
-  const items = field.map((item: unknown) => any(item, renaming))
+  const items = field.map((item: unknown) => serializeValue(item, renaming))
   if (unorderedLists.has(name)) items.sort()
   return `[${items.join(',')}]`
 }
 
-function any(value: unknown, renaming: Renaming): string {
+function serializeValue(value: unknown, renaming: Renaming): string {
   switch (typeof value) {
     case 'number':
     case 'boolean':
@@ -119,20 +119,22 @@ function any(value: unknown, renaming: Renaming): string {
       break
   }
   if (value === null) return 'null'
-  if (value instanceof Map) return map(value as ReadonlyMap<number, unknown>, renaming)
+  if (value instanceof Map) return serializeMap(value as ReadonlyMap<number, unknown>, renaming)
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1')
-  if (Array.isArray(value)) return named('', value, renaming)
-  return object(value as object, renaming)
+  if (Array.isArray(value)) return serializeField('', value, renaming)
+  return serializeObject(value as object, renaming)
 }
 
 /** All maps in the core are keyed by node id. */
-function map(value: ReadonlyMap<number, unknown>, renaming: Renaming): string {
-  const items = [...value].map(([node, item]) => `${renaming[node]}=${any(item, renaming)}`)
+function serializeMap(value: ReadonlyMap<number, unknown>, renaming: Renaming): string {
+  const items = [...value].map(
+    ([node, item]) => `${renaming[node]}=${serializeValue(item, renaming)}`,
+  )
   return `<${items.sort().join(',')}>`
 }
 
 /** Serializes only the used slots of the ring buffer, because free slots contain stale values. */
-function inflights(window: Window): string {
+function serializeInflights(window: Window): string {
   const { private_lastIndexes: indexes, private_bytes: bytes } = window
   let text = '('
   for (let i = 0; i < window.private_count; i++) {

@@ -59,7 +59,7 @@ export class Possibilities {
     const { core } = this.#locals.at(locals[place] as number)
     for (let from = 0; from < 3; from++) {
       if (from === place) continue
-      for (const meeting of this.#locals.meetings(core, locals[from] as number)) {
+      for (const meeting of this.#locals.listDeliveryResults(core, locals[from] as number)) {
         if (!meeting.moves.every((input) => act(place, input, used))) return false
         if (!this.#has(used, 'crashes')) continue
         const spent = this.#spend(used, 'crashes')

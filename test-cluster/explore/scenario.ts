@@ -2,19 +2,19 @@
 // raft/core/testing/scenario-player.ts. Once the bug is fixed, the script can be kept in
 // raft/core/testdata as a regression test.
 
-import type { Found } from './explorer.ts'
+import type { Counterexample } from './explorer.ts'
 import { decodeInput } from './inputs.ts'
 import type { MessageTable } from './message-table.ts'
 import type { Core } from './open-core.ts'
 import type { Scope } from './scope.ts'
 
-export interface Words {
+export interface FormatContext {
   readonly scope: Scope
   readonly messages: MessageTable
   readonly lines: Core['lines']
 }
 
-export function scenarioOf(found: Found, words: Words): string {
+export function formatScenario(found: Counterexample, words: FormatContext): string {
   const { scope } = words
   const onOff = (flag: boolean): string => (flag ? 'on' : 'off')
   const lines = [
@@ -25,32 +25,42 @@ export function scenarioOf(found: Found, words: Words): string {
     ...(scope.blank.length === 0 ? [] : [`blank ${scope.blank.join(' ')}`]),
     'log',
     '',
-    ...found.steps.flatMap((step) => linesOf(step, words)),
+    ...found.steps.flatMap((step) => formatStep(step, words)),
     'log',
     'status',
   ]
   return `${lines.join('\n')}\n`
 }
 
-function linesOf(
+function formatStep(
   { node, input }: { readonly node: number; readonly input: number },
-  { scope, messages, lines }: Words,
+  { scope, messages, lines }: FormatContext,
 ): readonly string[] {
   const { kind, argument, cut } = decodeInput(input)
   const crash = [`crash ${node}`, `restart ${node}`]
   switch (kind) {
     case 'deliver':
-      return then(node, cut, scope, `message ${lines.messageLine(messages.at(argument))}`)
+      return appendHostWork(
+        node,
+        cut,
+        scope,
+        `message ${lines.formatMessageLine(messages.at(argument))}`,
+      )
     case 'campaign':
     case 'forget':
     case 'read':
-      return then(node, cut, scope, `${kind} ${node}`)
+      return appendHostWork(node, cut, scope, `${kind} ${node}`)
     case 'tick':
-      return then(node, cut, scope, `tick ${node} 1`)
+      return appendHostWork(node, cut, scope, `tick ${node} 1`)
     case 'propose':
-      return then(node, cut, scope, `propose ${node} ${String.fromCharCode(97 + argument)}`)
+      return appendHostWork(
+        node,
+        cut,
+        scope,
+        `propose ${node} ${String.fromCharCode(97 + argument)}`,
+      )
     case 'change':
-      return then(node, cut, scope, `change ${node} ${changeWords(scope, argument)}`)
+      return appendHostWork(node, cut, scope, `change ${node} ${formatChange(scope, argument)}`)
     case 'persist':
       return [`persist ${node} 1`, `take ${node}`, `apply ${node}`]
     case 'crash':
@@ -66,7 +76,7 @@ function linesOf(
 }
 
 /** Returns `line` followed by the host's work for that input, up to the crash if there is one. */
-function then(node: number, cut: number, scope: Scope, line: string): readonly string[] {
+function appendHostWork(node: number, cut: number, scope: Scope, line: string): readonly string[] {
   const crash = [`crash ${node}`, `restart ${node}`]
   if (scope.writing === 'async') return [line, `take ${node}`, `apply ${node}`]
   if (cut === 0) return [line, `work ${node}`]
@@ -77,7 +87,7 @@ function then(node: number, cut: number, scope: Scope, line: string): readonly s
   return [line, `take ${node}`, ...writes, ...crash]
 }
 
-function changeWords(scope: Scope, at: number): string {
+function formatChange(scope: Scope, at: number): string {
   const { voter, remove, transition } = scope.changes[at] ?? { transition: 'auto' }
   const words = [
     ...(voter === undefined ? [] : [`voter=${voter.join(',')}`]),

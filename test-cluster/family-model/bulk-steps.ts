@@ -25,13 +25,13 @@ import type { Step } from './steps.ts'
 
 const request = { details: {} } as OperationRequest
 
-function select({ model, prng }: Comparison): Task[] {
+function selectRandomTasks({ model, prng }: Comparison): Task[] {
   const share = prng.range(1, 5)
   return model.tasks.filter(() => prng.range(0, 4) < share)
 }
 
 /** Yields the commands of an operation, each with its task. The caller applies them. */
-async function* operate(
+async function* generateBulkCommands(
   run: Comparison,
   selected: readonly Task[],
   commandFor: CommandFor<TaskRecord>,
@@ -63,10 +63,15 @@ async function* operate(
  * cancelled first.
  */
 const bulkCancel: Step = async (run) => {
-  const selected = select(run)
+  const selected = selectRandomTasks(run)
   const waiters = selected.filter((task) => task.waitsSinceMs !== undefined)
   for (const task of selected.filter((one) => one.isUnfinished)) run.model.cancel(task)
-  for await (const [, command] of operate(run, selected, cancelCommand, waitersFirst)) {
+  for await (const [, command] of generateBulkCommands(
+    run,
+    selected,
+    cancelCommand,
+    waitersFirst,
+  )) {
     run.apply(command)
     for (const { key } of waiters.filter((task) => run.read(task.key)?.state !== 'CANCELLED')) {
       assert.ok(!run.grant(key), `GROUP-10: the cancel has started ${key}`)
@@ -79,13 +84,22 @@ const bulkCancel: Step = async (run) => {
  * for.
  */
 const bulkRedrive: Step = async (run) => {
-  const selected = select(run)
+  const selected = selectRandomTasks(run)
   const left = new Set(selected.filter(({ failure }) => failure && failure !== 'DEPENDENCY_FAILED'))
-  const awaitsLeft = ({ wait }: Task): boolean =>
-    wait?.tasks.some((task) => left.has(task) || (task.hasFailedWaiting && awaitsLeft(task))) ??
-    false
-  for await (const [task, command] of operate(run, selected, redriveCommand, waitersLast)) {
-    assert.ok(left.delete(task) && !awaitsLeft(task), `GROUP-10: ${task.key} is out of turn`)
+  const waitsForRemainingTask = ({ wait }: Task): boolean =>
+    wait?.tasks.some(
+      (task) => left.has(task) || (task.hasFailedWaiting && waitsForRemainingTask(task)),
+    ) ?? false
+  for await (const [task, command] of generateBulkCommands(
+    run,
+    selected,
+    redriveCommand,
+    waitersLast,
+  )) {
+    assert.ok(
+      left.delete(task) && !waitsForRemainingTask(task),
+      `GROUP-10: ${task.key} is out of turn`,
+    )
     run.expect(run.model.redrive(task), command)
     run.model.settle()
   }
@@ -93,15 +107,20 @@ const bulkRedrive: Step = async (run) => {
 }
 
 const bulkRun: Step = async (run) => {
-  const selected = select(run)
+  const selected = selectRandomTasks(run)
   for (const task of selected) {
     if (task.dueMs > run.model.nowMs && task.dueMs < Infinity) run.model.runNow(task)
   }
-  for await (const [, command] of operate(run, selected, runCommand)) run.apply(command)
+  for await (const [, command] of generateBulkCommands(run, selected, runCommand))
+    run.apply(command)
 }
 
 const bulkDelete: Step = async (run) => {
-  for await (const [task, command] of operate(run, select(run), deleteCommand)) {
+  for await (const [task, command] of generateBulkCommands(
+    run,
+    selectRandomTasks(run),
+    deleteCommand,
+  )) {
     run.expect(run.model.delete(task, false), command)
   }
 }

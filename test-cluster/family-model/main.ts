@@ -3,7 +3,7 @@
 // at least one. At the first difference it prints the commands and the seed, and exits with 1.
 
 import { parseArgs } from 'node:util'
-import { play, stepsPerRun } from './play.ts'
+import { runComparison, stepsPerRun } from './play.ts'
 
 const { values } = parseArgs({
   options: { seed: { type: 'string', default: '1' }, seconds: { type: 'string', default: '60' } },
@@ -16,7 +16,7 @@ if (!Number.isSafeInteger(first) || !(seconds >= 0)) {
 const untilMs = performance.now() + seconds * 1_000
 let count = 0
 do {
-  await play(first + count)
+  await runComparison(first + count)
   count += 1
 } while (performance.now() < untilMs)
 console.log(

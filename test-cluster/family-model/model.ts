@@ -143,17 +143,17 @@ export class Model {
   createGroup(options: Options, policy: Policy, children: Child[], seals: boolean): boolean {
     if (!this.create(options)) return false
     const parent = this.tasks.at(-1) as Task
-    this.open(parent, policy)
-    if (this.add(parent, children, seals)) return true
+    this.openGroup(parent, policy)
+    if (this.addChildren(parent, children, seals)) return true
     this.remove(parent)
     return false
   }
 
-  add(parent: Task, children: Child[], seals: boolean): boolean {
+  addChildren(parent: Task, children: Child[], seals: boolean): boolean {
     const wait = parent.isGroup ? parent.awaited : undefined
     if (wait === undefined) return false
     const isRepetition = children.every(({ key }) => this.find(key)?.parent === parent)
-    const isTaken = wait.isSealed ? isRepetition : this.adopt(parent, wait, children)
+    const isTaken = wait.isSealed ? isRepetition : this.attachChildren(parent, wait, children)
     if (!isTaken) return false
     wait.isSealed ||= seals
     const line = [parent, ...parent.ancestors]
@@ -162,10 +162,10 @@ export class Model {
     return true
   }
 
-  start(parent: Task, policy: Policy, children: Child[]): boolean {
+  startChildren(parent: Task, policy: Policy, children: Child[]): boolean {
     if (parent.state !== 'RUNNING' || parent.options.orderingKey !== undefined) return false
     const wait = { policy, isSealed: false, tasks: parent.started?.tasks ?? [] }
-    if (!this.adopt(parent, wait, children)) return false
+    if (!this.attachChildren(parent, wait, children)) return false
     parent.started = wait
     this.noteWriter(
       parent,
@@ -287,9 +287,9 @@ export class Model {
   }
 
   private reviveDependents(): void {
-    const mayGoOn = ({ failure, wait }: Task): boolean =>
+    const canBeRevived = ({ failure, wait }: Task): boolean =>
       failure === 'DEPENDENCY_FAILED' && wait !== undefined && isTolerated(wait)
-    for (let task = this.tasks.find(mayGoOn); task; task = this.tasks.find(mayGoOn))
+    for (let task = this.tasks.find(canBeRevived); task; task = this.tasks.find(canBeRevived))
       this.revive(task)
     for (const task of this.tasks) {
       if (task.isIdle && task.wait && !isOver(task.wait)) task.waitsSinceMs ??= this.nowMs
@@ -305,7 +305,7 @@ export class Model {
     return true
   }
 
-  private adopt(parent: Task, wait: Wait, children: Child[]): boolean {
+  private attachChildren(parent: Task, wait: Wait, children: Child[]): boolean {
     const fresh = children.filter(({ key }) => this.find(key)?.parent !== parent)
     const leftovers = fresh.flatMap(({ key }) => this.find(key) ?? [])
     if (leftovers.some((one) => one.isUnfinished || one.isHeld || this.isNeeded(one))) return false
@@ -316,7 +316,7 @@ export class Model {
     for (const child of fresh) {
       const task = new Task(child)
       task.parent = parent
-      if (child.group !== undefined) this.open(task, child.group)
+      if (child.group !== undefined) this.openGroup(task, child.group)
       if (child.after.length > 0) {
         const timeoutMs = Math.max(wait.policy.timeoutMs, deadlineMs - this.nowMs) + 30 * dayMs
         const policy = { toleratedFailures: child.runsIfFailed ? -1 : 0, timeoutMs }
@@ -330,7 +330,7 @@ export class Model {
     return true
   }
 
-  private open(task: Task, policy: Policy): void {
+  private openGroup(task: Task, policy: Policy): void {
     task.isGroup = true
     task.awaited = { policy, isSealed: false, tasks: [] }
     task.waitsSinceMs = this.nowMs

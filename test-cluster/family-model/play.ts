@@ -8,7 +8,8 @@ import { basicSteps, otherSteps } from './steps.ts'
 export const stepsPerRun = 200
 
 /** The fields of commands that a failure report includes. */
-const shown = `type key keys clockMs fireAtMs definition retentionMs startDeadlineMs children after
+const reportedFields =
+  `type key keys clockMs fireAtMs definition retentionMs startDeadlineMs children after
   runsIfFailed group policy toleratedFailures timeoutMs seals token results task outcome force
   countMax isTimeChosen`.split(/\s+/)
 
@@ -16,7 +17,7 @@ const shown = `type key keys clockMs fireAtMs definition retentionMs startDeadli
  * Runs the comparison for one seed. Rejects at the first difference, with the commands that led to
  * it.
  */
-export async function play(seed: number): Promise<void> {
+export async function runComparison(seed: number): Promise<void> {
   const run = new Comparison(seed)
   // Each run leaves out some kinds of step, and favours others. In an even mix, cancels would end
   // most families early, and few digests would fill up.
@@ -31,7 +32,9 @@ export async function play(seed: number): Promise<void> {
       run.compare()
     }
   } catch (cause) {
-    const history = run.commands.map((command) => JSON.stringify(command, shown)).join('\n')
+    const history = run.commands
+      .map((command) => JSON.stringify(command, reportedFields))
+      .join('\n')
     const replay = `npm run fuzz:families -- --seed ${seed} --seconds 0`
     throw new Error(`${history}\n${String(cause)}\nReplay it with: ${replay}`, { cause })
   }

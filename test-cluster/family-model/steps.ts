@@ -26,7 +26,7 @@ const names = ['a', 'b', 'c', 'd']
 const eventBytes = new Uint8Array(200_000)
 
 /** Creates a step that usually picks a task that satisfies `suits`, and sometimes any task. */
-function aim(
+function createTaskStep(
   suits: (task: Task, nowMs: number) => boolean,
   act: (run: Comparison, task: Task) => void,
 ): Step {
@@ -51,24 +51,27 @@ const create: Step = (run) => {
   run.expect(isAccepted, { type: 'CreateGroup', ...group })
 }
 
-const add = aim(
+const add = createTaskStep(
   (task) => task.isIdle && task.awaited?.isSealed === false,
   (run, task) => {
     const { key } = task
     const [children, seals] = [drawChildren(run, `${key}@`), drawSeal(run)]
     const addition = { key, token: 0, policy: undefined, children: children.map(toNewChild), seals }
-    run.expect(run.model.add(task, children, seals), { type: 'AddChildren', ...addition })
+    run.expect(run.model.addChildren(task, children, seals), { type: 'AddChildren', ...addition })
   },
 )
 
-const start = aim(
+const start = createTaskStep(
   (task) => task.isHeld,
   (run, task) => {
     const { key } = task
     const [policy, children] = [drawPolicy(run), drawChildren(run, `${key}@+`)]
     const token = run.read(key)?.lease?.token ?? 1
     const addition = { key, token, policy, children: children.map(toNewChild), seals: false }
-    run.expect(run.model.start(task, policy, children), { type: 'AddChildren', ...addition })
+    run.expect(run.model.startChildren(task, policy, children), {
+      type: 'AddChildren',
+      ...addition,
+    })
   },
 )
 
@@ -96,7 +99,7 @@ const collect: Step = (run) => {
   assert.equal(outcome.ok && (outcome.existingTask ?? options.key), expected)
 }
 
-const lease = aim(
+const lease = createTaskStep(
   (task, nowMs) => task.dueMs <= nowMs,
   (run, task) => {
     assert.equal(run.grant(task.key), run.model.lease(task), 'the grant differs')
@@ -105,7 +108,7 @@ const lease = aim(
 
 const reports: readonly Report[] = ['SUCCEEDED', 'FAILED_PERMANENT', 'TIMED_OUT', 'SNOOZED']
 
-const report = aim(
+const report = createTaskStep(
   (task) => task.isHeld,
   (run, task) => {
     const outcome = run.prng.pick([...reports, ...reports.slice(0, 2), 'SUCCEEDED'] as const)
@@ -116,7 +119,7 @@ const report = aim(
   },
 )
 
-const reportLate = aim(
+const reportLate = createTaskStep(
   (task) => task.hasTimedOut,
   (run, task) => {
     if (!task.hasTimedOut || !task.isIdle) return
@@ -127,7 +130,7 @@ const reportLate = aim(
   },
 )
 
-const cancel = aim(
+const cancel = createTaskStep(
   (task) => task.isGroup || task.started !== undefined,
   (run, task) => {
     run.model.cancel(task)
@@ -140,7 +143,7 @@ const cancel = aim(
   },
 )
 
-const redrive = aim(
+const redrive = createTaskStep(
   (task) => task.state === 'FAILED',
   (run, task) => {
     const isTimeChosen = run.prng.range(0, 4) === 0
@@ -151,7 +154,7 @@ const redrive = aim(
   },
 )
 
-const runNow = aim(
+const runNow = createTaskStep(
   (task) => task.isIdle || task.hasFailedWaiting,
   (run, task) => {
     const request = { key: task.key, ...unconditional, atMs: run.model.nowMs }
@@ -159,7 +162,7 @@ const runNow = aim(
   },
 )
 
-const reschedule = aim(
+const reschedule = createTaskStep(
   (task) => task.isUnfinished,
   (run, task) => {
     const request = { key: task.key, ...unconditional, fireAtMs: drawTime(run) }
@@ -167,7 +170,7 @@ const reschedule = aim(
   },
 )
 
-const update = aim(
+const update = createTaskStep(
   (task) => task.isUnfinished,
   (run, task) => {
     const { definition: old } = defined(run.read(task.key), 'the machine has the task')
@@ -183,7 +186,7 @@ const update = aim(
   },
 )
 
-const remove = aim(
+const remove = createTaskStep(
   (task) => !task.isUnfinished,
   (run, task) => {
     const request = {

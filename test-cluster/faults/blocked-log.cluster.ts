@@ -10,7 +10,7 @@ import test, { type TestContext } from 'node:test'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { startReceiver } from '../receiver/receiver.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const taskCount = 300
 
@@ -59,7 +59,7 @@ test('logs that nobody reads hold nothing up: tasks are done, a stop ends (PITFA
     ids.map((taskId) => ({ taskId, at: Date.now() + 200, webhook: receiver.url, payload: '' })),
   )
   await eventually('every task is at its end', () =>
-    openTasks(client, new Map(ids.map((id) => [id, 0]))),
+    checkTasksEnded(client, new Map(ids.map((id) => [id, 0]))),
   )
   for (const process of cluster.processes) {
     const code = await within(20_000, `the end of node ${process.id}`, process.stop())

@@ -10,10 +10,10 @@ import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
-import { checkDeliveries, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
 import { type Receiver, startReceiver } from '../receiver/receiver.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 import { readStoredShards, type StoredShard } from '../rig/stored-state.ts'
 
 const shardCount = 2
@@ -46,9 +46,9 @@ async function assertDelivered(
   cluster: ProcessCluster,
   { load, receiver }: { load: Load; receiver: Receiver },
 ): Promise<void> {
-  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
+  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
   const client = clientFor(t, cluster, { deadlineMs: 30_000 })
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
   assert.deepEqual([...report.missing, ...report.faults, ...report.strangers], [])
 }
@@ -141,7 +141,11 @@ test('a full disk stops its node by name; with space again it catches up', async
   assert.equal(await within(20_000, 'the end of node 3', node.ended()), 1)
   const acknowledged = load.acknowledged.size
   assert.ok(acknowledged < 8_000, 'the disk was full before all was registered')
-  await within(30_000, 'the others go on', load.reached(Math.min(8_000, acknowledged + 700)))
+  await within(
+    30_000,
+    'the others go on',
+    load.awaitAcknowledged(Math.min(8_000, acknowledged + 700)),
+  )
 
   const data = join(node.directory, 'data')
   fill(join(data, 'wal', 'filler'))
@@ -173,9 +177,9 @@ test('away for longer than the log reaches back: it comes back by a snapshot, eq
   const node = cluster.process(3)
   const load = loadOf(t, cluster, { receiver, prefix: 's', count: 10_000, perSecond: 900 })
   const running = load.run()
-  await within(30_000, 'some tasks are there', load.reached(1_000))
+  await within(30_000, 'some tasks are there', load.awaitAcknowledged(1_000))
   await node.kill()
-  await within(60_000, 'most tasks are there', load.reached(8_000))
+  await within(60_000, 'most tasks are there', load.awaitAcknowledged(8_000))
   // Under load: what comes after the snapshot follows by the log.
   await within(60_000, 'node 3 is ready again', cluster.restart(3))
   await within(60_000, 'all is registered', running)

@@ -6,10 +6,10 @@ import type { TestContext } from 'node:test'
 import { shardOf } from '#proto'
 import type { SchedulerClient } from '#sdk'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, type Kill, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, type Kill, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
 import type { Receiver } from '../receiver/receiver.ts'
-import { openTasks, repetitionFaults } from '../checkers/records-check.ts'
+import { checkTasksEnded, repetitionFaults } from '../checkers/records-check.ts'
 
 export interface FailoverSize {
   readonly taskCount: number
@@ -49,8 +49,8 @@ export async function killEveryLeader(t: TestContext, size: FailoverSize): Promi
   const spared = new Set(Array.from({ length: shardCount }, (_, i) => i + 1))
   while (spared.size > 0 && kills.length < killsMax) {
     const progress = ((kills.length + 1) * taskCount) / 5
-    await within(90_000, 'progress before the next kill', load.reached(progress))
-    const nodeId = await leaderOfMost(client, spared)
+    await within(90_000, 'progress before the next kill', load.awaitAcknowledged(progress))
+    const nodeId = await findLeaderOfMostShards(client, spared)
     const shards = await shardsLedBy(client, nodeId)
     await cluster.process(nodeId).kill()
     kills.push({ nodeId, atMs: Date.now(), shards })
@@ -64,24 +64,28 @@ export async function killEveryLeader(t: TestContext, size: FailoverSize): Promi
     )
   }
   const afterwards = load.acknowledged.size + taskCount / 10
-  await within(60_000, 'the end of the load', load.reached(Math.max(taskCount, afterwards)))
+  await within(
+    60_000,
+    'the end of the load',
+    load.awaitAcknowledged(Math.max(taskCount, afterwards)),
+  )
   load.stop()
   await within(60_000, 'all answers', running)
   assert.deepEqual([...spared], [], 'every shard lost its leader at least once')
-  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
+  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
 
   await eventually('every task has come', async () => {
     const left = load.acknowledged.size - receiver.arrivals.distinctKeys
     return left <= 0 ? true : `${left} have not`
   })
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
 
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
-  assert.equal(report.missing.length, 0, `lost: ${some(report.missing)}`)
-  assert.equal(report.faults.length, 0, some(report.faults))
-  assert.equal(report.strangers.length, 0, some(report.strangers))
+  assert.equal(report.missing.length, 0, `lost: ${summarizeList(report.missing)}`)
+  assert.equal(report.faults.length, 0, summarizeList(report.faults))
+  assert.equal(report.strangers.length, 0, summarizeList(report.strangers))
   const faults = await repetitionFaults(client, report.repeated, kills)
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
   assert.ok(report.repeated.size > 0, 'no kill met an attempt in flight: this run proved nothing')
 
   for (const kill of kills) t.diagnostic(describeGap(receiver, kill, shardCount))
@@ -90,7 +94,10 @@ export async function killEveryLeader(t: TestContext, size: FailoverSize): Promi
   t.diagnostic(`repeated: ${report.repeated.size}; slowest answer ${Math.round(load.slowestMs)} ms`)
 }
 
-async function leaderOfMost(client: SchedulerClient, of: ReadonlySet<number>): Promise<number> {
+async function findLeaderOfMostShards(
+  client: SchedulerClient,
+  of: ReadonlySet<number>,
+): Promise<number> {
   const counts = await Promise.all(
     [1, 2, 3].map(async (nodeId) => {
       const led = await shardsLedBy(client, nodeId)

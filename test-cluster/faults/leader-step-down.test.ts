@@ -7,7 +7,7 @@ import type { NodeId } from '#base/brand'
 import { hangMsMin, restMsMin } from '#engine/node/disk-health'
 import { balanceLeaders, giveWay, Leaderships, type Replica } from '#engine/node/leaderships'
 import { createTicker } from '#engine/testing/job-ticker'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { nextTurn, nodeIds, until } from '../../raft/host/testing/memory-ports.ts'
 import { propose, Trio, type TrioNode } from '../../raft/host/testing/trio.ts'
 
@@ -26,7 +26,7 @@ async function start(t: TestContext): Promise<Fixture> {
   const trio = new Trio({ seed: 1, electionTicks: 5_000 })
   t.after(() => trio.stop())
   trio.node(1).handle.campaign()
-  const leader = await trio.leading()
+  const leader = await trio.waitForLeader()
   await propose(leader, 'first')
   await until(() => trio.nodes.every(({ machine }) => machine.texts.length === 1))
   // Wait until the leader knows that both followers have the entry.
@@ -87,7 +87,7 @@ test('nobody gives way where nobody is fit, or who is fit is far behind', limits
 // If it broke, everybody would wait for a disk that hangs, as long as it hangs (PITFALL-26).
 test('a leader whose disk hangs gives way, and says so until it is well', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const warned: unknown[] = []
   const leaderships = new Leaderships({
     self: leader.id,
@@ -132,7 +132,7 @@ test('a leader whose disk hangs gives way, and says so until it is well', limits
 // If it broke, what a leader with a wrong clock leads would be late until somebody looks (CLOCK-4).
 test('a leader whose clock is wrong gives way, and says by how much', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const warned: string[] = []
   const clockHealth = { isWrong: () => isWrong, aheadMs: -3_000 }
   let isWrong = false
@@ -166,7 +166,7 @@ test('a leader whose clock is wrong gives way, and says by how much', limits, as
 async function startSending(t: TestContext) {
   const started = await start(t)
   const { leader, others, replicas } = started
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const { handle } = leader
   // Fake the leader's status during a snapshot transfer.
   const status = () => {
@@ -233,7 +233,7 @@ test(
   limits,
   async (t) => {
     const { trio, leader, others, replicas } = await start(t)
-    const clock = new StandingClock()
+    const clock = new FrozenClock()
     const leaderships = new Leaderships({
       self: leader.id,
       clock,
@@ -267,7 +267,7 @@ test(
 
 test('NODE-8: an overloaded leader stays until the work of the peak is done', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const load = { isLagging: true, hasPeakWork: true }
   const leaderships = new Leaderships({
     self: leader.id,

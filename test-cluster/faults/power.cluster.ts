@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { eventually, type Fixture, startFixture, within } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, type Kill, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, type Kill, summarizeList } from '../checkers/delivery-check.ts'
 import { Load, type PlannedTask } from '../rig/load.ts'
-import { listAll, openTasks, repetitionFaults } from '../checkers/records-check.ts'
+import { listAll, checkTasksEnded, repetitionFaults } from '../checkers/records-check.ts'
 
 const taskCount = 9_000
 const perSecond = 500
@@ -48,7 +48,7 @@ test('all nodes die at once, twice, once more in recovery: nothing is missing', 
   const kills: Kill[] = []
   const acknowledged = new Map<string, PlannedTask>()
   for (const round of [1, 2, 3]) {
-    await within(40_000, 'registration goes on', load.reached((round * taskCount) / 5))
+    await within(40_000, 'registration goes on', load.awaitAcknowledged((round * taskCount) / 5))
     // Make sure that some tasks are still pending at the kill, however fast the others ran.
     const soon = new Load({
       client,
@@ -66,18 +66,18 @@ test('all nodes die at once, twice, once more in recovery: nothing is missing', 
 
   await within(90_000, 'all is registered', running)
   for (const [taskId, one] of load.acknowledged) acknowledged.set(taskId, one)
-  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
+  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
   await eventually('every task has come', async () => {
     const left = acknowledged.size - receiver.arrivals.distinctKeys
     return left <= 0 ? true : `${left} have not`
   })
-  await eventually('every task is at its end', () => openTasks(client, acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(client, acknowledged))
   const report = checkDeliveries(acknowledged, receiver.arrivals)
-  assert.equal(report.missing.length, 0, `lost: ${some(report.missing)}`)
-  assert.equal(report.faults.length, 0, some(report.faults))
-  assert.equal(report.strangers.length, 0, some(report.strangers))
+  assert.equal(report.missing.length, 0, `lost: ${summarizeList(report.missing)}`)
+  assert.equal(report.faults.length, 0, summarizeList(report.faults))
+  assert.equal(report.strangers.length, 0, summarizeList(report.strangers))
   const faults = await repetitionFaults(client, report.repeated, kills)
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
   assert.ok(
     report.repeated.size > 0,
     'no failure met an attempt in flight: this run proved nothing',
@@ -119,7 +119,7 @@ async function failAndRecover(fixture: Setup, twice: boolean): Promise<string> {
   )
   const tasks = await listAll(client)
   const missing = acknowledged.filter(({ taskId }) => !tasks.has(taskId))
-  assert.equal(missing.length, 0, `lost: ${some(missing.map(({ taskId }) => taskId))}`)
+  assert.equal(missing.length, 0, `lost: ${summarizeList(missing.map(({ taskId }) => taskId))}`)
   for (const taskId of far.acknowledged.keys()) assert.equal(tasks.get(taskId)?.state, 'PENDING')
   return `ready after ${readyMs - restartedMs} ms, fired after ${first.wallMs - restartedMs} ms`
 }

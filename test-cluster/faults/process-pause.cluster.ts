@@ -11,10 +11,10 @@ import {
   startFixture,
   within,
 } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, type Kill, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, type Kill, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
 import type { Arrival } from '../receiver/receiver.ts'
-import { openTasks, repetitionFaults } from '../checkers/records-check.ts'
+import { checkTasksEnded, repetitionFaults } from '../checkers/records-check.ts'
 
 const perSecond = 400
 const sessionTtlMs = 3_000
@@ -81,26 +81,30 @@ test('each node stands still for longer than its leases and its leaderships last
   const running = load.run()
   const pauses: Pause[] = []
   for (const nodeId of [1, 2, 3]) {
-    await within(40_000, 'progress', load.reached(nodeId * 3_000 - 1_500))
+    await within(40_000, 'progress', load.awaitAcknowledged(nodeId * 3_000 - 1_500))
     pauses.push(
       await pause(fixture, nodeId, async () => {
         // Creating this many tasks takes about five seconds, by which time the node's sessions have
         // expired.
-        await within(60_000, 'the others go on', load.reached(load.acknowledged.size + 2_000))
+        await within(
+          60_000,
+          'the others go on',
+          load.awaitAcknowledged(load.acknowledged.size + 2_000),
+        )
       }),
     )
   }
   load.stop()
   await within(90_000, 'all is registered', running)
-  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
   const arrivals = withoutOvertaken(receiver.arrivals, pauses)
   const overtaken = receiver.count - arrivals.length
   const report = checkDeliveries(load.acknowledged, arrivals)
-  assert.equal(report.missing.length, 0, `lost: ${some(report.missing)}`)
-  assert.equal(report.faults.length, 0, some(report.faults))
+  assert.equal(report.missing.length, 0, `lost: ${summarizeList(report.missing)}`)
+  assert.equal(report.faults.length, 0, summarizeList(report.faults))
   const faults = await repetitionFaults(client, report.repeated, pauses)
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
   for (const { nodeId, atMs, untilMs } of pauses) {
     t.diagnostic(`node ${nodeId} stood still for ${untilMs - atMs} ms`)
     assert.ok(untilMs - atMs > sessionTtlMs, 'too short: this run proved nothing')
@@ -150,7 +154,7 @@ test('a leader stands still around due times, and tasks are moved meanwhile', as
     })
     moved += answers.size
     const expected = new Map(ids.map((id) => [id, id]))
-    await eventually('all are at their end', () => openTasks(client, expected))
+    await eventually('all are at their end', () => checkTasksEnded(client, expected))
     for (const [taskId, token] of answers) {
       if (token !== 0) named += 1
       for (const arrival of receiver.of(taskId)) {
@@ -166,7 +170,7 @@ test('a leader stands still around due times, and tasks are moved meanwhile', as
       }
     }
   }
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
   t.diagnostic(`moved ${moved} tasks, ${named} of them with an attempt in flight`)
   assert.ok(moved > named, 'no task was moved before its attempt: this run proved nothing')
 })
@@ -205,7 +209,7 @@ test('results that come back with a node after its leases are refused', async (t
     leader.signal('SIGCONT')
   }
   const expected = new Map(ids.map((id) => [id, id]))
-  await eventually('all are at their end', () => openTasks(client, expected))
+  await eventually('all are at their end', () => checkTasksEnded(client, expected))
   for (const taskId of ids) {
     const outcomes = (await client.listAttempts(taskId)).map(({ outcome }) => outcome)
     const arrivals = receiver.of(taskId).map(({ attempt }) => attempt)

@@ -9,7 +9,7 @@ import test from 'node:test'
 import { clientFor, eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import type { NodeProcess } from '#cli/local-cluster'
 import { listAll } from '../checkers/records-check.ts'
-import { untilWhole } from '../checkers/voter-check.ts'
+import { awaitAllReplicasVote } from '../checkers/voter-check.ts'
 
 const shards = 3
 const count = 200
@@ -76,8 +76,8 @@ test('a minority goes on alone, and the old majority is refused', {
   }
   const anew = Promise.all([1, 2].map((id) => cluster.restart(id)))
   await within(60_000, 'both are ready with empty disks', anew)
-  await untilWhole(t, cluster, 1)
-  await untilWhole(t, cluster, 2)
+  await awaitAllReplicasVote(t, cluster, 1)
+  await awaitAllReplicasVote(t, cluster, 2)
   assert.equal((await listAll(alone)).size, count + 1)
   await third.kill()
   const others = clientFor(t, cluster, { endpoints: cluster.endpoints.slice(0, 2) })

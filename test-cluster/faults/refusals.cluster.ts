@@ -11,8 +11,8 @@ import test, { type TestContext } from 'node:test'
 import { clientFor, clusterFor, eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import type { NodeProcess } from '#cli/local-cluster'
-import { openTasks } from '../checkers/records-check.ts'
-import { untilWhole } from '../checkers/voter-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
+import { awaitAllReplicasVote } from '../checkers/voter-check.ts'
 
 interface Config {
   node: { id: number; dataDirectory: string }
@@ -169,7 +169,7 @@ async function serves(
   const results = await client.batchCreateTasks(inputs)
   for (const { error } of results) assert.equal(error, undefined)
   const expected = new Map(inputs.map((input) => [input.taskId, input]))
-  await eventually('all are delivered', () => openTasks(client, expected))
+  await eventually('all are delivered', () => checkTasksEnded(client, expected))
 }
 
 const dataOf = (cluster: ProcessCluster, id: number, folder: string): string =>
@@ -212,7 +212,7 @@ async function isRebuilt(t: TestContext, cluster: ProcessCluster, id: number): P
     'who it is now',
     node.event('replica', (line) => /is rebuilt as member \d+/.test(String(line['msg']))),
   )
-  await untilWhole(t, cluster, id)
+  await awaitAllReplicasVote(t, cluster, id)
   const metrics = await (await fetch(`http://${cluster.nodes[id - 1]?.admin}/metrics`)).text()
   assert.match(metrics, /^schedd_replicas_lost_total [1-9]/m)
   assert.match(metrics, /^schedd_disk_quarantined [1-9]/m)

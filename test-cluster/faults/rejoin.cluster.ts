@@ -9,7 +9,7 @@ import test from 'node:test'
 import type { SchedulerClient } from '#sdk'
 import { clientFor, startFixture, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
-import { untilWhole } from '../checkers/voter-check.ts'
+import { awaitAllReplicasVote } from '../checkers/voter-check.ts'
 
 const shards = 4
 
@@ -61,7 +61,7 @@ test('a node with an empty disk does not vote as who it was (NODE-2)', async (t)
   await within(60_000, 'node 3 is ready', cluster.process(3).event('ready'))
   const found = await reader.listTasks({ pageSize: 1_000 })
   assert.equal(found.tasks.length, 200)
-  await untilWhole(t, cluster, 3)
+  await awaitAllReplicasVote(t, cluster, 3)
 
   // Without node 1, a majority depends on the rebuilt node 3.
   await cluster.process(1).kill()
@@ -78,7 +78,7 @@ test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4
   const data = join(node.directory, 'data')
   renameSync(data, `${data}.old`)
   await within(60_000, 'the node is ready with an empty disk', cluster.restart(3))
-  await untilWhole(t, cluster, 3)
+  await awaitAllReplicasVote(t, cluster, 3)
 
   await node.kill()
   renameSync(data, `${data}.new`)
@@ -93,6 +93,6 @@ test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4
   rmSync(data, { recursive: true })
   renameSync(`${data}.new`, data)
   await within(60_000, 'the new disk is ready', cluster.restart(3))
-  await untilWhole(t, cluster, 3)
+  await awaitAllReplicasVote(t, cluster, 3)
   assert.equal((await client.listTasks({ pageSize: 100 })).tasks.length, 20)
 })

@@ -10,7 +10,7 @@ const slowMs = 400
 type Act = (...args: readonly unknown[]) => void
 
 /** Wraps `act` so that it is delayed while the file exists. */
-function slowed(act: Act): Act {
+function wrapWithDelay(act: Act): Act {
   return (...args) => {
     if (existsSync('slow-disk')) setTimeout(() => act(...args), slowMs)
     else act(...args)
@@ -21,7 +21,7 @@ function slowed(act: Act): Act {
 const { write, writev, fdatasync } = fs as unknown as Record<string, Act>
 const hooked = Object.entries({ write, writev, fdatasync }).map(([name, act]) => [
   name,
-  slowed(act as Act),
+  wrapWithDelay(act as Act),
 ])
 Object.assign(fs, Object.fromEntries(hooked))
 syncBuiltinESMExports()

@@ -9,7 +9,7 @@ import test from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import { Load } from '../rig/load.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const hook = join(import.meta.dirname, './slow-disk-hook.ts')
 const slowNode = 1
@@ -41,7 +41,7 @@ test('a leader with a slow disk gives way, and is given nothing until it is well
     dueInMs: () => 200,
   })
   const running = load.run()
-  await within(30_000, 'some tasks are there', load.reached(200))
+  await within(30_000, 'some tasks are there', load.awaitAcknowledged(200))
 
   const marker = join(node.directory, 'slow-disk')
   writeFileSync(marker, '')
@@ -53,7 +53,7 @@ test('a leader with a slow disk gives way, and is given nothing until it is well
   )
   const timesLed = (): number => node.count('leader', ({ leading }) => leading === true)
   const before = timesLed()
-  await within(60_000, 'the others go on', load.reached(load.acknowledged.size + 300))
+  await within(60_000, 'the others go on', load.awaitAcknowledged(load.acknowledged.size + 300))
   assert.equal(await ledBy(slowNode), 0)
 
   // A disk that has recovered still counts as slow for a while, and the peers know this.
@@ -69,5 +69,5 @@ test('a leader with a slow disk gives way, and is given nothing until it is well
   load.stop()
   await within(60_000, 'all is registered', running)
   assert.equal(load.errors.length, 0, String(load.errors[0]?.message))
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
 })

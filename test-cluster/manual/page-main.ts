@@ -9,13 +9,13 @@ import { ProcessCluster } from '#cli/local-cluster'
 import { redisProgram } from '../servers/redis.ts'
 import { serverFolder, ServerProcess } from '../servers/server-process.ts'
 import { parsePage } from './page.ts'
-import { hostNamesIn, isolate, onLoopback, startExampleHosts } from './sandbox.ts'
+import { findHostNames, isolate, redirectToLoopback, startExampleHosts } from './sandbox.ts'
 import { Reader } from './steps.ts'
 
 const [path = '', folder = ''] = process.argv.slice(2)
-const text = onLoopback(readFileSync(path, 'utf8'))
+const text = redirectToLoopback(readFileSync(path, 'utf8'))
 const { steps, needs } = parsePage(text)
-const hosts = hostNamesIn(text)
+const hosts = findHostNames(text)
 
 await isolate(dirname(folder), folder, hosts)
 const env = await startExampleHosts(folder, hosts)
@@ -40,7 +40,7 @@ const reader = new Reader(folder, { ...process.env, ...env, SCHEDCTL_TIMEOUT: '6
 reader.install()
 for (const step of steps) {
   try {
-    await reader.take(step)
+    await reader.runStep(step)
     if (step.type !== 'output' && step.type !== 'file')
       console.log(`line ${step.line}:\n${reader.output()}`)
   } catch (error) {

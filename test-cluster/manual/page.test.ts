@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { manualPages, missingLine, parsePage, root } from './page.ts'
+import { manualPages, findMissingLine, parsePage, root } from './page.ts'
 
 const block = (language: string, code: string): string => `\`\`\`${language}\n${code}\n\`\`\`\n`
 
@@ -45,9 +45,9 @@ test('what would hide an example is a problem', () => {
 
 test('expected output is matched by whole lines, in order', () => {
   const output = 'id:   a (1)\nstate: PENDING\n'
-  assert.equal(missingLine('id: … (1)\nstate: PENDING', output), undefined)
-  assert.equal(missingLine('state: PENDING\nid: …', output), 'id: …')
-  assert.equal(missingLine('state: PEND', output), 'state: PEND')
+  assert.equal(findMissingLine('id: … (1)\nstate: PENDING', output), undefined)
+  assert.equal(findMissingLine('state: PENDING\nid: …', output), 'id: …')
+  assert.equal(findMissingLine('state: PEND', output), 'state: PEND')
 })
 
 test('any text can be parsed, and any output matches itself', () => {
@@ -67,7 +67,7 @@ test('any text can be parsed, and any output matches itself', () => {
   const text = fc.array(piece, { maxLength: 40 }).map((pieces) => pieces.join(''))
   const property = fc.property(text, (page) => {
     parsePage(page)
-    assert.equal(missingLine(page, page), undefined)
+    assert.equal(findMissingLine(page, page), undefined)
   })
   fc.assert(property, { seed: 1, numRuns: 500 })
 })

@@ -66,22 +66,22 @@ export function parsePage(text: string): Page {
   const steps: Step[] = []
   const needs: Need[] = []
   const problems: string[] = []
-  const parts = partsOf(text)
+  const parts = splitIntoParts(text)
   let markers: Part[] = []
   for (const part of parts) {
-    const problem = problemOf(part, markers)
+    const problem = findProblem(part, markers)
     if (problem !== undefined) problems.push(`${part.line}: ${problem}`)
-    if (part.type === 'block') steps.push(...stepsOf(part, markers))
+    if (part.type === 'block') steps.push(...buildSteps(part, markers))
     if (part.type !== 'marker') markers = []
     else if (part.name === 'needs') needs.push(...(part.text.split(', ') as Need[]))
-    else if (part.name === 'run') steps.push(...stepsOf({ ...part, name: 'sh' }, []))
+    else if (part.name === 'run') steps.push(...buildSteps({ ...part, name: 'sh' }, []))
     else if (blockMarkers.includes(part.name)) markers.push(part)
   }
   const isRun = !parts.some(({ type, name }) => type === 'marker' && name === 'page not run')
   return isRun ? { steps, needs, problems } : { steps: [], needs: [], problems: [] }
 }
 
-function problemOf({ type, name, text }: Part, markers: readonly Part[]): string | undefined {
+function findProblem({ type, name, text }: Part, markers: readonly Part[]): string | undefined {
   if (type === 'prose') {
     if (markers.length > 0)
       return `the marker "${markers[0]?.name}" must stand directly above a block`
@@ -100,7 +100,7 @@ function problemOf({ type, name, text }: Part, markers: readonly Part[]): string
   return undefined
 }
 
-function stepsOf({ name, text, line }: Part, markers: readonly Part[]): Step[] {
+function buildSteps({ name, text, line }: Part, markers: readonly Part[]): Step[] {
   const marked = new Map(markers.map((marker) => [marker.name, marker.text]))
   const code = [marked.get('before'), text, marked.get('after')].filter(Boolean).join('\n')
   const file = marked.get('file')
@@ -119,7 +119,7 @@ function stepsOf({ name, text, line }: Part, markers: readonly Part[]): Step[] {
 const partPattern =
   /^(?<indent> *)```(?<language>\S*)\n(?<code>[^]*?)^ *```$|^ *<!--(?<comment>[^]*?)-->|^.*\S.*$/gm
 
-function partsOf(page: string): Part[] {
+function splitIntoParts(page: string): Part[] {
   return [...page.matchAll(partPattern)].flatMap((found): Part[] => {
     const { indent, language, code, comment } = found.groups ?? {}
     const before = page.slice(0, found.index)
@@ -141,7 +141,7 @@ function partsOf(page: string): Part[] {
  * Returns the first expected line that the output lacks. Lines must appear in order, and `…`
  * matches any text.
  */
-export function missingLine(expected: string, output: string): string | undefined {
+export function findMissingLine(expected: string, output: string): string | undefined {
   const squeeze = (line: string): string => line.trim().replaceAll(/\s+/g, ' ')
   let rest = output.split('\n').map(squeeze)
   for (const line of expected.split('\n').map(squeeze)) {

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { NonRetryableError, Worker, type WorkerTask } from '#sdk'
 import { seed } from '../dashboard/sample-data.ts'
-import { settled, type Shown, startDashboard } from '../dashboard/support.ts'
+import { awaitRendered, type DashboardFixture, startDashboard } from '../dashboard/support.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { root } from './page.ts'
 
@@ -33,7 +33,7 @@ void test('the pictures of the manual', async (t) => {
 })
 
 /** Adds more simultaneous runs than their queue can start on time, so that the forecast warns. */
-async function addNightlyPeak({ client, receiver }: Shown): Promise<void> {
+async function addNightlyPeak({ client, receiver }: DashboardFixture): Promise<void> {
   const queue = { queueId: 'reports', rateLimit: { maxDispatchesPerSecond: 0.05 } }
   await client.call('CreateQueue', { queue })
   const task = { webhook: `${receiver.url}reports`, queue: 'reports' }
@@ -44,7 +44,7 @@ async function addNightlyPeak({ client, receiver }: Shown): Promise<void> {
 }
 
 /** Adds a group in which one child has failed, three have completed and one is not due yet. */
-async function addGroupWithFailure({ client }: Shown): Promise<void> {
+async function addGroupWithFailure({ client }: DashboardFixture): Promise<void> {
   const charge = ({ payload }: WorkerTask<string>): void => {
     if (payload === 'eve') throw new NonRetryableError('card declined')
   }
@@ -70,10 +70,10 @@ async function addGroupWithFailure({ client }: Shown): Promise<void> {
 
 async function savePicture(page: Page, picture: (typeof pictures)[number]): Promise<void> {
   await page.setViewportSize({ width: widthPx, height: picture.heightPx })
-  // Leave the dashboard first, so that `settled` cannot see the heading of the previous page.
+  // Leave the dashboard first, so that `awaitRendered` cannot see the heading of the previous page.
   await page.goto('about:blank')
   await page.goto(`/#/default/${picture.route}`, { waitUntil: 'networkidle' })
-  await settled(page)
+  await awaitRendered(page)
   const path = join(root, 'docs/images', `${picture.name}.png`)
   await page.screenshot({ path, animations: 'disabled' })
 }

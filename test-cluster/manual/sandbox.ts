@@ -16,10 +16,10 @@ import { ipProgram } from '../chaos/programs.ts'
 const demoPort = 7490
 
 /** Replaces the private node addresses in examples with that of the page's own cluster. */
-export const onLoopback = (text: string): string =>
+export const redirectToLoopback = (text: string): string =>
   text.replaceAll(/\b10\.\d+\.\d+\.\d+(?=:740[02]\b)/g, '127.0.0.1')
 
-export function hostNamesIn(text: string): string[] {
+export function findHostNames(text: string): string[] {
   const names = text.match(/(?<=:\/\/)[a-z][\w.-]*\w|\b[a-z][\w.-]*\.(internal|example\.com)\b/g)
   return [...new Set(['localhost', 'example.com', ...(names ?? [])])]
 }

@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path'
 import { parse } from 'yaml'
 import { parseConfig } from '#engine'
 import { eventually, within } from '../rig/cluster-fixture.ts'
-import { missingLine, root, type Step } from './page.ts'
+import { findMissingLine, root, type Step } from './page.ts'
 
 type Program = Extract<Step, { readonly exitCode: number }>
 
@@ -71,7 +71,7 @@ export class Reader {
     this.write('variables', '')
   }
 
-  async take(step: Step): Promise<void> {
+  async runStep(step: Step): Promise<void> {
     if (step.type === 'file') this.write(`home/${step.name}`, `${step.code}\n`)
     else if ('exitCode' in step) await this.run(step)
     else if (step.type === 'yaml') await this.checkYaml(step)
@@ -85,7 +85,7 @@ export class Reader {
 
   private async run(step: Program): Promise<void> {
     const readyFile = join(this.folder, `${step.line}.ready`)
-    const child = this.start(step, this.commandOf(step, readyFile))
+    const child = this.start(step, this.buildCommand(step, readyFile))
     this.isStillPrinting = step.isBackground
     if (!step.isBackground) {
       const [code] = (await within(stepMsMax, 'its end', once(child, 'exit'))) as [number | null]
@@ -98,7 +98,7 @@ export class Reader {
     }
   }
 
-  private commandOf(step: Program, readyFile: string): string {
+  private buildCommand(step: Program, readyFile: string): string {
     if (step.type === 'python') return `python3 ${this.write(`home/${step.line}.py`, step.code)}`
     if (step.type === 'ts') {
       const file = this.write(`home/${step.line}.mts`, step.code)
@@ -126,7 +126,7 @@ export class Reader {
 
   private async expect(expected: string): Promise<void> {
     const ask = (): Promise<true | string> => {
-      const missing = missingLine(expected, this.output())
+      const missing = findMissingLine(expected, this.output())
       return Promise.resolve(missing === undefined || `it lacks the line "${missing}"`)
     }
     await eventually('the output', ask, { timeoutMs: this.isStillPrinting ? stepMsMax : 0 })

@@ -7,8 +7,8 @@ import { clientFor, eventually, startFixture, within } from '../rig/cluster-fixt
 import { ProcessCluster } from '#cli/local-cluster'
 import { checkDeliveries } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
-import { replicasOf, succeeded } from '../checkers/placement-check.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { listReplicaNodes, awaitOperationSuccess } from '../checkers/placement-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const shards = 6
 /** The exit code of a node that was removed from its cluster. */
@@ -26,7 +26,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
     dueInMs: (position) => 200 + ((position * 7_919) % 5_000),
   })
   const running = load.run()
-  await within(30_000, 'some tasks are there', load.reached(300))
+  await within(30_000, 'some tasks are there', load.awaitAcknowledged(300))
 
   const addresses = await ProcessCluster.freeAddresses()
   const { node, joinToken } = await client.call('AddNode', {
@@ -39,7 +39,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
   })
   assert.equal(node?.nodeId, 4)
   assert.equal(node.state, 'NODE_STATE_JOINING')
-  const fourth = cluster.joining({ id: 4, zone: 'zone-d', ...addresses }, joinToken)
+  const fourth = cluster.prepareJoiningNode({ id: 4, zone: 'zone-d', ...addresses }, joinToken)
   fourth.start()
   await within(60_000, 'the new node is ready', fourth.event('ready'))
 
@@ -49,15 +49,15 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
     return moves.length >= shards / 2 || `${moves.length} moves`
   })
   const balancing = await client.call('RebalanceCluster', { maxParallel: 2 })
-  await succeeded(client, balancing.operation?.operationId)
-  const spread = (await replicasOf(client)).slice(1)
+  await awaitOperationSuccess(client, balancing.operation?.operationId)
+  const spread = (await listReplicaNodes(client)).slice(1)
   const held = [1, 2, 3, 4].map((id) => spread.filter((nodes) => nodes.includes(`${id}`)).length)
   assert.ok(Math.max(...held) - Math.min(...held) <= 1, `replicas per node: ${held.join(' ')}`)
 
   // The leaving node may lead the metadata group, and so run the operation that removes it.
   const leaving = await client.call('RemoveNode', { nodeId: 1 })
-  await succeeded(client, leaving.operation?.operationId)
-  assert.deepEqual(await replicasOf(client), Array(shards + 1).fill('2 3 4'))
+  await awaitOperationSuccess(client, leaving.operation?.operationId)
+  assert.deepEqual(await listReplicaNodes(client), Array(shards + 1).fill('2 3 4'))
   const removed = cluster.process(1)
   assert.equal(await within(30_000, 'it ends by itself', removed.ended()), removedExit)
   removed.start()
@@ -68,12 +68,12 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
   // Without node 2, a majority depends on the new node.
   const before = load.acknowledged.size
   await cluster.process(2).kill()
-  await within(60_000, 'the load goes on', load.reached(before + 300))
+  await within(60_000, 'the load goes on', load.awaitAcknowledged(before + 300))
   await within(60_000, 'a node is back', cluster.restart(2))
   load.stop()
   await within(60_000, 'all is registered', running)
   assert.equal(load.errors.length, 0, String(load.errors[0]?.message))
-  await eventually('every task is at its end', () => openTasks(others, load.acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(others, load.acknowledged))
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
   assert.deepEqual([...report.missing, ...report.faults, ...report.strangers], [])
 })

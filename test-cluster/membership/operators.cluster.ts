@@ -7,7 +7,7 @@ import test from 'node:test'
 import type { SchedulerClient } from '#sdk'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import { Load } from '../rig/load.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const shards = 6
 
@@ -39,7 +39,7 @@ test('leaderships go where operators want them, and stay', { timeout: 170_000 },
     dueInMs: () => 200,
   })
   const running = load.run()
-  await within(30_000, 'some tasks are there', load.reached(100))
+  await within(30_000, 'some tasks are there', load.awaitAcknowledged(100))
 
   const first = (await client.call('GetShard', { shardId: 1 })).shard
   const target = first?.leaderNodeId === 2 ? 3 : 2
@@ -47,7 +47,7 @@ test('leaderships go where operators want them, and stay', { timeout: 170_000 },
   assert.equal(moved.shard?.leaderNodeId, target)
   const before = load.acknowledged.size
   // Leaderships are balanced every two seconds.
-  await within(60_000, 'the load goes on', load.reached(before + 500))
+  await within(60_000, 'the load goes on', load.awaitAcknowledged(before + 500))
   // An election may move the leadership away, but it must be handed back.
   await eventually('it stays there', async () => {
     const leader = (await leadersOf(client))[1]
@@ -77,7 +77,7 @@ test('leaderships go where operators want them, and stay', { timeout: 170_000 },
   cluster.process(1).start()
   await within(30_000, 'it is back', cluster.process(1).event('ready'))
   const then = load.acknowledged.size
-  await within(60_000, 'the load goes on', load.reached(then + 500))
+  await within(60_000, 'the load goes on', load.awaitAcknowledged(then + 500))
   assert.ok(!(await leadersOf(client)).includes(1), 'it still leads nothing')
 
   await client.call('UndrainNode', { nodeId: 1 })
@@ -89,7 +89,7 @@ test('leaderships go where operators want them, and stay', { timeout: 170_000 },
   load.stop()
   await within(60_000, 'all is registered', running)
   assert.equal(load.errors.length, 0, String(load.errors[0]?.message))
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
 })
 
 async function areEqual(client: SchedulerClient): Promise<void> {

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect } from 'node:tls'
 import { lifeMs, renewAfterMs } from '#engine/cluster/tls/own-issuer'
-import { newKey, pemOf, signAuthority } from '#engine/cluster/tls/x509'
+import { newKey, toPem, signAuthority } from '#engine/cluster/tls/x509'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
@@ -21,7 +21,7 @@ const patiently = { timeoutMs: 90_000, everyMs: 500 }
 async function newAuthority() {
   const key = newKey()
   const pem = await signAuthority(key, { cluster: 'c', nowMs: Date.now(), days: 3_650 })
-  return { pem, key: pemOf(key), publicKey: new X509Certificate(pem).publicKey }
+  return { pem, key: toPem(key), publicKey: new X509Certificate(pem).publicKey }
 }
 
 async function shownAt(address: string, ca: string): Promise<X509Certificate> {

@@ -4,11 +4,11 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { eventually, onceHeard, startFixture, within } from '../rig/cluster-fixture.ts'
+import { eventually, retryWhileRefused, startFixture, within } from '../rig/cluster-fixture.ts'
 import { checkDeliveries } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
-import { replicasOf, succeeded } from '../checkers/placement-check.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { listReplicaNodes, awaitOperationSuccess } from '../checkers/placement-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const shards = 3
 
@@ -26,8 +26,8 @@ test('one replica of each shard becomes three, and one again', { timeout: 170_00
     dueInMs: (position) => 200 + ((position * 7_919) % 3_000),
   })
   const running = load.run()
-  await within(30_000, 'some tasks are there', load.reached(200))
-  assert.deepEqual((await replicasOf(client)).slice(1), ['1', '2', '3'])
+  await within(30_000, 'some tasks are there', load.awaitAcknowledged(200))
+  assert.deepEqual((await listReplicaNodes(client)).slice(1), ['1', '2', '3'])
 
   const change = (replicationFactor: number, dryRun = false) =>
     client.call('ChangeReplicationFactor', { replicationFactor, dryRun, maxParallel: 2 })
@@ -35,18 +35,18 @@ test('one replica of each shard becomes three, and one again', { timeout: 170_00
   await assert.rejects(client.call('RemoveReplica', { shardId: 1, nodeId: 1 }), /no other replica/)
   const { moves } = await change(3, true)
   assert.equal(moves.filter(({ leadership }) => !leadership).length, 2 * shards)
-  await succeeded(client, (await change(3)).operation?.operationId)
-  assert.deepEqual(await replicasOf(client), Array(shards + 1).fill('1 2 3'))
+  await awaitOperationSuccess(client, (await change(3)).operation?.operationId)
+  assert.deepEqual(await listReplicaNodes(client), Array(shards + 1).fill('1 2 3'))
 
   // Killing node 2 costs each shard either its original replica or an added one.
   const before = load.acknowledged.size
   await cluster.process(2).kill()
-  await within(60_000, 'the load goes on', load.reached(before + 200))
+  await within(60_000, 'the load goes on', load.awaitAcknowledged(before + 200))
   const without = client.call('RemoveReplica', { shardId: 1, nodeId: 3 })
   await assert.rejects(without, /without node 3 shard 1 has no majority \(1 of 2 other replicas/)
   await within(60_000, 'a node is back', cluster.restart(2))
 
-  const { shard } = await onceHeard(/has no majority/, () =>
+  const { shard } = await retryWhileRefused(/has no majority/, () =>
     client.call('RemoveReplica', { shardId: 1, nodeId: 3 }),
   )
   assert.deepEqual(
@@ -54,14 +54,14 @@ test('one replica of each shard becomes three, and one again', { timeout: 170_00
     [1, 2],
   )
   const added = await client.call('AddReplica', { shardId: 1, nodeId: 3 })
-  await succeeded(client, added.operation?.operationId)
-  await succeeded(client, (await change(1)).operation?.operationId)
-  const alone = (await replicasOf(client)).slice(1)
+  await awaitOperationSuccess(client, added.operation?.operationId)
+  await awaitOperationSuccess(client, (await change(1)).operation?.operationId)
+  const alone = (await listReplicaNodes(client)).slice(1)
   assert.deepEqual([...alone].sort(), ['1', '2', '3'])
   load.stop()
   await within(60_000, 'all is registered', running)
   assert.equal(load.errors.length, 0, String(load.errors[0]?.message))
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
   assert.deepEqual([...report.missing, ...report.faults, ...report.strangers], [])
 })

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const taskCount = 9_000
 const perSecond = 500
@@ -33,7 +33,11 @@ test('a rolling restart: nothing lost, nothing repeated, nothing tried in vain',
   })
   const running = load.run()
   for (const nodeId of [1, 2, 3]) {
-    await within(40_000, 'progress before the next stop', load.reached((nodeId * taskCount) / 5))
+    await within(
+      40_000,
+      'progress before the next stop',
+      load.awaitAcknowledged((nodeId * taskCount) / 5),
+    )
     const sinceMs = performance.now()
     const code = await within(40_000, `the stop of node ${nodeId}`, cluster.process(nodeId).stop())
     t.diagnostic(`node ${nodeId} stopped after ${Math.round(performance.now() - sinceMs)} ms`)
@@ -46,19 +50,19 @@ test('a rolling restart: nothing lost, nothing repeated, nothing tried in vain',
     )
   }
   await within(90_000, 'all is registered', running)
-  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
+  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
   await eventually('every task is at its end', async () => {
     const tasks = await client.listTasks({ states: ['FAILED'], pageSize: 1_000 })
     const ends = tasks.tasks.map(
       (task) => `${task.taskId} ${task.endReason}: ${task.lastError?.message}`,
     )
-    assert.equal(ends.length, 0, `failed: ${some(ends)}`)
-    return await openTasks(client, load.acknowledged)
+    assert.equal(ends.length, 0, `failed: ${summarizeList(ends)}`)
+    return await checkTasksEnded(client, load.acknowledged)
   })
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
-  assert.equal(report.missing.length, 0, `lost: ${some(report.missing)}`)
-  assert.equal(report.faults.length, 0, some(report.faults))
-  assert.equal(report.repeated.size, 0, `repeated: ${some([...report.repeated.keys()])}`)
+  assert.equal(report.missing.length, 0, `lost: ${summarizeList(report.missing)}`)
+  assert.equal(report.faults.length, 0, summarizeList(report.faults))
+  assert.equal(report.repeated.size, 0, `repeated: ${summarizeList([...report.repeated.keys()])}`)
   const { p50, p99, max } = receiver.stats().dispatchDelayMs
   t.diagnostic(`dispatch delay in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
   t.diagnostic(`slowest answer ${Math.round(load.slowestMs)} ms`)

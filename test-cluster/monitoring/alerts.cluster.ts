@@ -47,7 +47,7 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
     receiver: { respond: ({ head }) => (head.includes('/broken') ? { status: 500 } : undefined) },
   })
   const neglected = await neglectedNode(t)
-  await monitor.fires('ScheddNotMonitored')
+  await monitor.awaitAlert('ScheddNotMonitored')
   const admins = ({ nodes }: ProcessCluster): string[] => nodes.map(({ admin }) => admin)
   const { authorityFile } = neglected
   monitor.watch([
@@ -57,11 +57,11 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
 
   await t.test('a healthy cluster raises none', async () => {
     const { client, receiver } = fixture
-    await monitor.sees(`count(schedd_ready{job="${job}"} == 1) == 3`)
+    await monitor.awaitSeries(`count(schedd_ready{job="${job}"} == 1) == 3`)
     await client.createTask({ webhook: receiver.url })
-    await monitor.sees('rate(schedd_attempts_total{outcome="SUCCEEDED"}[1m]) > 0')
-    await monitor.isQuiet({ alertname: 'ScheddNotMonitored' })
-    await monitor.isQuiet({ job })
+    await monitor.awaitSeries('rate(schedd_attempts_total{outcome="SUCCEEDED"}[1m]) > 0')
+    await monitor.awaitNoAlerts({ alertname: 'ScheddNotMonitored' })
+    await monitor.awaitNoAlerts({ job })
   })
   await overbook(fixture)
   await t.test('a neglected node', (sub) => alertsOfNeglect(sub, monitor, neglected))
@@ -69,7 +69,7 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
   await t.test('queues in trouble', () => alertsOfQueues(monitor, fixture))
   await t.test('every query of the dashboards has data', () => assertDashboards(monitor))
   await t.test('a night that will not fit', async () => {
-    const summary = await monitor.fires('ScheddForecastLate', { queue: 'overbooked' })
+    const summary = await monitor.awaitAlert('ScheddForecastLate', { queue: 'overbooked' })
     assert.match(summary, /tasks of default\/overbooked will start 16m 4\ds late/)
     const { events } = await fixture.client.call('ListEvents', {
       types: ['EVENT_TYPE_FORECAST_LATE'],
@@ -79,7 +79,7 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
   await t.test('a cluster that limps', () => alertsOfCluster(monitor, fixture))
   // This alert needs the backup location to be missing for a minute.
   await t.test('an archive that stalls', async () => {
-    await monitor.fires('ScheddArchiveBehind', { job: neglectedJob })
+    await monitor.awaitAlert('ScheddArchiveBehind', { job: neglectedJob })
   })
   await t.test('nodes that die', () => alertsOfOutage(monitor, fixture))
 
@@ -140,8 +140,8 @@ async function alertsOfNeglect(
   node: NeglectedNode,
 ): Promise<void> {
   const labels = { job: neglectedJob }
-  await monitor.sees(`schedd_ready{job="${neglectedJob}"} == 1`)
-  await monitor.isQuiet({ alertname: 'ScheddLogLinesDropped' })
+  await monitor.awaitSeries(`schedd_ready{job="${neglectedJob}"} == 1`)
+  await monitor.awaitNoAlerts({ alertname: 'ScheddLogLinesDropped' })
   node.closeLog()
   // This client has no key. Its rejection also produces the log line that cannot be written.
   const tls = { authority: readFileSync(node.authorityFile, 'utf8') }
@@ -149,30 +149,33 @@ async function alertsOfNeglect(
   const refused = (): Promise<void> =>
     assert.rejects(stranger.call('GetClusterStatus', {}), { code: 'UNAUTHENTICATED' })
   await Promise.all(Array.from({ length: 400 }, refused))
-  await monitor.fires('ScheddCallsRefused', { ...labels, reason: 'unknown' })
-  await monitor.fires('ScheddLogLinesDropped', labels)
-  const expiry = await monitor.fires('ScheddCertificateExpiring', labels)
+  await monitor.awaitAlert('ScheddCallsRefused', { ...labels, reason: 'unknown' })
+  await monitor.awaitAlert('ScheddLogLinesDropped', labels)
+  const expiry = await monitor.awaitAlert('ScheddCertificateExpiring', labels)
   assert.match(expiry, /^The node certificate on \S+ expires in 23h/)
-  await monitor.sees(
+  await monitor.awaitSeries(
     'schedd_certificate_expiry_timestamp_seconds{certificate="authority"} - time() > 364 * 86400',
   )
   const quarantined = join(node.cluster.process(1).directory, 'data', 'state.damaged-1')
-  await monitor.isQuiet({ alertname: 'ScheddDataDamaged' })
+  await monitor.awaitNoAlerts({ alertname: 'ScheddDataDamaged' })
   mkdirSync(quarantined)
-  await monitor.fires('ScheddDataDamaged', labels)
+  await monitor.awaitAlert('ScheddDataDamaged', labels)
   await t.test('a disk that is nearly full', async (t) => {
     if (!node.hasSmallDisk) return t.skip('mounting a small disk is not permitted here')
-    assert.match(await monitor.fires('ScheddDiskSpaceLow', labels), /has [\d.]+MiB of disk space/)
+    assert.match(
+      await monitor.awaitAlert('ScheddDiskSpaceLow', labels),
+      /has [\d.]+MiB of disk space/,
+    )
   })
 }
 
 async function alertsOfBackups(monitor: Monitor, { cluster }: NeglectedNode): Promise<void> {
-  await monitor.sees('schedd_backup_last_success_timestamp_seconds > 0')
-  await monitor.isQuiet({ alertname: 'ScheddBackupFailing' })
+  await monitor.awaitSeries('schedd_backup_last_success_timestamp_seconds > 0')
+  await monitor.awaitNoAlerts({ alertname: 'ScheddBackupFailing' })
   // Simulate a lost mount.
   renameSync(join(cluster.directory, 'backups'), join(cluster.directory, 'gone'))
-  await monitor.fires('ScheddBackupFailing', { job: neglectedJob })
-  await monitor.fires('ScheddBackupOverdue', { job: neglectedJob })
+  await monitor.awaitAlert('ScheddBackupFailing', { job: neglectedJob })
+  await monitor.awaitAlert('ScheddBackupOverdue', { job: neglectedJob })
 }
 
 /** Overloads a queue. Call this early, because the forecast is computed only twice a minute. */
@@ -188,8 +191,8 @@ async function alertsOfQueues(monitor: Monitor, { client, receiver }: Fixture): 
     await client.call('CreateQueue', { queue: { queueId } })
   }
   await client.call('PauseQueue', { queueId: 'paused' })
-  await monitor.sees('count(schedd_queue_paused{queue="paused"} == 1) == 3')
-  await monitor.sees('count(schedd_tasks_created_total{queue="planned"}) == 3')
+  await monitor.awaitSeries('count(schedd_queue_paused{queue="paused"} == 1) == 3')
+  await monitor.awaitSeries('count(schedd_tasks_created_total{queue="planned"}) == 3')
   // No worker is there for these two.
   for (const queue of ['paused', 'late']) {
     await client.createTask({ queue, worker: {}, at: Date.now() - hourMs })
@@ -205,17 +208,17 @@ async function alertsOfQueues(monitor: Monitor, { client, receiver }: Fixture): 
     task: { queue: 'planned', worker: {} },
   })
 
-  assert.match(await monitor.fires('ScheddQueueLate', { queue: 'late' }), /due for 1h/)
-  await monitor.sees('schedd_queue_oldest_ready_seconds{queue="paused"} > 300')
-  await monitor.isQuiet({ alertname: 'ScheddQueueLate', queue: 'paused' })
+  assert.match(await monitor.awaitAlert('ScheddQueueLate', { queue: 'late' }), /due for 1h/)
+  await monitor.awaitSeries('schedd_queue_oldest_ready_seconds{queue="paused"} > 300')
+  await monitor.awaitNoAlerts({ alertname: 'ScheddQueueLate', queue: 'paused' })
   assert.equal(
-    await monitor.fires('ScheddAttemptsFailing', { queue: 'failing' }),
+    await monitor.awaitAlert('ScheddAttemptsFailing', { queue: 'failing' }),
     '100% of the attempts of default/failing fail.',
   )
-  assert.match(await monitor.fires('ScheddDeadLetters', { queue: 'failing' }), /failing: 1\.$/)
-  await monitor.fires('ScheddReceiverUnreachable', { job })
-  await monitor.fires('ScheddOccurrencesMissed', { queue: 'planned', reason: 'BUFFER_FULL' })
-  await monitor.isQuiet({ job, queue: 'default' })
+  assert.match(await monitor.awaitAlert('ScheddDeadLetters', { queue: 'failing' }), /failing: 1\.$/)
+  await monitor.awaitAlert('ScheddReceiverUnreachable', { job })
+  await monitor.awaitAlert('ScheddOccurrencesMissed', { queue: 'planned', reason: 'BUFFER_FULL' })
+  await monitor.awaitNoAlerts({ job, queue: 'default' })
 }
 
 /**
@@ -240,46 +243,48 @@ async function alertsOfCluster(monitor: Monitor, { cluster, client }: Fixture): 
   const slowDisk = join(cluster.process(2).directory, 'slow-disk')
   writeFileSync(slowDisk, '')
   await client.call('PauseCluster', { reason: 'forgotten' })
-  await monitor.fires('ScheddClusterPaused', { job })
+  await monitor.awaitAlert('ScheddClusterPaused', { job })
   await client.call('ResumeCluster', {})
-  await monitor.isQuiet({ alertname: 'ScheddClusterPaused' })
-  await monitor.fires('ScheddDiskSlow', { instance: cluster.nodes[1]?.admin ?? '' })
+  await monitor.awaitNoAlerts({ alertname: 'ScheddClusterPaused' })
+  await monitor.awaitAlert('ScheddDiskSlow', { instance: cluster.nodes[1]?.admin ?? '' })
   rmSync(slowDisk)
   for (let move = 0; move < 11; move += 1) await moveLeader(client, 1)
-  await monitor.fires('ScheddLeadersFlapping', { job })
+  await monitor.awaitAlert('ScheddLeadersFlapping', { job })
 
   const { admin = '', peer = '' } = cluster.nodes[2] ?? {}
   const callThirdAt = (peerAddress: string) =>
     client.call('UpdateNode', { node: { nodeId: 3, peerAddress } })
   await callThirdAt(`127.0.0.1:${(await freePorts(1)).join()}`)
-  await monitor.fires('ScheddNodeCutOff', { instance: admin })
+  await monitor.awaitAlert('ScheddNodeCutOff', { instance: admin })
   await callThirdAt(peer)
-  await monitor.isQuiet({ alertname: 'ScheddNodeCutOff' })
+  await monitor.awaitNoAlerts({ alertname: 'ScheddNodeCutOff' })
 }
 
 async function alertsOfOutage(monitor: Monitor, { cluster }: Fixture): Promise<void> {
   const [first = '', , third = ''] = cluster.nodes.map(({ admin }) => admin)
   await cluster.process(3).kill()
-  await monitor.fires('ScheddNodeDown', { instance: third })
-  await monitor.fires('ScheddReplicasMissing', { job })
-  await monitor.isQuiet({ alertname: 'ScheddShardWithoutLeader' })
+  await monitor.awaitAlert('ScheddNodeDown', { instance: third })
+  await monitor.awaitAlert('ScheddReplicasMissing', { job })
+  await monitor.awaitNoAlerts({ alertname: 'ScheddShardWithoutLeader' })
 
   await withClockAhead(5_000, () => cluster.restart(3))
-  await monitor.fires('ScheddClockSkew', { peer: '3' })
-  for (const peer of ['1', '2']) await monitor.isQuiet({ alertname: 'ScheddClockSkew', peer })
-  await monitor.isQuiet({ alertname: 'ScheddReplicasMissing' })
+  await monitor.awaitAlert('ScheddClockSkew', { peer: '3' })
+  for (const peer of ['1', '2']) await monitor.awaitNoAlerts({ alertname: 'ScheddClockSkew', peer })
+  await monitor.awaitNoAlerts({ alertname: 'ScheddReplicasMissing' })
 
   await Promise.all([2, 3].map((id) => cluster.process(id).kill()))
-  await monitor.fires('ScheddShardWithoutLeader', { job })
+  await monitor.awaitAlert('ScheddShardWithoutLeader', { job })
   await cluster.process(1).kill()
-  await monitor.fires('ScheddClusterDown', { job })
+  await monitor.awaitAlert('ScheddClusterDown', { job })
 
   for (let start = 0; start < 3; start += 1) {
     await cluster.process(1).kill()
     const beforeSeconds = Date.now() / 1_000
     cluster.process(1).start()
-    await monitor.sees(`process_start_time_seconds{instance="${first}"} > ${beforeSeconds - 0.1}`)
+    await monitor.awaitSeries(
+      `process_start_time_seconds{instance="${first}"} > ${beforeSeconds - 0.1}`,
+    )
   }
-  await monitor.fires('ScheddNodeNotReady', { instance: first })
-  await monitor.fires('ScheddNodeRestarting', { instance: first })
+  await monitor.awaitAlert('ScheddNodeNotReady', { instance: first })
+  await monitor.awaitAlert('ScheddNodeRestarting', { instance: first })
 }

@@ -9,7 +9,7 @@ import { type SchedulerClient, Snooze, Worker } from '#sdk'
 import { eventually, type Fixture, startFixture } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { faultHooks, moveLeader, withClockAhead } from './faults.ts'
-import { clusterSamples, samplesOf, scrape } from './scrape.ts'
+import { clusterSamples, parseSamples, scrape } from './scrape.ts'
 
 const hourMs = 3_600_000
 
@@ -185,7 +185,7 @@ async function countedAt(cluster: ProcessCluster, stored: number): Promise<numbe
     const applied = async (): Promise<number[]> => {
       const pages = await Promise.all(cluster.nodes.map(({ admin }) => scrape(admin)))
       return pages.map(
-        (page) => samplesOf(page).get(`schedd_raft_applied_index{shard="${shard}"}`) ?? 0,
+        (page) => parseSamples(page).get(`schedd_raft_applied_index{shard="${shard}"}`) ?? 0,
       )
     }
     const newest = Math.max(...(await applied()))

@@ -33,18 +33,18 @@ export function dashboardQueries(job: string): DashboardQuery[] {
     const { templating, panels } = JSON.parse(readFileSync(join(folder, file), 'utf8')) as Dashboard
     const values = new Map(templating.list.map(({ name, allValue }) => [name, allValue ?? job]))
     values.set('__rate_interval', '5m')
-    const filled = (text: string): string =>
+    const substituteVariables = (text: string): string =>
       text.replaceAll(/\$(\w+)/g, (whole, name: string) => values.get(name) ?? whole)
     const variables = templating.list
       .filter(({ type }) => type === 'query')
       .map(({ name, query }) => {
         const [, selector = '', label = ''] = /^label_values\((.*), (\w+)\)$/.exec(query) ?? []
-        return { title: `${file}: $${name}`, expr: filled(selector), labels: [label] }
+        return { title: `${file}: $${name}`, expr: substituteVariables(selector), labels: [label] }
       })
     const drawn = panels.flatMap(({ title, targets = [] }) =>
       targets.map(({ expr, legendFormat = '' }) => {
         const labels = [...legendFormat.matchAll(/\{\{(\w+)\}\}/g)].map(([, label = '']) => label)
-        return { title: `${file}: ${title}`, expr: filled(expr), labels }
+        return { title: `${file}: ${title}`, expr: substituteVariables(expr), labels }
       }),
     )
     return [...variables, ...drawn]

@@ -12,7 +12,7 @@ import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { promtool } from '../servers/prometheus.ts'
 import { rules, shipped } from './monitor.ts'
-import { familiesOf, type Family, samplesOf, scrape } from './scrape.ts'
+import { parseMetricFamilies, type Family, parseSamples, scrape } from './scrape.ts'
 
 const root = join(import.meta.dirname, '../..')
 const manualPath = join(root, 'docs/operate/monitoring.md')
@@ -40,7 +40,7 @@ test("a real node's metrics", async (t) => {
     const isWhole = /^schedd_tasks_held\{[^]*^schedd_clock_offset_seconds\{/m.test(text)
     return isWhole ? { text } : 'not yet'
   })
-  const families = familiesOf(page.text)
+  const families = parseMetricFamilies(page.text)
 
   await t.test('promtool finds fault with nothing but released aliases', async (sub) => {
     const checked = await orSkip(sub, promtool(['check', 'metrics'], page.text))
@@ -57,7 +57,7 @@ test("a real node's metrics", async (t) => {
     const types = new Map(families.map(({ name, type }) => [name, type]))
     for (const name of releasedNames.split(/\s+/))
       assert.equal(types.get(`schedd_${name}`), 'gauge', name)
-    const samples = samplesOf(page.text)
+    const samples = parseSamples(page.text)
     for (const alias of families) {
       const successor = successorOf(alias)
       if (successor === undefined) continue
@@ -104,7 +104,7 @@ async function assertBounded(client: SchedulerClient, admin: string): Promise<vo
       Array.from({ length: 8 }, () => ({ queue, worker: {}, delayMs: 3_600_000 })),
     )
     await client.batchCreateTasks(tasks)
-    return samplesOf(await scrape(admin))
+    return parseSamples(await scrape(admin))
   }
   const countersIn = (samples: Map<string, number>, name = '\\w+_(total|bucket)'): number[] => {
     const wanted = new RegExp(`^schedd_${name}\\{.*queue=`)

@@ -45,7 +45,7 @@ export const rules: readonly Rule[] = groups.flatMap((group) => group.rules)
 
 const wait = { timeoutMs: 90_000, everyMs: 200 }
 
-function configOf(jobs: readonly Job[]): object {
+function buildConfig(jobs: readonly Job[]): object {
   const config = readYaml('prometheus.yaml') as { scrape_configs: object[] }
   const scrapes = jobs.map(({ name, targets, authorityFile }) => ({
     ...config.scrape_configs[0],
@@ -57,7 +57,7 @@ function configOf(jobs: readonly Job[]): object {
   return { ...config, global, scrape_configs: scrapes }
 }
 
-function hastened(rule: Rule): Rule {
+function shortenRuleDelays(rule: Rule): Rule {
   const expr = rule.expr.replaceAll(':1m]', ':1s]')
   return rule.for === undefined ? { ...rule, expr } : { ...rule, expr, for: '500ms' }
 }
@@ -75,15 +75,15 @@ export class Monitor {
    * Starts Prometheus with no targets. Skips the test and returns undefined if it is unavailable.
    */
   static async start(t: TestContext): Promise<Monitor | undefined> {
-    const quick = groups.map((group) => ({ ...group, rules: group.rules.map(hastened) }))
-    const files = { 'prometheus.yaml': configOf([]), 'alerts.yaml': { groups: quick } }
+    const quick = groups.map((group) => ({ ...group, rules: group.rules.map(shortenRuleDelays) }))
+    const files = { 'prometheus.yaml': buildConfig([]), 'alerts.yaml': { groups: quick } }
     const server = await serverFor(t, () => startPrometheus(files))
     return server && new Monitor(server)
   }
 
   watch(jobs: readonly Job[]): void {
     const { folder, pid } = this.#server
-    writeFileSync(join(folder, 'prometheus.yaml'), JSON.stringify(configOf(jobs)))
+    writeFileSync(join(folder, 'prometheus.yaml'), JSON.stringify(buildConfig(jobs)))
     if (pid !== undefined) process.kill(pid, 'SIGHUP')
   }
 
@@ -92,12 +92,12 @@ export class Monitor {
   }
 
   /** Waits until the query has a result. */
-  async sees(query: string): Promise<void> {
+  async awaitSeries(query: string): Promise<void> {
     await eventually(query, async () => (await this.query(query)).length > 0 || 'nothing', wait)
   }
 
   /** Waits until the alert fires with these labels; returns its summary. */
-  async fires(name: string, labels: Labels = {}): Promise<string> {
+  async awaitAlert(name: string, labels: Labels = {}): Promise<string> {
     const { annotations } = await eventually(
       `${name} fires`,
       async () => {
@@ -113,7 +113,7 @@ export class Monitor {
   }
 
   /** Waits until no alert with these labels is pending or firing. */
-  async isQuiet(labels: Labels): Promise<void> {
+  async awaitNoAlerts(labels: Labels): Promise<void> {
     const ask = async (): Promise<true | string> => {
       const found = await this.#alerts(labels)
       return found.length === 0 || JSON.stringify(found.map((alert) => alert.labels))

@@ -9,7 +9,7 @@ export async function scrape(admin: string): Promise<string> {
 }
 
 /** Parses a metrics page into a map from each series (its name and labels) to its value. */
-export function samplesOf(page: string): Map<string, number> {
+export function parseSamples(page: string): Map<string, number> {
   const lines = [...page.matchAll(/^(\w\S*) (\S+)$/gm)]
   return new Map(lines.map(([, series = '', value]) => [series, Number(value)]))
 }
@@ -20,7 +20,7 @@ export interface Family {
   readonly type: string
 }
 
-export function familiesOf(page: string): Family[] {
+export function parseMetricFamilies(page: string): Family[] {
   const heads = [...page.matchAll(/^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)$/gm)]
   return heads.map(([, name = '', help = '', type = '']) => ({ name, help, type }))
 }
@@ -30,7 +30,7 @@ export async function clusterSamples(cluster: ProcessCluster): Promise<Map<strin
   const sums = new Map<string, number>()
   for (const { id, admin } of cluster.nodes) {
     if (!cluster.process(id).running) continue
-    for (const [series, value] of samplesOf(await scrape(admin))) {
+    for (const [series, value] of parseSamples(await scrape(admin))) {
       sums.set(series, (sums.get(series) ?? 0) + value)
     }
   }

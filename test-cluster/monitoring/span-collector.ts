@@ -49,7 +49,7 @@ export class SpanCollector {
       const answer = (body: string): void => {
         collector.requests.push({ headers: request.headers, body })
         const status = request.url === '/v1/traces' ? collector.status : 404
-        if (status === 200) collector.spans.push(...spansIn(JSON.parse(body) as WireExport))
+        if (status === 200) collector.spans.push(...extractSpans(JSON.parse(body) as WireExport))
         if (status !== 0) response.writeHead(status).end('{}')
       }
       text(request).then(answer, () => {})
@@ -63,7 +63,7 @@ export class SpanCollector {
   /**
    * Waits until a span shows the task in `state`, then returns the task's spans in export order.
    */
-  of(taskId: string, state: string): Promise<CollectedSpan[]> {
+  awaitSpans(taskId: string, state: string): Promise<CollectedSpan[]> {
     return eventually(`the spans of ${taskId}`, async () => {
       const own = this.spans.filter(({ attributes }) => attributes['schedd.task.id'] === taskId)
       const isThere = own.some(({ attributes }) => attributes['schedd.task.state'] === state)
@@ -72,7 +72,7 @@ export class SpanCollector {
   }
 }
 
-function spansIn({ resourceSpans }: WireExport): CollectedSpan[] {
+function extractSpans({ resourceSpans }: WireExport): CollectedSpan[] {
   return resourceSpans.flatMap(({ resource, scopeSpans }) =>
     scopeSpans
       .flatMap(({ spans }) => spans)

@@ -80,7 +80,7 @@ async function webhookWithRetry({ client, collector, receiver, requests, sent }:
       callbacks: [{ events: ['SUCCESS'], webhook: `${receiver.url}callback` }],
     }),
   )
-  const spans = await collector.of('flaky', 'COMPLETED')
+  const spans = await collector.awaitSpans('flaky', 'COMPLETED')
   assert.deepEqual(outline(spans), [
     ...['create task', 'wait', 'attempt FAILED_RETRYABLE HTTP_STATUS'],
     ...['wait', 'attempt SUCCEEDED'],
@@ -102,7 +102,7 @@ async function webhookWithRetry({ client, collector, receiver, requests, sent }:
   })
   await receiver.wait(() => requests.some(({ path }) => path === '/callback'))
   const callbackId = requests.find(({ path }) => path === '/callback')?.taskId ?? ''
-  const [callback] = await collector.of(callbackId, 'COMPLETED')
+  const [callback] = await collector.awaitSpans(callbackId, 'COMPLETED')
   assert.deepEqual([callback?.traceId, callback?.parentSpanId], [creation.traceId, creation.spanId])
   for (const { body, headers } of collector.requests) {
     assert.doesNotMatch(body, /hush/, 'TRACE-2')
@@ -120,7 +120,7 @@ async function workerThatSnoozes({ client, collector }: Fixture) {
   await using worker = new Worker({ client, handlers: { mail } })
   await worker.start()
   await client.createTask({ taskId: 'pulled', worker: { handler: 'mail' }, retry })
-  const spans = await collector.of('pulled', 'COMPLETED')
+  const spans = await collector.awaitSpans('pulled', 'COMPLETED')
   const attempts = named(spans, 'attempt')
   assert.deepEqual(outline(attempts), [
     ...['attempt SNOOZED', 'attempt FAILED_RETRYABLE RangeError', 'attempt SUCCEEDED'],
@@ -139,7 +139,7 @@ async function longPoll({ client, collector }: Fixture) {
   const request = { workerId: 'w', queues: ['polled'], wait: { seconds: 8 } }
   const { assignments } = await client.call('LeaseTasks', request)
   await client.deleteTask('polled', { force: true })
-  const attempts = named(await collector.of('polled', 'CANCELLED'), 'attempt')
+  const attempts = named(await collector.awaitSpans('polled', 'CANCELLED'), 'attempt')
   assert.deepEqual(outline(attempts), ['attempt CANCELLED'])
   assert.equal(assignments[0]?.task?.traceContext?.traceparent, attempts[0]?.traceparent)
 }
@@ -152,7 +152,7 @@ async function scheduleRuns({ client, collector, receiver, requests, sent }: Fix
   await client.deleteSchedule('tick')
   const traces = new Set<string | undefined>()
   for (const { taskId } of runs().slice(0, 2)) {
-    const spans = await collector.of(taskId, 'COMPLETED')
+    const spans = await collector.awaitSpans(taskId, 'COMPLETED')
     assertOneTree(spans)
     assert.equal(spans[0]?.parentSpanId, undefined)
     assert.equal(spans[0]?.attributes['schedd.schedule.id'], 'tick')
@@ -175,9 +175,9 @@ async function callersOverRest({ cluster, collector, receiver, sent }: Fixture) 
   await post('sampled', caller('2'))
   await post('nonsense', 'x'.repeat(200))
   await post('own', caller('3'), { traceparent: caller('4') })
-  assert.equal((await collector.of('sampled', 'COMPLETED'))[0]?.traceId, '2'.repeat(32))
+  assert.equal((await collector.awaitSpans('sampled', 'COMPLETED'))[0]?.traceId, '2'.repeat(32))
   assert.deepEqual(sent('sampled', 'tracestate'), ['a=1'])
-  assert.equal((await collector.of('nonsense', 'COMPLETED'))[0]?.parentSpanId, undefined)
+  assert.equal((await collector.awaitSpans('nonsense', 'COMPLETED'))[0]?.parentSpanId, undefined)
   assert.match(sent('unsampled')[0] ?? '', /^00-1{32}-\w{16}-00$/)
   assert.ok(!collector.spans.some(({ traceId }) => traceId === '1'.repeat(32)))
   assert.deepEqual(sent('own'), [caller('4')])
@@ -191,7 +191,7 @@ async function callerOverGrpc({ cluster, collector, receiver }: Fixture, t: Test
   metadata.set('traceparent', caller('8'))
   const task = { taskId: 'grpc', target: { webhook: { url: receiver.url } } }
   assert.ifError(await new Promise((done) => tasks['CreateTask']?.({ task }, metadata, done)))
-  assert.equal((await collector.of('grpc', 'COMPLETED'))[0]?.traceId, '8'.repeat(32))
+  assert.equal((await collector.awaitSpans('grpc', 'COMPLETED'))[0]?.traceId, '8'.repeat(32))
 }
 
 async function debouncedAndCancelled({ client, collector, receiver }: Fixture) {
@@ -200,7 +200,7 @@ async function debouncedAndCancelled({ client, collector, receiver }: Fixture) {
   await client.createTask({ ...task, traceContext: { traceparent: caller('5') } })
   const last = await client.createTask({ ...task, traceContext: { traceparent: caller('6') } })
   await client.cancelTask(last.taskId)
-  const spans = await collector.of(last.taskId, 'CANCELLED')
+  const spans = await collector.awaitSpans(last.taskId, 'CANCELLED')
   assert.deepEqual(outline(spans), ['create task', 'update task', 'wait'])
   assertOneTree(spans.slice(1))
 }
@@ -212,7 +212,7 @@ async function broker({ client, collector }: Fixture, t: TestContext) {
   await client.connections.create({ connectionId: 'bus', kind: 'REDIS', addresses })
   const message = { connection: 'bus', redisStream: { key: 'orders' } }
   await client.createTask({ taskId: 'published', message, retry })
-  const attempt = (await collector.of('published', 'COMPLETED')).at(-1)
+  const attempt = (await collector.awaitSpans('published', 'COMPLETED')).at(-1)
   assert.equal(attempt?.attributes['messaging.destination.name'], 'orders')
   const redis = new Redis(server.port, '127.0.0.1')
   const entries = await redis.xrange('orders', '-', '+').finally(() => redis.disconnect())
@@ -243,12 +243,12 @@ test('one node', { concurrency: true }, async (t) => {
 test('TRACE-1: the attempt of a node that died gets its span from the next leader', async (t) => {
   const { cluster, client, collector, receiver, sent } = await start(t, { nodes: 3 })
   await client.createTask({ taskId: 'hangs', webhook: receiver.url, attemptTimeoutMs: 120_000 })
-  await collector.of('hangs', 'RUNNING')
+  await collector.awaitSpans('hangs', 'RUNNING')
   await receiver.waitForCount(1)
   const { inFlightAttempt } = await client.getTask('hangs')
   const dead = Number(inFlightAttempt?.executor.replace('node/', ''))
   await cluster.process(dead).kill()
-  const spans = await collector.of('hangs', 'COMPLETED')
+  const spans = await collector.awaitSpans('hangs', 'COMPLETED')
   assertOneTree(spans)
   const attempts = named(spans, 'attempt')
   assert.equal(outline(attempts)[0], 'attempt LEASE_EXPIRED LEASE_LOST')
@@ -272,15 +272,15 @@ test('TRACE-3: tasks and a stop do not wait for the collector', async (t) => {
   collector.status = 200
   await deliver('last')
   assert.equal(await node.stop(), 0)
-  assert.equal((await collector.of('last', 'COMPLETED')).length, 3)
+  assert.equal((await collector.awaitSpans('last', 'COMPLETED')).length, 3)
   await cluster.restart(1)
   await deliver('replayed')
-  await collector.of('replayed', 'COMPLETED')
+  await collector.awaitSpans('replayed', 'COMPLETED')
   await node.kill()
   await cluster.restart(1)
   await deliver('next')
-  await collector.of('next', 'COMPLETED')
-  assert.equal((await collector.of('replayed', 'COMPLETED')).length, 3)
+  await collector.awaitSpans('next', 'COMPLETED')
+  assert.equal((await collector.awaitSpans('replayed', 'COMPLETED')).length, 3)
 
   collector.status = 0
   const before = collector.requests.length
@@ -304,7 +304,7 @@ test('the section turns tracing on, and samples tasks without a context', async 
   const task = { worker: {}, delayMs: 3_600_000 }
   await client.batchCreateTasks(Array.from({ length: 800 }, () => task))
   await client.createTask({ ...task, taskId: 'last', traceContext: { traceparent: caller('f') } })
-  await collector.of('last', 'PENDING')
+  await collector.awaitSpans('last', 'PENDING')
   // 200 are expected; these bounds are eight standard deviations away.
   const { length } = collector.spans
   assert.ok(length > 100 && length < 300, `${length} spans`)

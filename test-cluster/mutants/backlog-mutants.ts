@@ -95,8 +95,8 @@ export const backlogMutants: readonly Mutant[] = [
     id: 'trimmer-counts-old-state',
     rule: 'HOST-11',
     file: 'engine/scheduler/local-shard.ts',
-    find: 'await this.handle.catchUp()\n    this.checkLeads()',
-    replace: 'this.checkLeads()',
+    find: 'await this.handle.catchUp()\n' + '    this.assertIsLeader()',
+    replace: 'this.assertIsLeader()',
     effect: 'a new leader lets the trimmer delete too many dead letters',
   },
   {

@@ -23,7 +23,7 @@ export const catalogMutants: readonly Mutant[] = [
     id: 'report-token-of-any-attempt',
     rule: 'EGRESS-6',
     file: 'engine/catalog/secrets/report-tokens.ts',
-    find: 'timingSafeEqual(Buffer.from(macOf(hmac, `${key}/${token}`)), Buffer.from(mac))',
+    find: 'timingSafeEqual(Buffer.from(computeMac(hmac, `${key}/${token}`)), Buffer.from(mac))',
     replace: 'timingSafeEqual(Buffer.from(mac), Buffer.from(mac)) || hmac === undefined',
     effect: 'anybody says that a task is done',
   },

@@ -31,8 +31,8 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'part-ends-early',
     rule: 'BACKUP-3',
     file: 'engine/cluster/backup/part-file.ts',
-    find: "if (bytesRead !== 0) throw flaw(path, 'it has extra bytes after its end')",
-    replace: "if (bytesRead < 0) throw flaw(path, 'it has extra bytes after its end')",
+    find: "if (bytesRead !== 0) throw createDamageError(path, 'it has extra bytes after its end')",
+    replace: "if (bytesRead < 0) throw createDamageError(path, 'it has extra bytes after its end')",
     effect: 'bytes behind the end of a part are never looked at',
   },
   {
@@ -71,8 +71,8 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'mover-keeps-its-number',
     rule: 'TOPOLOGY-10',
     file: 'engine/cluster/metadata/moves.ts',
-    find: 'numberIn(state, group, node) + (added',
-    replace: 'numberIn(state, group, node) || (added',
+    find: 'getMemberNumber(state, group, node) + (added',
+    replace: 'getMemberNumber(state, group, node) || (added',
     effect: 'who comes back to a group votes as a member that has voted there before',
   },
   {
@@ -87,7 +87,9 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'moved-onto-its-own-remains',
     rule: 'TOPOLOGY-9',
     file: 'engine/cluster/metadata/moves.ts',
-    find: 'if (added.some((node) => hasTraceOf(state, { group, node }))) return refused(state)',
+    find:
+      'if (added.some((node) => isRemovalPending(state, { group, node }))) return ' +
+      'refused(state)',
     replace: '',
     effect: 'a replica comes back to a node that still runs the one before it',
   },
@@ -183,9 +185,10 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'given-up-disk-welcome',
     rule: 'TOPOLOGY-16',
     file: 'engine/cluster/metadata/recovery.ts',
-    find: 'const admissions = away.reduce(withoutData, state.admissions ?? [])',
+    find: 'const admissions = away.reduce(retireIncarnation, state.admissions ?? [])',
     replace:
-      'const admissions = away.length < 0 ? away.reduce(withoutData, []) : state.admissions ?? []',
+      'const admissions = away.length < 0 ? away.reduce(retireIncarnation, []) : ' +
+      'state.admissions ?? []',
     effect: 'the old majority comes back beside the one that went on without it',
   },
   {
@@ -249,7 +252,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'lost-log-accepted',
     rule: 'PITFALL-13',
     file: 'engine/cluster/membership/restore-raft-group.ts',
-    find: 'if (lastInstall(store, group) !== durable.index) {',
+    find: 'if (readLastInstalledIndex(store, group) !== durable.index) {',
     replace: 'if (durable.index < 0) {',
     effect: 'a node that lost its log votes with what it has forgotten',
   },

@@ -85,7 +85,7 @@ export function detectorsFor(file: string, reach: Reach, known?: string): readon
   const related = testFiles([...own, `${dirname(file)}/*.test.ts`])
   const explorations = scopes.map((part) => ({ whole: 'exploration', part }))
   const steps: readonly (readonly Detector[])[] = [
-    known !== undefined && isKnown(known) ? withItsWhole(detectorNamed(known)) : [],
+    known !== undefined && isKnown(known) ? withUnrestrictedFallback(parseDetectorName(known)) : [],
     related.filter(({ whole }) => folderOf(whole) === folderOf(file)),
     [
       ...related,
@@ -96,7 +96,7 @@ export function detectorsFor(file: string, reach: Reach, known?: string): readon
     testFiles(clusterTests),
   ]
   const all = steps.slice(0, reaches.indexOf(reach) + 1).flat()
-  return [...new Map(all.map((detector) => [nameOf(detector), detector])).values()]
+  return [...new Map(all.map((detector) => [formatDetectorName(detector), detector])).values()]
 }
 
 /** The state machine is mostly tested as a whole, so its subfolders count as one folder. */
@@ -104,17 +104,20 @@ function folderOf(path: string): string {
   return path.startsWith('engine/machine/') ? 'engine/machine' : dirname(path)
 }
 
-export function nameOf({ whole, part }: Detector): string {
+export function formatDetectorName({ whole, part }: Detector): string {
   return part === undefined ? whole : `${whole}: ${part}`
 }
 
 export function isKnown(name: string): boolean {
-  const { whole } = detectorNamed(name)
+  const { whole } = parseDetectorName(name)
   return whole === 'simulation' || whole === 'exploration' || existsSync(resolve(root, whole))
 }
 
 /** Builds the Node.js arguments that run a detector from the project's root. */
-export function argumentsOf({ whole, part }: Detector, testMsMax: number): readonly string[] {
+export function buildNodeArguments(
+  { whole, part }: Detector,
+  testMsMax: number,
+): readonly string[] {
   if (whole === 'exploration') return ['test-cluster/explore/main.ts', part ?? '--share']
   if (whole === 'simulation') {
     const seeds = part === undefined ? ['1', String(seedCount)] : [part.replace('seed ', ''), '1']
@@ -130,12 +133,12 @@ export function argumentsOf({ whole, part }: Detector, testMsMax: number): reado
   ]
 }
 
-function detectorNamed(name: string): Detector {
+function parseDetectorName(name: string): Detector {
   const at = name.indexOf(': ')
   return at < 0 ? { whole: name } : { whole: name.slice(0, at), part: name.slice(at + 2) }
 }
 
-function withItsWhole(detector: Detector): readonly Detector[] {
+function withUnrestrictedFallback(detector: Detector): readonly Detector[] {
   return [detector, { whole: detector.whole }]
 }
 

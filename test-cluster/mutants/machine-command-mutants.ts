@@ -7,10 +7,13 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'repeated-create-refused',
     rule: 'request ids',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: `    if (previous !== undefined) return ok(previous.version, true)
-    const reused = reuseRefusal(existing`,
-    replace: `    if (previous !== undefined && previous.hash < 0) return ok(previous.version, true)
-    const reused = reuseRefusal(existing`,
+    find:
+      '    if (previous !== undefined) return ok(previous.version, true)\n' +
+      '    const reused = refuseIfRequestReused(existing',
+    replace:
+      '    if (previous !== undefined && previous.hash < 0) return ok(previous.version, ' +
+      'true)\n' +
+      '    const reused = refuseIfRequestReused(existing',
     effect: 'a client that repeats a call is told that its task is not its own',
   },
   {
@@ -62,8 +65,10 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'cancelled-attempt-not-named',
     rule: 'I7',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))',
-    replace: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }) * 0)',
+    find: 'withInFlightAttempt(ok(task.version + 1), cancelNow(state, task, { hash, reason }))',
+    replace:
+      'withInFlightAttempt(ok(task.version + 1), cancelNow(state, task, { hash, reason }) ' +
+      '* 0)',
     effect: 'a cancel says that nothing runs, and something does',
   },
   {
@@ -118,7 +123,7 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'redriven-onto-held-key',
     rule: 'DEDUPE-1',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: 'dedupeRefusal(state, task) ??',
+    find: 'refuseIfDedupeKeyTaken(state, task) ??',
     replace: '',
     effect: 'a redrive gives a dedupe key a second holder',
   },
@@ -126,7 +131,9 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'deletion-forgotten',
     rule: 'request ids',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: '  if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)\n',
+    find:
+      '  if (before !== undefined) return withInFlightAttempt(ok(0, true), before.attempt ' +
+      '?? 0)\n',
     replace: '',
     effect: 'a late repetition of a deletion deletes a new task of the same name',
   },
@@ -142,9 +149,10 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'reused-create-taken-for-another',
     rule: 'request ids',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: `  const reused = reuseRefusal(task, command.requestHash)
-  if (reused !== undefined) return reused
-  switch`,
+    find:
+      '  const reused = refuseIfRequestReused(task, command.requestHash)\n' +
+      '  if (reused !== undefined) return reused\n' +
+      '  switch',
     replace: '  switch',
     effect: 'a request id that comes again with other content replaces a task',
   },
@@ -160,10 +168,12 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'cancel-of-running-ignored',
     rule: 'TASK-1',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: "  const { requestHash: hash, reason = '' } = command\n  return inFlight",
-    replace: `  const { requestHash: hash, reason = '' } = command
-  if (task.lease !== undefined) return inFlight(ok(task.version), task.lease.attempt)
-  return inFlight`,
+    find: "  const { requestHash: hash, reason = '' } = command\n" + '  return withInFlightAttempt',
+    replace:
+      "  const { requestHash: hash, reason = '' } = command\n" +
+      '  if (task.lease !== undefined) return withInFlightAttempt(ok(task.version), ' +
+      'task.lease.attempt)\n' +
+      '  return withInFlightAttempt',
     effect: 'what is cancelled while it runs is tried again',
   },
   {

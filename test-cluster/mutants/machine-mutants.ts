@@ -82,8 +82,10 @@ export const machineMutants: readonly Mutant[] = [
     id: 'lease-lost-before-expiry',
     rule: 'S-07',
     file: 'engine/machine/attempts/sessions.ts',
-    find: 'if (session !== undefined && session.expiresAtMs <= state.clockMs) giveBack',
-    replace: 'if (session !== undefined) giveBack',
+    find:
+      'if (session !== undefined && session.expiresAtMs <= state.clockMs)\n' +
+      '      releaseSessionLeases',
+    replace: 'if (session !== undefined) releaseSessionLeases',
     effect: 'the lease of a living executor is given to another one: a duplicate',
   },
   {
@@ -151,12 +153,11 @@ export const machineMutants: readonly Mutant[] = [
     id: 'removal-not-digested',
     rule: 'I12',
     file: 'engine/machine/state.ts',
-    find: `  touch(state, task.key)
-  mix(state.stateHash, task.number)
-  mix(state.stateHash, 0)
-`,
-    replace: `  touch(state, task.key)
-`,
+    find:
+      '  noteWatchedChange(state, task.key)\n' +
+      '  mix(state.stateHash, task.number)\n' +
+      '  mix(state.stateHash, 0)\n',
+    replace: '  noteWatchedChange(state, task.key)\n',
     effect: 'replicas may differ in removed records and nobody notices',
   },
   {
@@ -205,10 +206,11 @@ export const machineMutants: readonly Mutant[] = [
     id: 'start-deadline-ignored',
     rule: 'ATTEMPT-1',
     file: 'engine/machine/attempts/grants.ts',
-    find: `if (missedStart(task, state.clockMs)) {
-    expireTask(state, task)
-    return false
-  }`,
+    find:
+      'if (hasMissedStartDeadline(task, state.clockMs)) {\n' +
+      '    expireTask(state, task)\n' +
+      '    return false\n' +
+      '  }',
     replace: '',
     effect: 'a task that is of no use any more is sent all the same',
   },
@@ -273,7 +275,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'run-end-untold',
     rule: 'TASK-3',
     file: 'engine/machine/tasks/task-ends.ts',
-    find: '  if (task.origin?.run !== undefined) runEnded(state, task)\n',
+    find: '  if (task.origin?.run !== undefined) handleRunEnded(state, task)\n',
     replace: '',
     effect: 'a schedule waits for ever for a run that has ended',
   },
@@ -290,7 +292,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'expired-in-time',
     rule: 'ATTEMPT-1',
     file: 'engine/machine/attempts/grants.ts',
-    find: 'if (task !== undefined && missedStart(task, state.clockMs)) {',
+    find: 'if (task !== undefined && hasMissedStartDeadline(task, state.clockMs)) {',
     replace: "if (task?.state === 'PENDING') {",
     effect: 'a task that was moved to a later time ends by its old start deadline',
   },
@@ -306,7 +308,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'held-task-lost',
     rule: 'S-12',
     file: 'engine/machine/dispatch/ready.ts',
-    find: 'this.add(key, home, { among: releasedGroupOf(waitList), key: name, weight })',
+    find: 'this.add(key, home, { among: buildReleasedGroupName(waitList), key: name, weight })',
     replace: '',
     effect: 'what waited in a queue that was paused never fires',
   },

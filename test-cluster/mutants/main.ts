@@ -31,14 +31,14 @@ async function main(): Promise<boolean> {
   })
   const reach = reaches.find((word) => word === values.reach)
   const [seconds, jobs] = [Number(values.seconds), Number(values.jobs)]
-  const unknown = positionals.find((word) => !mutants.some((mutant) => isMeant(mutant, word)))
+  const unknown = positionals.find((word) => !mutants.some((mutant) => matchesFilter(mutant, word)))
   if (reach === undefined) return refuse(`--reach is one of ${reaches.join(', ')}`)
   if (!(seconds >= 1 && jobs >= 1)) return refuse('--seconds and --jobs are numbers from 1')
   if (values.by !== undefined && !isKnown(values.by)) return refuse(`--by: no file ${values.by}`)
   if (unknown !== undefined) return refuse(`no mutant has the id, rule or path ${unknown}`)
 
   const chosen = mutants.filter((mutant) => {
-    return positionals.length === 0 || positionals.some((word) => isMeant(mutant, word))
+    return positionals.length === 0 || positionals.some((word) => matchesFilter(mutant, word))
   })
   const trials = new Trials({ ...limitsDefault, runMsMax: seconds * 1000 })
   const known = readRecord()
@@ -48,8 +48,10 @@ async function main(): Promise<boolean> {
     for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
       const startedAt = performance.now()
       const detectors = detectorsFor(mutant.file, reach, values.by ?? known.get(mutant.id))
-      const verdict = await trials.of(mutant, detectors)
-      console.log(`${mutant.id.padEnd(36)} ${since(startedAt)}  ${describeVerdict(verdict)}`)
+      const verdict = await trials.testMutant(mutant, detectors)
+      console.log(
+        `${mutant.id.padEnd(36)} ${formatElapsed(startedAt)}  ${describeVerdict(verdict)}`,
+      )
       if (verdict.type !== 'noticed') missed.push(`${mutant.id}: ${verdict.type}`)
       // Record each result immediately, so that an interrupted run keeps its progress.
       else if (values.write) record(mutant.id, verdict.by)
@@ -57,15 +59,17 @@ async function main(): Promise<boolean> {
   }
   await Promise.all(Array.from({ length: jobs }, work))
   for (const miss of missed) console.log(`not noticed: ${miss}`)
-  console.log(`${chosen.length - missed.length} of ${chosen.length} mutants noticed in ${since(0)}`)
+  console.log(
+    `${chosen.length - missed.length} of ${chosen.length} mutants noticed in ${formatElapsed(0)}`,
+  )
   return missed.length === 0
 }
 
-function isMeant({ id, rule, file }: Mutant, word: string): boolean {
+function matchesFilter({ id, rule, file }: Mutant, word: string): boolean {
   return id === word || rule === word || file.includes(word)
 }
 
-function since(startedAt: number): string {
+function formatElapsed(startedAt: number): string {
   return `${((performance.now() - startedAt) / 1000).toFixed(1)} s`
 }
 

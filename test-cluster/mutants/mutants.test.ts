@@ -17,7 +17,7 @@ for (const mutant of mutantsOfPart(process.env['PART'] ?? '1/1')) {
   const { id, file, effect } = mutant
   // Each detector has a time limit of its own.
   test(`mutant ${id} is noticed`, { timeout: Infinity }, async (t) => {
-    const verdict = await trials.of(mutant, detectorsFor(file, 'folder', known.get(id)))
+    const verdict = await trials.testMutant(mutant, detectorsFor(file, 'folder', known.get(id)))
     if (verdict.type === 'skipped') return t.skip(verdict.said)
     const search = `npm run mutants -- --write ${id}`
     const report = [describeVerdict(verdict), `its effect: ${effect}`, `search further: ${search}`]

@@ -51,65 +51,71 @@ const accidents: readonly (readonly [Outcome['type'], RegExp])[] = [
 
 const timeouts: readonly (string | undefined)[] = ['testTimeoutFailure', 'cancelledByParent']
 
-export function outcomeOf(ended: Ended): Outcome {
+export function classifyRun(ended: Ended): Outcome {
   const { stdout, stderr, code, isOverdue, log } = ended
-  const death = accidentIn(log?.join('\n') ?? '')
+  const death = findIncidentalError(log?.join('\n') ?? '')
   if (death?.type === 'broken') return death
-  const results = resultsIn(stdout)
+  const results = parseResults(stdout)
   const skip = results.find(({ type }) => type === 'skip')
   if (code === 0 && skip !== undefined && results.every(({ type }) => type === 'skip')) {
     return { type: 'skipped', said: skip.text }
   }
-  const failures = failuresIn(stdout)
+  const failures = parseFailures(stdout)
   const failure = failures.find(({ type }) => type === 'noticed') ?? failures[0]
-  const outcome = failure ?? endOf({ stderr, code, isOverdue })
+  const outcome = failure ?? classifyExit({ stderr, code, isOverdue })
   const isUnloaded = log !== undefined && !log.includes('loaded')
   return isUnloaded && !isOverdue ? { type: 'never loaded', said: outcome.said } : outcome
 }
 
 /** Parses the failures of tests, the simulation or the model checker from complete output lines. */
-export function failuresIn(stdout: string): readonly Outcome[] {
-  const failed = resultsIn(stdout).filter(({ type }) => type === 'fail')
-  if (failed.length > 0) return failed.map(failureOf)
+export function parseFailures(stdout: string): readonly Outcome[] {
+  const failed = parseResults(stdout).filter(({ type }) => type === 'fail')
+  if (failed.length > 0) return failed.map(classifyFailure)
   const violation = /^(?: {2}violation|violated:) (.+)\n/m.exec(stdout)?.[1]
   if (violation === undefined) return []
   return [{ ...judge(violation), part: /^(seed \d+): FAILED$/m.exec(stdout)?.[1] }]
 }
 
-function resultsIn(stdout: string): readonly Result[] {
+function parseResults(stdout: string): readonly Result[] {
   const lines = stdout.split('\n').slice(0, -1)
   return lines
     .filter((line) => line.startsWith(resultMark))
     .map((line) => JSON.parse(line.slice(resultMark.length)) as Result)
 }
 
-function failureOf({ test, failureType, text }: Result): Outcome {
-  if (timeouts.includes(failureType)) return { type: 'timed out', said: brief(text), part: test }
+function classifyFailure({ test, failureType, text }: Result): Outcome {
+  if (timeouts.includes(failureType))
+    return { type: 'timed out', said: abbreviate(text), part: test }
   return { ...judge(text), part: test }
 }
 
 /** Classifies the exit of a process that reported no failure. */
-function endOf({ stderr, code, isOverdue }: Omit<Ended, 'stdout' | 'log'>): Outcome {
+function classifyExit({ stderr, code, isOverdue }: Omit<Ended, 'stdout' | 'log'>): Outcome {
   if (isOverdue) return { type: 'timed out', said: 'it did not end' }
   if (code === 0) return { type: 'passed', said: '' }
   const assertion = /^Assertion(Failure|Error)\b.*/m.exec(stderr)?.[0]
-  if (assertion !== undefined) return accidentIn(stderr) ?? judge(assertion)
-  return accidentIn(stderr) ?? { type: 'crashed', said: brief(`exit code ${code} ${stderr}`) }
+  if (assertion !== undefined) return findIncidentalError(stderr) ?? judge(assertion)
+  return (
+    findIncidentalError(stderr) ?? {
+      type: 'crashed',
+      said: abbreviate(`exit code ${code} ${stderr}`),
+    }
+  )
 }
 
 function judge(text: string): Outcome {
-  return accidentIn(text) ?? { type: 'noticed', said: brief(text) }
+  return findIncidentalError(text) ?? { type: 'noticed', said: abbreviate(text) }
 }
 
-function accidentIn(text: string): Outcome | undefined {
+function findIncidentalError(text: string): Outcome | undefined {
   for (const line of text.split('\n')) {
     const found = accidents.find(([, pattern]) => pattern.test(line))
-    if (found !== undefined) return { type: found[0], said: brief(line) }
+    if (found !== undefined) return { type: found[0], said: abbreviate(line) }
   }
   return undefined
 }
 
-function brief(text: string): string {
+function abbreviate(text: string): string {
   const words = text.replaceAll(/^\s+at .*$| \[ERR_ASSERTION\]/gm, '').replaceAll(/\s+/g, ' ')
   return words.length > saidCharsMax ? `${words.slice(0, saidCharsMax)}…` : words.trim()
 }

@@ -7,7 +7,7 @@ export const peakMutants: readonly Mutant[] = [
     id: 'flush-in-peak',
     rule: 'PEAK-2',
     file: 'engine/shard/flush-policy.ts',
-    find: 'this.#since.deferredCount > 0 && this.#fits()',
+    find: 'this.#since.deferredCount > 0 && this.#fitsBudgets()',
     replace: 'false',
     effect: 'flushes take the time of late tasks',
   },

@@ -32,8 +32,8 @@ export const raftCoreMutants: readonly Mutant[] = [
     id: 'term-before-fsync',
     rule: 'PITFALL-2',
     file: 'raft/core/outbox.ts',
-    find: 'else if (terms.term !== terms.durableTerm || promises(message))',
-    replace: 'else if (promises(message))',
+    find: 'else if (terms.term !== terms.durableTerm || promisesDurability(message))',
+    replace: 'else if (promisesDurability(message))',
     effect: 'others see a term that this replica forgets in a power cut',
   },
   {
@@ -91,7 +91,7 @@ export const raftCoreMutants: readonly Mutant[] = [
     id: 'stuck-candidate-not-freed',
     rule: 'PITFALL-5',
     file: 'raft/core/terms.ts',
-    find: '} else if (isOfLeader(message)) {',
+    find: '} else if (isFromLeader(message)) {',
     replace: '} else if (message.term > term) {',
     effect: 'a node whose term ran ahead never joins again',
   },
@@ -273,8 +273,8 @@ export const raftCoreMutants: readonly Mutant[] = [
     id: 'own-entry-before-fsync',
     rule: 'PITFALL-3',
     file: 'raft/core/raft.ts',
-    find: 'leadership.peer(this.self)?.accepted(log.tail.durable)',
-    replace: 'leadership.peer(this.self)?.accepted(log.lastIndex)',
+    find: 'leadership.peer(this.self)?.recordAccepted(log.tail.durable)',
+    replace: 'leadership.peer(this.self)?.recordAccepted(log.lastIndex)',
     effect: 'a leader counts its own disk before it wrote',
   },
   {
@@ -313,7 +313,7 @@ export const raftCoreMutants: readonly Mutant[] = [
     id: 'heartbeat-commits-unseen',
     rule: 'PITFALL-18',
     file: 'raft/core/replication.ts',
-    find: 'commit: lower(peer.match, raft.log.committed)',
+    find: 'commit: minIndex(peer.match, raft.log.committed)',
     replace: 'commit: raft.log.committed',
     effect: 'a follower commits entries that it has not acknowledged to this leader',
   },
@@ -429,8 +429,10 @@ export const raftCoreMutants: readonly Mutant[] = [
     id: 'sleeps-while-behind',
     rule: 'HOST-5',
     file: 'raft/core/quiescence.ts',
-    find: 'return leadership.peers.every((peer) => peer.node === raft.self || hasAll(raft, peer))',
-    replace: 'return hasAll(raft, leadership.peer(raft.self) as Progress)',
+    find:
+      'return leadership.peers.every((peer) => peer.node === raft.self || ' +
+      'hasWholeLog(raft, peer))',
+    replace: 'return hasWholeLog(raft, leadership.peer(raft.self) as Progress)',
     effect: 'a leader takes a follower that is behind for one that has everything',
   },
   {

@@ -29,12 +29,12 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
     if (event.type !== 'test:pass' && event.type !== 'test:fail') continue
     const names = path.slice(0, event.data.nesting + 1)
     const depth = names.findIndex((name) => !suites.has(name))
-    const result = resultOf(event, (depth < 0 ? names : names.slice(0, depth + 1)).join(' '))
+    const result = toResult(event, (depth < 0 ? names : names.slice(0, depth + 1)).join(' '))
     if (result !== undefined) yield `\n${resultMark}${JSON.stringify(result)}\n`
   }
 }
 
-function resultOf({ type, data }: Ended, test: string): Result | undefined {
+function toResult({ type, data }: Ended, test: string): Result | undefined {
   if (data.skip !== undefined) return { type: 'skip', test, text: String(data.skip) }
   if (data.todo !== undefined) return undefined
   if (type === 'test:pass') {

@@ -6,9 +6,9 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { argumentsOf, type Detector, root } from './detectors.ts'
+import { buildNodeArguments, type Detector, root } from './detectors.ts'
 import type { Mutant } from './mutant.ts'
-import { type Ended, failuresIn, type Outcome, outcomeOf } from './outcome.ts'
+import { type Ended, parseFailures, type Outcome, classifyRun } from './outcome.ts'
 
 export interface Limits {
   /** The limit for the process. A single test gets half of it, so that later tests still run. */
@@ -47,9 +47,13 @@ export async function run(
     TMPDIR: folder,
   }
   try {
-    const ended = await runProcess(argumentsOf(detector, limits.runMsMax / 2), env, limits.runMsMax)
+    const ended = await runProcess(
+      buildNodeArguments(detector, limits.runMsMax / 2),
+      env,
+      limits.runMsMax,
+    )
     const log = mutant === undefined ? undefined : readFileSync(logFile, 'utf8').split('\n')
-    return outcomeOf({ ...ended, log })
+    return classifyRun({ ...ended, log })
   } finally {
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
   }
@@ -65,7 +69,7 @@ async function runProcess(
   const end = (): void => endGroup(child.pid)
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     seen.stdout = (seen.stdout + text).slice(-outputCharsMax)
-    if (failuresIn(seen.stdout).some(({ type }) => type === 'noticed')) end()
+    if (parseFailures(seen.stdout).some(({ type }) => type === 'noticed')) end()
   })
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     seen.stderr = (seen.stderr + text).slice(-outputCharsMax)

@@ -79,7 +79,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
     id: 'buffer-outlasts-max-runs',
     rule: 'SCHEDULE-3',
     file: 'engine/machine/schedules/schedule-commands.ts',
-    find: "follows(state, 'loweredMaximumEndsBuffer')",
+    find: "isRuleActive(state, 'loweredMaximumEndsBuffer')",
     replace: 'false',
     effect: 'a schedule runs more often than its lowered maximum',
   },

@@ -138,7 +138,7 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'catchup-unbounded',
     rule: 'SCHEDULE-6',
     file: 'engine/scheduler/schedules/schedule-steps.ts',
-    find: 'return this.newest(windowFromMs, missedUntilMs, count) ?? otherwiseMs',
+    find: 'return this.findStartOfNewest(windowFromMs, missedUntilMs, count) ?? otherwiseMs',
     replace: 'return windowFromMs',
     effect: 'after an outage more is caught up with than the schedule allows: a burst',
   },
@@ -187,10 +187,12 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'next-from-now',
     rule: 'S-01',
     file: 'engine/scheduler/schedules/schedule-steps.ts',
-    find: `this.settledMs = Math.max(this.settledMs, timeMs)
-      timeMs = this.nextAfter(timeMs)`,
-    replace: `this.settledMs = Math.max(this.settledMs, timeMs)
-      timeMs = this.nextAfter(nowMs)`,
+    find:
+      'this.settledMs = Math.max(this.settledMs, timeMs)\n' +
+      '      timeMs = this.findNextTime(timeMs)',
+    replace:
+      'this.settledMs = Math.max(this.settledMs, timeMs)\n' +
+      '      timeMs = this.findNextTime(nowMs)',
     effect: 'occurrences that were missed during an outage are never caught up (dkron #1210)',
   },
   {
@@ -284,8 +286,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'failover-spares-nobody',
     rule: 'S-11',
     file: 'engine/scheduler/clock-jumps.ts',
-    find: 'return { spares: true, jumps: beginAt(to) }',
-    replace: 'return { spares: false, jumps: beginAt(to) }',
+    find: 'return { spares: true, jumps: createTracker(to) }',
+    replace: 'return { spares: false, jumps: createTracker(to) }',
     effect: 'after an outage everything that ran is sent again',
   },
   {
@@ -308,10 +310,12 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'trust-from-answer',
     rule: 'LEADER-3',
     file: 'engine/scheduler/executor-session.ts',
-    find: 'if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)',
+    find:
+      'if (report.renews && outcomes.at(-1)?.ok === true) ' +
+      'this.recordRenewal(report.atMonotonicMs)',
     replace:
-      'if (report.renews && outcomes.at(-1)?.ok === true)' +
-      ' this.renewed(this.options.clock.monotonicMs())',
+      'if (report.renews && outcomes.at(-1)?.ok === true) ' +
+      'this.recordRenewal(this.options.clock.monotonicMs())',
     effect: 'a renewal that was answered late is trusted for too long',
   },
   {
@@ -393,9 +397,10 @@ export const schedulerMutants: readonly Mutant[] = [
     rule: 'SCHEDULE-6',
     file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: '    const isDue = timeMs !== 0 && timeMs <= nowMs\n',
-    replace: `    if (timeMs !== 0 && timeMs < nowMs - 1_500) timeMs = this.nextAfter(nowMs - 1_500)
-    const isDue = timeMs !== 0 && timeMs <= nowMs
-`,
+    replace:
+      '    if (timeMs !== 0 && timeMs < nowMs - 1_500) timeMs = this.findNextTime(nowMs - ' +
+      '1_500)\n' +
+      '    const isDue = timeMs !== 0 && timeMs <= nowMs\n',
     effect: 'occurrences that were due while a shard had no leader are gone without a trace',
   },
   {

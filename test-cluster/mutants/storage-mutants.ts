@@ -132,7 +132,7 @@ export const storageMutants: readonly Mutant[] = [
     id: 'process-error-quarantines',
     rule: 'PITFALL-21',
     file: 'storage/files.ts',
-    find: 'return lostCodes.has(codeOf(error))',
+    find: 'return lostCodes.has(getErrorCode(error))',
     replace: 'return error !== undefined || lostCodes.size === 0',
     effect: 'a node that is started by the wrong user loses its own log',
   },
@@ -165,8 +165,8 @@ export const storageMutants: readonly Mutant[] = [
     id: 'gap-loses-nobody',
     rule: 'STORAGE-23',
     file: 'storage/state-salvage.ts',
-    find: 'if (group >= first && group <= last) this.lose(group, what)',
-    replace: 'if (group > first && group < last) this.lose(group, what)',
+    find: 'if (group >= first && group <= last) this.markLost(group, what)',
+    replace: 'if (group > first && group < last) this.markLost(group, what)',
     effect: 'a group of which a block is lost is taken for whole',
   },
   {
@@ -221,11 +221,13 @@ export const storageMutants: readonly Mutant[] = [
     id: 'half-saved-state-used',
     rule: 'STORAGE-24',
     file: 'storage/state-quarantine.ts',
-    find: `  await rm(salvagingOf(directory), { recursive: true, force: true })
-  if (!existsSync(`,
+    find:
+      '  await rm(salvagingPath(directory), { recursive: true, force: true })\n' +
+      '  if (!existsSync(',
     replace:
-      '  if (existsSync(salvagingOf(directory)))' +
-      ' await rename(salvagingOf(directory), salvagedOf(directory))\n  if (!existsSync(',
+      '  if (existsSync(salvagingPath(directory))) await rename(salvagingPath(directory), ' +
+      'salvagedPath(directory))\n' +
+      '  if (!existsSync(',
     effect: 'a crash while a state is saved leaves a half of it as the state',
   },
   {
@@ -264,8 +266,8 @@ export const storageMutants: readonly Mutant[] = [
     id: 'scrub-reads-no-data',
     rule: 'PITFALL-22',
     file: 'storage/state-check.ts',
-    find: 'await checkWhole(await readWhole(directory, { number, size }))',
-    replace: 'checkStructure(await readWhole(directory, { number, size }))',
+    find: 'await checkAllBlocks(await readTableFile(directory, { number, size }))',
+    replace: 'checkStructure(await readTableFile(directory, { number, size }))',
     effect: 'rot is found when the node is needed, and not while its peers are well',
   },
   {

@@ -105,7 +105,7 @@ export const taskApiMutants: readonly Mutant[] = [
     id: 'failed-page-is-the-end',
     rule: 'OPERATION-1',
     file: 'engine/api/operations/operation-runner.ts',
-    find: 'if (!isHopeless(error) && failedPages <= operationLimits.pageFailuresMax) {',
+    find: 'if (!isPermanentError(error) && failedPages <= operationLimits.pageFailuresMax) {',
     replace: 'if (failedPages < 0) {',
     effect: 'an operation fails because a shard changed its leader',
   },
@@ -121,16 +121,19 @@ export const taskApiMutants: readonly Mutant[] = [
     id: 'batch-cancel-names-nothing',
     rule: 'cancelled means cancelled',
     file: 'engine/api/tasks/task-actions.ts',
-    find: 'hasEnded ? null : inFlight(task, accepted(outcome, key))',
-    replace: 'hasEnded ? null : accepted(outcome, key) && null',
+    find:
+      'hasEnded\n' +
+      '        ? null\n' +
+      '        : describeInFlightAttempt(task, requireAccepted(outcome, key))',
+    replace: 'hasEnded ? null : requireAccepted(outcome, key) && null',
     effect: 'a batch cancellation does not report which tasks may still reach their targets',
   },
   {
     id: 'bulk-cancel-spares-running',
     rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
-    find: '!== 0) return undefined\n  return cancellation(',
-    replace: '!== 0 || task.attemptCount > 0) return undefined\n  return cancellation(',
+    find: '!== 0) return undefined\n' + '  return buildCancelCommand(',
+    replace: '!== 0 || task.attemptCount > 0) return undefined\n' + '  return buildCancelCommand(',
     effect: 'a cancellation by filter leaves out what was tried before',
   },
 ]

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { detectorsFor } from './detectors.ts'
-import { outcomeOf } from './outcome.ts'
+import { classifyRun } from './outcome.ts'
 import { type Limits, limitsDefault } from './run.ts'
 import { Trials, type Verdict } from './trial.ts'
 
@@ -36,7 +36,7 @@ async function verdictOf(replace: string, sample: Sample = {}): Promise<Verdict>
   const known = recordedTest === undefined ? testFile : `${testFile}: ${recordedTest}`
   const mutant = { id: 'sample', rule: '', file, find, replace, effect: '' }
   const trials = new Trials({ ...limitsDefault, ...limits })
-  const verdict = await trials.of(mutant, detectorsFor(file, 'record', known))
+  const verdict = await trials.testMutant(mutant, detectorsFor(file, 'record', known))
   return { ...verdict, by: verdict.by.replace(testFile, 'tests') }
 }
 
@@ -110,7 +110,13 @@ for (const [type, what, replace, sample] of misses) {
 
 test("a checker's violation and the product's assertion notice, an error they wrap does not", () => {
   const judged = (stdout: string, stderr = ''): readonly unknown[] => {
-    const { type, part } = outcomeOf({ stdout, stderr, code: 1, isOverdue: false, log: ['loaded'] })
+    const { type, part } = classifyRun({
+      stdout,
+      stderr,
+      code: 1,
+      isOverdue: false,
+      log: ['loaded'],
+    })
     return [type, part]
   }
   const seed = 'seed 7: FAILED\n    a line of the trace\n  violation'

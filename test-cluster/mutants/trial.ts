@@ -4,7 +4,7 @@
 
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { type Detector, nameOf, root } from './detectors.ts'
+import { type Detector, formatDetectorName, root } from './detectors.ts'
 import type { Mutant } from './mutant.ts'
 import type { Outcome } from './outcome.ts'
 import { plant } from './plant.ts'
@@ -16,7 +16,7 @@ export interface Verdict extends Outcome {
 }
 
 /** If no detector notices a mutant, the most informative outcome becomes the verdict. */
-const mostTellingFirst: readonly Outcome['type'][] = [
+const mostInformativeFirst: readonly Outcome['type'][] = [
   'fails anyway',
   'out of memory',
   'timed out',
@@ -35,7 +35,7 @@ export class Trials {
     this.#limits = limits
   }
 
-  async of(mutant: Mutant, detectors: readonly Detector[]): Promise<Verdict> {
+  async testMutant(mutant: Mutant, detectors: readonly Detector[]): Promise<Verdict> {
     try {
       plant(mutant, readFileSync(resolve(root, mutant.file), 'utf8'))
     } catch (error) {
@@ -49,7 +49,7 @@ export class Trials {
       if (verdict.type === 'skipped' && detector.part !== undefined) return verdict
       misses.push(verdict)
     }
-    const rank = ({ type }: Verdict): number => mostTellingFirst.indexOf(type)
+    const rank = ({ type }: Verdict): number => mostInformativeFirst.indexOf(type)
     const [miss] = misses.sort((a, b) => rank(a) - rank(b))
     return miss ?? { type: 'never loaded', said: 'there is no test to try', by: mutant.file }
   }
@@ -57,20 +57,21 @@ export class Trials {
   async #try(mutant: Mutant, detector: Detector): Promise<Verdict> {
     const outcome = await run(detector, mutant, this.#limits)
     const narrow = { ...detector, part: detector.part ?? outcome.part }
-    if (outcome.type !== 'noticed') return { ...outcome, by: nameOf(narrow) }
+    if (outcome.type !== 'noticed') return { ...outcome, by: formatDetectorName(narrow) }
     if (narrow.part !== detector.part) {
       // Rerun the test alone, because it may have failed only due to an earlier test that hung.
       if ((await this.#control(narrow)).type === 'passed') return this.#try(mutant, narrow)
     }
     // A test that needs the ones before it is judged with its whole file.
     const control = await this.#control(detector)
-    if (control.type === 'passed') return { ...outcome, by: nameOf(detector) }
-    return { type: 'fails anyway', said: control.said, by: nameOf(detector) }
+    if (control.type === 'passed') return { ...outcome, by: formatDetectorName(detector) }
+    return { type: 'fails anyway', said: control.said, by: formatDetectorName(detector) }
   }
 
   #control(detector: Detector): Promise<Outcome> {
-    const control = this.#controls.get(nameOf(detector)) ?? run(detector, undefined, this.#limits)
-    this.#controls.set(nameOf(detector), control)
+    const control =
+      this.#controls.get(formatDetectorName(detector)) ?? run(detector, undefined, this.#limits)
+    this.#controls.set(formatDetectorName(detector), control)
     return control
   }
 }

@@ -5,16 +5,16 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { sourcesStamp } from './built.ts'
+import { hashSources } from './built.ts'
 
 test('the stamp changes with the sources, and with nothing else', (t) => {
   const checkout = mkdtempSync(join(tmpdir(), 'schedd-stamp-'))
   t.after(() => rmSync(checkout, { recursive: true }))
   const changesStamp = (path: string, text = 'one'): boolean => {
-    const before = sourcesStamp(checkout)
+    const before = hashSources(checkout)
     mkdirSync(dirname(join(checkout, path)), { recursive: true })
     writeFileSync(join(checkout, path), text)
-    return sourcesStamp(checkout) !== before
+    return hashSources(checkout) !== before
   }
   for (const path of ['cli/main.ts', 'cli/completion/bash', 'deploy/debian/prerm', 'LICENSE']) {
     assert.ok(changesStamp(path), path)
@@ -26,7 +26,7 @@ test('the stamp changes with the sources, and with nothing else', (t) => {
   for (const path of ['cli/main.test.ts', 'dist/a.js', 'node_modules/a.js', '.schedd/dev/log']) {
     assert.ok(!changesStamp(path), path)
   }
-  const before = sourcesStamp(checkout)
+  const before = hashSources(checkout)
   renameSync(join(checkout, 'cli/main.ts'), join(checkout, 'cli/moved.ts'))
-  assert.notEqual(sourcesStamp(checkout), before)
+  assert.notEqual(hashSources(checkout), before)
 })

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { version } from '#engine/kernel/version'
 import { installed } from '../servers/installed.ts'
-import { madeOnce } from '../servers/made-once.ts'
+import { createFolderOnce } from '../servers/made-once.ts'
 
 export const root: string = join(import.meta.dirname, '..', '..')
 
@@ -32,12 +32,12 @@ type Variables = Readonly<Record<string, string>>
 
 /** Returns a folder with the contents of dist/, which have passed the build's smoke tests. */
 export function builtProgram(): Promise<string> {
-  return made('dist', (folder) => runScript('build.ts', [], { SCHEDD_DIST: folder }))
+  return buildOnce('dist', (folder) => runScript('build.ts', [], { SCHEDD_DIST: folder }))
 }
 
 /** Returns the path of an npm package's tarball. Rejects with `MissingTool` without tar or gzip. */
 export async function tarball(name: 'schedd' | `schedd-${'client' | 'testing'}`): Promise<string> {
-  return join(await packed('npm', '--npm'), `${name}-${version}.tgz`)
+  return join(await packageOnce('npm', '--npm'), `${name}-${version}.tgz`)
 }
 
 /**
@@ -45,26 +45,30 @@ export async function tarball(name: 'schedd' | `schedd-${'client' | 'testing'}`)
  * umoci. Rejects with `MissingTool` without tar or gzip.
  */
 export function allPackages(path: string): Promise<string> {
-  return packed('all', '--image', { PATH: path })
+  return packageOnce('all', '--image', { PATH: path })
 }
 
-async function packed(part: string, option: string, variables: Variables = {}): Promise<string> {
+async function packageOnce(
+  part: string,
+  option: string,
+  variables: Variables = {},
+): Promise<string> {
   for (const tool of ['tar', 'gzip']) await installed(tool)
-  return await made(part, async (folder) => {
+  return await buildOnce(part, async (folder) => {
     const folders = { SCHEDD_DIST: await builtProgram(), SCHEDD_PACKAGES: folder }
     await runScript('package.ts', [option, '--quick', '--no-build'], { ...variables, ...folders })
   })
 }
 
-function made(part: string, make: (folder: string) => Promise<void>): Promise<string> {
-  const stamp = sourcesStamp()
+function buildOnce(part: string, make: (folder: string) => Promise<void>): Promise<string> {
+  const stamp = hashSources()
   const home = join(cache, stamp)
   fs.mkdirSync(home, { recursive: true })
   fs.utimesSync(home, new Date(), new Date())
-  return madeOnce(join(home, part), async (folder) => {
+  return createFolderOnce(join(home, part), async (folder) => {
     removeUnused()
     await make(folder)
-    if (sourcesStamp() !== stamp) throw new Error('the sources changed during the build: run again')
+    if (hashSources() !== stamp) throw new Error('the sources changed during the build: run again')
   })
 }
 
@@ -88,20 +92,20 @@ function removeUnused(): void {
 }
 
 /** Hashes all sources. The lock file is one of them, so the hash also covers node_modules. */
-export function sourcesStamp(checkout: string = root): string {
+export function hashSources(checkout: string = root): string {
   const hash = createHash('sha256').update(process.version)
-  for (const path of sourcesIn(checkout, '').sort()) {
+  for (const path of listSources(checkout, '').sort()) {
     const content = fs.readFileSync(join(checkout, path))
     hash.update(`${path}\0${content.length}\0`).update(content)
   }
   return hash.digest('hex').slice(0, 16)
 }
 
-function sourcesIn(checkout: string, folder: string): string[] {
+function listSources(checkout: string, folder: string): string[] {
   return fs.readdirSync(join(checkout, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name)
     if (notSources.some((pattern) => pattern.test(path))) return []
-    if (entry.isDirectory()) return sourcesIn(checkout, path)
+    if (entry.isDirectory()) return listSources(checkout, path)
     return entry.isFile() ? [path] : []
   })
 }

@@ -11,7 +11,7 @@ import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { debianProgram } from '../servers/debian-packages.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { chart, deploy, podsFor, secure, toolFor } from './chart.ts'
-import { objectsOf, type Pod } from './pod.ts'
+import { parseObjects, type Pod } from './pod.ts'
 
 const patient = { timeoutMs: 90_000, everyMs: 200 }
 
@@ -55,7 +55,7 @@ test('nothing waits for a first node to be ready, which needs the others', async
   if (helm === undefined) return
   await helm('lint', '--strict', chart, '--set', secure)
   const rendered = await helm('template', 'prod', chart, '--set', secure)
-  const [set] = objectsOf(rendered, 'StatefulSet')
+  const [set] = parseObjects(rendered, 'StatefulSet')
   assert.partialDeepStrictEqual(set, {
     spec: {
       podManagementPolicy: 'Parallel',
@@ -68,7 +68,7 @@ test('nothing waits for a first node to be ready, which needs the others', async
       },
     },
   })
-  assert.partialDeepStrictEqual(objectsOf(rendered, 'Service')[0], {
+  assert.partialDeepStrictEqual(parseObjects(rendered, 'Service')[0], {
     metadata: { name: 'prod-schedd-nodes' },
     spec: { clusterIP: 'None', publishNotReadyAddresses: true },
   })
@@ -84,17 +84,17 @@ test('the values for one node, for OpenShift and for the Prometheus Operator', a
   assert.doesNotMatch(rendered, /preStop|65532/)
   const template = { metadata: { labels: { team: 'ops' } }, spec: { serviceAccountName: 'own' } }
   for (const kind of ['StatefulSet', 'Job']) {
-    assert.partialDeepStrictEqual(objectsOf(rendered, kind), [{ spec: { template } }])
+    assert.partialDeepStrictEqual(parseObjects(rendered, kind), [{ spec: { template } }])
   }
   const label = { 'app.kubernetes.io/component': 'nodes' }
-  const [headless, other] = objectsOf(rendered, 'Service')
+  const [headless, other] = parseObjects(rendered, 'Service')
   assert.partialDeepStrictEqual(headless, { metadata: { labels: label } })
   assert.doesNotMatch(JSON.stringify(other), /component/)
   const endpoint = {
     relabelings: [{ targetLabel: 'job', replacement: 'default/prod-schedd' }],
     tlsConfig: { serverName: 'prod-schedd.default.svc.cluster.local' },
   }
-  assert.partialDeepStrictEqual(objectsOf(rendered, 'ServiceMonitor'), [
+  assert.partialDeepStrictEqual(parseObjects(rendered, 'ServiceMonitor'), [
     { spec: { selector: { matchLabels: label }, endpoints: [endpoint] } },
   ])
 })
@@ -170,7 +170,7 @@ test('only the restore gets the key of an encrypted backup', async (t) => {
     volumeMounts: [{ name: 'identity', mountPath: '/etc/schedd/identity' }],
   }
   const volumes = [{ name: 'identity', secret: { secretName: 'age' } }]
-  assert.partialDeepStrictEqual(objectsOf(rendered, 'StatefulSet'), [
+  assert.partialDeepStrictEqual(parseObjects(rendered, 'StatefulSet'), [
     { spec: { template: { spec: { initContainers: [restore], volumes } } } },
   ])
   assert.equal(rendered.match(/mountPath: \/etc\/schedd\/identity/g)?.length, 1)

@@ -55,14 +55,14 @@ export async function podsFor(
   writeFileSync(join(folder, 'secrets.key'), Buffer.alloc(32).toString('base64'), { mode: 0o600 })
   const ports = await freePorts(9)
   const secrets = { certificates: folder, keys: folder }
-  const podOf = (ordinal: number): Pod => {
+  const createPod = (ordinal: number): Pod => {
     makeNodeCertificate(folder, { ...subject, node: ordinal, hosts: ['127.0.0.1', listenHost] })
     const directory = join(folder, `pod-${ordinal}`)
     const pod = new Pod({ rendered, ordinal, directory, secrets, ports })
     pod.mount()
     return pod
   }
-  const pods: [Pod, Pod, Pod] = [podOf(1), podOf(2), podOf(3)]
+  const pods: [Pod, Pod, Pod] = [createPod(1), createPod(2), createPod(3)]
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
   const client = new SchedulerClient({
     endpoints: [0, 3, 6].map((at) => `${listenHost}:${ports[at]}`),

@@ -7,7 +7,12 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { canInstall, kill } from './application.ts'
 import { root, withBuild } from './built.ts'
-import { createsTasks, guideApplication, guideFile, receivesTasks } from './guide-application.ts'
+import {
+  assertCreatesTasks,
+  guideApplication,
+  guideFile,
+  assertReceivesTasks,
+} from './guide-application.ts'
 
 const nest = ['common', 'core', 'platform-express', 'platform-fastify']
 const packages = [
@@ -77,22 +82,22 @@ test("the guide's applications", withBuild, async (t) => {
   for (const file of ['hono.js', 'hono-middleware.js']) {
     await t.test(`${file} receives tasks`, async () => {
       const server = await serve(['node', file])
-      await receivesTasks(client, server)
+      await assertReceivesTasks(client, server)
       await kill(server)
     })
   }
 
   await t.test('NestJS on Express creates and receives tasks', async () => {
     const server = await serve(['node', 'nest.js'])
-    await createsTasks(client, server)
-    await receivesTasks(client, server)
+    await assertCreatesTasks(client, server)
+    await assertReceivesTasks(client, server)
     await kill(server)
   })
 
   await t.test('so does NestJS on Fastify, and closes the client at the end', async () => {
     const server = await serve(['node', 'nest-fastify.js'])
-    await createsTasks(client, server)
-    await receivesTasks(client, server)
+    await assertCreatesTasks(client, server)
+    await assertReceivesTasks(client, server)
     server.child.kill('SIGTERM')
     await server.says(/afterwards: .*closed/)
   })

@@ -13,7 +13,7 @@ import { findInstalled, installed } from '../servers/installed.ts'
 import { MissingTool, orSkip } from '../servers/missing-tool.ts'
 import { Application, canInstall } from './application.ts'
 import { root, tarball, withBuild } from './built.ts'
-import { keepsItsNode, runsTasks, startDev, typeChecks } from './installed.ts'
+import { assertKeepsOwnNode, assertRunsTasks, startDev, assertTypeChecks } from './installed.ts'
 
 const name = '@schedd/client'
 
@@ -31,11 +31,11 @@ test('an application installs the repository as the client', withBuild, async (t
   await application.install(`${name}@git+${pathToFileURL(root).href}#${commit}`)
   const { endpoint } = await startDev(application)
 
-  await t.test('its scripts stay on its own Node', () => keepsItsNode(application))
+  await t.test('its scripts stay on its own Node', () => assertKeepsOwnNode(application))
 
   for (const node of [20, 22, 24] as const) {
     await t.test(`the client runs on Node ${node}, imported and required`, () =>
-      runsTasks(application, { name, node, endpoint }),
+      assertRunsTasks(application, { name, node, endpoint }),
     )
   }
 
@@ -55,7 +55,7 @@ test('an application installs the repository as the client', withBuild, async (t
 
   for (const moduleResolution of ['node16', 'nodenext', 'bundler'] as const) {
     await t.test(`TypeScript finds the types with ${moduleResolution}`, () =>
-      typeChecks(application, { name, moduleResolution }),
+      assertTypeChecks(application, { name, moduleResolution }),
     )
   }
 })

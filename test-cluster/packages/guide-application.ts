@@ -60,19 +60,19 @@ export async function guideApplication(
   return { application, client, serve }
 }
 
-async function resultOf(client: SchedulerClient, taskId: string): Promise<string> {
+async function awaitResult(client: SchedulerClient, taskId: string): Promise<string> {
   assert.equal((await client.waitTask(taskId)).state, 'COMPLETED')
   return Buffer.from((await client.getTaskResult(taskId)).data).toString()
 }
 
 /** Asserts that the route accepts a large signed webhook and rejects an unsigned one. */
-export async function receivesTasks(client: SchedulerClient, { url }: Server): Promise<void> {
+export async function assertReceivesTasks(client: SchedulerClient, { url }: Server): Promise<void> {
   const webhook = `${url}/hooks/reminder`
   // Parsing and serializing this payload would change its bytes and break the signature.
   const payload = `{ "order":  8, "note": "${'é'.repeat(100_000)}" }`
   const input = { webhook, payload, contentType: 'application/json', retry: { maxAttempts: 1 } }
   const { taskId } = await client.createTask(input)
-  assert.equal(await resultOf(client, taskId), 'reminder for order 8')
+  assert.equal(await awaitResult(client, taskId), 'reminder for order 8')
 
   const headers = { 'content-type': 'application/json', 'webhook-id': taskId }
   const unsigned = await fetch(webhook, { method: 'POST', headers, body: '{"order":9}' })
@@ -80,8 +80,8 @@ export async function receivesTasks(client: SchedulerClient, { url }: Server): P
 }
 
 /** Asserts that the application can create a task and then receives it. */
-export async function createsTasks(client: SchedulerClient, { url }: Server): Promise<void> {
+export async function assertCreatesTasks(client: SchedulerClient, { url }: Server): Promise<void> {
   const response = await fetch(`${url}/orders`, { method: 'POST' })
   const { taskId } = (await response.json()) as { readonly taskId: string }
-  assert.equal(await resultOf(client, taskId), 'reminder for order 7')
+  assert.equal(await awaitResult(client, taskId), 'reminder for order 7')
 }

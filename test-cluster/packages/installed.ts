@@ -33,7 +33,7 @@ export async function startDev(application: Application): Promise<DevCluster> {
 }
 
 /** Asserts that the Node bundled with the server does not replace the application's own Node. */
-export async function keepsItsNode(application: Application): Promise<void> {
+export async function assertKeepsOwnNode(application: Application): Promise<void> {
   assert.match(await application.run(['npm', 'exec', '-c', 'node --version']), /^v20\./)
 }
 
@@ -54,7 +54,7 @@ async function main() {
 main()`
 
 /** Runs a task through a worker, from an ES module and from CommonJS. */
-export async function runsTasks(
+export async function assertRunsTasks(
   application: Application,
   { name, node, endpoint }: { name: string; node: NodeMajor; endpoint: string },
 ): Promise<void> {
@@ -69,7 +69,7 @@ export async function runsTasks(
   }
 }
 
-const typed = (name: string): string => `
+const buildTypedSource = (name: string): string => `
 import { SchedulerClient, type Task } from '${name}'
 import { createReceiver, memoryStore } from '${name}/receiver'
 ${subpaths.map((path) => `export * as ${path} from '${name}/${path}'`).join('\n')}
@@ -93,13 +93,13 @@ const resolutions = {
  * Asserts that an application compiles, by default with our version of TypeScript. `skipLibCheck`
  * is off, so that our declaration files are checked too.
  */
-export async function typeChecks(
+export async function assertTypeChecks(
   application: Application,
   options: { name: string; moduleResolution: keyof typeof resolutions; tsc?: string },
 ): Promise<void> {
   const { name, moduleResolution, tsc = join(root, 'node_modules/.bin/tsc') } = options
   const { module, files } = resolutions[moduleResolution]
-  for (const file of files) application.write(file, typed(name))
+  for (const file of files) application.write(file, buildTypedSource(name))
   const strict = { strict: true, skipLibCheck: false, noEmit: true, types: ['node'] }
   const modules = { module, moduleResolution, esModuleInterop: true }
   const compilerOptions = { ...strict, ...modules, target: 'es2022' }

@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { Client, credentials, Server, ServerCredentials } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
-import { openPeers } from '#engine/cluster/tls/peer-security'
+import { insecurePeers } from '#engine/cluster/tls/peer-security'
 import { PeerLink, silentMsMax } from '#engine/cluster/transport/peer-link'
 import { peerChannelOptions, type WirePing } from '#engine/cluster/transport/wire'
 import { proxyServer } from '#engine/delivery/testing/test-servers'
@@ -58,7 +58,7 @@ async function silenceOldAddress(t: TestContext, address: string): Promise<void>
 
 function linkTo(t: TestContext, address: string): PeerLink {
   const [self, node] = [1 as NodeId, 2 as NodeId]
-  const peers = { self, node, incarnation: 1, clusterId: 'test', security: openPeers }
+  const peers = { self, node, incarnation: 1, clusterId: 'test', security: insecurePeers }
   const link = new PeerLink({ ...peers, address, clock: systemClock, onLost: () => {} })
   t.after(() => link.close())
   return link
@@ -78,7 +78,7 @@ test('a node finds a peer whose old address has fallen silent', async (t) => {
   const first = assert.rejects(pingOf(link))
   await tried
   passTime(t, silentMsMax)
-  link.watch()
+  link.reconnectIfSilent()
   await assert.rejects(pingOf(link), /does not implement/)
   await first
 })

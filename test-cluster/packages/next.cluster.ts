@@ -5,7 +5,7 @@
 import { test } from 'node:test'
 import { canInstall } from './application.ts'
 import { withBuild } from './built.ts'
-import { createsTasks, guideApplication, receivesTasks } from './guide-application.ts'
+import { assertCreatesTasks, guideApplication, assertReceivesTasks } from './guide-application.ts'
 
 const files = ['app/hooks/reminder/route.ts', 'app/orders/route.ts', 'next.config.mjs']
 const packages = [
@@ -19,6 +19,6 @@ test('it builds without its secrets, and then runs tasks', withBuild, async (t) 
   const next = 'node_modules/.bin/next'
   await application.run([next, 'build'], { node: 22, env: { NEXT_TELEMETRY_DISABLED: '1' } })
   const server = await serve([next, 'start', '--hostname', '127.0.0.1'])
-  await createsTasks(client, server)
-  await receivesTasks(client, server)
+  await assertCreatesTasks(client, server)
+  await assertReceivesTasks(client, server)
 })

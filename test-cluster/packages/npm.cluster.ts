@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Application, canInstall } from './application.ts'
 import { tarball, withBuild } from './built.ts'
-import { keepsItsNode, runsTasks, startDev, typeChecks } from './installed.ts'
+import { assertKeepsOwnNode, assertRunsTasks, startDev, assertTypeChecks } from './installed.ts'
 
 const name = '@schedd/client'
 
@@ -24,7 +24,7 @@ test('an application installs the tarballs', withBuild, async (t) => {
   const dev = await startDev(server)
   const { endpoint } = dev
 
-  await t.test('its scripts stay on its own Node', () => keepsItsNode(server))
+  await t.test('its scripts stay on its own Node', () => assertKeepsOwnNode(server))
 
   await t.test('schedctl runs on each Node, and passes its exit code on', async () => {
     for (const node of [20, 22, 24] as const) {
@@ -48,12 +48,12 @@ test('an application installs the tarballs', withBuild, async (t) => {
 
   for (const node of [20, 22, 24] as const) {
     await t.test(`the client runs on Node ${node}, imported and required`, () =>
-      runsTasks(application, { name, node, endpoint }),
+      assertRunsTasks(application, { name, node, endpoint }),
     )
   }
 
   await t.test('the server package has the client too', () =>
-    runsTasks(server, { name: 'schedd', node: 20, endpoint }),
+    assertRunsTasks(server, { name: 'schedd', node: 20, endpoint }),
   )
 
   await t.test('a Node that can require an ES module loads the client once', async () => {
@@ -71,11 +71,15 @@ test('an application installs the tarballs', withBuild, async (t) => {
 
   for (const moduleResolution of ['node16', 'nodenext', 'bundler'] as const) {
     await t.test(`TypeScript finds the types with ${moduleResolution}`, () =>
-      typeChecks(application, { name, moduleResolution }),
+      assertTypeChecks(application, { name, moduleResolution }),
     )
   }
 
   await t.test('TypeScript 5 finds them with node10', () =>
-    typeChecks(application, { name, moduleResolution: 'node10', tsc: 'node_modules/.bin/tsc' }),
+    assertTypeChecks(application, {
+      name,
+      moduleResolution: 'node10',
+      tsc: 'node_modules/.bin/tsc',
+    }),
   )
 })

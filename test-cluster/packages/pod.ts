@@ -52,7 +52,7 @@ const firstPort = 7400
 export const listenHost = '127.0.0.2'
 
 /** Returns the objects of one kind from the output of `helm template`. */
-export function objectsOf(rendered: string, kind: string): unknown[] {
+export function parseObjects(rendered: string, kind: string): unknown[] {
   return parseAllDocuments(rendered)
     .filter((document) => document.get('kind') === kind)
     .map((document) => document.toJS() as unknown)
@@ -78,7 +78,7 @@ export class Pod {
 
   constructor(options: PodOptions) {
     this.#options = options
-    this.#set = statefulSet.parse(objectsOf(options.rendered, 'StatefulSet')[0])
+    this.#set = statefulSet.parse(parseObjects(options.rendered, 'StatefulSet')[0])
     this.#container = this.#set.spec.template.spec.containers[0]
   }
 
@@ -97,7 +97,7 @@ export class Pod {
       if (source?.secret) symlinkSync(secrets[source.secret.secretName] ?? '', folder)
       else mkdirSync(folder, { recursive: true })
       if (source?.configMap === undefined) continue
-      const { data } = configMap.parse(objectsOf(rendered, 'ConfigMap')[0])
+      const { data } = configMap.parse(parseObjects(rendered, 'ConfigMap')[0])
       for (const [file, text] of Object.entries(data)) {
         writeFileSync(join(folder, file), this.#localize(text, '127.0.0.1'))
       }

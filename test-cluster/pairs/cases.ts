@@ -5,7 +5,7 @@ import { createPrng } from '#base/prng'
 import { coveringArray } from './covering-array.ts'
 import { type Case, scheduleOptions, taskOptions } from './options.ts'
 
-export function casesOf(seed: number): Case[] {
+export function generateCases(seed: number): Case[] {
   const prng = createPrng(seed)
   return [taskOptions, scheduleOptions].flatMap((options) => coveringArray<Case>(options, prng))
 }

@@ -18,7 +18,7 @@ export class Application {
   /** Callbacks are keyed by their own task id, so that a repeated delivery counts once. */
   readonly callbacks = new Map<string, Callback>()
   /** True while the application is down for a deployment. */
-  isAway = false
+  isDeploying = false
   /** A deployment calls these functions to interrupt the running attempts. */
   readonly interrupts = new Set<() => void>()
   private readonly c: Case
@@ -40,20 +40,24 @@ export class Application {
       Object.assign(delivery, { until: this.now(), ending })
       return true
     }
-    return { answer: this.answerTo(before.length), seconds: this.secondsOf(before.length), end }
+    return {
+      answer: this.chooseAnswer(before.length),
+      seconds: this.chooseDuration(before.length),
+      end,
+    }
   }
 
-  calledBack(taskId: string, callback: Omit<Callback, 'at'>): void {
+  recordCallback(taskId: string, callback: Omit<Callback, 'at'>): void {
     this.callbacks.set(taskId, { ...callback, at: this.now() })
   }
 
-  leave(): void {
-    this.isAway = true
+  beginDeployment(): void {
+    this.isDeploying = true
     for (const interrupt of this.interrupts) interrupt()
     this.interrupts.clear()
   }
 
-  private answerTo(triesBefore: number): Answer {
+  private chooseAnswer(triesBefore: number): Answer {
     const { behaviour } = this.c
     const isBroken = this.now() < timetable.recovered
     if (behaviour === 'fails twice' && triesBefore < 2) return 'error'
@@ -63,7 +67,7 @@ export class Application {
     return behaviour === 'snoozes' && triesBefore === 0 ? 'snooze' : 'success'
   }
 
-  private secondsOf(triesBefore: number): number {
+  private chooseDuration(triesBefore: number): number {
     const { behaviour } = this.c
     if (this.now() >= timetable.resumed) return quick
     if (behaviour === 'hangs once' && triesBefore === 0) return 3_600

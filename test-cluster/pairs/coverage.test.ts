@@ -10,13 +10,13 @@ import { test } from 'node:test'
 import protobuf from 'protobufjs'
 import { objectTypeOf } from '#engine/api/rest/openapi-schemas'
 import { behaviorOf, internalRoot, isFieldSet } from '#proto'
-import { casesOf } from './cases.ts'
+import { generateCases } from './cases.ts'
 import { excuses } from './excuses.ts'
 import { scheduleOptions, taskOptions, timetable } from './options.ts'
-import { queueOf, scheduleOf, taskOf } from './requests.ts'
+import { buildQueue, buildSchedule, buildTask } from './requests.ts'
 import { promises } from './verdicts.ts'
 
-const cases = casesOf(Number(process.env['FIRST_SEED'] ?? 1))
+const cases = generateCases(Number(process.env['FIRST_SEED'] ?? 1))
 const excused = new Set(excuses.flatMap(([, names]) => names))
 const typeOf = (name: string): protobuf.Type => internalRoot().lookupType(`sched.v1.${name}`)
 
@@ -46,11 +46,11 @@ function* setIn(type: protobuf.Type, message: object): Iterable<string> {
 test('every option of the schema is set by a case, or excused', () => {
   const set = new Set(
     cases.flatMap((c) => [
-      ...setIn(typeOf('Queue'), queueOf(c)),
+      ...setIn(typeOf('Queue'), buildQueue(c)),
       ...(c.subject === 'schedule'
-        ? setIn(typeOf('Schedule'), scheduleOf(c))
+        ? setIn(typeOf('Schedule'), buildSchedule(c))
         : timetable.tasksDue.flatMap((due, at) => [
-            ...setIn(typeOf('Task'), taskOf(c, at, due, 0)),
+            ...setIn(typeOf('Task'), buildTask(c, at, due, 0)),
           ])),
     ]),
   )

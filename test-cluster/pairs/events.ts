@@ -9,9 +9,9 @@ import type { Application } from './conduct.ts'
 import type { Span } from './history.ts'
 import { type Case, timetable } from './options.ts'
 import type { Receiver } from './receiver.ts'
-import { payloadOf, queueId, scheduleId } from './requests.ts'
+import { toPayload, queueId, scheduleId } from './requests.ts'
 
-interface Scene {
+interface EventContext {
   readonly c: Case
   readonly cluster: VirtualCluster
   readonly application: Application
@@ -19,7 +19,7 @@ interface Scene {
   readonly taskIds: readonly string[]
 }
 
-export async function happen(context: Scene): Promise<Span> {
+export async function runEvent(context: EventContext): Promise<Span> {
   const { cluster } = context
   const end = await begin(context)
   const from = cluster.now
@@ -29,14 +29,14 @@ export async function happen(context: Scene): Promise<Span> {
 }
 
 /** Starts the event. If it has a duration, returns a function that ends it. */
-async function begin(context: Scene): Promise<(() => Promise<unknown>) | undefined> {
+async function begin(context: EventContext): Promise<(() => Promise<unknown>) | undefined> {
   const { c, cluster, application } = context
   const later = (act: () => unknown) => () => cluster.until(timetable.eventUntil).then(act)
-  const served = (): Promise<unknown> => cluster.call('TaskService/ListTasks', {})
+  const awaitAvailable = (): Promise<unknown> => cluster.call('TaskService/ListTasks', {})
   const leader = defined(cluster.machines.find(leads), 'the shard has a leader')
   const startAgain = (): Promise<unknown> => {
     leader.start()
-    return served()
+    return awaitAvailable()
   }
   switch (c.event) {
     case 'none':
@@ -45,12 +45,12 @@ async function begin(context: Scene): Promise<(() => Promise<unknown>) | undefin
     case 'failover':
       context.receivers.find((one) => one.clock === leader.process?.executorClock)?.die()
       leader.end('lost power')
-      return c.event === 'outage' ? later(startAgain) : served
+      return c.event === 'outage' ? later(startAgain) : awaitAvailable
     case 'restart':
       return () => defined(leader.process, 'it runs').stop().then(startAgain)
     case 'deploy':
-      application.leave()
-      return later(() => (application.isAway = false))
+      application.beginDeployment()
+      return later(() => (application.isDeploying = false))
     case 'queue pause':
       await cluster.call('QueueService/PauseQueue', { queueId })
       return later(() => cluster.call('QueueService/ResumeQueue', { queueId }))
@@ -75,11 +75,11 @@ function leads({ process }: VirtualMachine): boolean {
   return shards.some(({ local }) => local.handle.isLeader)
 }
 
-async function update({ c, cluster, taskIds }: Scene): Promise<void> {
-  const payload = payloadOf('updated')
+async function update({ c, cluster, taskIds }: EventContext): Promise<void> {
+  const payload = toPayload('updated')
   for (const taskId of taskIds) {
     const request = { task: { taskId, payload }, updateMask: { paths: ['payload'] } }
-    unlessEnded(await cluster.insist('TaskService/UpdateTask', request))
+    throwUnlessTaskEnded(await cluster.callWithRetries('TaskService/UpdateTask', request))
   }
   if (c.subject === 'tasks') return
   await cluster.call('ScheduleService/UpdateSchedule', {
@@ -89,14 +89,14 @@ async function update({ c, cluster, taskIds }: Scene): Promise<void> {
   })
 }
 
-async function cancel({ c, cluster, taskIds }: Scene): Promise<void> {
+async function cancel({ c, cluster, taskIds }: EventContext): Promise<void> {
   for (const taskId of taskIds) {
-    unlessEnded(await cluster.insist('TaskService/CancelTask', { taskId }))
+    throwUnlessTaskEnded(await cluster.callWithRetries('TaskService/CancelTask', { taskId }))
   }
   if (c.subject === 'tasks') return
   await cluster.call('ScheduleService/DeleteSchedule', { scheduleId, cancelTasks: true })
 }
 
-function unlessEnded(reply: object): void {
+function throwUnlessTaskEnded(reply: object): void {
   if (reply instanceof SchedulerError && reply.code !== 'TASK_ENDED') throw reply
 }

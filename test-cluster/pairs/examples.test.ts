@@ -8,13 +8,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { examples } from './examples.ts'
 import { play } from './story.ts'
-import { brokenBy, caseOf, chronicleOf, promises } from './verdicts.ts'
+import { findBrokenPromises, completeCase, formatTimeline, promises } from './verdicts.ts'
 
 for (const [title, chosen] of Object.entries(examples)) {
   test(title, async () => {
-    const history = await play(caseOf(chosen))
-    const broken = brokenBy(history)
-    assert.ok(broken.length === 0, [...broken, ...chronicleOf(history)].join('\n'))
+    const history = await play(completeCase(chosen))
+    const broken = findBrokenPromises(history)
+    assert.ok(broken.length === 0, [...broken, ...formatTimeline(history)].join('\n'))
     const own = promises.find(({ name }) => title.startsWith(name))
     assert.notDeepEqual([...(own?.judge(history) ?? [])], [], 'its promise judged nothing')
   })

@@ -73,8 +73,9 @@ export interface History<C extends Case = Case> {
   readonly scheduleState: string
 }
 
-export function secondsOf(time: WireTimestamp | null | undefined): number {
+export function toCaseSeconds(time: WireTimestamp | null | undefined): number {
   return ((timestampMs(time) ?? Infinity) - epochMs) / 1_000
 }
 
-export const bare = (name = ''): string => name.replace(/^[A-Z]+_(STATE|REASON|TYPE)_/, '')
+export const stripEnumPrefix = (name = ''): string =>
+  name.replace(/^[A-Z]+_(STATE|REASON|TYPE)_/, '')

@@ -4,9 +4,9 @@
 
 import type { Case } from './options.ts'
 import { play } from './story.ts'
-import { brokenBy, caseOf, chronicleOf } from './verdicts.ts'
+import { findBrokenPromises, completeCase, formatTimeline } from './verdicts.ts'
 
-const history = await play(caseOf(JSON.parse(process.argv[2] ?? '{}') as Partial<Case>))
-const broken = brokenBy(history)
-console.log([...chronicleOf(history), ...broken].join('\n'))
+const history = await play(completeCase(JSON.parse(process.argv[2] ?? '{}') as Partial<Case>))
+const broken = findBrokenPromises(history)
+console.log([...formatTimeline(history), ...broken].join('\n'))
 process.exitCode = broken.length === 0 ? 0 : 1

@@ -4,19 +4,19 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { casesOf } from './cases.ts'
+import { generateCases } from './cases.ts'
 import { play } from './story.ts'
-import { brokenBy, chronicleOf, textOf } from './verdicts.ts'
+import { findBrokenPromises, formatTimeline, formatCase } from './verdicts.ts'
 
 const seed = Number(process.env['SEED'] ?? process.env['FIRST_SEED'] ?? 1)
 
-for (const [at, c] of casesOf(seed).entries()) {
+for (const [at, c] of generateCases(seed).entries()) {
   test(`case ${at} of seed ${seed}`, async () => {
-    const replay = `npm run pairs -- '${textOf(c)}'`
+    const replay = `npm run pairs -- '${formatCase(c)}'`
     const history = await play(c).catch((cause: unknown) =>
       assert.fail(`${replay}\n${String(cause)}`),
     )
-    const broken = brokenBy(history)
-    assert.ok(broken.length === 0, [...broken, ...chronicleOf(history), replay].join('\n'))
+    const broken = findBrokenPromises(history)
+    assert.ok(broken.length === 0, [...broken, ...formatTimeline(history), replay].join('\n'))
   })
 }

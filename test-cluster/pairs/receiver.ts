@@ -3,7 +3,7 @@
 
 import type { Clock } from '#base/clock'
 import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
-import { outcomeOf } from '#engine/delivery/webhook/response-rules'
+import { classifyResponse } from '#engine/delivery/webhook/response-rules'
 import type { FailureKind } from '#machine'
 import type { Application } from './conduct.ts'
 import type { Ending } from './history.ts'
@@ -43,16 +43,16 @@ export class Receiver implements Executor {
     const { taskId, token, webhook, timeoutMs } = attempt
     const startedAtMs = clock.wallMs()
     const report = (ending: Ending): void =>
-      clock.soon(() => done(reportOf(ending, { startedAtMs, endedAtMs: clock.wallMs() })))
+      clock.soon(() => done(buildReport(ending, { startedAtMs, endedAtMs: clock.wallMs() })))
     if (this.isStopped) {
-      const unsent = reportOf('unreachable', { startedAtMs, endedAtMs: startedAtMs })
+      const unsent = buildReport('unreachable', { startedAtMs, endedAtMs: startedAtMs })
       clock.soon(() => done({ ...unsent, outcome: 'NOT_SENT' }))
       return { cut: () => {} }
     }
     const payload = Buffer.from(webhook?.body ?? []).toString()
     if (webhook?.url.startsWith(callbackUrl) === true) {
       const { taskId: about } = JSON.parse(payload) as { taskId: string }
-      application.calledBack(taskId, { about, event: webhook.url.slice(callbackUrl.length) })
+      application.recordCallback(taskId, { about, event: webhook.url.slice(callbackUrl.length) })
       report('success')
       return { cut: () => {} }
     }
@@ -63,7 +63,7 @@ export class Receiver implements Executor {
     }
     this.running.add(finish)
     application.interrupts.add(() => finish('interrupted'))
-    if (application.isAway) finish('unreachable')
+    if (application.isDeploying) finish('unreachable')
     else if (work.seconds * 1_000 > timeoutMs) clock.after(timeoutMs, () => finish('timeout'))
     else clock.after(work.seconds * 1_000, () => finish(work.answer))
     return { cut: () => finish('cut') }
@@ -84,7 +84,7 @@ export class Receiver implements Executor {
   }
 }
 
-function reportOf(
+function buildReport(
   ending: Ending,
   times: Pick<AttemptReport, 'startedAtMs' | 'endedAtMs'>,
 ): AttemptReport {
@@ -105,7 +105,7 @@ function reportOf(
   return {
     ...plain,
     status,
-    outcome: outcomeOf(status, {}),
+    outcome: classifyResponse(status, {}),
     details: details('HTTP_STATUS'),
     retryAfterMs: ending === 'wait' ? askedMs : 0,
     snoozeMs: ending === 'snooze' ? askedMs : 0,

@@ -12,16 +12,16 @@ export const callbackUrl = 'https://callbacks.test/'
 export const span = (seconds: number): object | null =>
   seconds === 0 ? null : toDuration(seconds * 1_000)
 const time = (seconds: number): object | null => toTimestamp(epochMs + seconds * 1_000)
-export const payloadOf = (text: string): Buffer => Buffer.from(text)
+export const toPayload = (text: string): Buffer => Buffer.from(text)
 
-export function queueOf(c: Case): object {
+export function buildQueue(c: Case): object {
   const limit = c.limit.endsWith('rate')
     ? { maxDispatchesPerSecond: amounts.ratePerSecond, maxBurstSize: 1 }
     : { maxConcurrentDispatches: 1 }
   const isOnQueue = c.policiesOn === 'queue'
   return {
     queueId,
-    ...(isOnQueue && { ...policiesOf(c), jitter: jitterOf(c) }),
+    ...(isOnQueue && { ...buildPolicies(c), jitter: buildJitter(c) }),
     rateLimit: c.limit.startsWith('queue') ? limit : null,
     defaultKeyLimit: c.limit.startsWith('key') ? limit : null,
     slowStart: c.slowStart ? null : { seconds: 0 },
@@ -29,43 +29,43 @@ export function queueOf(c: Case): object {
     overdueAfter: span(c.overdueAfter),
     priorityAging: span(c.subject === 'tasks' ? c.priorityAging : 0),
     retention:
-      isOnQueue || (c.subject === 'tasks' && c.retention !== 'age') ? retentionOf(c) : null,
-    deadLetterPolicy: deadLettersOf(c),
+      isOnQueue || (c.subject === 'tasks' && c.retention !== 'age') ? buildRetention(c) : null,
+    deadLetterPolicy: buildDeadLetterPolicy(c),
   }
 }
 
-export function taskOf(c: TaskCase, position: number, due: number, now: number): object {
+export function buildTask(c: TaskCase, position: number, due: number, now: number): object {
   const isOnTask = c.policiesOn === 'task'
   const isFavoured = position === amounts.favouredTask
   const isDeduped = c.dedupe !== 'none' && position === amounts.dedupedTask
   return {
-    ...workOf(c),
+    ...buildCommonFields(c),
     ...(c.time === 'delay' ? { delay: span(due - now) } : { scheduleTime: time(due) }),
     // The API refuses a task that has both an ordering key and its own jitter.
-    jitter: isOnTask && !c.isOrdered ? jitterOf(c) : null,
+    jitter: isOnTask && !c.isOrdered ? buildJitter(c) : null,
     retention: span(isOnTask && c.retention === 'age' ? amounts.retainedAge : 0),
     orderingKey: c.isOrdered ? 'line' : '',
     priority: c.favour === 'priority' && isFavoured ? 9 : 0,
     fairness: c.favour === 'fairness' ? { key: isFavoured ? 'few' : 'many', weight: 1 } : null,
-    dedupe: isDeduped ? dedupeOf(c) : null,
+    dedupe: isDeduped ? buildDedupe(c) : null,
   }
 }
 
-function dedupeOf({ dedupe }: TaskCase): object {
+function buildDedupe({ dedupe }: TaskCase): object {
   const maxWait = span(dedupe === 'DEBOUNCE' ? amounts.debounceWaitMax : 0)
   return { key: 'page', window: span(60), onConflict: `DEDUPE_CONFLICT_${dedupe}`, maxWait }
 }
 
-export function scheduleOf(c: ScheduleCase): object {
+export function buildSchedule(c: ScheduleCase): object {
   const isOwn = c.policiesOn === 'task'
   const events = c.callbacks ? ['CONSECUTIVE_FAILURES', 'RECOVERY'] : []
   const { failuresInRow, resumeAfter } = amounts
   return {
     scheduleId,
-    spec: specOf(c),
-    taskTemplate: workOf(c),
-    jitter: isOwn ? jitterOf(c) : null,
-    retention: isOwn ? retentionOf(c) : null,
+    spec: buildSpec(c),
+    taskTemplate: buildCommonFields(c),
+    jitter: isOwn ? buildJitter(c) : null,
+    retention: isOwn ? buildRetention(c) : null,
     overlapPolicy: `OVERLAP_POLICY_${c.overlap}`,
     maxConcurrentRuns: c.maxConcurrentRuns,
     bufferLimit: c.bufferLimit,
@@ -82,13 +82,13 @@ export function scheduleOf(c: ScheduleCase): object {
     },
     completion: { deleteAfter: span(c.deleteAfter) },
     callbacks: events.map((event) => ({
-      ...callbackOf(event),
+      ...buildCallback(event),
       consecutiveFailures: failuresInRow,
     })),
   }
 }
 
-function specOf({ times, exclusion }: ScheduleCase): object {
+function buildSpec({ times, exclusion }: ScheduleCase): object {
   const { period, excluded } = amounts
   const phase = times === 'START' ? period / 2 : 0
   const interval = { every: span(period), anchor: `INTERVAL_ANCHOR_${times}`, phase: span(phase) }
@@ -104,24 +104,24 @@ function specOf({ times, exclusion }: ScheduleCase): object {
 }
 
 /** Builds the fields that a task and a schedule's task template have in common. */
-function workOf(c: Case): object {
+function buildCommonFields(c: Case): object {
   const events = ['SUCCESS', 'ATTEMPT_FAILURE', 'DEAD_LETTER', 'CANCELLED', 'MISSED']
   return {
     queue: queueId,
     target: c.target === 'worker' ? { worker: {} } : { webhook: { url: 'https://work.test/' } },
-    payload: payloadOf('first'),
-    ...(c.policiesOn === 'task' && policiesOf(c)),
+    payload: toPayload('first'),
+    ...(c.policiesOn === 'task' && buildPolicies(c)),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${c.guarantee}`,
     concurrencyKey: c.limit.startsWith('key') ? 'customer' : '',
-    callbacks: c.callbacks ? events.map(callbackOf) : [],
+    callbacks: c.callbacks ? events.map(buildCallback) : [],
   }
 }
 
-function callbackOf(event: string): object {
+function buildCallback(event: string): object {
   return { events: [`CALLBACK_EVENT_${event}`], target: { webhook: { url: callbackUrl + event } } }
 }
 
-function policiesOf(c: Case): object {
+function buildPolicies(c: Case): object {
   const { min, max, multiplier, jitter } = amounts.backoffs[c.backoff]
   const waits = { minBackoff: span(min), maxBackoff: span(max), backoffMultiplier: multiplier }
   const listed = { waits: [span(min), span(max)] }
@@ -134,13 +134,13 @@ function policiesOf(c: Case): object {
       ...(c.backoff === 'listed' ? listed : c.backoff !== 'default' && { ...waits, jitter }),
       ignoreRetryAfter: c.retryAfter === 'ignored',
       maxRetryAfter: span(c.retryAfter === 'capped' ? amounts.cappedWait : 0),
-      rules: c.rule === 'none' ? [] : [ruleOf(c)],
+      rules: c.rule === 'none' ? [] : [buildRetryRule(c)],
     },
   }
 }
 
 /** Builds a retry rule that matches the answer `error`. A FAIL rule also matches timeouts. */
-function ruleOf({ rule, target }: Case): object {
+function buildRetryRule({ rule, target }: Case): object {
   return {
     httpStatuses: target === 'webhook' ? [{ first: 500, last: 501 }] : [],
     errorTypes: target === 'worker' ? ['error'] : [],
@@ -150,11 +150,11 @@ function ruleOf({ rule, target }: Case): object {
   }
 }
 
-function jitterOf({ jitter }: Case): object | null {
+function buildJitter({ jitter }: Case): object | null {
   return jitter === 'none' ? null : { max: span(amounts.jitter), mode: `JITTER_MODE_${jitter}` }
 }
 
-function retentionOf({ retention }: Case): object | null {
+function buildRetention({ retention }: Case): object | null {
   const maxAge = span(amounts.retainedAge)
   return {
     default: null,
@@ -164,7 +164,7 @@ function retentionOf({ retention }: Case): object | null {
   }[retention]
 }
 
-function deadLettersOf({ deadLetters }: Case): object | null {
+function buildDeadLetterPolicy({ deadLetters }: Case): object | null {
   if (deadLetters === 'default') return null
   if (deadLetters === 'age') return { retention: span(amounts.deadLetterAge) }
   if (deadLetters === 'disabled') return { disabled: true }

@@ -6,29 +6,29 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
 import { VirtualCluster } from '../sim/virtual-cluster.ts'
 import { Application } from './conduct.ts'
-import { happen } from './events.ts'
-import { bare, type History, type Run, secondsOf } from './history.ts'
+import { runEvent } from './events.ts'
+import { stripEnumPrefix, type History, type Run, toCaseSeconds } from './history.ts'
 import { amounts, type Case, type TaskCase, timetable } from './options.ts'
 import { Receiver } from './receiver.ts'
-import { payloadOf, queueId, queueOf, scheduleId, scheduleOf, taskOf } from './requests.ts'
+import { toPayload, queueId, buildQueue, scheduleId, buildSchedule, buildTask } from './requests.ts'
 import { poll } from './worker.ts'
 
 type Task = MessageOutputs['Task']
 
-const lookEvery = 10
+const pollEvery = 10
 /** Short retention lasts a little over a minute. After this many seconds, records must be gone. */
 const retentionWait = 85
 
 /** Runs a case. Rejects if a node fails, or if a call that must succeed is refused. */
 export async function play(c: Case): Promise<History> {
-  const scenario = new Story(c)
-  await scenario.cluster.live(() => scenario.tell())
+  const scenario = new Scenario(c)
+  await scenario.cluster.runScript(() => scenario.run())
   const [violation] = scenario.cluster.violations
   if (violation !== undefined) throw new Error(violation)
   return scenario.history()
 }
 
-class Story {
+class Scenario {
   readonly cluster: VirtualCluster
   private readonly c: Case
   private readonly application: Application
@@ -54,23 +54,26 @@ class Story {
     })
   }
 
-  async tell(): Promise<void> {
+  async run(): Promise<void> {
     const { c, cluster, application, receivers } = this
-    this.note('queue', await cluster.call('QueueService/CreateQueue', { queue: queueOf(c) }))
+    this.recordReply(
+      'queue',
+      await cluster.call('QueueService/CreateQueue', { queue: buildQueue(c) }),
+    )
     if (c.target === 'worker') void poll(cluster, application)
     await cluster.until(timetable.created)
     if (c.subject === 'tasks') await this.createTasks(c)
     else {
-      const request = { schedule: scheduleOf(c) }
-      this.note('schedule', await cluster.call('ScheduleService/CreateSchedule', request))
+      const request = { schedule: buildSchedule(c) }
+      this.recordReply('schedule', await cluster.call('ScheduleService/CreateSchedule', request))
     }
     await cluster.until(timetable.eventFrom - 0.5)
-    await this.look()
+    await this.pollTasks()
     await cluster.until(timetable.eventFrom)
     const taskIds = [...this.dues.keys()]
-    this.event = await happen({ c, cluster, application, receivers, taskIds })
-    await this.look()
-    await this.lookUntil(timetable.resumed)
+    this.event = await runEvent({ c, cluster, application, receivers, taskIds })
+    await this.pollTasks()
+    await this.pollUntil(timetable.resumed)
     await this.resume()
     await this.awaitEnd()
   }
@@ -78,26 +81,26 @@ class Story {
   private async createTasks(c: TaskCase): Promise<void> {
     const { cluster } = this
     const dues: readonly number[] = timetable.tasksDue
-    const tasks = dues.map((due, at) => taskOf(c, at, due, timetable.created))
+    const tasks = dues.map((due, at) => buildTask(c, at, due, timetable.created))
     if (c.creation === 'singly') {
       for (const [at, task] of tasks.entries()) {
         const late = c.time === 'delay' ? cluster.now - timetable.created : 0
-        const reply = await cluster.insist('TaskService/CreateTask', { task })
-        if (this.note(`task ${at}`, reply)) this.acknowledge(reply.task?.taskId, at, late)
+        const reply = await cluster.callWithRetries('TaskService/CreateTask', { task })
+        if (this.recordReply(`task ${at}`, reply)) this.acknowledge(reply.task?.taskId, at, late)
       }
     } else if (!(await this.createBatch('batch', tasks))) {
       await this.createBatch('smaller batch', tasks.slice(0, c.maxTasks))
     }
     if (c.dedupe === 'none') return
     await cluster.until(timetable.duplicated)
-    const again = taskOf(c, amounts.dedupedTask, amounts.duplicateDue, timetable.duplicated)
-    const task = { ...again, payload: payloadOf('duplicate') }
-    this.note('duplicate', await cluster.insist('TaskService/CreateTask', { task }))
+    const again = buildTask(c, amounts.dedupedTask, amounts.duplicateDue, timetable.duplicated)
+    const task = { ...again, payload: toPayload('duplicate') }
+    this.recordReply('duplicate', await cluster.callWithRetries('TaskService/CreateTask', { task }))
   }
 
   private async createBatch(name: string, tasks: readonly object[]): Promise<boolean> {
-    const reply = await this.cluster.insist('TaskService/BatchCreateTasks', { tasks })
-    if (!this.note(name, reply)) return false
+    const reply = await this.cluster.callWithRetries('TaskService/BatchCreateTasks', { tasks })
+    if (!this.recordReply(name, reply)) return false
     for (const [at, { taskId }] of reply.results.entries()) this.acknowledge(taskId, at, 0)
     return true
   }
@@ -106,7 +109,7 @@ class Story {
     this.dues.set(taskId ?? '', (timetable.tasksDue[position] ?? 0) + late)
   }
 
-  private note<R extends object>(name: string, reply: R | SchedulerError): reply is R {
+  private recordReply<R extends object>(name: string, reply: R | SchedulerError): reply is R {
     if (reply instanceof SchedulerError) {
       this.replies[name] = reply.code
       return false
@@ -116,28 +119,30 @@ class Story {
     return true
   }
 
-  private async lookUntil(seconds: number): Promise<void> {
+  private async pollUntil(seconds: number): Promise<void> {
     do {
-      await this.cluster.until(Math.min(seconds, this.cluster.now + 3 * lookEvery))
-      await this.look()
+      await this.cluster.until(Math.min(seconds, this.cluster.now + 3 * pollEvery))
+      await this.pollTasks()
     } while (this.cluster.now < seconds)
   }
 
-  private async look(): Promise<void> {
+  private async pollTasks(): Promise<void> {
     const { cluster } = this
     this.kept = (await cluster.call('TaskService/ListTasks', { pageSize: 1_000 })).tasks
     for (const task of this.kept) this.records.set(task.taskId, task)
     if (this.c.overdueAfter === 0) return
     const types = ['EVENT_TYPE_TASK_OVERDUE']
     const { events } = await cluster.call('EventService/ListEvents', { types })
-    for (const { time } of events) this.overdue.add(secondsOf(time))
+    for (const { time } of events) this.overdue.add(toCaseSeconds(time))
   }
 
   /** Acts as an operator who resumes a queue that paused because its dead letters were full. */
   private async resume(): Promise<void> {
     const { c, cluster } = this
     const name = { queueId, view: 'VIEW_BASIC' }
-    this.queueState = bare((await cluster.call('QueueService/GetQueue', name)).queue?.state)
+    this.queueState = stripEnumPrefix(
+      (await cluster.call('QueueService/GetQueue', name)).queue?.state,
+    )
     if (c.deadLetters === 'STOP_DISPATCH') {
       const updateMask = { paths: ['dead_letter_policy'] }
       await cluster.call('QueueService/UpdateQueue', { queue: name, updateMask })
@@ -149,19 +154,20 @@ class Story {
     const { c, cluster } = this
     const isOpen = (): boolean => this.kept.some(({ endTime }) => !endTime)
     for (let isAtRest = false; !isAtRest && cluster.now < timetable.latest; ) {
-      const read = await cluster.insist('ScheduleService/GetSchedule', { scheduleId })
+      const read = await cluster.callWithRetries('ScheduleService/GetSchedule', { scheduleId })
       const { state, stats } = (read instanceof SchedulerError ? null : read.schedule) ?? {}
-      const hasMore = bare(state) === 'PAUSED' || (stats?.bufferedCount ?? 0) > 0
+      const hasMore = stripEnumPrefix(state) === 'PAUSED' || (stats?.bufferedCount ?? 0) > 0
       if (hasMore) await cluster.call('ScheduleService/ResumeSchedule', { scheduleId })
-      await this.lookUntil(cluster.now + (isOpen() ? lookEvery : 1))
+      await this.pollUntil(cluster.now + (isOpen() ? pollEvery : 1))
       isAtRest = !isOpen() && !hasMore
     }
-    const ends = [...this.records.values()].map(({ endTime }) => secondsOf(endTime))
+    const ends = [...this.records.values()].map(({ endTime }) => toCaseSeconds(endTime))
     const lastEnd = Math.min(Math.max(0, ...ends), cluster.now)
     const isBounded = c.retention !== 'default' || c.deadLetters !== 'default'
-    await this.lookUntil(lastEnd + (isBounded ? retentionWait : lookEvery))
-    const read = await cluster.insist('ScheduleService/GetSchedule', { scheduleId })
-    this.scheduleState = read instanceof SchedulerError ? read.code : bare(read.schedule?.state)
+    await this.pollUntil(lastEnd + (isBounded ? retentionWait : pollEvery))
+    const read = await cluster.callWithRetries('ScheduleService/GetSchedule', { scheduleId })
+    this.scheduleState =
+      read instanceof SchedulerError ? read.code : stripEnumPrefix(read.schedule?.state)
   }
 
   history(): History {
@@ -169,10 +175,12 @@ class Story {
     const found = [...this.records.values()].filter(
       ({ triggerSource }) => triggerSource !== 'TRIGGER_SOURCE_CALLBACK',
     )
-    const sorted = found.toSorted((a, b) => secondsOf(a.nominalTime) - secondsOf(b.nominalTime))
+    const sorted = found.toSorted(
+      (a, b) => toCaseSeconds(a.nominalTime) - toCaseSeconds(b.nominalTime),
+    )
     const { deliveries } = this.application
     const seen = [...sorted, ...deliveries].map(({ taskId }) => taskId)
-    const runs = [...new Set([...this.dues.keys(), ...seen])].map((id) => this.runOf(id))
+    const runs = [...new Set([...this.dues.keys(), ...seen])].map((id) => this.buildRun(id))
     return {
       c,
       runs,
@@ -189,16 +197,16 @@ class Story {
     }
   }
 
-  private runOf(taskId: string): Run {
+  private buildRun(taskId: string): Run {
     const record = this.records.get(taskId)
-    const state = bare(record?.state)
+    const state = stripEnumPrefix(record?.state)
     return {
       taskId,
       record,
       state,
-      due: this.dues.get(taskId) ?? secondsOf(record?.nominalTime),
-      reason: bare(state === 'SKIPPED' ? record?.skipReason : record?.endReason),
-      life: { from: secondsOf(record?.createTime), until: secondsOf(record?.endTime) },
+      due: this.dues.get(taskId) ?? toCaseSeconds(record?.nominalTime),
+      reason: stripEnumPrefix(state === 'SKIPPED' ? record?.skipReason : record?.endReason),
+      life: { from: toCaseSeconds(record?.createTime), until: toCaseSeconds(record?.endTime) },
       deliveries: this.application.deliveries.filter((one) => one.taskId === taskId),
       isKept: this.kept.some((one) => one.taskId === taskId),
     }

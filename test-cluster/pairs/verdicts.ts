@@ -19,7 +19,7 @@ export const promises: readonly ManualPromise[] = [
 ]
 
 /** Returns a message for the first violation of each broken promise. */
-export function brokenBy(history: History): string[] {
+export function findBrokenPromises(history: History): string[] {
   return promises.flatMap(({ name, cites: [page], judge }) => {
     const broken = [...judge(history)].find(([holds]) => !holds)
     return broken === undefined ? [] : [`${name} (${page}): ${broken[1]}`]
@@ -32,18 +32,18 @@ function defaultsOf(subject: unknown): Record<string, unknown> {
 }
 
 /** Formats a case as JSON for `npm run pairs`, omitting the options that have their default. */
-export function textOf(c: Case): string {
+export function formatCase(c: Case): string {
   const defaults = { ...defaultsOf(c.subject), subject: '' }
   const isChosen = ([name, value]: [string, unknown]): boolean =>
     value !== Reflect.get(defaults, name)
   return JSON.stringify(Object.fromEntries(Object.entries(c).filter(isChosen)))
 }
 
-export function caseOf(chosen: Partial<Case>): Case {
+export function completeCase(chosen: Partial<Case>): Case {
   return { ...defaultsOf(chosen.subject), ...chosen } as Case
 }
 
-export function chronicleOf({ runs, event, replies, warnings }: History): string[] {
+export function formatTimeline({ runs, event, replies, warnings }: History): string[] {
   const at = (seconds: number): string => seconds.toFixed(1)
   const lines = runs.map(({ due, life, state, reason, deliveries }) => {
     const attempts = deliveries.map((one) => `${at(one.from)}–${at(one.until)} ${one.ending}`)

@@ -3,9 +3,9 @@
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
-import { isAway, type VirtualCluster } from '../sim/virtual-cluster.ts'
+import { isUnavailable, type VirtualCluster } from '../sim/virtual-cluster.ts'
 import type { Application } from './conduct.ts'
-import { type Ending, secondsOf } from './history.ts'
+import { type Ending, toCaseSeconds } from './history.ts'
 import { amounts } from './options.ts'
 import { queueId, span } from './requests.ts'
 
@@ -16,24 +16,25 @@ export async function poll(cluster: VirtualCluster, application: Application): P
   const wanted = { workerId: 'w', queues: [queueId], maxTasks: 10, leaseTtl: span(leaseTtl) }
   const request = { ...wanted, wait: span(4) }
   for (;;) {
-    while (application.isAway) await cluster.until(cluster.now + 0.5)
+    while (application.isDeploying) await cluster.until(cluster.now + 0.5)
     const reply = await cluster.tryCall(
       'WorkerService/LeaseTasks',
       request,
-      () => application.isAway,
+      () => application.isDeploying,
     )
     if (reply instanceof SchedulerError) await cluster.until(cluster.now + 0.2)
-    else for (const one of reply.assignments) void new Handling(cluster, application, one).run()
+    else
+      for (const one of reply.assignments) void new AttemptRunner(cluster, application, one).run()
   }
 }
 
-class Handling {
+class AttemptRunner {
   private readonly cluster: VirtualCluster
   private readonly application: Application
   private readonly assignment: MessageOutputs['WorkerAssignment']
   private readonly report: object
 
-  constructor(cluster: VirtualCluster, application: Application, one: Handling['assignment']) {
+  constructor(cluster: VirtualCluster, application: Application, one: AttemptRunner['assignment']) {
     this.cluster = cluster
     this.application = application
     this.assignment = one
@@ -43,8 +44,8 @@ class Handling {
   async run(): Promise<void> {
     const { cluster, application, report } = this
     const { task, attempt } = this.assignment
-    if (application.isAway)
-      return void (await cluster.insist('WorkerService/ReleaseTask', { report }))
+    if (application.isDeploying)
+      return void (await cluster.callWithRetries('WorkerService/ReleaseTask', { report }))
     const payload = Buffer.from(task?.payload ?? []).toString()
     const token = Number(attempt?.leaseToken)
     const work = application.begin({ taskId: task?.taskId ?? '', token, payload })
@@ -53,10 +54,10 @@ class Handling {
     application.interrupts.add(() => end('interrupted'))
     void cluster.until(cluster.now + work.seconds).then(() => end(work.answer))
     // The server ends the attempt, so the worker has nothing to report.
-    void cluster.until(secondsOf(attempt?.deadlineTime)).then(() => work.end('timeout'))
+    void cluster.until(toCaseSeconds(attempt?.deadlineTime)).then(() => work.end('timeout'))
     const renewal = { isWanted: true }
     void this.renew(renewal, end)
-    await this.tell(await ended.promise)
+    await this.reportOutcome(await ended.promise)
     renewal.isWanted = false
   }
 
@@ -72,19 +73,23 @@ class Handling {
       if (!renewal.isWanted || cluster.now > renewed + leaseTtl) return
       const sent = cluster.now
       const reply = await cluster.tryCall('WorkerService/HeartbeatTask', { report })
-      if (isAway(reply)) continue
+      if (isUnavailable(reply)) continue
       if (reply instanceof SchedulerError || reply.cancelRequested) return end('cut')
       renewed = sent
     }
   }
 
-  private tell(ending: Ending): Promise<unknown> | undefined {
+  private reportOutcome(ending: Ending): Promise<unknown> | undefined {
     const { cluster, report } = this
     const asked = span(amounts.askedWait)
     if (ending === 'lost') return undefined
-    if (ending === 'success') return cluster.insist('WorkerService/CompleteTask', { report })
+    if (ending === 'success')
+      return cluster.callWithRetries('WorkerService/CompleteTask', { report })
     if (ending === 'snooze') {
-      return cluster.insist('WorkerService/SnoozeTask', { report, snoozed: { delay: asked } })
+      return cluster.callWithRetries('WorkerService/SnoozeTask', {
+        report,
+        snoozed: { delay: asked },
+      })
     }
     const failed = {
       message: ending,
@@ -93,6 +98,6 @@ class Handling {
       retryAfter: ending === 'wait' ? asked : null,
       interrupted: ending === 'interrupted',
     }
-    return cluster.insist('WorkerService/FailTask', { report, failed })
+    return cluster.callWithRetries('WorkerService/FailTask', { report, failed })
   }
 }

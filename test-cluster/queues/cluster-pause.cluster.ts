@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { SchedulerClient } from '#sdk'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
-import { openTasks, repetitionFaults } from '../checkers/records-check.ts'
+import { checkTasksEnded, repetitionFaults } from '../checkers/records-check.ts'
 
 const perSecond = 300
 /** An attempt that was in flight when the pause was confirmed may arrive this much later. */
@@ -37,7 +37,7 @@ test('a paused cluster starts nothing, over the death of a leader; nothing is lo
     dueInMs: (position) => 100 + ((position * 7_919) % 1_000),
   })
   const running = load.run()
-  await within(30_000, 'a load', load.reached(3 * perSecond))
+  await within(30_000, 'a load', load.awaitAcknowledged(3 * perSecond))
   const reason = 'the bank asked'
   const paused = await client.call('PauseCluster', { reason, requestId: 'pause-1' })
   const pausedMs = Date.now()
@@ -53,7 +53,11 @@ test('a paused cluster starts nothing, over the death of a leader; nothing is lo
   const nodeId = await busiestLeader(client)
   await cluster.process(nodeId).kill()
   const kill = { nodeId, atMs: Date.now() }
-  await within(30_000, 'tasks are taken in', load.reached(load.acknowledged.size + 3 * perSecond))
+  await within(
+    30_000,
+    'tasks are taken in',
+    load.awaitAcknowledged(load.acknowledged.size + 3 * perSecond),
+  )
   await within(30_000, `node ${nodeId} is ready again`, cluster.restart(nodeId))
   await within(
     30_000,
@@ -76,16 +80,16 @@ test('a paused cluster starts nothing, over the death of a leader; nothing is lo
   assert.equal(receiver.arrivals.count, came, 'nothing starts until it is resumed')
 
   await client.call('ResumeCluster', {}, { deadlineMs: 30_000 })
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
   await eventually('the one that was asked about', async () => {
     return (await client.getTask('waits')).state === 'COMPLETED' || 'it is not'
   })
   const arrivals = [...receiver.arrivals].filter(({ taskId }) => taskId !== 'waits')
   const report = checkDeliveries(load.acknowledged, arrivals)
-  assert.equal(report.missing.length, 0, `lost: ${some(report.missing)}`)
-  assert.equal(report.faults.length, 0, some(report.faults))
+  assert.equal(report.missing.length, 0, `lost: ${summarizeList(report.missing)}`)
+  assert.equal(report.faults.length, 0, summarizeList(report.faults))
   const faults = await repetitionFaults(client, report.repeated, [kill])
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
 })
 
 // If it broke, a node that comes back would start what everybody else holds back.

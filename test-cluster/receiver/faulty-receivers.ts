@@ -15,21 +15,21 @@ const ok = 'HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok'
 const endless = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n'
 const megabyte = `100000\r\n${'x'.repeat(1 << 20)}\r\n`
 
-type Conduct = (socket: Socket, before: number) => void
+type Behaviour = (socket: Socket, before: number) => void
 
 const answering =
-  (text: string): Conduct =>
+  (text: string): Behaviour =>
   (socket) =>
     socket.write(text)
 
 const ending =
-  (text: string): Conduct =>
+  (text: string): Behaviour =>
   (socket) =>
     socket.end(text)
 
 /** Writes `first`, and then repeats `text` until the client closes the connection. */
 const repeating =
-  (first: string, text: string, everyMs: number): Conduct =>
+  (first: string, text: string, everyMs: number): Behaviour =>
   (socket) => {
     const next = (): void => {
       if (socket.destroyed) return
@@ -39,7 +39,7 @@ const repeating =
   }
 
 /** The behaviour for each path. `before` is the number of earlier requests to that path. */
-const conducts: Readonly<Record<string, Conduct>> = {
+const behaviours: Readonly<Record<string, Behaviour>> = {
   '/well': answering(ok),
   '/hangs': () => {},
   '/hangs-in-head': answering('HTTP/1.1 200 OK\r\nconte'),
@@ -92,20 +92,20 @@ export async function startFaultyReceivers(): Promise<FaultyReceivers> {
       if (method !== 'POST') return
       const before = came.get(path) ?? 0
       came.set(path, before + 1)
-      conducts[path]?.(socket, before)
+      behaviours[path]?.(socket, before)
     })
   })
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
   const key = read('key.pem')
-  const secureBy = (name: string): Server =>
+  const createTlsReceiver = (name: string): Server =>
     createHttpsServer({ key, cert: read(name) }, (request, response) => {
       request.resume().on('end', () => response.end('ok'))
     })
   const servers = [
     plain,
-    secureBy('localhost.pem'),
-    secureBy('localhost-expired.pem'),
-    secureBy('other-name.pem'),
+    createTlsReceiver('localhost.pem'),
+    createTlsReceiver('localhost-expired.pem'),
+    createTlsReceiver('other-name.pem'),
   ] as const
   const sockets = new Set<Socket>()
   for (const server of servers) {

@@ -18,17 +18,17 @@ export interface Answer {
   readonly dripMs?: number
 }
 
-interface Place {
+interface ResponseSlot {
   answer: Answer | undefined
   isLast: boolean
 }
 
 const defaultAnswer = 'HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n'
 
-export class AnswerLine {
+export class ResponseQueue {
   private readonly socket: Socket
   private readonly timers = new Set<NodeJS.Timeout>()
-  private readonly line: Place[] = []
+  private readonly line: ResponseSlot[] = []
   /** The number of unwritten default responses. They precede everything in `line`. */
   private defaults = 0
   private isBusy = false
@@ -44,13 +44,13 @@ export class AnswerLine {
   }
 
   /** Reserves a position for a response that is not known yet. */
-  reserve(isLast: boolean): Place {
-    const place: Place = { answer: undefined, isLast }
+  reserve(isLast: boolean): ResponseSlot {
+    const place: ResponseSlot = { answer: undefined, isLast }
     this.line.push(place)
     return place
   }
 
-  fill(place: Place, answer: Answer): void {
+  fill(place: ResponseSlot, answer: Answer): void {
     const put = (): void => {
       place.answer = answer
       this.flush()

@@ -18,9 +18,9 @@ const { values } = parseArgs({
   },
 })
 
-let answer = answerOf(Number(values.status), Number(values['delay-ms']))
+let answer = buildAnswer(Number(values.status), Number(values['delay-ms']))
 
-function answerOf(status: number, delayMs: number): Answer | undefined {
+function buildAnswer(status: number, delayMs: number): Answer | undefined {
   if (status === 200 && delayMs === 0) return undefined
   return { status, ...(delayMs === 0 ? {} : { delayMs }) }
 }

@@ -4,7 +4,7 @@
 
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import { type Answer, AnswerLine } from './receiver-answers.ts'
+import { type Answer, ResponseQueue } from './receiver-answers.ts'
 import { type Arrival, Arrivals, type ReceiverStats } from './receiver-arrivals.ts'
 import { type ReceivedRequest, RequestReader } from './receiver-request.ts'
 
@@ -53,7 +53,7 @@ export class Receiver {
   }
 
   /** Listens on an additional port, which a sender treats as another host, and returns its URL. */
-  async listenFurther(): Promise<string> {
+  async listenOnExtraPort(): Promise<string> {
     const { host = '127.0.0.1' } = this.options
     const server = createServer({ noDelay: true }, (socket) => this.accept(socket))
     this.furtherServers.push(server)
@@ -132,8 +132,8 @@ export class Receiver {
     this.connections += 1
     this.sockets.add(socket)
     if (this.waiters.length > 0) this.wake()
-    const answers = new AnswerLine(socket)
-    const reader = new RequestReader((request) => this.take(request, answers))
+    const answers = new ResponseQueue(socket)
+    const reader = new RequestReader((request) => this.handleRequest(request, answers))
     socket.on('data', (chunk) => {
       try {
         reader.read(chunk)
@@ -150,7 +150,7 @@ export class Receiver {
     })
   }
 
-  private take(request: ReceivedRequest, answers: AnswerLine): void {
+  private handleRequest(request: ReceivedRequest, answers: ResponseQueue): void {
     if (this.options.control !== undefined && request.taskId === '') {
       const place = answers.reserve(request.isLast)
       const put = (answer: Answer): void => answers.fill(place, answer)

@@ -68,25 +68,25 @@ interface Comparison {
 export function differences(recorded: Json, now: Json, at: Comparison): readonly string[] {
   const { place = '' } = at
   if (Array.isArray(recorded) && Array.isArray(now)) {
-    return ofLists(comparable(recorded, place), comparable(now, place), at)
+    return compareLists(normalizeOrder(recorded, place), normalizeOrder(now, place), at)
   }
-  if (isObject(recorded) && isObject(now)) return ofObjects(recorded, now, at)
+  if (isObject(recorded) && isObject(now)) return compareObjects(recorded, now, at)
   if (recorded === now) return []
   const isAllowed = mayDiffer.some(
     (one) => one.place.test(place) && (one.was?.test(JSON.stringify(recorded)) ?? true),
   )
   if (isAllowed) return []
-  return [`${place}: was ${shown(recorded)}, is ${shown(now)}`]
+  return [`${place}: was ${formatValue(recorded)}, is ${formatValue(now)}`]
 }
 
 /** Sorts operations by id. Earlier releases listed them that way, and now the newest is first. */
-function comparable(list: readonly Json[], place: string): readonly Json[] {
+function normalizeOrder(list: readonly Json[], place: string): readonly Json[] {
   if (!place.endsWith('operations.operations')) return list
   const idOf = (one: Json): string => JSON.stringify(isObject(one) ? one['operationId'] : one)
   return list.toSorted((a, b) => idOf(a).localeCompare(idOf(b)))
 }
 
-function ofLists(
+function compareLists(
   recorded: readonly Json[],
   now: readonly Json[],
   { place = '', isNewField }: Comparison,
@@ -97,7 +97,7 @@ function ofLists(
   ).flat()
 }
 
-function ofObjects(
+function compareObjects(
   recorded: JsonObject,
   now: JsonObject,
   { place = '', isNewField }: Comparison,
@@ -117,7 +117,7 @@ const isEmptyList = (value: Json): boolean => Array.isArray(value) && value.leng
 const isObject = (value: Json): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const shown = (value: Json): string => {
+const formatValue = (value: Json): string => {
   const text = JSON.stringify(value)
   return text.length > 200 ? `${text.slice(0, 200)}…` : text
 }

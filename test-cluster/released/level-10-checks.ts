@@ -6,8 +6,8 @@ import type { ReceivedRequest } from '../receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { collectEvent, level10Home, makeChild } from './fill/level-10.ts'
 import { webhook } from './fill/step.ts'
-import { listOf } from './questions.ts'
-import { ask, type JsonObject, textOf } from './rest.ts'
+import { getList } from './questions.ts'
+import { ask, type JsonObject, asString } from './rest.ts'
 
 /** Call this before the open digest is due. It repeats a recorded event, and adds a new one. */
 export async function extendDigest(address: string): Promise<void> {
@@ -25,15 +25,15 @@ export async function finishGroupsAndDigest(
   const post = (path: string, body: object) => ask(address, `POST ${level10Home}/${path}`, body)
   await post('tasks/group-open:addChildren', { children: [makeChild('late')], seal: true })
   const children = await ask(address, `GET ${level10Home}/tasks?filter.parentId=group-failed`)
-  const broken = listOf(children, 'tasks').find(
+  const broken = getList(children, 'tasks').find(
     ({ parent }) => (parent as JsonObject)['name'] === 'broken',
   )
-  const brokenId = encodeURIComponent(textOf(broken?.['taskId']))
+  const brokenId = encodeURIComponent(asString(broken?.['taskId']))
   await post(`deadLetters/${brokenId}:redrive`, { overrides: { target: webhook('ok') } })
   for (const id of ['group-waiting', 'group-open', 'group-failed', 'fans-out', 'listed-waits']) {
     await eventually(`${id} is completed`, async () => {
       const { task } = await ask(address, `GET ${level10Home}/tasks/${id}`)
-      const state = textOf((task as JsonObject)['state'])
+      const state = asString((task as JsonObject)['state'])
       return state === 'TASK_STATE_COMPLETED' || state
     })
   }

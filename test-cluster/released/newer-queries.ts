@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { receiverHost } from './fill/step.ts'
-import { listOf } from './questions.ts'
-import { ask, askAll, type JsonObject, Refused, textOf } from './rest.ts'
+import { getList } from './questions.ts'
+import { ask, askAll, type JsonObject, Refused, asString } from './rest.ts'
 
 const home = '/v1/namespaces/queried'
 /** These ids are in creation order, which deliberately differs from their sort order. */
@@ -19,9 +19,9 @@ interface Query {
 }
 
 const idsOf = (answer: JsonObject): string[] =>
-  listOf(answer, 'tasks').map(({ taskId }) => textOf(taskId))
+  getList(answer, 'tasks').map(({ taskId }) => asString(taskId))
 
-function queriesOf(middleTime: string): Query[] {
+function buildQueries(middleTime: string): Query[] {
   const newest = 'tasks?orderBy=create_time%20desc&pageSize=5'
   const since = `filter.createTime.from=${middleTime}`
   const all = [...dead, ...pending].toReversed()
@@ -32,13 +32,13 @@ function queriesOf(middleTime: string): Query[] {
     { path: `tasks:count?${since}`, read: ({ count }) => Number(count), expected: later.length },
     {
       path: 'tasks:countFailures',
-      read: (answer) => listOf(answer, 'groups').map((group) => Number(group['deadLetterCount'])),
+      read: (answer) => getList(answer, 'groups').map((group) => Number(group['deadLetterCount'])),
       expected: [dead.length],
     },
     {
       // Receivers are known in memory only, so a restart may have forgotten this one.
       path: 'receivers',
-      read: (answer) => listOf(answer, 'receivers').every((one) => one['namespace'] === 'queried'),
+      read: (answer) => getList(answer, 'receivers').every((one) => one['namespace'] === 'queried'),
       expected: true,
     },
     { path: 'forecast', read: dueCountOf, expected: pending.length },
@@ -53,13 +53,13 @@ function queriesOf(middleTime: string): Query[] {
       // undercounted.
       path: 'history',
       read: (answer) =>
-        listOf(answer, 'steps').some((step) => step['incomplete'] === true) ||
+        getList(answer, 'steps').some((step) => step['incomplete'] === true) ||
         Number((answer['total'] as JsonObject)['createdCount']) === all.length,
       expected: true,
     },
     {
       path: 'events?taskId=dead-2&types=EVENT_TYPE_TASK_FAILED',
-      read: (answer) => listOf(answer, 'events').map(({ taskId }) => taskId),
+      read: (answer) => getList(answer, 'events').map(({ taskId }) => taskId),
       expected: ['dead-2'],
     },
   ]
@@ -71,7 +71,7 @@ function dueCountOf({ forecast }: JsonObject): number {
 }
 
 function createdCountOf(answer: JsonObject): number {
-  return listOf(answer, 'steps').reduce((sum, step) => sum + Number(step['createdCount'] ?? 0), 0)
+  return getList(answer, 'steps').reduce((sum, step) => sum + Number(step['createdCount'] ?? 0), 0)
 }
 
 /**
@@ -85,7 +85,7 @@ export async function prepareQueries(address: string, port: number): Promise<rea
   await ask(address, 'POST /v1/namespaces', { namespace: { namespace: 'queried' } })
   const create = async (task: object): Promise<string> => {
     const answer = await ask(address, `POST ${home}/tasks`, { task })
-    const createTime = textOf((answer['task'] as JsonObject)['createTime'])
+    const createTime = asString((answer['task'] as JsonObject)['createTime'])
     // Tasks that two shards create in the same millisecond have no defined order.
     await eventually(
       'a later time',
@@ -99,9 +99,9 @@ export async function prepareQueries(address: string, port: number): Promise<rea
     times.push(await create({ taskId, target: webhook('ok'), delay: '7200s' }))
   await eventually('the dead letters', async () => {
     const { count } = await ask(address, `GET ${home}/tasks:count?filter.states=TASK_STATE_FAILED`)
-    return Number(count) === dead.length || `there are ${textOf(count)}`
+    return Number(count) === dead.length || `there are ${asString(count)}`
   })
-  return queriesOf(times[pending.length / 2] ?? '')
+  return buildQueries(times[pending.length / 2] ?? '')
 }
 
 /**

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
 import test, { type TestContext } from 'node:test'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { some } from '../checkers/delivery-check.ts'
+import { summarizeList } from '../checkers/delivery-check.ts'
 import { headerOf, type ReceivedRequest } from '../receiver/receiver.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { answeringFor } from './answering.ts'
@@ -17,10 +17,10 @@ import { receiverPort, webhook } from './fill/step.ts'
 import { lateTasks } from './fill/tasks.ts'
 import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
-import { answersTo, listOf } from './questions.ts'
+import { fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
 import { hasLevel10, type Release, recordedVersions } from './released-program.ts'
-import { ask, type JsonObject, Refused, textOf } from './rest.ts'
+import { ask, type JsonObject, Refused, asString } from './rest.ts'
 import { readRecording, type Recording, unpackData } from './stored.ts'
 
 const home = '/v1/namespaces/default'
@@ -46,7 +46,11 @@ async function open(t: TestContext, release: Release): Promise<void> {
   await t.test('is as its text of then says', () => applyExport(now, recording))
   await t.test('lets in who had a key', () => useKey(now, recording))
   await t.test('takes the reports of work that was under way', () => report(now, recording))
-  assert.equal(requests.length, 0, `sent again: ${some(requests.map(({ taskId }) => taskId))}`)
+  assert.equal(
+    requests.length,
+    0,
+    `sent again: ${summarizeList(requests.map(({ taskId }) => taskId))}`,
+  )
   // After finalizing, rows in the current format are mixed with the release's rows.
   await ask(now.address, 'POST /v1/cluster:finalizeUpgrade', {})
   if (hasLevel10(release)) await extendDigest(now.address)
@@ -69,9 +73,9 @@ async function compare(
   { answers }: Recording,
   release: Release,
 ): Promise<void> {
-  const now = await answersTo(address, Object.keys(answers))
+  const now = await fetchAnswers(address, Object.keys(answers))
   const changed = differences(answers, now, { isNewField: fieldsNewSince(release) })
-  assert.equal(changed.length, 0, some(changed, 20))
+  assert.equal(changed.length, 0, summarizeList(changed, 20))
 }
 
 async function statusOf(answer: Promise<unknown>): Promise<number> {
@@ -107,7 +111,7 @@ async function applyExport({ address }: NodeAt, { answers }: Recording): Promise
   const { resources = [] } = answers['namespaces/default/resources'] ?? {}
   const asked = { resources, dryRun: true }
   const answer = await ask(address, `POST ${home}/resources:apply`, asked)
-  const changes = listOf(answer, 'changes')
+  const changes = getList(answer, 'changes')
   assert.ok(changes.length > 20, `${changes.length} resources`)
   const changed = changes.filter(({ action }) => action !== 'CHANGE_ACTION_NONE')
   assert.equal(changed.length, 0, JSON.stringify(changed))
@@ -134,7 +138,7 @@ async function report({ address }: NodeAt, { reportToken }: Recording): Promise<
 
 async function stateOf(address: string, taskId: string, where = home): Promise<string> {
   const { task } = await ask(address, `GET ${where}/tasks/${taskId}`)
-  return textOf((task as JsonObject)['state']).replace('TASK_STATE_', '')
+  return asString((task as JsonObject)['state']).replace('TASK_STATE_', '')
 }
 
 const untilCompleted = (address: string, taskId: string, where?: string): Promise<true> =>
@@ -202,6 +206,8 @@ async function assertHeld(
     address,
     `GET ${home}/schedules?filter.states=SCHEDULE_STATE_PAUSED`,
   )
-  const paused = listOf({ schedules: schedules ?? [] }, 'schedules').map((one) => one['scheduleId'])
+  const paused = getList({ schedules: schedules ?? [] }, 'schedules').map(
+    (one) => one['scheduleId'],
+  )
   assert.deepEqual(paused, ['paused', 'paused-by-failures'])
 }

@@ -11,10 +11,10 @@ import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
 import { version } from '#engine/kernel/version'
 import { eventually, within } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
 import { startReceiver } from '../receiver/receiver.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import {
   assertReplicasAgree,
@@ -95,8 +95,8 @@ async function followThePage(t: TestContext, release: Release): Promise<void> {
 
   load.stop()
   await within(eventMsMax, 'all is registered', running)
-  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
   await assertReplicasAgree(client)
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
   assert.deepEqual([...report.missing, ...report.faults, ...report.repeated.keys()], [])

@@ -1,14 +1,14 @@
 // Reads everything that a cluster stores through its REST API, so that differences.ts can compare
 // the responses of two versions. A question is the path of a GET request.
 
-import { askAll, type Json, type JsonObject, textOf } from './rest.ts'
+import { askAll, type Json, type JsonObject, asString } from './rest.ts'
 
 export type Answers = Readonly<Record<string, JsonObject>>
 
-const ofCluster = ['namespaces', 'apiKeys', 'subjects', 'auditEvents', 'operations']
+const clusterPaths = ['namespaces', 'apiKeys', 'subjects', 'auditEvents', 'operations']
 
 const full = 'view=VIEW_FULL&pageSize=1000'
-const ofNamespace = [
+const namespacePaths = [
   'calendars',
   'webhookSecrets',
   'credentials',
@@ -24,13 +24,13 @@ const ofNamespace = [
 ]
 
 /** A collection, and the sub-paths to read for each of its items. */
-interface OfEach {
+interface ItemQuery {
   readonly list: string
   readonly id: string
   readonly questions: readonly string[]
 }
 
-const ofEach: readonly OfEach[] = [
+const itemQueries: readonly ItemQuery[] = [
   { list: 'tasks', id: 'taskId', questions: [`attempts?${full}`, 'log'] },
   { list: 'schedules', id: 'scheduleId', questions: [`occurrences?${full}`] },
   { list: 'queues', id: 'queueId', questions: ['keys', `deadLetters?${full}`] },
@@ -38,34 +38,36 @@ const ofEach: readonly OfEach[] = [
 
 /** Returns all responses, sorted by path. */
 export async function askEverything(address: string): Promise<Answers> {
-  const all = await answersTo(address, ofCluster)
-  const namespaces = listOf(all['namespaces'], 'namespaces').map((one) => textOf(one['namespace']))
+  const all = await fetchAnswers(address, clusterPaths)
+  const namespaces = getList(all['namespaces'], 'namespaces').map((one) =>
+    asString(one['namespace']),
+  )
   const ofNamespaces = await Promise.all(namespaces.map((name) => askNamespace(address, name)))
   const answers: Answers = Object.assign({}, all, ...ofNamespaces)
   return Object.fromEntries(Object.entries(answers).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
 /** Returns the response for each of the paths, which are relative to `/v1/`. */
-export async function answersTo(address: string, paths: readonly string[]): Promise<Answers> {
+export async function fetchAnswers(address: string, paths: readonly string[]): Promise<Answers> {
   const answers = await Promise.all(paths.map((path) => askAll(address, `GET /v1/${path}`)))
   return Object.fromEntries(paths.map((path, at) => [path, answers[at] ?? {}]))
 }
 
 async function askNamespace(address: string, namespace: string): Promise<Answers> {
   const home = `namespaces/${namespace}`
-  const lists = ofEach.map(({ list }) => `${home}/${list}?${full}`)
-  const plain = ofNamespace.map((path) => `${home}/${path}`)
-  const answers = await answersTo(address, [...lists, ...plain])
-  const paths = ofEach.flatMap(({ list, id, questions }) =>
-    listOf(answers[`${home}/${list}?${full}`], list).flatMap((one) =>
-      questions.map((each) => `${home}/${list}/${encodeURIComponent(textOf(one[id]))}/${each}`),
+  const lists = itemQueries.map(({ list }) => `${home}/${list}?${full}`)
+  const plain = namespacePaths.map((path) => `${home}/${path}`)
+  const answers = await fetchAnswers(address, [...lists, ...plain])
+  const paths = itemQueries.flatMap(({ list, id, questions }) =>
+    getList(answers[`${home}/${list}?${full}`], list).flatMap((one) =>
+      questions.map((each) => `${home}/${list}/${encodeURIComponent(asString(one[id]))}/${each}`),
     ),
   )
-  return { ...answers, ...(await answersTo(address, paths)) }
+  return { ...answers, ...(await fetchAnswers(address, paths)) }
 }
 
 /** Returns a list field of a response. An omitted field is an empty list. */
-export function listOf(answer: JsonObject | undefined, name: string): readonly JsonObject[] {
+export function getList(answer: JsonObject | undefined, name: string): readonly JsonObject[] {
   const list: Json = answer?.[name] ?? []
   return Array.isArray(list) ? (list as readonly JsonObject[]) : []
 }

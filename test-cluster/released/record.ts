@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { metric } from '../backup/operator.ts'
+import { readBackupMetric } from '../backup/operator.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { some } from '../checkers/delivery-check.ts'
+import { summarizeList } from '../checkers/delivery-check.ts'
 import { headerOf } from '../receiver/receiver.ts'
 import { readStoredShards } from '../rig/stored-state.ts'
 import { startAnswering } from './answering.ts'
@@ -26,16 +26,16 @@ import {
   workerTasks,
 } from './fill/tasks.ts'
 import { type NodeAt, shardCount, startNodeAt } from './node-at.ts'
-import { type Answers, answersTo, askEverything, listOf } from './questions.ts'
+import { type Answers, fetchAnswers, askEverything, getList } from './questions.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
-import { ask, type JsonObject, textOf } from './rest.ts'
+import { ask, type JsonObject, asString } from './rest.ts'
 import { backupFolder, writeRecording } from './stored.ts'
 import { work } from './work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
 const mondayMs = Date.parse('2027-03-29T08:10:00Z')
 
-async function follow(address: string, steps: readonly Step[]): Promise<void> {
+async function runSteps(address: string, steps: readonly Step[]): Promise<void> {
   const refused: string[] = []
   for (const { call, body } of steps) {
     await ask(address, call, body).catch((error: Error) => refused.push(error.message))
@@ -44,13 +44,13 @@ async function follow(address: string, steps: readonly Step[]): Promise<void> {
 }
 
 /** Resolves when two consecutive reads of all data give the same responses. */
-async function settled(address: string): Promise<void> {
+async function awaitStableAnswers(address: string): Promise<void> {
   let before: Answers = {}
   const isSettled = async (): Promise<true | string> => {
     const { auditEvents: _, ...answers } = await askEverything(address)
     const changed = differences(before, answers, { isNewField: () => false })
     before = answers
-    return changed.length === 0 || some(changed, 300)
+    return changed.length === 0 || summarizeList(changed, 300)
   }
   await eventually('nothing changes any more', isSettled, { everyMs: 1_000 })
 }
@@ -59,9 +59,9 @@ async function fanOut(address: string): Promise<void> {
   const lease = { workerId: 'splitter', queues: ['default'], maxTasks: 1 }
   const { attempt } = await eventually('a worker has the task that fans out', async () => {
     const answer = await ask(address, `POST ${level10Home}/tasks:lease`, lease)
-    return listOf(answer, 'assignments')[0] ?? 'not yet'
+    return getList(answer, 'assignments')[0] ?? 'not yet'
   })
-  await follow(address, fanOutSteps(textOf((attempt as JsonObject)['leaseToken'])))
+  await runSteps(address, fanOutSteps(asString((attempt as JsonObject)['leaseToken'])))
 }
 
 /** Resolves when the archive holds all that has happened so far. */
@@ -69,7 +69,7 @@ async function awaitArchive({ cluster }: NodeAt): Promise<void> {
   const fromMs = Date.now()
   await eventually('the archive has caught up', async () => {
     const waitedMs = Date.now() - fromMs
-    const ageMs = 1_000 * (await metric(cluster, 'archive_age_seconds'))
+    const ageMs = 1_000 * (await readBackupMetric(cluster, 'archive_age_seconds'))
     return ageMs < waitedMs || `it is ${ageMs} ms old`
   })
 }
@@ -89,7 +89,7 @@ async function assertOnlyInLog(directory: string, taskId: string): Promise<void>
 }
 
 /** Drops the responses for a namespace whose lists were read before its last tasks were created. */
-function answersButOf(namespace: string, answers: Answers): Answers {
+function omitNamespace(namespace: string, answers: Answers): Answers {
   const isOther = ([path]: readonly [string, unknown]): boolean =>
     !path.startsWith(`namespaces/${namespace}/`)
   return Object.fromEntries(Object.entries(answers).filter(isOther))
@@ -110,34 +110,34 @@ async function record(): Promise<void> {
     const friday = await start(fridayMs)
     // The base backup is taken while the node is empty, so a restore must replay everything.
     await friday.cluster.process(1).event('backupCompleted')
-    await follow(friday.address, resources)
+    await runSteps(friday.address, resources)
     const { key } = await ask(friday.address, editorKey.call, editorKey.body)
-    await follow(friday.address, [...tasks, ...schedules, ...level10Steps])
+    await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps])
     await fanOut(friday.address)
-    await settled(friday.address)
+    await awaitStableAnswers(friday.address)
     await awaitArchive(friday)
     await friday.cluster.killAll()
 
     const monday = await start(mondayMs)
-    await settled(monday.address)
-    await follow(monday.address, workerTasks)
+    await awaitStableAnswers(monday.address)
+    await runSteps(monday.address, workerTasks)
     await work(monday.address)
-    await follow(monday.address, [...lateTasks, ...digests])
-    await settled(monday.address)
+    await runSteps(monday.address, [...lateTasks, ...digests])
+    await awaitStableAnswers(monday.address)
     await awaitArchive(monday)
     const answers = await askEverything(monday.address)
-    await follow(monday.address, lastTasks)
+    await runSteps(monday.address, lastTasks)
     // Read these tasks by id, and quickly. Listing them or waiting three seconds would flush them.
-    const last = await answersTo(monday.address, lastQuestions)
+    const last = await fetchAnswers(monday.address, lastQuestions)
     const atMs = monday.nowMs()
     await monday.cluster.killAll()
     await assertOnlyInLog(directory, 'only-in-log')
-    const recorded = { ...answersButOf(lastNamespace, answers), ...last }
+    const recorded = { ...omitNamespace(lastNamespace, answers), ...last }
     const taken = requests.find(({ taskId }) => taskId === 'running-reports-later')
     const reportToken = taken === undefined ? '' : headerOf(taken.head, 'task-report-token')
     writeRecording(lastRelease, directory, {
       atMs,
-      editorKey: textOf(key),
+      editorKey: asString(key),
       reportToken,
       answers: recorded,
     })

@@ -7,7 +7,7 @@ import { dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { isOlder } from '#engine/kernel/version'
 import { findInstalled } from '../servers/installed.ts'
-import { madeOnce } from '../servers/made-once.ts'
+import { createFolderOnce } from '../servers/made-once.ts'
 import { MissingTool } from '../servers/missing-tool.ts'
 
 const run = promisify(execFile)
@@ -50,7 +50,7 @@ export function hasLevel10({ version }: Release): boolean {
  * commit is unavailable.
  */
 export function unpackReleased({ commit }: Release): Promise<string> {
-  return madeOnce(join(cache, commit), async (folder) => {
+  return createFolderOnce(join(cache, commit), async (folder) => {
     await assertInHistory(commit)
     const archive = join(folder, 'released.tar')
     await run('git', ['archive', '--output', archive, commit], { cwd: root })

@@ -39,7 +39,10 @@ export async function ask(
 export async function askAll(address: string, call: string): Promise<JsonObject> {
   const whole: Record<string, Json> = {}
   for (let token = ''; ; ) {
-    const page = await ask(address, token === '' ? call : `${call}${mark(call)}pageToken=${token}`)
+    const page = await ask(
+      address,
+      token === '' ? call : `${call}${querySeparator(call)}pageToken=${token}`,
+    )
     const { nextPageToken, ...rest } = page
     for (const [name, value] of Object.entries(rest)) {
       const before = whole[name]
@@ -50,7 +53,8 @@ export async function askAll(address: string, call: string): Promise<JsonObject>
   }
 }
 
-const mark = (call: string): string => (call.includes('?') ? '&' : '?')
+const querySeparator = (call: string): string => (call.includes('?') ? '&' : '?')
 
 /** Returns a string field's value. The API omits empty strings, so a missing field gives ''. */
-export const textOf = (value: Json | undefined): string => (typeof value === 'string' ? value : '')
+export const asString = (value: Json | undefined): string =>
+  typeof value === 'string' ? value : ''

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
-import { some } from '../checkers/delivery-check.ts'
+import { summarizeList } from '../checkers/delivery-check.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { answeringFor } from './answering.ts'
 import { differences } from './differences.ts'
@@ -15,7 +15,7 @@ import { receiverPort } from './fill/step.ts'
 import { lastNamespace } from './fill/tasks.ts'
 import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
 import { startNodeAt } from './node-at.ts'
-import { type Answers, answersTo, listOf } from './questions.ts'
+import { type Answers, fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
 import { hasLevel10, type Release, recordedVersions } from './released-program.ts'
 import { backupFolder, readRecording, unpackData } from './stored.ts'
@@ -51,13 +51,13 @@ async function compare(address: string, release: Release): Promise<void> {
   const { answers } = readRecording(release)
   // The node was killed before it had archived the tasks of the last namespace.
   const questions = Object.keys(answers).filter((path) => !path.includes(`/${lastNamespace}/`))
-  const found = await answersTo(address, questions)
-  const [newest, ...auditEvents] = listOf(found['auditEvents'], 'auditEvents')
+  const found = await fetchAnswers(address, questions)
+  const [newest, ...auditEvents] = getList(found['auditEvents'], 'auditEvents')
   assert.equal(newest?.['method'], 'sched.v1.ClusterService/RestoreBackup')
   const now: Answers = { ...found, auditEvents: { ...found['auditEvents'], auditEvents } }
   const isNewField = fieldsNewSince(release)
   const changed = questions.flatMap((place) =>
     differences(answers[place] ?? {}, now[place] ?? {}, { place, isNewField }),
   )
-  assert.equal(changed.length, 0, some(changed, 20))
+  assert.equal(changed.length, 0, summarizeList(changed, 20))
 }

@@ -4,11 +4,11 @@
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
-import { some } from '../checkers/delivery-check.ts'
+import { summarizeList } from '../checkers/delivery-check.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { differences } from './differences.ts'
 import { startNodeAt } from './node-at.ts'
-import { answersTo } from './questions.ts'
+import { fetchAnswers } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
 import { type Release, releases, unpackReleased } from './released-program.ts'
 import { readRecording, unpackData } from './stored.ts'
@@ -35,11 +35,11 @@ async function goBackAndForth(t: TestContext, release: Release): Promise<void> {
       ...(program === undefined ? {} : { program }),
     })
     t.after(() => cluster.killAll())
-    const now = await answersTo(address, questions)
+    const now = await fetchAnswers(address, questions)
     const changed = questions.flatMap((place) =>
       differences(answers[place] ?? {}, now[place] ?? {}, { place, isNewField }),
     )
-    assert.equal(changed.length, 0, `turn ${turn}: ${some(changed, 20)}`)
+    assert.equal(changed.length, 0, `turn ${turn}: ${summarizeList(changed, 20)}`)
     assert.equal(await cluster.process(1).stop(), 0)
   }
 }

@@ -7,13 +7,13 @@ import test, { type TestContext } from 'node:test'
 import type { SchedulerClient } from '#sdk'
 import { eventually, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
-import { checkDeliveries, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
 import { startReceiver } from '../receiver/receiver.ts'
-import { openTasks } from '../checkers/records-check.ts'
+import { checkTasksEnded } from '../checkers/records-check.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { answeringFor } from './answering.ts'
-import { chainsOf, elsewhere } from './fill/elsewhere.ts'
+import { splitIntoChains, relocateSteps } from './fill/elsewhere.ts'
 import { resourceKinds } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import type { Step } from './fill/step.ts'
@@ -75,8 +75,8 @@ async function goThereAndBack(t: TestContext, release: Release): Promise<void> {
   }
   load.stop()
   await within(eventMsMax, 'all is registered', running)
-  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
-  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
+  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
   await assertReplicasAgree(client)
   assert.deepEqual([...ledBy].sort(), ['new', 'released'])
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
@@ -89,14 +89,15 @@ async function fill(cluster: ProcessCluster, ending: string, port: number): Prom
   const laterMs = Date.now() - fridayMs
   const follow = async (steps: readonly Step[], at: number): Promise<void> => {
     const address = addresses[at % addresses.length] ?? ''
-    for (const { call, body } of elsewhere(steps, { ending, laterMs, port })) {
+    for (const { call, body } of relocateSteps(steps, { ending, laterMs, port })) {
       await untilAnswered(() => ask(address, call, body))
     }
   }
   const home = { namespace: `default-${ending}`, createQueuesOnUse: true }
   await follow([{ call: 'POST /v1/namespaces', body: { namespace: home } }], 0)
   const ofShards = [...tasks, ...schedules, ...workerTasks, ...lateTasks]
-  for (const kind of [...resourceKinds, ofShards]) await Promise.all(chainsOf(kind).map(follow))
+  for (const kind of [...resourceKinds, ofShards])
+    await Promise.all(splitIntoChains(kind).map(follow))
   await work(addresses[0] ?? '', home.namespace)
 }
 

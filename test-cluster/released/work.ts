@@ -2,8 +2,8 @@
 
 import { eventually } from '../rig/cluster-fixture.ts'
 import { workerTasks } from './fill/tasks.ts'
-import { listOf } from './questions.ts'
-import { ask, type JsonObject, textOf } from './rest.ts'
+import { getList } from './questions.ts'
+import { ask, type JsonObject, asString } from './rest.ts'
 
 /** Completes, fails and snoozes one task each, and leaves the fourth running. */
 export async function work(address: string, namespace = 'default'): Promise<void> {
@@ -11,9 +11,9 @@ export async function work(address: string, namespace = 'default'): Promise<void
   const lease = { workerId: 'tester', queues: ['work'], maxTasks: 10, leaseTtl: '43200s' }
   const tokens = new Map<string, string>()
   await eventually('a worker has all that is for it', async () => {
-    for (const assignment of listOf(await ask(address, `${home}:lease`, lease), 'assignments')) {
+    for (const assignment of getList(await ask(address, `${home}:lease`, lease), 'assignments')) {
       const { task, attempt } = assignment as Readonly<Record<string, JsonObject>>
-      tokens.set(textOf(task?.['taskId']), textOf(attempt?.['leaseToken']))
+      tokens.set(asString(task?.['taskId']), asString(attempt?.['leaseToken']))
     }
     return tokens.size === workerTasks.length || `${tokens.size} of ${workerTasks.length}`
   })

@@ -88,7 +88,7 @@ export async function eventually<T>(
 }
 
 /** Retries while the error matches `refusal`, because a node may learn of a change late. */
-export function onceHeard<T>(refusal: RegExp, ask: () => Promise<T>): Promise<T> {
+export function retryWhileRefused<T>(refusal: RegExp, ask: () => Promise<T>): Promise<T> {
   return eventually(`an answer other than ${refusal}`, () =>
     ask().catch((error: Error) => {
       if (refusal.test(error.message)) return error.message

@@ -35,7 +35,7 @@ test('every planned task is on one side of the account, at its due time', async 
     task: (taskId) => ({ webhook: 'http://127.0.0.1/', payload: taskId }),
     dueInMs: (position) => position * 1_000,
   })
-  const half = load.reached(50)
+  const half = load.awaitAcknowledged(50)
   await load.run()
   await half
   assert.equal(load.acknowledged.size, 90)

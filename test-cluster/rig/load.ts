@@ -66,7 +66,7 @@ export class Load {
   }
 
   /** Resolves when `count` tasks have been acknowledged. */
-  async reached(count: number): Promise<void> {
+  async awaitAcknowledged(count: number): Promise<void> {
     while (this.acknowledged.size < count) {
       await new Promise<void>((resolve) => {
         this.wake = resolve

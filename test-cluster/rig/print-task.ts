@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { taskText } from '#engine/shard/codec/task-text'
+import { formatStoredTask } from '#engine/shard/codec/task-text'
 import { keys, openStateStore, StateLockedError } from '#storage'
 
 async function print(directory: string | undefined, key: string | undefined): Promise<string> {
@@ -19,7 +19,7 @@ async function print(directory: string | undefined, key: string | undefined): Pr
         const entry = keys.parseKey(row.key)
         const group = entry?.type === 'node' ? keys.raftGroupOfEntry(entry.name) : undefined
         const stored = group === undefined ? undefined : store.get(keys.taskKey(group, key))
-        return stored === undefined ? [] : [`shard ${group}\n${taskText(stored)}`]
+        return stored === undefined ? [] : [`shard ${group}\n${formatStoredTask(stored)}`]
       })
       if (text === undefined) continue
       console.log(text)

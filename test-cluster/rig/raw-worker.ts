@@ -16,7 +16,7 @@ export interface Assigned {
 }
 
 /** A message from the server, in which one of these fields is set. */
-export interface Said {
+export interface ServerMessage {
   readonly welcome?: {
     readonly sessionId: string
     readonly lostLeases: readonly { readonly taskId: string }[]
@@ -41,23 +41,23 @@ const Client = makeGenericClientConstructor(serviceDefinition('WorkerService') a
 interface RawWorkerOptions {
   readonly credits?: number
   readonly keepaliveMs?: number
-  readonly onSaid?: (message: Said) => void
+  readonly onSaid?: (message: ServerMessage) => void
 }
 
 export class RawWorker {
-  readonly said: Said[] = []
+  readonly said: ServerMessage[] = []
   ended = false
   error: Error | undefined
-  private readonly stream: ClientDuplexStream<object, Said>
+  private readonly stream: ClientDuplexStream<object, ServerMessage>
   private readonly client: InstanceType<typeof Client>
   private readonly keepalive: NodeJS.Timeout | undefined
   private sequence = 0
 
   constructor(address: string, hello: object, options: RawWorkerOptions = {}) {
     this.client = new Client(address, credentials.createInsecure())
-    const open = this.client['PollTasks'] as () => ClientDuplexStream<object, Said>
+    const open = this.client['PollTasks'] as () => ClientDuplexStream<object, ServerMessage>
     this.stream = open.call(this.client)
-    this.stream.on('data', (message: Said) => {
+    this.stream.on('data', (message: ServerMessage) => {
       this.said.push(message)
       options.onSaid?.(message)
     })
@@ -84,7 +84,7 @@ export class RawWorker {
   }
 
   /** Reports an outcome. Returns a function that gives the server's reply once it has arrived. */
-  report({ task, attempt }: Assigned, outcome: object): () => Said['reportResult'] {
+  report({ task, attempt }: Assigned, outcome: object): () => ServerMessage['reportResult'] {
     this.sequence += 1
     const sequence = String(this.sequence)
     const { leaseToken } = attempt
@@ -96,11 +96,11 @@ export class RawWorker {
     return this.said.flatMap(({ assignment }) => (assignment ? [assignment] : []))
   }
 
-  of(taskId: string): Assigned | undefined {
+  findAssignment(taskId: string): Assigned | undefined {
     return this.assigned.findLast(({ task }) => task.taskId === taskId)
   }
 
-  get welcome(): Said['welcome'] {
+  get welcome(): ServerMessage['welcome'] {
     return this.said.find(({ welcome }) => welcome)?.welcome
   }
 

@@ -2,7 +2,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
-import { lastInstall } from '#engine/shard/shard-snapshot'
+import { readLastInstalledIndex } from '#engine/shard/shard-snapshot'
 import type { TaskRecord } from '#machine'
 import { keys, openStateStore, type StateStore } from '#storage'
 
@@ -30,7 +30,7 @@ export async function readStoredShards(
       const { appliedIndex } = decodeMeta(meta).shard
       const records = await readTasks(store, group)
       const tasks = new Map([...records].map(([key, task]) => [key, JSON.stringify(task)]))
-      const installedIndex = lastInstall(store, group)
+      const installedIndex = readLastInstalledIndex(store, group)
       shards.set(shard, { appliedIndex, installedIndex, tasks, records })
     }
   } finally {

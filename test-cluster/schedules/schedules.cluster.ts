@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { clientFor, eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { checkDeliveries, type Kill, some } from '../checkers/delivery-check.ts'
+import { checkDeliveries, type Kill, summarizeList } from '../checkers/delivery-check.ts'
 import { listAll, repetitionFaults } from '../checkers/records-check.ts'
 
 const scheduleCount = 12
@@ -73,7 +73,7 @@ test('every second, over the death of each leader: none missed, none doubled', a
   const report = checkDeliveries(expected, receiver.arrivals)
   assert.deepEqual([...report.missing, ...report.faults, ...report.strangers], [])
   const faults = await repetitionFaults(reader, report.repeated, kills)
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
   const { p50, p99, max } = receiver.stats().dispatchDelayMs
   t.diagnostic(`${tasks.size} runs; dispatch delay in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
   t.diagnostic(`repeated: ${report.repeated.size}`)

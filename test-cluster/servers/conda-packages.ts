@@ -4,9 +4,9 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { findInstalled, type Fit } from './installed.ts'
+import { findInstalled, type VersionRequirement } from './installed.ts'
 import { MissingTool } from './missing-tool.ts'
-import { cached } from './tool-cache.ts'
+import { fetchIntoCache } from './tool-cache.ts'
 
 const fetchTimeoutMs = 300_000
 
@@ -15,7 +15,7 @@ const fetchTimeoutMs = 300_000
  */
 export async function condaProgram(
   name: string,
-  options: Fit & { readonly package?: string } = {},
+  options: VersionRequirement & { readonly package?: string } = {},
 ): Promise<string> {
   const own = findInstalled(name, options)
   return own ?? join(await condaPackages(name, [options.package ?? name]), name)
@@ -23,7 +23,7 @@ export async function condaProgram(
 
 /** The folder with the programs of these packages. Rejects with {@link MissingTool}. */
 export async function condaPackages(tool: string, specs: readonly string[]): Promise<string> {
-  const prefix = await cached({
+  const prefix = await fetchIntoCache({
     tool,
     key: ['conda-forge', process.arch, ...specs],
     fetch: async (folder) => {

@@ -6,9 +6,9 @@ import { execFile } from 'node:child_process'
 import fs from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { findInstalled, type Fit } from './installed.ts'
+import { findInstalled, type VersionRequirement } from './installed.ts'
 import { MissingTool } from './missing-tool.ts'
-import { cached, cacheFolder, exclusively } from './tool-cache.ts'
+import { fetchIntoCache, cacheFolder, withFolderLock } from './tool-cache.ts'
 
 const run = promisify(execFile)
 
@@ -36,7 +36,7 @@ const cLibrary = 'libc6'
 /** Returns a suitable installed program, or else Debian's. Rejects with {@link MissingTool}. */
 export async function debianProgram(
   name: string,
-  options: Fit & { readonly package?: string } = {},
+  options: VersionRequirement & { readonly package?: string } = {},
 ): Promise<Program> {
   const own = findInstalled(name, options)
   if (own !== undefined) return { path: own, env: {} }
@@ -53,7 +53,7 @@ export async function debianProgram(
 /** Unpacks the packages and their dependencies. A {@link MissingTool} names the first package. */
 export async function debianPackages(names: readonly string[]): Promise<Unpacked> {
   const [tool = ''] = names
-  const root = await cached({
+  const root = await fetchIntoCache({
     tool,
     key: [release(), process.arch, ...names],
     fetch: (folder) => unpack(names, folder),
@@ -76,8 +76,8 @@ async function unpack(names: readonly string[], root: string): Promise<void> {
   const archives = join(root, 'archives')
   fs.mkdirSync(archives, { recursive: true })
   let plan = ''
-  await exclusively(aptFolder(), async () => {
-    plan = await planFor(names)
+  await withFolderLock(aptFolder(), async () => {
+    plan = await planDownloads(names)
   })
   const needed = [...plan.matchAll(/^'\S+' ([^_\s]+)_/gm)].map(([, name = '']) => name)
   await apt(['download', ...needed.filter((name) => name !== cLibrary)], archives)
@@ -85,11 +85,11 @@ async function unpack(names: readonly string[], root: string): Promise<void> {
     await run('dpkg-deb', ['-x', join(archives, file), root])
   }
   fs.rmSync(archives, { recursive: true })
-  mendLinks(root)
+  fixSymlinks(root)
 }
 
 /** Returns a line for each package that a machine with only essential packages would download. */
-async function planFor(names: readonly string[]): Promise<string> {
+async function planDownloads(names: readonly string[]): Promise<string> {
   const stamp = join(aptFolder(), 'updated')
   const updatedMs = fs.statSync(stamp, { throwIfNoEntry: false })?.mtimeMs ?? 0
   const isStale = Date.now() - updatedMs > listsAgeMsMax
@@ -138,11 +138,11 @@ async function apt(args: readonly string[], cwd: string): Promise<string> {
 }
 
 /** Redirects symlinks, which assume installation at `/`, to the unpacked files where they exist. */
-function mendLinks(root: string, folder = root): void {
+function fixSymlinks(root: string, folder = root): void {
   // The `recursive` option would follow links out of the root, so recurse by hand.
   for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
     const link = join(folder, entry.name)
-    if (entry.isDirectory()) mendLinks(root, link)
+    if (entry.isDirectory()) fixSymlinks(root, link)
     if (!entry.isSymbolicLink()) continue
     const target = resolve('/', relative(root, folder), fs.readlinkSync(link))
     const isUnpacked = fs.lstatSync(join(root, target), { throwIfNoEntry: false }) !== undefined

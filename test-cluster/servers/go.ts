@@ -15,7 +15,7 @@ export interface Go {
 }
 
 /** Writes a program that runs this checkout's `schedd-testing`, for SCHEDD_TESTING_BIN. */
-export function testServerIn(folder: string): string {
+export function writeTestServerScript(folder: string): string {
   const [path, main] = [
     join(folder, 'schedd-testing'),
     join(import.meta.dirname, '../../testkit/main.ts'),

@@ -44,7 +44,7 @@ export async function startIdentityProvider(
     isDown: false,
     renewalCount: 0,
   }
-  const provider = new Provider(issuer, configurationOf(state, redirectUri))
+  const provider = new Provider(issuer, buildConfiguration(state, redirectUri))
   provider.on('grant.success', ({ oidc }) => {
     if (oidc.params?.['grant_type'] === 'refresh_token') state.renewalCount += 1
   })
@@ -57,7 +57,7 @@ export async function startIdentityProvider(
   return state
 }
 
-function configurationOf(state: IdentityProvider, redirectUri: string): Configuration {
+function buildConfiguration(state: IdentityProvider, redirectUri: string): Configuration {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 })
   const hour = 3_600
   return {

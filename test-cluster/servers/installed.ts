@@ -5,7 +5,7 @@ import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
 import { MissingTool } from './missing-tool.ts'
 
-export interface Fit {
+export interface VersionRequirement {
   /** The oldest acceptable version, as `major.minor`. By default, any version is accepted. */
   readonly versionMin?: string
   /** The arguments that make the program print its version. The default is `--version`. */
@@ -15,23 +15,26 @@ export interface Fit {
 const versionTimeoutMs = 30_000
 
 /** Finds the first suitable program with this name or path, on PATH or in the sbin folders. */
-export function findInstalled(name: string, fit: Fit = {}): string | undefined {
+export function findInstalled(name: string, fit: VersionRequirement = {}): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/sbin']
   return folders
     .filter((folder) => folder !== '')
     .map((folder) => resolve(folder, name))
-    .find((path) => fits(path, fit))
+    .find((path) => meetsRequirement(path, fit))
 }
 
 /** Finds a program that is never downloaded. Rejects with {@link MissingTool} if it is missing. */
-export async function installed(name: string, fit: Fit = {}): Promise<string> {
+export async function installed(name: string, fit: VersionRequirement = {}): Promise<string> {
   const path = findInstalled(name, fit)
   if (path !== undefined) return path
   const which = fit.versionMin === undefined ? '' : ` in version ${fit.versionMin} or later`
   throw new MissingTool(name, `not on PATH${which}`)
 }
 
-function fits(path: string, { versionMin, versionArgs = ['--version'] }: Fit): boolean {
+function meetsRequirement(
+  path: string,
+  { versionMin, versionArgs = ['--version'] }: VersionRequirement,
+): boolean {
   if (!isExecutable(path)) return false
   if (versionMin === undefined) return true
   const asked = spawnSync(path, versionArgs, { encoding: 'utf8', timeout: versionTimeoutMs })

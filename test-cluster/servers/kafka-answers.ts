@@ -61,7 +61,7 @@ interface Batch {
   readonly offset: number
 }
 
-interface Kept {
+interface TopicState {
   readonly settings: KafkaTopic
   readonly records: KafkaRecord[]
   /** The last batch of each partition. */
@@ -75,7 +75,7 @@ export async function startKafkaAnswers(
   { toProducers }: { readonly toProducers: KafkaError } = { toProducers: 'NONE' },
 ): Promise<KafkaServer> {
   const kept = new Map(
-    Object.entries(topics).map(([name, settings]): [string, Kept] => {
+    Object.entries(topics).map(([name, settings]): [string, TopicState] => {
       return [name, { settings, records: [], last: new Map(), hungUp: new Set() }]
     }),
   )
@@ -90,7 +90,7 @@ export async function startKafkaAnswers(
       buffer = Buffer.concat([buffer, chunk])
       while (buffer.length >= 4 && buffer.length >= 4 + buffer.readInt32BE(0)) {
         const end = 4 + buffer.readInt32BE(0)
-        const answer = answerTo(new Request(buffer.subarray(4, end)))
+        const answer = handleRequest(new Request(buffer.subarray(4, end)))
         buffer = buffer.subarray(end)
         if (answer === undefined) socket.destroy()
         else socket.write(Buffer.concat([int32(answer.length), answer]))
@@ -100,7 +100,7 @@ export async function startKafkaAnswers(
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
 
-  function answerTo(request: Request): Buffer | undefined {
+  function handleRequest(request: Request): Buffer | undefined {
     const api = request.int16()
     request.int16()
     const correlation = int32(request.int32())
@@ -127,13 +127,13 @@ export async function startKafkaAnswers(
   }
 }
 
-function metadata(request: Request, kept: ReadonlyMap<string, Kept>, port: number): Buffer {
+function metadata(request: Request, kept: ReadonlyMap<string, TopicState>, port: number): Buffer {
   const names = request.array(() => request.string())
   const node = int32(1)
-  const ofPartition = (index: number): Buffer =>
+  const encodePartition = (index: number): Buffer =>
     // The fields are the error, index, leader, replicas, in-sync replicas and offline replicas.
     Buffer.concat([int16(0), int32(index), node, int32(1), node, int32(1), node, int32(0)])
-  const ofOffline = (index: number): Buffer => {
+  const encodeOfflinePartition = (index: number): Buffer => {
     const error = int16(kafkaErrors.LEADER_NOT_AVAILABLE)
     return Buffer.concat([error, int32(index), int32(-1), array([node]), array([]), array([node])])
   }
@@ -141,7 +141,7 @@ function metadata(request: Request, kept: ReadonlyMap<string, Kept>, port: numbe
     const { partitions: count = 0, offline } = kept.get(name)?.settings ?? {}
     const error = count === 0 ? kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION : 0
     const partitions = Array.from({ length: count }, (_, index) =>
-      offline?.has(index) ? ofOffline(index) : ofPartition(index),
+      offline?.has(index) ? encodeOfflinePartition(index) : encodePartition(index),
     )
     return Buffer.concat([int16(error), string(name), Buffer.of(0), array(partitions)])
   })
@@ -150,7 +150,7 @@ function metadata(request: Request, kept: ReadonlyMap<string, Kept>, port: numbe
 }
 
 /** Handles a Produce request. Returns undefined if the connection is to be closed instead. */
-function produce(request: Request, kept: ReadonlyMap<string, Kept>): Buffer | undefined {
+function produce(request: Request, kept: ReadonlyMap<string, TopicState>): Buffer | undefined {
   request.string()
   request.int16()
   request.int32()
@@ -160,7 +160,7 @@ function produce(request: Request, kept: ReadonlyMap<string, Kept>): Buffer | un
     const partitions = request.array(() => {
       const partition = request.int32()
       const batch = request.bytes(request.int32())
-      const answer = keep(kept.get(name), partition, batch)
+      const answer = appendBatch(kept.get(name), partition, batch)
       if (answer === undefined) isCutOff = true
       const { error = 'NONE', offset = 0 } = answer ?? {}
       const times = Buffer.concat([int64(-1n), int64(0n)])
@@ -176,8 +176,8 @@ function produce(request: Request, kept: ReadonlyMap<string, Kept>): Buffer | un
   return isCutOff ? undefined : Buffer.concat([array(topics), int32(0)])
 }
 
-function keep(
-  topic: Kept | undefined,
+function appendBatch(
+  topic: TopicState | undefined,
   partition: number,
   bytes: Buffer,
 ): { readonly error?: KafkaError; readonly offset?: number } | undefined {

@@ -38,7 +38,7 @@ export async function startKubernetes(t: TestContext): Promise<Kubernetes> {
     servers.push(server)
     return server.start()
   }
-  const kubernetes = accessTo(t, `https://127.0.0.1:${port}`, folder)
+  const kubernetes = setUpAccess(t, `https://127.0.0.1:${port}`, folder)
   const isReady = (): Promise<boolean> =>
     kubernetes.call('GET', '/api/v1/namespaces/default').then(
       () => true,
@@ -82,7 +82,7 @@ const apiServerFlags = {
 }
 
 /** Writes the credentials that the server and its clients share. */
-function accessTo(t: TestContext, server: string, folder: string): Kubernetes {
+function setUpAccess(t: TestContext, server: string, folder: string): Kubernetes {
   const token = randomUUID()
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   writeFileSync(join(folder, 'accounts.key'), privateKey.export({ type: 'sec1', format: 'pem' }))

@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { madeOnce } from './made-once.ts'
+import { createFolderOnce } from './made-once.ts'
 
 function parentFor(t: TestContext): string {
   const parent = mkdtempSync(join(tmpdir(), 'schedd-made-once-'))
@@ -23,14 +23,14 @@ test('of those who ask at the same time, one fills the folder', async (t) => {
     await writeFile(join(partial, 'file'), '')
     assert.equal(existsSync(folder), false)
   }
-  await Promise.all([madeOnce(folder, fill), madeOnce(folder, fill)])
-  assert.deepEqual(readdirSync(await madeOnce(folder, fill)), ['file'])
+  await Promise.all([createFolderOnce(folder, fill), createFolderOnce(folder, fill)])
+  assert.deepEqual(readdirSync(await createFolderOnce(folder, fill)), ['file'])
   assert.equal(fillCount, 1)
 })
 
 test('a failure leaves nothing behind', async (t) => {
   const parent = parentFor(t)
-  const made = madeOnce(join(parent, 'made'), async (partial) => {
+  const made = createFolderOnce(join(parent, 'made'), async (partial) => {
     await writeFile(join(partial, 'half'), '')
     throw new Error('the compiler failed')
   })

@@ -2,15 +2,15 @@
 // is either complete or absent. It is never invalidated, so its name must identify its inputs.
 
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
-import { exclusively } from './tool-cache.ts'
+import { withFolderLock } from './tool-cache.ts'
 
 /** If `folder` does not exist, calls `fill` on a temporary folder and renames that to `folder`. */
-export async function madeOnce(
+export async function createFolderOnce(
   folder: string,
   fill: (partial: string) => Promise<void>,
 ): Promise<string> {
   if (existsSync(folder)) return folder
-  await exclusively(folder, async () => {
+  await withFolderLock(folder, async () => {
     if (existsSync(folder)) return
     const partial = `${folder}.${process.pid}`
     mkdirSync(partial, { recursive: true })

@@ -38,7 +38,7 @@ export async function startMinio(): Promise<ServerProcess> {
 }
 
 /** The section `backup.s3` for this server. */
-export function s3ConfigOf({ port, folder }: ServerProcess): S3Config {
+export function buildS3Config({ port, folder }: ServerProcess): S3Config {
   return {
     endpoint: `http://127.0.0.1:${port}`,
     addressing: 'path',

@@ -28,11 +28,14 @@ export async function startPostgres(settings: readonly string[] = []): Promise<S
     chownSync(data, otherUser, otherUser)
   }
   const initial = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--locale=C']
-  const [initdb, initdbArgs] = wrapped(join(programs, 'initdb'), [...initial, '--no-sync'])
+  const [initdb, initdbArgs] = dropRootPrivileges(join(programs, 'initdb'), [
+    ...initial,
+    '--no-sync',
+  ])
   execFileSync(initdb, initdbArgs, { cwd: data, env: { ...process.env, ...env }, stdio: 'pipe' })
   const where = ['-D', data, '-p', `${port}`, '-h', '127.0.0.1', '-k', data]
   const options = [...where, ...settings.flatMap((setting) => ['-c', setting])]
-  const [file, args] = wrapped(join(programs, 'postgres'), options)
+  const [file, args] = dropRootPrivileges(join(programs, 'postgres'), options)
   // The server accepts connections before it allows logins, so ask pg_isready.
   const asks = ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres', '-q']
   const isUp = (): Promise<boolean> =>
@@ -52,7 +55,7 @@ async function findPrograms(): Promise<{ folder: string; env: Readonly<Record<st
   const onPath = findInstalled('initdb')
   const linked = onPath === undefined ? [] : [dirname(realpathSync(onPath))]
   const own = [...linked, ...programsBelow('/')].find((folder) => {
-    const [file, versionArgs] = wrapped(join(folder, 'postgres'), ['--version'])
+    const [file, versionArgs] = dropRootPrivileges(join(folder, 'postgres'), ['--version'])
     return findInstalled(file, { versionMin: '14.0', versionArgs }) !== undefined
   })
   if (own !== undefined) return { folder: own, env: {} }
@@ -65,7 +68,7 @@ function programsBelow(root: string): string[] {
   return globSync('usr/lib/postgresql/*/bin', { cwd: root }).map((folder) => join(root, folder))
 }
 
-function wrapped(file: string, args: readonly string[]): [string, string[]] {
+function dropRootPrivileges(file: string, args: readonly string[]): [string, string[]] {
   const asOther = ['--reuid', `${otherUser}`, '--regid', `${otherUser}`, '--clear-groups']
   return isRoot ? ['setpriv', [...asOther, file, ...args]] : [file, [...args]]
 }

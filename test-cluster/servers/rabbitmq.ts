@@ -18,7 +18,7 @@ export async function startRabbitmq(settings: readonly string[] = []): Promise<S
   const [port = 0, mapperPort = 0, peerPort = 0] = await freePorts(3)
   const folder = serverFolder('rabbitmq')
   const home = join(folder, 'home')
-  const runtime = runtimeOf(erlang)
+  const runtime = findRuntimeFolder(erlang)
   mkdirSync(home)
   // Debian's `erl` has its installation path hard-coded, so replace it with our own script.
   const exports = `export ROOTDIR='${erlang}' BINDIR='${runtime}' EMU=beam PROGNAME=erl`
@@ -67,7 +67,7 @@ export async function startRabbitmq(settings: readonly string[] = []): Promise<S
   return server
 }
 
-function runtimeOf(erlang: string): string {
+function findRuntimeFolder(erlang: string): string {
   const name = readdirSync(erlang).find((each) => each.startsWith('erts-')) ?? ''
   return join(erlang, name, 'bin')
 }

@@ -62,7 +62,7 @@ export async function startSqs(
     const chunks: Buffer[] = []
     request.on('data', (chunk: Buffer) => chunks.push(chunk))
     request.on('end', () => {
-      const answer = answerTo(queues, request, Buffer.concat(chunks))
+      const answer = handleRequest(queues, request, Buffer.concat(chunks))
       response.writeHead(answer.status, { 'content-type': 'application/x-amz-json-1.0' })
       response.end(JSON.stringify(answer.body))
     })
@@ -79,7 +79,7 @@ export async function startSqs(
   }
 }
 
-function answerTo(
+function handleRequest(
   queues: ReadonlyMap<string, Queue>,
   request: IncomingMessage,
   body: Buffer,
@@ -110,7 +110,7 @@ function sendBatch(
   if (queue === undefined) {
     throw new Refused('com.amazonaws.sqs#QueueDoesNotExist', 'The specified queue does not exist.')
   }
-  const messageBytes = Entries.reduce((sum, entry) => sum + bytesOf(entry), 0)
+  const messageBytes = Entries.reduce((sum, entry) => sum + computeMessageSize(entry), 0)
   if (Entries.length > 10 || messageBytes > requestBytesMax) {
     throw new Refused('com.amazonaws.sqs#BatchRequestTooLong', 'more than a request may have')
   }
@@ -118,26 +118,26 @@ function sendBatch(
   const Failed: object[] = []
   for (const entry of Entries) {
     const { Id } = entry
-    const wrong = wrongWith(entry, queue, name)
+    const wrong = validateEntry(entry, queue, name)
     if (wrong !== '') {
       Failed.push({ Id, SenderFault: true, Code: 'InvalidParameterValue', Message: wrong })
       continue
     }
     const MD5OfMessageBody = createHash('md5').update(entry.MessageBody).digest('hex')
-    Successful.push({ Id, MD5OfMessageBody, MessageId: keep(queue, entry) })
+    Successful.push({ Id, MD5OfMessageBody, MessageId: storeMessage(queue, entry) })
   }
   return { Successful, Failed }
 }
 
 /** Computes a message's size, including the name, type and value of each attribute. */
-function bytesOf({ MessageBody, MessageAttributes = {} }: Entry): number {
+function computeMessageSize({ MessageBody, MessageAttributes = {} }: Entry): number {
   const attributes = Object.entries(MessageAttributes).map(
     ([name, { DataType, StringValue }]) => name + DataType + StringValue,
   )
   return Buffer.byteLength([MessageBody, ...attributes].join(''))
 }
 
-function wrongWith(entry: Entry, { takesGroups }: Queue, queue: string): string {
+function validateEntry(entry: Entry, { takesGroups }: Queue, queue: string): string {
   const { MessageBody, MessageAttributes = {}, MessageGroupId, MessageDeduplicationId } = entry
   if (MessageBody === '') return 'The request must contain the parameter MessageBody.'
   const attributes = Object.entries(MessageAttributes)
@@ -156,7 +156,7 @@ function wrongWith(entry: Entry, { takesGroups }: Queue, queue: string): string 
 }
 
 /** Stores a message and returns its id. A repeated deduplication id returns the original id. */
-function keep(queue: Queue, entry: Entry): string {
+function storeMessage(queue: Queue, entry: Entry): string {
   const { MessageDeduplicationId: deduplicationId = '', MessageGroupId: groupId = '' } = entry
   const known = queue.ids.get(deduplicationId)
   if (known !== undefined && deduplicationId !== '') return known

@@ -34,14 +34,14 @@ export function cacheFolder(): string {
 }
 
 /** Returns the entry's folder, downloading it if necessary. Rejects with {@link MissingTool}. */
-export async function cached(entry: CacheEntry): Promise<string> {
-  const folder = join(cacheFolder(), `${entry.tool}-${digestOf(entry.key.join(' '))}`)
+export async function fetchIntoCache(entry: CacheEntry): Promise<string> {
+  const folder = join(cacheFolder(), `${entry.tool}-${shortHash(entry.key.join(' '))}`)
   if (existsSync(folder)) return folder
   entry.checkFetcher()
   if (process.env['SCHEDD_FETCH'] === '0') {
     throw new MissingTool(entry.tool, 'not on this machine, and SCHEDD_FETCH=0 forbids fetching it')
   }
-  const fetched = fetches.get(folder) ?? exclusively(folder, () => fill(folder, entry))
+  const fetched = fetches.get(folder) ?? withFolderLock(folder, () => fill(folder, entry))
   fetches.set(folder, fetched)
   await fetched
   return folder
@@ -69,10 +69,10 @@ async function fill(folder: string, { tool, fetch }: CacheEntry): Promise<void> 
  * released even if its process crashes. Only Linux has such sockets, and other systems run without
  * a lock.
  */
-export async function exclusively(folder: string, work: () => Promise<void>): Promise<void> {
+export async function withFolderLock(folder: string, work: () => Promise<void>): Promise<void> {
   const lock = createServer()
   const isTaken = (): Promise<boolean> =>
-    once(lock.listen(`\0schedd-tools-${digestOf(folder)}`), 'listening').then(
+    once(lock.listen(`\0schedd-tools-${shortHash(folder)}`), 'listening').then(
       () => false,
       (error: NodeJS.ErrnoException) => error.code === 'EADDRINUSE',
     )
@@ -84,6 +84,6 @@ export async function exclusively(folder: string, work: () => Promise<void>): Pr
   }
 }
 
-function digestOf(text: string): string {
+function shortHash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 8)
 }

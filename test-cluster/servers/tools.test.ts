@@ -12,7 +12,7 @@ import { condaProgram } from './conda-packages.ts'
 import { debianProgram } from './debian-packages.ts'
 import { installed } from './installed.ts'
 import { MissingTool, orSkip } from './missing-tool.ts'
-import { exclusively } from './tool-cache.ts'
+import { withFolderLock } from './tool-cache.ts'
 
 /** A folder with an empty cache. The test may change the environment. */
 function scratch(t: TestContext): string {
@@ -74,7 +74,7 @@ test('two that fetch into one folder take turns', async (t) => {
     await fs.promises.stat(folder)
     steps.push('ends')
   }
-  await Promise.all([exclusively(folder, work), exclusively(folder, work)])
+  await Promise.all([withFolderLock(folder, work), withFolderLock(folder, work)])
   assert.deepEqual(steps, ['begins', 'ends', 'begins', 'ends'])
 })
 

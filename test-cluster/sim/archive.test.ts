@@ -17,7 +17,7 @@ import { decodeMeta } from '#engine/shard/codec/record-codec'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { keys, openStateStore } from '#storage'
 import { ArchiveChecker } from './checkers/archive.ts'
-import { live, runSeed } from './run.ts'
+import { runEvents, runSeed } from './run.ts'
 import type { Simulation } from './simulation.ts'
 import { VirtualLocation } from './virtual-location.ts'
 
@@ -46,9 +46,9 @@ for (const seed of seeds) {
     await runSeed(seed, { location, plan, onBegin, onLine })
     const { sim, checker } = defined(begun, 'the simulation began')
     const untilMs = sim.queue.nowMs + mendMsMax
-    await live(sim, () => ageMs(sim) < promisedMs / 2 || sim.queue.nowMs > untilMs)
+    await runEvents(sim, () => ageMs(sim) < promisedMs / 2 || sim.queue.nowMs > untilMs)
     const calmUntilMs = sim.queue.nowMs + promisedMs
-    await live(sim, () => ageMs(sim) > promisedMs || sim.queue.nowMs > calmUntilMs)
+    await runEvents(sim, () => ageMs(sim) > promisedMs || sim.queue.nowMs > calmUntilMs)
     assert.deepEqual(sim.violations, [], sim.trace.tail(40).join('\n'))
     assert.ok(ageMs(sim) <= promisedMs, `after the heal the archive is ${ageMs(sim)} ms old`)
     seen.overlaps += checker.overlapCount

@@ -9,7 +9,7 @@ import type { Clock } from '#base/clock'
 import type { Attempt, Executor } from '#engine/delivery/attempt'
 import { peakLimits } from '#engine/kernel/background/peak'
 import { type Settings, VirtualCluster } from './virtual-cluster.ts'
-import { reportOf } from './receivers.ts'
+import { buildReport } from './receivers.ts'
 import { duration, timestamp } from './workload/wire.ts'
 
 const host = 'http://receiver'
@@ -26,7 +26,9 @@ function sceneOf(nodeCount: number, settings: Settings = {}) {
     start: (attempt, done) => {
       const startedAtMs = clock.wallMs()
       attempts.push(attempt)
-      clock.after(100, () => done(reportOf('answers', { startedAtMs, endedAtMs: clock.wallMs() })))
+      clock.after(100, () =>
+        done(buildReport('answers', { startedAtMs, endedAtMs: clock.wallMs() })),
+      )
       return { cut: () => {} }
     },
   })
@@ -40,7 +42,7 @@ function sceneOf(nodeCount: number, settings: Settings = {}) {
     return ids
   }
   const live = async (story: () => Promise<void>): Promise<void> => {
-    await cluster.live(() => cluster.call('TaskService/ListTasks', {}).then(story))
+    await cluster.runScript(() => cluster.call('TaskService/ListTasks', {}).then(story))
     assert.deepEqual(cluster.violations, [])
   }
   return { attempts, cluster, node, create, live }
@@ -54,7 +56,7 @@ test('a scrub that falls due in a peak starts after it', async () => {
     node().store.scrub = () => new Promise(() => void (scrubCount += 1))
     await create(3 * peakLimits.lateCount, due)
     await cluster.until(due - 4)
-    node().scrubber.hasten()
+    node().scrubber.scheduleSoon()
     await cluster.until(due + 2)
     assert.deepEqual([node().background.postpones('scrub'), scrubCount], [true, 0])
     await cluster.until(due + 4 + peakLimits.calmMs / 1_000)

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { maskName } from './fault-injector.ts'
 import { backlogEvents } from './peaks.ts'
-import { workCalls, workLooks } from './plan-work.ts'
+import { workCalls, requiredSituations } from './plan-work.ts'
 import { faultKinds, maskCount, stallKinds } from './plan.ts'
-import { sumsOf } from './run.ts'
+import { sumCounts } from './run.ts'
 import { testSeeds } from './seed-tests.ts'
 import { lies, logRots } from './virtual-disk.ts'
 
@@ -16,7 +16,7 @@ const results = testSeeds({ from: 1, count: 250 })
 
 test('every fault struck and every call was answered', () => {
   // Simulations in which nothing happens prove nothing.
-  const sums = sumsOf(results)
+  const sums = sumCounts(results)
   const faults = [...faultKinds, ...stallKinds].map((kind) => `fault ${kind}`)
   const ends = ['SUCCEEDED', 'FAILED_RETRYABLE', 'THROTTLED', 'TIMED_OUT', 'LEASE_EXPIRED']
   const others = ['elections', 'retries', 'unknown', 'diskTroubles', 'stateHashesCompared']
@@ -28,7 +28,7 @@ test('every fault struck and every call was answered', () => {
   const names = [
     ...faults,
     ...workCalls.map((call) => `call ${call}`),
-    ...workLooks.map((what) => `saw ${what}`),
+    ...requiredSituations.map((what) => `saw ${what}`),
     'saw success lost by a death',
     'saw late success of a worker',
     ...Object.values(backlogEvents).map((what) => `saw ${what}`),

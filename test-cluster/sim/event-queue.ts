@@ -21,7 +21,7 @@ export class EventQueue {
   at(atMs: number, act: () => void): Timer {
     this.sequence += 1
     const event: QueuedEvent = { atMs: Math.max(atMs, this.nowMs), sequence: this.sequence, act }
-    this.rise(event)
+    this.push(event)
     return {
       cancel: () => {
         event.act = undefined
@@ -36,7 +36,7 @@ export class EventQueue {
   /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     for (;;) {
-      const event = this.take()
+      const event = this.pop()
       if (event === undefined) return false
       this.nowMs = event.atMs
       const { act } = event
@@ -47,7 +47,7 @@ export class EventQueue {
     }
   }
 
-  private rise(event: QueuedEvent): void {
+  private push(event: QueuedEvent): void {
     const { heap } = this
     let at = heap.push(event) - 1
     while (at > 0) {
@@ -60,7 +60,7 @@ export class EventQueue {
     heap[at] = event
   }
 
-  private take(): QueuedEvent | undefined {
+  private pop(): QueuedEvent | undefined {
     const { heap } = this
     const first = heap[0]
     const last = heap.pop()

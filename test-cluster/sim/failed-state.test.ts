@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StateDamageError } from '#storage'
 import { drawPlan } from './plan.ts'
-import { live } from './run.ts'
+import { runEvents } from './run.ts'
 import { Simulation } from './simulation.ts'
 
 test('a node whose state has failed ends, though nobody asks it for anything (STORAGE-8)', async () => {
@@ -14,15 +14,15 @@ test('a node whose state has failed ends, though nobody asks it for anything (ST
   for (const machine of machines) queue.after(0, () => machine.start())
   const isReady = (): boolean => machines.every(({ process }) => process?.node?.isReady === true)
   // Wait until everything is flushed and idle, so that no other activity discovers the failure.
-  await live(sim, () => isReady() && queue.nowMs > 20_000)
+  await runEvents(sim, () => isReady() && queue.nowMs > 20_000)
   const [machine] = machines
   assert.ok(machine?.process)
   const { process, disk } = machine
   disk.damageCount += 1
   disk.failState(new StateDamageError('for the test'))
   const atMs = queue.nowMs
-  await live(sim, () => machine.process !== process || queue.nowMs > atMs + 1_000)
+  await runEvents(sim, () => machine.process !== process || queue.nowMs > atMs + 1_000)
   assert.notEqual(machine.process, process, 'it ended within a second')
-  await live(sim, isReady)
+  await runEvents(sim, isReady)
   assert.deepEqual(sim.violations, [])
 })

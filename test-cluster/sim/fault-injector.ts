@@ -33,7 +33,7 @@ export interface FaultContext {
 }
 
 /** The typical durations of a fault. The short ones leave a machine healthy between two faults. */
-const spellsMs = [50, 300, 1_000, 3_000, 8_000] as const
+const faultDurationsMs = [50, 300, 1_000, 3_000, 8_000] as const
 
 const moveTimeoutMs = 3_000
 
@@ -52,7 +52,7 @@ export class FaultInjector {
   private maskNumber: number
   faultCount = 0
   /** Counts the faults that had an effect, by kind. */
-  readonly took = new Map<string, number>()
+  readonly effectiveFaults = new Map<string, number>()
   /** The machines that have lost data and were not rebuilt at the last check. */
   private readonly victims = new Set<VirtualMachine>()
   /** The number of times that a log was corrupted. */
@@ -62,7 +62,7 @@ export class FaultInjector {
     this.sim = sim
     this.prng = prng
     this.maskNumber = sim.plan.firstMask
-    this.stalls = new Stalls(sim, prng, (kind) => this.counted(kind))
+    this.stalls = new Stalls(sim, prng, (kind) => this.countFault(kind))
   }
 
   begin(): void {
@@ -75,16 +75,16 @@ export class FaultInjector {
     const { plan, queue } = this.sim
     queue.after((plan.faultEveryMs * this.prng.range(10, 200)) / 100, () => {
       if (this.isOver) return
-      if (!this.stalls.isActive) this.strike(this.prng.pick(plan.faults))
+      if (!this.stalls.isActive) this.inject(this.prng.pick(plan.faults))
       this.next()
     })
   }
 
-  private get spellMs(): number {
-    return (this.prng.pick(spellsMs) * this.prng.range(50, 150)) / 100
+  private get randomDurationMs(): number {
+    return (this.prng.pick(faultDurationsMs) * this.prng.range(50, 150)) / 100
   }
 
-  private strike(kind: FaultKind): void {
+  private inject(kind: FaultKind): void {
     this.faultCount += 1
     if (isStall(kind)) {
       this.stalls.next = kind
@@ -107,26 +107,26 @@ export class FaultInjector {
       mask: () => this.mask(),
       clog: () => this.clog(),
       slowDisk: () => this.slowDisk(machine),
-      fullDisk: () => this.mood(machine, 'full'),
-      failingDisk: () => this.mood(machine, 'failing'),
-      clockJump: () => this.misled((clock) => clock.set(this.jumpMs(), 1)),
-      clockRate: () => this.misled((clock) => clock.set(clock.aheadMs, this.wildRate())),
+      fullDisk: () => this.breakDisk(machine, 'full'),
+      failingDisk: () => this.breakDisk(machine, 'failing'),
+      clockJump: () => this.disturbClock((clock) => clock.set(this.jumpMs(), 1)),
+      clockRate: () => this.disturbClock((clock) => clock.set(clock.aheadMs, this.wildRate())),
       leaderChurn: () => this.churn(machine),
       crashLoop: () => this.crashLoop(machine),
       rot: () => this.rot(),
       stateRot: () => this.stateRot(),
       stateLoss: () => this.stateLoss(),
-      lyingDisk: () => this.lie(),
+      lyingDisk: () => this.corruptNextWrite(),
       breakStreams: () => this.breakStreams(),
       wipe: () => this.wipe(),
       moveReplica: () => this.moveReplica(machine),
     }
     this.remember(machine)
-    if (acts[kind]()) this.counted(kind)
+    if (acts[kind]()) this.countFault(kind)
   }
 
-  private counted(what: string): void {
-    this.took.set(what, (this.took.get(what) ?? 0) + 1)
+  private countFault(what: string): void {
+    this.effectiveFaults.set(what, (this.effectiveFaults.get(what) ?? 0) + 1)
   }
 
   private say(what: string): void {
@@ -134,8 +134,8 @@ export class FaultInjector {
   }
 
   /** Calls `undo` after a random duration, unless all faults have been healed by then. */
-  private forASpell(undo: () => void): void {
-    this.sim.queue.after(this.spellMs, () => {
+  private undoLater(undo: () => void): void {
+    this.sim.queue.after(this.randomDurationMs, () => {
       if (!this.isOver) undo()
     })
   }
@@ -143,7 +143,7 @@ export class FaultInjector {
   private crash(machine: VirtualMachine, how: 'killed' | 'lost power'): boolean {
     const wasUp = machine.process !== undefined
     machine.end(how)
-    machine.startLater(this.spellMs)
+    machine.startLater(this.randomDurationMs)
     return wasUp
   }
 
@@ -153,7 +153,7 @@ export class FaultInjector {
     const { host } = placeOf(plan, id)
     const lost = machines.filter((each) => placeOf(plan, each.id).host === host)
     const wasUp = lost.some(({ process }) => process !== undefined)
-    const { spellMs } = this
+    const { randomDurationMs: spellMs } = this
     for (const machine of lost) {
       machine.end('lost power')
       machine.startLater(spellMs)
@@ -174,7 +174,7 @@ export class FaultInjector {
         .stop()
         .catch((error: unknown) => this.say(`${machine.name} stops badly: ${String(error)}`))
     })
-    machine.startLater(this.spellMs + 3_000)
+    machine.startLater(this.randomDurationMs + 3_000)
     this.sim.queue.after(20_000, () => machine.start())
     return true
   }
@@ -183,7 +183,7 @@ export class FaultInjector {
     if (machine.isPaused) return false
     this.say(`pauses ${machine.name}`)
     machine.pause()
-    this.forASpell(() => {
+    this.undoLater(() => {
       this.say(`${machine.name} goes on`)
       machine.resume()
     })
@@ -197,7 +197,7 @@ export class FaultInjector {
     const everyMs = this.prng.pick([100, 500, 2_000])
     this.say(`${starved.map(({ name }) => name).join(', ')}: a turn in ${everyMs} ms`)
     for (const each of starved) each.starve(everyMs)
-    this.forASpell(() => {
+    this.undoLater(() => {
       for (const each of starved) each.starve(0)
     })
     return true
@@ -210,7 +210,7 @@ export class FaultInjector {
       [machine.id, id],
       [id, machine.id],
     ])
-    this.cutForASpell(links as [NodeId, NodeId][])
+    this.cutTemporarily(links as [NodeId, NodeId][])
     return true
   }
 
@@ -219,7 +219,7 @@ export class FaultInjector {
     const to = this.prng.pick(this.sim.machines).id
     if (from === to) return false
     this.say(`cuts the way from node ${from} to node ${to}`)
-    this.cutForASpell([[from, to]])
+    this.cutTemporarily([[from, to]])
     return true
   }
 
@@ -231,16 +231,16 @@ export class FaultInjector {
     const links = ids.flatMap((from) => ids.filter((to) => to !== from).map((to) => [from, to]))
     const cut = links.filter((_, bit) => (number >> bit) & 1)
     this.say(`cuts links by mask ${number.toString(2).padStart(6, '0')}`)
-    this.cutForASpell(cut as [NodeId, NodeId][])
-    if (cut.length > 0) this.counted(maskName(number))
+    this.cutTemporarily(cut as [NodeId, NodeId][])
+    if (cut.length > 0) this.countFault(maskName(number))
     return cut.length > 0
   }
 
-  private cutForASpell(links: readonly (readonly [NodeId, NodeId])[]): void {
+  private cutTemporarily(links: readonly (readonly [NodeId, NodeId])[]): void {
     const { network } = this.sim
     for (const [from, to] of links) network.cut(from, to)
-    this.forASpell(() => {
-      for (const [from, to] of links) network.mend(from, to)
+    this.undoLater(() => {
+      for (const [from, to] of links) network.restoreLink(from, to)
     })
   }
 
@@ -250,7 +250,7 @@ export class FaultInjector {
     const to = this.prng.pick(machines).id
     if (from === to) return false
     this.say(`clogs the way from node ${from} to node ${to}`)
-    network.clog(from, to, queue.nowMs + Math.min(5_000, this.spellMs))
+    network.clog(from, to, queue.nowMs + Math.min(5_000, this.randomDurationMs))
     return true
   }
 
@@ -258,22 +258,22 @@ export class FaultInjector {
     const { disk } = machine
     disk.slowness = this.prng.pick([10, 50, 200])
     this.say(`${machine.name}'s disk is ${disk.slowness} times slower`)
-    this.forASpell(() => {
+    this.undoLater(() => {
       disk.slowness = 1
     })
     return true
   }
 
-  private mood(machine: VirtualMachine, mood: 'full' | 'failing'): boolean {
+  private breakDisk(machine: VirtualMachine, mood: 'full' | 'failing'): boolean {
     machine.disk.mood = mood
     this.say(`${machine.name}'s disk is ${mood}`)
-    this.forASpell(() => {
+    this.undoLater(() => {
       machine.disk.mood = 'well'
     })
     return true
   }
 
-  private misled(change: (clock: VirtualMachine['clock']) => void): boolean {
+  private disturbClock(change: (clock: VirtualMachine['clock']) => void): boolean {
     const { plan, machines } = this.sim
     const misled = machines.filter(({ id }) => plan.misledClocks.includes(id))
     if (misled.length === 0) return false
@@ -349,7 +349,7 @@ export class FaultInjector {
       const kind = logRots[(this.sim.plan.seed + this.rotCount) % logRots.length]
       if (kind === undefined || !machine.disk.rotLog(kind)) return undefined
       this.rotCount += 1
-      this.counted(`rot ${kind}`)
+      this.countFault(`rot ${kind}`)
       return `its log has rotted: ${kind}`
     })
   }
@@ -361,48 +361,48 @@ export class FaultInjector {
   }
 
   private damageAtRest(damage: (machine: VirtualMachine) => string | undefined): boolean {
-    const machine = this.victim()
+    const machine = this.pickVictim()
     if (machine === undefined) return false
     machine.end(this.prng.range(0, 2) === 0 ? 'killed' : 'lost power')
     const what = damage(machine)
-    machine.startLater(this.spellMs)
-    return this.damaged(machine, what)
+    machine.startLater(this.randomDurationMs)
+    return this.recordDamage(machine, what)
   }
 
   private stateRot(): boolean {
-    const machine = this.victim()
-    return machine !== undefined && this.damaged(machine, machine.disk.rotState())
+    const machine = this.pickVictim()
+    return machine !== undefined && this.recordDamage(machine, machine.disk.rotState())
   }
 
   /** Makes a disk acknowledge a lost, torn or misdirected write. A later restart exposes it. */
-  private lie(): boolean {
-    const machine = this.victim()
+  private corruptNextWrite(): boolean {
+    const machine = this.pickVictim()
     if (machine?.process === undefined) return false
     const lie = this.prng.pick(lies)
-    machine.disk.onLie = () => this.counted(lie)
+    machine.disk.onLie = () => this.countFault(lie)
     machine.disk.lieOnce(lie)
     this.crashLater(machine)
-    return this.damaged(machine, `its disk lies: ${lie}`)
+    return this.recordDamage(machine, `its disk lies: ${lie}`)
   }
 
   private crashLater(machine: VirtualMachine): void {
-    this.sim.queue.after(this.spellMs, () => {
+    this.sim.queue.after(this.randomDurationMs, () => {
       machine.end(this.prng.range(0, 2) === 0 ? 'killed' : 'lost power')
-      machine.startLater(this.spellMs)
+      machine.startLater(this.randomDurationMs)
     })
   }
 
   private wipe(): boolean {
-    const machine = this.victim()
+    const machine = this.pickVictim()
     if (machine === undefined) return false
     machine.end('killed')
     machine.disk.wipe()
     this.sim.onWipe(machine)
-    machine.startLater(this.spellMs)
-    return this.damaged(machine, 'it has lost everything')
+    machine.startLater(this.randomDurationMs)
+    return this.recordDamage(machine, 'it has lost everything')
   }
 
-  private damaged(machine: VirtualMachine, what: string | undefined): boolean {
+  private recordDamage(machine: VirtualMachine, what: string | undefined): boolean {
     if (what === undefined) return false
     // Recovery takes several steps, so sometimes crash the node again in the middle of them.
     machine.stumbles = this.prng.pick([0, 0, 1, 3])
@@ -412,7 +412,7 @@ export class FaultInjector {
   }
 
   /** Picks a machine to lose data. If too many are still being rebuilt, it picks one of those. */
-  private victim(): VirtualMachine | undefined {
+  private pickVictim(): VirtualMachine | undefined {
     const { machines, plan, isRebuilt } = this.sim
     for (const victim of this.victims) if (isRebuilt(victim)) this.victims.delete(victim)
     const isFull = this.victims.size >= plan.lossesAtOnce
@@ -426,7 +426,7 @@ export class FaultInjector {
     const count = this.sim.breakStreams()
     this.say(`breaks ${count} snapshot(s) off, and more to come`)
     network.breaksStreams = true
-    this.forASpell(() => {
+    this.undoLater(() => {
       network.breaksStreams = false
     })
     return true

@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { admissionOf } from '#engine/cluster/metadata/topology'
 import { drawPlan, type SimulationPlan } from './plan.ts'
-import { live } from './run.ts'
-import { onTheWire, Simulation } from './simulation.ts'
+import { runEvents } from './run.ts'
+import { roundTripRequest, Simulation } from './simulation.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 
 const waitMsMax = 60_000
@@ -30,7 +30,7 @@ const isReady = ({ process }: VirtualMachine): boolean => process?.node?.isReady
 
 async function until(sim: Simulation, what: string, isSo: () => boolean): Promise<void> {
   const untilMs = sim.queue.nowMs + waitMsMax
-  await live(sim, () => isSo() || sim.queue.nowMs > untilMs)
+  await runEvents(sim, () => isSo() || sim.queue.nowMs > untilMs)
   assert.deepEqual(sim.violations, [])
   assert.ok(isSo(), `${what} within ${waitMsMax} ms`)
 }
@@ -44,7 +44,7 @@ async function ask(
   let answer: { readonly told: object } | { readonly error: unknown } | undefined
   const { process } = machine ?? {}
   process?.enter(() => {
-    process.handlers?.[method]?.(onTheWire(method, request), { timeoutMs: 5_000 }).then(
+    process.handlers?.[method]?.(roundTripRequest(method, request), { timeoutMs: 5_000 }).then(
       (told) => (answer = { told }),
       (error: unknown) => (answer = { error }),
     )
@@ -84,7 +84,7 @@ test('a node that stays away is replaced, and begins anew when it comes back', a
 async function refusalOf(sim: Simulation, machine: VirtualMachine): Promise<string> {
   const refused = sim.violations.length
   machine.start()
-  await live(sim, () => sim.violations.length > refused || isReady(machine))
+  await runEvents(sim, () => sim.violations.length > refused || isReady(machine))
   return sim.violations.splice(0).join()
 }
 
@@ -158,7 +158,7 @@ test('a majority that was lost before its first check-in is refused too', async 
   const untilMs = sim.queue.nowMs + waitMsMax
   const refusals: string[] = []
   while (refusals.length < 2 && sim.queue.nowMs <= untilMs) {
-    await live(sim, () => sim.queue.nowMs > untilMs)
+    await runEvents(sim, () => sim.queue.nowMs > untilMs)
     refusals.push(...sim.violations.splice(0))
   }
   assert.equal(refusals.length, 2)

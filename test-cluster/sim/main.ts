@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util'
 import { systemClock } from '#base/clock'
 import { runLanes } from './lanes.ts'
 import { describePlan } from './plan.ts'
-import { type RunResult, runSeed, sumsOf } from './run.ts'
+import { type RunResult, runSeed, sumCounts } from './run.ts'
 
 const usage = 'give a seed, or --seeds FROM COUNT, or --minutes N'
 
@@ -43,18 +43,18 @@ async function main(): Promise<boolean> {
     console.log(usage)
     return false
   }
-  return one(first, values.verbose)
+  return runSingleSeed(first, values.verbose)
 }
 
-async function one(seed: number, verbose: boolean): Promise<boolean> {
+async function runSingleSeed(seed: number, verbose: boolean): Promise<boolean> {
   const result = await runSeed(seed, verbose ? { onLine: (line) => console.log(line) } : {})
   console.log(`simulation of seed ${seed}`)
   for (const line of describePlan(result.plan)) console.log(`  ${line}`)
   const counts = Object.entries(result.counts).map(([name, count]) => `${count} ${name}`)
   console.log(`  happened  ${counts.join(', ')}`)
-  if (result.violations.length > 0) tell(result)
+  if (result.violations.length > 0) printFailure(result)
   const verdict = result.violations.length === 0 ? 'passed' : 'FAILED'
-  console.log(`  verdict   ${verdict}; trace ${result.traceHash}; ${speedOf([result])}`)
+  console.log(`  verdict   ${verdict}; trace ${result.traceHash}; ${formatSpeed([result])}`)
   return result.violations.length === 0
 }
 
@@ -79,7 +79,7 @@ async function swarm({ from, lanes, shouldContinue, failFast }: Swarm): Promise<
     if (result.violations.length === 0) return
     failed.push(result.seed)
     console.log(`seed ${result.seed}: FAILED`)
-    tell(result)
+    printFailure(result)
   }
   if (lanes > 1) await runLanes(lanes, nextSeed, onResult)
   else {
@@ -88,14 +88,15 @@ async function swarm({ from, lanes, shouldContinue, failFast }: Swarm): Promise<
   const passed = results.length - failed.length
   console.log(
     `${results.length} simulations from seed ${from} on ${lanes} core(s): ${passed} passed; ` +
-      speedOf(results),
+      formatSpeed(results),
   )
-  for (const [name, count] of sumsOf(results)) console.log(`  ${String(count).padStart(8)} ${name}`)
+  for (const [name, count] of sumCounts(results))
+    console.log(`  ${String(count).padStart(8)} ${name}`)
   for (const each of failed) console.log(`seed ${each} failed; again: npm run sim -- ${each}`)
   return failed.length === 0
 }
 
-function tell({ seed, tail, violations }: RunResult): void {
+function printFailure({ seed, tail, violations }: RunResult): void {
   for (const line of tail) console.log(`    ${line}`)
   for (const violation of violations) console.log(`  violation ${violation}`)
   console.log(`  again     npm run sim -- ${seed} (with --verbose: everything that happened)`)
@@ -103,7 +104,7 @@ function tell({ seed, tail, violations }: RunResult): void {
 
 type Pace = Pick<RunResult, 'settledMs' | 'virtualMs' | 'realMs' | 'events'>
 
-function speedOf(results: readonly Pace[]): string {
+function formatSpeed(results: readonly Pace[]): string {
   const sum = (of: (result: Pace) => number): number =>
     results.reduce((total, result) => total + of(result), 0)
   const virtual = sum((result) => result.virtualMs) / 1_000

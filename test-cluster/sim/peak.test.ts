@@ -11,7 +11,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
 import type { ShardReplica } from '#engine/shard/replica'
 import { VirtualCluster } from './virtual-cluster.ts'
-import { reportOf } from './receivers.ts'
+import { buildReport } from './receivers.ts'
 import { duration, timestamp } from './workload/wire.ts'
 
 const target = { webhook: { url: 'http://receiver/hook' } }
@@ -41,7 +41,7 @@ function slowExecutors(seen: Set<string>): (clock: Clock) => Executor {
         executor.room -= 1
         clock.after(100, () => {
           executor.room += 1
-          done(reportOf('answers', { startedAtMs, endedAtMs: clock.wallMs() }))
+          done(buildReport('answers', { startedAtMs, endedAtMs: clock.wallMs() }))
         })
         return { cut: () => {} }
       }) satisfies Executor['start'],
@@ -67,7 +67,7 @@ function sceneOf(nodeCount: number, shardCount = 1) {
     }
   }
   const live = async (story: () => Promise<void>): Promise<void> => {
-    await cluster.live(() => create('now', taskCount, due).then(story))
+    await cluster.runScript(() => create('now', taskCount, due).then(story))
     assert.deepEqual(cluster.violations, [])
   }
   const storedCounts = (): number[] => replicas().map(({ machine }) => machine.meta().taskCount)
@@ -105,7 +105,7 @@ test('a list is complete in a peak, and a quota on payloads holds', async () => 
     const namespace = { namespace: 'small', quotas: { maxPayloadBytes: '1000' } }
     await cluster.call('NamespaceService/CreateNamespace', { namespace })
     const add = (taskId: string, more: object) =>
-      cluster.insist('TaskService/CreateTask', { task: { taskId, target, ...more } })
+      cluster.callWithRetries('TaskService/CreateTask', { task: { taskId, target, ...more } })
     const large = { namespace: 'small', payload: Buffer.alloc(600) }
     await cluster.until(due + 3)
     await add('first', large)

@@ -87,7 +87,7 @@ export const workCalls: readonly string[] = [
 ]
 
 /** The situations that the checkers must have examined for the coverage test to pass. */
-export const workLooks: readonly string[] = [
+export const requiredSituations: readonly string[] = [
   'one definition',
   'register yes',
   'same version',

@@ -134,7 +134,7 @@ export type ExtraKind =
   | 'large groups'
   | 'digests'
 
-function extraOf(seed: number): ExtraKind | '' {
+function chooseExtraWorkload(seed: number): ExtraKind | '' {
   if (seed % limitRuns === 2) return 'limits'
   if (seed % limitRuns === 16 || seed % limitRuns === 19) return 'groups'
   if (seed % limitRuns === 20) return 'digests'
@@ -151,7 +151,7 @@ export function drawPlan(seed: number): SimulationPlan {
   const prng = createPrng(seed)
   const nodes = prng.pick([1, 3, 3, 3, 3, 5])
   const replicationFactor = nodes === 5 ? prng.pick([3, 3, 5] as const) : nodes === 1 ? 1 : 3
-  const extra = extraOf(seed)
+  const extra = chooseExtraWorkload(seed)
   const isDrawnCalm = prng.range(0, 8) === 0
   // Fairness and timing can be checked only when no faults interfere.
   const judgesTimes = extra !== '' && extra !== 'groups' && extra !== 'digests'
@@ -189,7 +189,7 @@ export function drawPlan(seed: number): SimulationPlan {
     faults: isCalm ? [] : withOthers(drawFaults(prng, nodes), { seed, cutsLinks, hasSpares }),
     bootsUnderFaults: !isCalm && prng.range(0, 4) === 0,
     firstMask: (Math.floor(seed / maskRuns) * masksPerRun) % maskCount,
-    concurrency: prng.pick(slotsOf(extra)),
+    concurrency: prng.pick(concurrencyChoices(extra)),
     manners: drawManners(prng),
     clients: prng.pick([1, 2, 4, 8]),
     thinkMs: prng.pick([20, 100, 400]),
@@ -205,7 +205,7 @@ export function drawPlan(seed: number): SimulationPlan {
 /**
  * Returns the choices for a node's concurrency. Fairness tests need few slots, limit tests many.
  */
-function slotsOf(extra: ExtraKind | ''): readonly number[] {
+function concurrencyChoices(extra: ExtraKind | ''): readonly number[] {
   if (extra === 'tenants') return [1, 2]
   return extra === 'limits' ? [64] : [1, 4, 64]
 }

@@ -3,7 +3,7 @@
 
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { RaftStatus } from '#raft/core'
-import type { RaftGroupLook } from './checkers/leaders.ts'
+import type { RaftGroupObservation } from './checkers/leaders.ts'
 import type { SimulationPlan } from './plan.ts'
 import { handlesOf } from './rebuilt.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
@@ -24,11 +24,11 @@ export function canElect({ timing, networkFaults }: SimulationPlan): boolean {
   return isFast && networkFaults.loss.numerator <= 1
 }
 
-export function lookAtRaftGroup(
+export function observeRaftGroup(
   group: RaftGroupId,
   machines: readonly VirtualMachine[],
   network: VirtualNetwork,
-): RaftGroupLook {
+): RaftGroupObservation {
   const members = new Map<NodeId, RaftStatus>()
   let isLed = false
   for (const machine of machines) {

@@ -3,7 +3,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { isLeaving } from '#engine/cluster/metadata/moves'
-import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
+import { metadataGroupId, getWantedMembers } from '#engine/cluster/metadata/topology'
 import type { RaftGroupHandle } from '#raft/host'
 import type { VirtualMachine } from './virtual-machine.ts'
 
@@ -34,7 +34,7 @@ export function isRebuilt(machine: VirtualMachine, all: readonly VirtualMachine[
   return [metadataGroupId, ...needed].every((group) => {
     const handle = own.get(group)
     if (handle === undefined) return false
-    const isLearner = wantedIn(state, group).learners.includes(handle.status().self)
+    const isLearner = getWantedMembers(state, group).learners.includes(handle.status().self)
     return hasRole(handle, isLearner ? 'learners' : 'voters', all)
   })
 }

@@ -44,7 +44,7 @@ export class Receivers {
   private readonly prng: Prng
   private readonly manners: readonly Manner[]
   /** Set when the faults end. Receivers then stop failing at random. */
-  isKind = false
+  isHealed = false
 
   constructor(prng: Prng, manners: readonly Manner[]) {
     this.prng = prng
@@ -61,17 +61,17 @@ export class Receivers {
     return this.arrivals.filter(({ key, token }) => names.has(`${key} ${token}`))
   }
 
-  mannerOf(body: string): Manner {
+  chooseManner(body: string): Manner {
     if (body.startsWith('extra later') && this.prng.range(0, 4) > 0) return 'takesOver'
     // Tasks with an ordering key retry often, because a retry must block the tasks behind it.
-    if (body.startsWith('extra line') && !this.isKind && this.prng.range(0, 4) === 0) {
+    if (body.startsWith('extra line') && !this.isHealed && this.prng.range(0, 4) === 0) {
       return 'asksForRetry'
     }
     if (body.startsWith('extra member doomed')) return 'refuses'
-    if (/extra (member|event)/.test(body) && !this.isKind && this.prng.range(0, 3) === 0) {
+    if (/extra (member|event)/.test(body) && !this.isHealed && this.prng.range(0, 3) === 0) {
       return this.prng.pick(['asksForRetry', 'refuses'])
     }
-    return this.isKind ? 'answers' : this.prng.pick(this.manners)
+    return this.isHealed ? 'answers' : this.prng.pick(this.manners)
   }
 
   /** How long an answer takes, or until a broken connection is noticed. */
@@ -80,12 +80,12 @@ export class Receivers {
   }
 
   /** How long the request is on its way. */
-  wayMs(): number {
+  drawTransitMs(): number {
     return this.prng.range(200, 6_000) / 1_000
   }
 }
 
-export function reportOf(
+export function buildReport(
   manner: Manner,
   times: { readonly startedAtMs: number; readonly endedAtMs: number },
 ): AttemptReport {

@@ -58,11 +58,11 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
   const beganMs = realNow()
   const takeAway = setTrap((what) => sim.violated(what))
   const onRejection = (error: unknown): void => {
-    sim.violated(`a promise was rejected and nobody listened: ${stackOf(error)}`)
+    sim.violated(`a promise was rejected and nobody listened: ${formatError(error)}`)
   }
   process.on('unhandledRejection', onRejection)
   try {
-    await livePhases(sim)
+    await runPhases(sim)
   } finally {
     takeAway()
     process.off('unhandledRejection', onRejection)
@@ -78,12 +78,12 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
     virtualMs: sim.queue.nowMs,
     realMs: realNow() - beganMs,
     events: sim.queue.count,
-    counts: countsOf(sim),
+    counts: collectCounts(sim),
   }
 }
 
 /** Sums the counters of several runs. */
-export function sumsOf(results: readonly Pick<RunResult, 'counts'>[]): Map<string, number> {
+export function sumCounts(results: readonly Pick<RunResult, 'counts'>[]): Map<string, number> {
   const sums = new Map<string, number>()
   for (const { counts } of results) {
     for (const [name, count] of Object.entries(counts)) {
@@ -93,11 +93,11 @@ export function sumsOf(results: readonly Pick<RunResult, 'counts'>[]): Map<strin
   return sums
 }
 
-async function livePhases(sim: Simulation): Promise<void> {
+async function runPhases(sim: Simulation): Promise<void> {
   const { plan, queue, machines, injector } = sim
   for (const machine of machines) queue.after(machine.prng.range(0, 200), () => machine.start())
   if (!plan.bootsUnderFaults) {
-    await live(sim, () => isReady(sim) || queue.nowMs > settleMsMax)
+    await runEvents(sim, () => isReady(sim) || queue.nowMs > settleMsMax)
     if (!isReady(sim)) sim.violated(`no cluster came up in ${settleMsMax / 1_000} s`)
   }
   injector.begin()
@@ -106,26 +106,26 @@ async function livePhases(sim: Simulation): Promise<void> {
   const untilMs = queue.nowMs + plan.safetyMs
   const isOver = (): boolean => queue.nowMs >= untilMs + injector.stalls.totalMs
   for (const client of sim.clients) {
-    client.run(isOver).catch((error: unknown) => sim.violated(`client: ${stackOf(error)}`))
+    client.run(isOver).catch((error: unknown) => sim.violated(`client: ${formatError(error)}`))
   }
   sim.workers.run(isOver).catch((error: unknown) => {
-    sim.violated(`workers: ${stackOf(error)}`)
+    sim.violated(`workers: ${formatError(error)}`)
   })
-  sim.extra?.run(isOver).catch((error: unknown) => sim.violated(`extra: ${stackOf(error)}`))
+  sim.extra?.run(isOver).catch((error: unknown) => sim.violated(`extra: ${formatError(error)}`))
   if (plan.hasPeaks) {
-    sim.peaks.run(isOver).catch((error: unknown) => sim.violated(`peaks: ${stackOf(error)}`))
+    sim.peaks.run(isOver).catch((error: unknown) => sim.violated(`peaks: ${formatError(error)}`))
   }
-  await live(sim, isOver)
+  await runEvents(sim, isOver)
   injector.end()
-  sim.receivers.isKind = true
+  sim.receivers.isHealed = true
   const healedMs = queue.nowMs
   const givenUpMs = healedMs + settleMsMax
   let open = 'the clients'
   let lookedMs = queue.nowMs
-  await live(sim, () => {
+  await runEvents(sim, () => {
     if (queue.nowMs < lookedMs + lookEveryMs) return false
     lookedMs = queue.nowMs
-    open = whatIsOpen(sim)
+    open = describeUnsettled(sim)
     return open === '' || queue.nowMs > givenUpMs
   })
   sim.settledMs = queue.nowMs - healedMs
@@ -135,12 +135,12 @@ async function livePhases(sim: Simulation): Promise<void> {
 }
 
 /** The part of a simulation that the event loop needs. */
-export type Living = Pick<Simulation, 'observe' | 'violations' | 'violated'> & {
+export type Steppable = Pick<Simulation, 'observe' | 'violations' | 'violated'> & {
   readonly queue: Pick<Simulation['queue'], 'step'>
 }
 
 /** Runs events one at a time, and lets all promise callbacks run before the next event. */
-export function live(sim: Living, isOver: () => boolean): Promise<void> {
+export function runEvents(sim: Steppable, isOver: () => boolean): Promise<void> {
   return new Promise((resolve) => {
     const turn = (): void => {
       try {
@@ -148,7 +148,7 @@ export function live(sim: Living, isOver: () => boolean): Promise<void> {
         if (sim.violations.length > 0 || isOver() || !sim.queue.step()) resolve()
         else realSoon(turn)
       } catch (error) {
-        sim.violated(`the simulation itself broke: ${stackOf(error)}`)
+        sim.violated(`the simulation itself broke: ${formatError(error)}`)
         resolve()
       }
     }
@@ -161,26 +161,29 @@ function isReady(sim: Simulation): boolean {
 }
 
 /** Describes something that has not finished or converged yet, or returns '' if all has. */
-function whatIsOpen(sim: Simulation): string {
+function describeUnsettled(sim: Simulation): string {
   if (sim.clients.some((client) => !client.isDone)) return 'a client is not done'
   for (const { name, process } of sim.machines) {
     if (process?.node?.isReady !== true) return `${name} is not ready`
   }
   for (const machine of sim.machines) {
     if (!isRebuilt(machine, sim.machines)) return `${machine.name} is not rebuilt`
-    if (directoryOf(machine) !== directoryOf(sim.machines[0])) {
+    if (serializeTopology(machine) !== serializeTopology(sim.machines[0])) {
       return `${machine.name} has another directory`
     }
   }
   for (let shard = 1; shard <= sim.plan.shards; shard += 1) {
-    const open = whatIsOpenIn(sim, shard)
+    const open = describeUnsettledShard(sim, shard)
     if (open !== '') return `shard ${shard}: ${open}`
   }
-  const open = openTask(sim) || openOccurrences(sim) || sim.workers.describeUnfinished()
+  const open =
+    describeUnfinishedTask(sim) ||
+    describeUnfinishedOccurrence(sim) ||
+    sim.workers.describeUnfinished()
   return open || (sim.extra?.tasks.describeUnfinished() ?? '')
 }
 
-function openTask(sim: Simulation): string {
+function describeUnfinishedTask(sim: Simulation): string {
   for (const story of sim.history.tasks.values()) {
     const record = sim.recordOf(story.key)
     const isMade = story.writes[0]?.outcome === 'done'
@@ -209,12 +212,12 @@ function waitsForWrongClock(sim: Simulation, story: TaskStory, record: TaskRecor
   return isLate && record.nextAttemptAtMs <= epochMs + askedMs + jumpMsMax
 }
 
-function directoryOf(machine: Simulation['machines'][number] | undefined): string {
+function serializeTopology(machine: Simulation['machines'][number] | undefined): string {
   return JSON.stringify(machine?.process?.node?.topology)
 }
 
 /** Describes an unfinished occurrence, ignoring the most recent ones. */
-function openOccurrences(sim: Simulation): string {
+function describeUnfinishedOccurrence(sim: Simulation): string {
   const untilMs = sim.queue.nowMs - freshMs
   for (const story of sim.history.schedules.values()) {
     const open = sim.occurrences.describeUnfinished(story, untilMs)
@@ -223,7 +226,7 @@ function openOccurrences(sim: Simulation): string {
   return ''
 }
 
-function whatIsOpenIn(sim: Simulation, shard: number): string {
+function describeUnsettledShard(sim: Simulation, shard: number): string {
   let stateHash = ''
   let led = 0
   let count = 0
@@ -284,7 +287,7 @@ function judge(sim: Simulation): void {
   }
 }
 
-function countsOf(sim: Simulation): Record<string, number> {
+function collectCounts(sim: Simulation): Record<string, number> {
   const { history, receivers, injector, network, readings, replicas } = sim
   const named = (prefix: string, counts: ReadonlyMap<string, number>): Record<string, number> =>
     Object.fromEntries([...counts].map(([name, count]) => [`${prefix} ${name}`, count]))
@@ -310,7 +313,7 @@ function countsOf(sim: Simulation): Record<string, number> {
     retries: receivers.arrivals.filter(({ attempt }) => attempt > 1).length,
     diskTroubles: sim.machines.reduce((sum, { disk }) => sum + disk.troubles, 0),
     ...named('snapshots', new Map(Object.entries(sim.snapshots))),
-    ...named('fault', injector.took),
+    ...named('fault', injector.effectiveFaults),
     ...named('call', history.done),
     ...named('saw', history.looked),
     ...named('refusal', history.refusals),
@@ -339,6 +342,6 @@ function attemptCounts(sim: Simulation): Record<string, number> {
   return counts
 }
 
-function stackOf(error: unknown): string {
+function formatError(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }

@@ -25,30 +25,30 @@ export type Overlap =
 
 export type Catchup = 'SKIP' | 'ONCE' | 'ALL'
 
-interface Asked {
+interface TimedRequest {
   readonly invokedMs: number
   answeredMs: number
   outcome: WriteOutcome
 }
 
 /** A creation or update, which is certain to be in force once it has been answered. */
-export interface DefinitionChange extends Asked {
+export interface DefinitionChange extends TimedRequest {
   readonly rule: Rule
   readonly body: string
 }
 
-export interface PauseChange extends Asked {
+export interface PauseChange extends TimedRequest {
   readonly type: 'pause' | 'resume'
   /** If true, a resume treats the occurrences during the pause as missed. */
   readonly catchUp: boolean
 }
 
-export interface BackfillRun extends Asked {
+export interface BackfillRun extends TimedRequest {
   readonly fromMs: number
   readonly untilMs: number
 }
 
-export interface TriggerRun extends Asked {
+export interface TriggerRun extends TimedRequest {
   /** The key of the run's task, or '' if no response arrived. */
   key: string
 }
@@ -63,7 +63,7 @@ export interface ScheduleStory {
   readonly pauses: PauseChange[]
   readonly triggers: TriggerRun[]
   readonly backfills: BackfillRun[]
-  deletion: Asked | undefined
+  deletion: TimedRequest | undefined
   /** All occurrences up to this time are known to have ended. */
   checkedMs: number
 }
@@ -76,7 +76,7 @@ export function hasSecond(rule: Rule, second: number): boolean {
   return rule.seconds.includes(second % 60)
 }
 
-export function specOf(rule: Rule): object {
+export function toScheduleSpec(rule: Rule): object {
   if (rule.type === 'interval') {
     const every = { seconds: String(rule.everyS), nanos: 0 }
     return { intervals: [{ every, phase: { seconds: String(rule.phaseS), nanos: 0 } }] }
@@ -101,7 +101,7 @@ export function nameOfRun(key: string, trueMs: number): string {
 }
 
 /** Returns true if the outcome of some change is not known. */
-export function isInDoubt(story: ScheduleStory): boolean {
+export function hasUnknownChange(story: ScheduleStory): boolean {
   const { definitions, pauses, deletion } = story
   return [...definitions, ...pauses, ...(deletion === undefined ? [] : [deletion])].some(
     ({ outcome }) => outcome === 'unknown' || outcome === 'pending',

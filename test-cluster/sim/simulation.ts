@@ -30,7 +30,7 @@ import { History } from './history.ts'
 import { MachineClock } from './machine-clock.ts'
 import { Peaks } from './peaks.ts'
 import { type FaultKind, placeOf, type SimulationPlan } from './plan.ts'
-import { canElect, leaderWaitMsMax, lookAtRaftGroup } from './quorums.ts'
+import { canElect, leaderWaitMsMax, observeRaftGroup } from './quorums.ts'
 import { handlesOf, isRebuilt } from './rebuilt.ts'
 import { keyOf, Receivers } from './receivers.ts'
 import { Trace } from './trace.ts'
@@ -38,7 +38,7 @@ import { VirtualDisk } from './virtual-disk.ts'
 import type { VirtualLocation } from './virtual-location.ts'
 import { type MachineContext, VirtualMachine, type VirtualProcess } from './virtual-machine.ts'
 import { VirtualNetwork } from './virtual-network.ts'
-import { extraOf, type RunningWorkload } from './workload/extra-workloads.ts'
+import { createExtraWorkload, type RunningWorkload } from './workload/extra-workloads.ts'
 import { isExtra } from './workload/extra-workload.ts'
 import {
   type ClientContext,
@@ -131,7 +131,7 @@ export class Simulation {
     this.machines = ids.map((id) => {
       const prng = stream(100 + id)
       const disk = new VirtualDisk(stream(200 + id), plan.disk)
-      return new VirtualMachine(machineContext, { id, disk, clock: this.clockOf(prng), prng })
+      return new VirtualMachine(machineContext, { id, disk, clock: this.createClock(prng), prng })
     })
     this.injector = new FaultInjector(
       {
@@ -158,7 +158,7 @@ export class Simulation {
     this.workers = new Workers(api, { leases, recordOf, stateOf, aheadMsMax }, plan.workers)
     const peakApi = new RecordingClient(this.clientContext(), 98, stream(8))
     this.peaks = new Peaks(peakApi, this.machines, plan.timing.tickMs)
-    this.extra = extraOf(plan, {
+    this.extra = createExtraWorkload(plan, {
       api: new RecordingClient(this.clientContext(), 99, stream(7)),
       recordOf,
       isCalm: plan.faults.length === 0,
@@ -174,7 +174,7 @@ export class Simulation {
     this.trace.say('checker', `VIOLATION ${what.split('\n')[0]}`)
   }
 
-  private clockOf(prng: Prng): MachineClock {
+  private createClock(prng: Prng): MachineClock {
     const reach = this.plan.clockOffsetMsMax
     return new MachineClock(() => this.queue.nowMs, {
       offsetMs: reach === 0 ? 0 : prng.range(-reach, reach + 1),
@@ -206,7 +206,7 @@ export class Simulation {
         isOn: (node) => this.machines[node - 1]?.isOff === false,
         codecEvery: plan.codecEvery,
         snapshots: this.snapshots,
-        onRaft: (from, group, message) => this.raftLog.left(from, group, message),
+        onRaft: (from, group, message) => this.raftLog.checkSentMessage(from, group, message),
       },
       executor: {
         receivers: this.receivers,
@@ -223,7 +223,7 @@ export class Simulation {
         },
       },
       location: this.location,
-      configOf: (node) => this.configOf(node),
+      configOf: (node) => this.buildConfig(node),
       touched: (machine) => {
         this.touched.add(machine)
         trace.mix(queue.nowMs)
@@ -231,7 +231,7 @@ export class Simulation {
       },
       watchLog: (machine, log) => this.watchLog(machine, log),
       endMarkerWriteBegins: (machine) => this.raftLog.lives.endMarkerWriteBegins(machine.id),
-      examine: (machine) => this.examine(machine),
+      examine: (machine) => this.replaceDiskIfLossIsUndetectable(machine),
       onNodeEvent: (machine, event) => {
         if (event.type === 'warning') trace.say(machine.name, `warns: ${event.message}`)
         else if (event.type === 'leader') {
@@ -244,7 +244,7 @@ export class Simulation {
     }
   }
 
-  private configOf(node: NodeId): NodeConfig {
+  private buildConfig(node: NodeId): NodeConfig {
     const { plan } = this
     return parseConfig(
       {
@@ -296,9 +296,9 @@ export class Simulation {
    * last durable-end marker are lost and no valid record follows them. The node would start without
    * them, which is outside the fault model.
    */
-  private async examine(machine: VirtualMachine): Promise<void> {
+  private async replaceDiskIfLossIsUndetectable(machine: VirtualMachine): Promise<void> {
     const { raftLog, trace } = this
-    const log = await machine.disk.lookAtLog(walOf(machine.id))
+    const log = await machine.disk.previewRecovery(walOf(machine.id))
     const found = raftLog.lives.findings(machine.id, log.recovered(), log.damagedRaftGroups())
     const findings = [...found.values()]
     trace.say(machine.name, `its log: ${[...found].map((each) => each.join(' ')).join(', ')}`)
@@ -358,12 +358,12 @@ export class Simulation {
           return
         }
         process.enter(() => {
-          handler(onTheWire(method, request), { timeoutMs: callTimeoutMs }).then(
+          handler(roundTripRequest(method, request), { timeoutMs: callTimeoutMs }).then(
             (answer) => back(() => resolve(answer)),
             (error: unknown) => {
               const { troubles, damageCount } = machine.disk
               const isOurs = !(error instanceof SchedulerError) && troubles + damageCount === 0
-              if (isOurs) this.violated(`${method} failed unexpectedly: ${stackOf(error)}`)
+              if (isOurs) this.violated(`${method} failed unexpectedly: ${formatError(error)}`)
               back(() => reject(error))
             },
           )
@@ -402,7 +402,7 @@ export class Simulation {
     queue.after(leaderLookMs, () => this.watchLeaders())
     if (!canElect({ ...plan, networkFaults: network.networkFaults })) return
     for (let group: number = metadataGroupId; group <= plan.shards; group += 1) {
-      const look = lookAtRaftGroup(group as RaftGroupId, machines, network)
+      const look = observeRaftGroup(group as RaftGroupId, machines, network)
       this.leaders.look(group, queue.nowMs, look)
     }
   }
@@ -433,12 +433,13 @@ export class Simulation {
       if (index === before) continue
       this.applied.set(local, index)
       this.entryTimes.applied(group, index, this.queue.nowMs)
-      if (index < before) this.replicas.fell(machine.name, group, { from: before, to: index })
+      if (index < before)
+        this.replicas.reportIndexDecrease(machine.name, group, { from: before, to: index })
       const { stateHashHigh, stateHashLow } = replica.machine.meta()
       const stateHash = `${stateHashHigh.toString(16)}-${stateHashLow.toString(16)}`
       this.replicas.applied(machine.name, group, { index, stateHash })
       const term = replica.appliedTerm
-      const voters = this.decidersOf(local)
+      const voters = this.findCommittingVoters(local)
       if (index > 0) this.raftLog.applied(group, { index, term, voters })
       this.trace.mix(index)
       this.trace.mixText(stateHash)
@@ -450,7 +451,7 @@ export class Simulation {
    * changes the membership is committed by the previous voters. For a change of one voter the
    * smaller set is used, since a majority of the larger set includes a majority of it.
    */
-  private decidersOf(local: LocalShard): readonly NodeId[] {
+  private findCommittingVoters(local: LocalShard): readonly NodeId[] {
     const { voters, votersOutgoing } = local.handle.status().membership
     if (votersOutgoing.length > 0) return votersOutgoing
     const before = this.voters.get(local) ?? voters
@@ -501,12 +502,12 @@ export function callSlackMs({ clockOffsetMsMax, faults }: SimulationPlan): numbe
   return isKept ? 2 * (clockOffsetMsMax + clockErrorMaxMs) : jumpMsMax
 }
 
-function stackOf(error: unknown): string {
+function formatError(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }
 
 /** Encodes and decodes a request, so that omitted fields get their protobuf defaults. */
-export function onTheWire(method: string, request: object): never {
+export function roundTripRequest(method: string, request: object): never {
   const codec = apiCodec(`${method.slice(method.indexOf('/') + 1)}Request` as MessageName)
   return codec.decode(codec.encode(request as never)) as never
 }

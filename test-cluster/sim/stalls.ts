@@ -84,7 +84,7 @@ export class Stalls {
     const links = others.flatMap((other) => [[id, other] as const, [other, id] as const])
     for (const [from, to] of links) network.cut(from, to)
     return () => {
-      for (const [from, to] of links) network.mend(from, to)
+      for (const [from, to] of links) network.restoreLink(from, to)
     }
   }
 }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { drawPlan } from './plan.ts'
-import { live } from './run.ts'
+import { runEvents } from './run.ts'
 import { Simulation } from './simulation.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 
@@ -20,7 +20,7 @@ const ledBy = ({ process }: VirtualMachine): number[] =>
 
 async function until(sim: Simulation, what: string, isSo: () => boolean): Promise<void> {
   const untilMs = sim.queue.nowMs + 60_000
-  await live(sim, () => isSo() || sim.queue.nowMs > untilMs)
+  await runEvents(sim, () => isSo() || sim.queue.nowMs > untilMs)
   assert.deepEqual(sim.violations, [])
   assert.ok(isSo(), what)
 }

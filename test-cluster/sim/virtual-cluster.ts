@@ -9,8 +9,8 @@ import type { MessageOutputs } from '#proto'
 import { EventQueue } from './event-queue.ts'
 import { MachineClock } from './machine-clock.ts'
 import { drawPlan } from './plan.ts'
-import { live } from './run.ts'
-import { onTheWire } from './simulation.ts'
+import { runEvents } from './run.ts'
+import { roundTripRequest } from './simulation.ts'
 import { Trace } from './trace.ts'
 import { VirtualDisk } from './virtual-disk.ts'
 import { type MachineContext, VirtualMachine } from './virtual-machine.ts'
@@ -51,7 +51,7 @@ export class VirtualCluster {
     settings: Settings = {},
   ) {
     const { queue } = this
-    const context = this.contextOf(executor, shards, settings)
+    const context = this.buildMachineContext(executor, shards, settings)
     for (let id = 1; id <= nodeCount; id += 1) {
       const prng = createPrng(id)
       const disk = new VirtualDisk(prng, settings.disk ?? { writeMs: 0.1, syncMs: 1 })
@@ -66,7 +66,7 @@ export class VirtualCluster {
   }
 
   /** Starts the nodes, and advances virtual time until the script `story` has finished. */
-  async live(story: () => Promise<void>): Promise<void> {
+  async runScript(story: () => Promise<void>): Promise<void> {
     let isOver = false
     for (const machine of this.machines) machine.start()
     story().then(
@@ -81,7 +81,7 @@ export class VirtualCluster {
   async runUntil(isOver: () => boolean): Promise<void> {
     const { queue, violations } = this
     const violated = (what: string): void => void violations.push(what)
-    await live({ queue, violations, violated, observe: () => {} }, isOver)
+    await runEvents({ queue, violations, violated, observe: () => {} }, isOver)
   }
 
   until(seconds: number): Promise<void> {
@@ -100,7 +100,7 @@ export class VirtualCluster {
       const gone = (): void => resolve(new SchedulerError('STOPPING', 'no node answers'))
       const timer = this.queue.after(handler === undefined ? 200 : callTimeoutMs + 100, gone)
       process?.enter(() => {
-        handler?.(onTheWire(method, request), { timeoutMs: callTimeoutMs, hasHungUp })
+        handler?.(roundTripRequest(method, request), { timeoutMs: callTimeoutMs, hasHungUp })
           .finally(() => timer.cancel())
           .then(
             (reply) => resolve(reply as Reply<M>),
@@ -111,23 +111,23 @@ export class VirtualCluster {
   }
 
   /** Retries the call for up to a minute while the cluster is unavailable, as the SDKs do. */
-  async insist<M extends MethodName>(
+  async callWithRetries<M extends MethodName>(
     method: `${string}/${M}`,
     request: object,
   ): Promise<Reply<M> | SchedulerError> {
     for (const last = this.now + 60; ; await this.until(this.now + 0.2)) {
       const reply = await this.tryCall(method, request)
-      if (!isAway(reply) || this.now > last) return reply
+      if (!isUnavailable(reply) || this.now > last) return reply
     }
   }
 
   async call<M extends MethodName>(method: `${string}/${M}`, request: object): Promise<Reply<M>> {
-    const reply = await this.insist(method, request)
+    const reply = await this.callWithRetries(method, request)
     if (reply instanceof SchedulerError) throw reply
     return reply
   }
 
-  private contextOf(
+  private buildMachineContext(
     executor: MachineContext['executor'],
     shards: number,
     { replicationFactor, webhook = {}, timing = slowTicks, zones }: Settings,
@@ -172,7 +172,7 @@ export class VirtualCluster {
   }
 }
 
-export function isAway(reply: object): boolean {
+export function isUnavailable(reply: object): boolean {
   const codes = ['STOPPING', 'NO_LEADER', 'NOT_LEADER', 'PROPOSAL_DROPPED', 'OUTCOME_UNKNOWN']
   return reply instanceof SchedulerError && codes.includes(reply.code)
 }

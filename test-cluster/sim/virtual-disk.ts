@@ -7,7 +7,7 @@ import { basename } from 'node:path'
 import type { Clock } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
-import { type FilePort, inTwoSteps, type OpenFile } from '../../storage/files.ts'
+import { type FilePort, withWriteThenSync, type OpenFile } from '../../storage/files.ts'
 import { DiskFailure, type StateDamageError } from '../../storage/state-errors.ts'
 import { segmentsIn } from '../../storage/testing/log-fixture.ts'
 import { drawRot, type Rot, type RotKind, rotKinds } from '../../storage/testing/log-rot.ts'
@@ -23,7 +23,7 @@ import { endMarkerName } from '../../storage/wal-end-marker.ts'
 import { openWal } from '../../storage/wal.ts'
 import { FaultyStateStore, StateRows } from './memory-state.ts'
 
-export type DiskMood = 'well' | 'full' | 'failing'
+export type DiskCondition = 'well' | 'full' | 'failing'
 
 /** The ways in which a write can go wrong although the disk reports success. */
 export const lies = ['lostWrite', 'tornWrite', 'misdirectedWrite'] as const
@@ -55,7 +55,7 @@ const standingClock: Clock = {
 export class VirtualDisk {
   files = new SimulatedDisk()
   readonly rows = new StateRows()
-  mood: DiskMood = 'well'
+  mood: DiskCondition = 'well'
   /** The factor by which all latencies are multiplied. */
   slowness = 1
   wasUsed = false
@@ -119,19 +119,21 @@ export class VirtualDisk {
    */
   filesFor(process: DiskProcess, onEndMarkerWrite: () => () => void): FilePort {
     const { files } = this.files
-    this.files.fault = (request) => this.faultOf(request)
+    this.files.fault = (request) => this.chooseFault(request)
     return {
       ...files,
       open: async (path, mode) => {
-        const file = this.slowed(await files.open(path, mode), process)
+        const file = this.withLatency(await files.open(path, mode), process)
         const name = basename(path)
-        if (name === endMarkerName) return watched(file, onEndMarkerWrite)
-        return segmentsIn(new Map([[path, noBytes]])).length > 0 ? this.lying(file) : file
+        if (name === endMarkerName) return watchEndMarker(file, onEndMarkerWrite)
+        return segmentsIn(new Map([[path, noBytes]])).length > 0
+          ? this.withSilentFaults(file)
+          : file
       },
     }
   }
 
-  private faultOf({ operation, path, range }: DiskRequest): DiskFault | undefined {
+  private chooseFault({ operation, path, range }: DiskRequest): DiskFault | undefined {
     const { unreadable, mood } = this
     const isLost =
       operation === 'read' &&
@@ -148,14 +150,14 @@ export class VirtualDisk {
     return { code: 'EIO' }
   }
 
-  private slowed(file: OpenFile, process: DiskProcess): OpenFile {
+  private withLatency(file: OpenFile, process: DiskProcess): OpenFile {
     const { writeMs, syncMs } = this.speed
     const sync = async (): Promise<void> => {
       await this.takeTime(process, syncMs)
       this.written.syncs += 1
       await file.datasync()
     }
-    return inTwoSteps({
+    return withWriteThenSync({
       ...file,
       write: async (buffers, position) => {
         await this.takeTime(process, writeMs)
@@ -172,8 +174,8 @@ export class VirtualDisk {
     this.lie = lie
   }
 
-  private lying(file: OpenFile): OpenFile {
-    return inTwoSteps({
+  private withSilentFaults(file: OpenFile): OpenFile {
+    return withWriteThenSync({
       ...file,
       write: async (buffers, position) => {
         const { lie } = this
@@ -280,9 +282,11 @@ export class VirtualDisk {
   }
 
   /** Recovers a copy of the log to see what a start would find. This takes no virtual time. */
-  async lookAtLog(directory: string): Promise<Pick<LogStore, 'recovered' | 'damagedRaftGroups'>> {
+  async previewRecovery(
+    directory: string,
+  ): Promise<Pick<LogStore, 'recovered' | 'damagedRaftGroups'>> {
     const copy = new SimulatedDisk(this.files.image())
-    copy.fault = (request) => (request.operation === 'read' ? this.faultOf(request) : undefined)
+    copy.fault = (request) => (request.operation === 'read' ? this.chooseFault(request) : undefined)
     let marks = 0
     const newMark = (): number => {
       marks += 1
@@ -302,9 +306,9 @@ function isEmpty(bytes: Uint8Array): boolean {
   return bytes.length === 0
 }
 
-function watched(file: OpenFile, onEndMarkerWrite: () => () => void): OpenFile {
+function watchEndMarker(file: OpenFile, onEndMarkerWrite: () => () => void): OpenFile {
   let isDurable: () => void = () => {}
-  return inTwoSteps({
+  return withWriteThenSync({
     ...file,
     write: async (buffers, position) => {
       isDurable = onEndMarkerWrite()

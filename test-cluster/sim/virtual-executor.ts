@@ -6,7 +6,7 @@ import type { Clock } from '#base/clock'
 import type { ReportedAttempt } from '#engine/catalog/secrets/report-tokens'
 import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
-import { type Arrival, keyOf, type Manner, type Receivers, reportOf } from './receivers.ts'
+import { type Arrival, keyOf, type Manner, type Receivers, buildReport } from './receivers.ts'
 
 /** What the executor needs of its simulation. */
 export interface ExecutorContext {
@@ -100,8 +100,8 @@ export class VirtualExecutor implements Executor {
       return
     }
     const { receivers } = this.sim
-    const manner = receivers.mannerOf(bodyOf(attempt))
-    const wayMs = receivers.wayMs()
+    const manner = receivers.chooseManner(bodyOf(attempt))
+    const wayMs = receivers.drawTransitMs()
     if (manner === 'unreachable') {
       this.clock.after(wayMs, () => this.finish(running, manner))
       return
@@ -139,16 +139,16 @@ export class VirtualExecutor implements Executor {
     const { startedAtMs } = running
     // An attempt that timed out before it was sent is known not to have run.
     if (manner === 'hangs' && !running.wasSent) this.notSent(running, 'no connection in time')
-    else this.tell(running, reportOf(manner, { startedAtMs, endedAtMs }))
+    else this.deliverReport(running, buildReport(manner, { startedAtMs, endedAtMs }))
   }
 
   private notSent(running: Running, why: string): void {
     const { startedAtMs } = running
-    const report = reportOf('unreachable', { startedAtMs, endedAtMs: this.clock.wallMs() })
-    this.tell(running, { ...report, outcome: 'NOT_SENT', error: `never sent: ${why}` })
+    const report = buildReport('unreachable', { startedAtMs, endedAtMs: this.clock.wallMs() })
+    this.deliverReport(running, { ...report, outcome: 'NOT_SENT', error: `never sent: ${why}` })
   }
 
-  private tell(running: Running, report: AttemptReport): void {
+  private deliverReport(running: Running, report: AttemptReport): void {
     running.isDone = true
     this.running.delete(running)
     if (report.outcome === 'SUCCEEDED') this.sim.receivers.noteSuccess(running.attempt)

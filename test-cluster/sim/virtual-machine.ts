@@ -6,7 +6,7 @@ import type { NodeId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { Handler } from '#engine/api/request/status'
-import { handlersOf } from '#engine/api/server'
+import { buildApiHandlers } from '#engine/api/server'
 import type { Executor, WebhookLimits } from '#engine/delivery/attempt'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/environment'
@@ -56,7 +56,7 @@ const stumbleMsMax = 80
 /** A starved process runs for this fraction of the time that it waits. */
 const shareOfStarved = 0.1
 /** The minimum delay before a restart. */
-const operatorMsMin = 200
+const restartMsMin = 200
 
 export class VirtualMachine {
   readonly id: NodeId
@@ -119,7 +119,7 @@ export class VirtualMachine {
           this.disk.isSuspect = false
           this.start()
         },
-        (error: unknown) => this.sim.violated(`the look at a log failed: ${textOf(error)}`),
+        (error: unknown) => this.sim.violated(`the look at a log failed: ${formatError(error)}`),
       )
       return
     }
@@ -143,7 +143,7 @@ export class VirtualMachine {
   }
 
   startLater(delayMs: number): void {
-    this.sim.queue.after(Math.max(operatorMsMin, delayMs), () => this.start())
+    this.sim.queue.after(Math.max(restartMsMin, delayMs), () => this.start())
   }
 
   /** Ends the process abruptly. */
@@ -169,11 +169,11 @@ export class VirtualMachine {
   resume(): void {
     if (!this.isPaused) return
     this.isPaused = false
-    this.goOn()
+    this.runDeferred()
   }
 
   /** Catches up after a stall like a real event loop: due timers first, then pending input. */
-  private goOn(): void {
+  private runDeferred(): void {
     const { lateTimers, deferred } = this
     this.lateTimers = []
     this.deferred = []
@@ -184,17 +184,17 @@ export class VirtualMachine {
   starve(everyMs: number): void {
     const wasStarved = this.starvedMs > 0
     this.starvedMs = everyMs
-    if (!wasStarved && everyMs > 0) this.standStill()
+    if (!wasStarved && everyMs > 0) this.withholdProcessor()
   }
 
-  private standStill(): void {
+  private withholdProcessor(): void {
     const { queue } = this.sim
     this.hasProcessor = this.starvedMs === 0
     if (this.hasProcessor) return
     queue.after((this.starvedMs * this.prng.range(50, 150)) / 100, () => {
       this.hasProcessor = true
-      this.goOn()
-      queue.after(this.starvedMs * shareOfStarved, () => this.standStill())
+      this.runDeferred()
+      queue.after(this.starvedMs * shareOfStarved, () => this.withholdProcessor())
     })
   }
 
@@ -212,7 +212,7 @@ export class VirtualMachine {
     try {
       act()
     } catch (error) {
-      this.sim.violated(`${this.name}: an error that nobody caught: ${textOf(error)}`)
+      this.sim.violated(`${this.name}: an error that nobody caught: ${formatError(error)}`)
     }
   }
 }
@@ -274,14 +274,14 @@ export class VirtualProcess {
       openNode({
         config: sim.configOf(self),
         environment: this.environment(),
-        onEvent: (event) => this.told(event),
+        onEvent: (event) => this.handleNodeEvent(event),
       }).then(
         (node) => {
           this.node = node
-          this.handlers = handlersOf(node).unary
+          this.handlers = buildApiHandlers(node).unary
           this.machine.hasTakenPart = true
         },
-        (error: unknown) => this.refused(error),
+        (error: unknown) => this.handleFailedStart(error),
       )
     })
   }
@@ -339,7 +339,7 @@ export class VirtualProcess {
           node: this.self,
           concurrency: config.webhook.concurrency,
           draw: random,
-          reportTokenOf: (attempt) => secrets.reportTokens.of(attempt) ?? '',
+          reportTokenOf: (attempt) => secrets.reportTokens.create(attempt) ?? '',
         })
       },
     }
@@ -358,7 +358,7 @@ export class VirtualProcess {
     return { path, clusterId, nodeId, ...folders, createdMs: nowMs, isNew, release: () => {} }
   }
 
-  private told(event: NodeEvent): void {
+  private handleNodeEvent(event: NodeEvent): void {
     this.sim.onNodeEvent(this.machine, event)
     if (event.type === 'restart' || event.type === 'removed') {
       void this.stop().then(() => event.type === 'removed' || this.machine.startLater(0))
@@ -367,25 +367,25 @@ export class VirtualProcess {
     if (event.type !== 'fatal') return
     this.hasFailed = true
     if (!this.isExcused(event.error)) {
-      this.sim.violated(`${this.machine.name} ended itself: ${textOf(event.error)}`)
+      this.sim.violated(`${this.machine.name} ended itself: ${formatError(event.error)}`)
     }
     this.sim.trace.say(this.machine.name, `ends itself: ${firstLine(event.error)}`)
-    this.leave()
+    this.exitAndRestart()
   }
 
-  private refused(error: unknown): void {
+  private handleFailedStart(error: unknown): void {
     this.sim.trace.say(this.machine.name, `does not start: ${firstLine(error)}`)
     const { machine } = this
     if (!this.isExcused(error)) {
-      this.sim.violated(`${machine.name} refuses to start: ${textOf(error)}`)
+      this.sim.violated(`${machine.name} refuses to start: ${formatError(error)}`)
     }
-    this.leave()
+    this.exitAndRestart()
   }
 
   /**
    * Kills and restarts the process in a later event, since the failed code is still on the stack.
    */
-  private leave(): void {
+  private exitAndRestart(): void {
     this.sim.queue.after(0, () => {
       if (this.machine.process !== this) return
       this.machine.end('killed')
@@ -403,7 +403,7 @@ export class VirtualProcess {
   }
 }
 
-function textOf(error: unknown): string {
+function formatError(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }
 

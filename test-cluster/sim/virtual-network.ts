@@ -119,7 +119,7 @@ export class VirtualNetwork {
     this.link(from, to).isCut = true
   }
 
-  mend(from: number, to: number): void {
+  restoreLink(from: number, to: number): void {
     this.link(from, to).isCut = false
   }
 

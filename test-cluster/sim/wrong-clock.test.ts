@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { epochMs } from './machine-clock.ts'
 import { drawPlan } from './plan.ts'
-import { live } from './run.ts'
+import { runEvents } from './run.ts'
 import { Simulation } from './simulation.ts'
 
 const hourMs = 3_600_000
@@ -16,7 +16,7 @@ test('attempts are dated by the clocks of the majority, not by their own node’
   const sim = new Simulation({ ...drawPlan(1), ...calm, nodes: 3, replicationFactor: 3 })
   const pass = async (ms: number): Promise<void> => {
     const untilMs = sim.queue.nowMs + ms
-    await live(sim, () => sim.queue.nowMs > untilMs)
+    await runEvents(sim, () => sim.queue.nowMs > untilMs)
     assert.deepEqual(sim.violations, [])
   }
   for (const machine of sim.machines) sim.queue.after(0, () => machine.start())

@@ -7,7 +7,7 @@ import test, { type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
 import { type ChangedTask, type SchedulerClient, SchedulerError } from '#sdk'
 import { eventually, type Fixture, startFixture, within } from '../rig/cluster-fixture.ts'
-import { some } from '../checkers/delivery-check.ts'
+import { summarizeList } from '../checkers/delivery-check.ts'
 import type { Arrival } from '../receiver/receiver.ts'
 import { listAll } from '../checkers/records-check.ts'
 
@@ -127,7 +127,7 @@ function countsOf(races: readonly Race[]): { clean: number; inFlight: number; en
 
 function assertOnlyEnded(races: readonly Race[]): void {
   const other = races.filter(({ refusal }) => refusal && refusal.code !== 'TASK_ENDED')
-  assert.equal(other.length, 0, some(other.map(({ refusal }) => String(refusal))))
+  assert.equal(other.length, 0, summarizeList(other.map(({ refusal }) => String(refusal))))
 }
 
 // Otherwise, a task could run after its cancellation was confirmed.
@@ -169,7 +169,7 @@ test('cancelled around its time: what the answer said is what arrived', async (t
     const end = answer === undefined ? 'COMPLETED' : 'CANCELLED'
     if (task.state !== end) faults.push(`${taskId} is ${task.state}, not ${end}`)
   }
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
   const counts = countsOf(races)
   t.diagnostic(JSON.stringify(counts))
   assert.ok(counts.clean > 0 && counts.ended > 0 && counts.inFlight > 0, 'the race was no race')
@@ -181,7 +181,7 @@ test('cancelled around its time: what the answer said is what arrived', async (t
     const again = await client.cancelTask(taskId, { requestId })
     repeated.push(...differences(taskId, answer, again))
   }
-  assert.equal(repeated.length, 0, some(repeated))
+  assert.equal(repeated.length, 0, summarizeList(repeated))
 })
 
 // If it broke, a task would run with what its owner had replaced, or before the time it was moved
@@ -213,11 +213,11 @@ test('updated around its time: the old definition in the named attempt, or never
   await settle(client)
   const faults: string[] = []
   for (const one of races) faults.push(...updateFaults(one, seen.get(one.taskId) ?? []))
-  assert.equal(faults.length, 0, some(faults))
+  assert.equal(faults.length, 0, summarizeList(faults))
   const counts = countsOf(races)
   t.diagnostic(JSON.stringify(counts))
   assert.ok(counts.clean > 0 && counts.ended > 0 && counts.inFlight > 0, 'the race was no race')
-  assert.equal(repeated.length, 0, some(repeated))
+  assert.equal(repeated.length, 0, summarizeList(repeated))
 })
 
 function updateFaults(one: Race, arrivals: readonly Seen[]): string[] {

@@ -3,7 +3,7 @@
 
 import { Cron } from 'croner'
 import { createPrng, type Prng } from '#base/prng'
-import { timesOfWall } from '#engine/schedule/calendar-days'
+import { findInstantsOfWallTime } from '#engine/schedule/calendar-days'
 import { compileSpec } from '#engine/schedule/evaluator'
 import type { PlainSpec } from '#engine/schedule/spec'
 import { strangeZones } from '#engine/schedule/testing/oracle-check'
@@ -18,7 +18,7 @@ const timesEach = 40
 /** This horizon is long enough to include a leap day that is a Monday. */
 const yearsEach = 29
 
-const nothing: PlainSpec = {
+const emptySpec: PlainSpec = {
   cron: [],
   intervals: [],
   times: [],
@@ -53,7 +53,7 @@ interface Answers {
   readonly excuse: Excuse
 }
 
-function judge(into: Comparison, { name, peer, ours, theirs, excuse }: Answers): void {
+function compareAnswers(into: Comparison, { name, peer, ours, theirs, excuse }: Answers): void {
   into.compared += 1
   const found = firstDifference(ours, theirs)
   if (found === undefined) return
@@ -66,9 +66,9 @@ function judge(into: Comparison, { name, peer, ours, theirs, excuse }: Answers):
     into.explained.set(reason, (into.explained.get(reason) ?? 0) + 1)
     return
   }
-  const tell = (second: number | undefined): string =>
+  const formatTime = (second: number | undefined): string =>
     second === undefined ? 'none' : new Date(second * 1000).toISOString()
-  const [own, other] = [tell(ours[found]), tell(theirs[found])]
+  const [own, other] = [formatTime(ours[found]), formatTime(theirs[found])]
   into.different.push(`${name}: time ${found + 1} is ${own}, ${peer} has ${other}`)
 }
 
@@ -88,7 +88,7 @@ export function compareCron(seed: number, count: number, into: Comparison): void
     const span = { fromMs, untilMs: fromMs + dayMs }
     const text = randomSpec(prng, timeZone, span).plain.cron[0] as string
     const untilMs = fromMs + yearsEach * 365 * dayMs
-    const ours = compileSpec({ ...nothing, cron: [text], timeZone }, 's')
+    const ours = compileSpec({ ...emptySpec, cron: [text], timeZone }, 's')
       .preview(fromMs + 1000, timesEach)
       .filter((timeMs) => timeMs < untilMs)
     // Like Vixie cron, we treat a day field that starts with `*` as unrestricted. croner does so
@@ -101,7 +101,7 @@ export function compareCron(seed: number, count: number, into: Comparison): void
       .map((time) => time.getTime())
       .filter((timeMs) => timeMs < untilMs)
     const seconds = (times: readonly number[]): number[] => times.map((ms) => ms / 1000)
-    judge(into, {
+    compareAnswers(into, {
       name: `seed ${seed}: "${text}" in ${timeZone} from ${new Date(fromMs).toISOString()}`,
       peer: 'croner',
       ours: seconds(ours),
@@ -141,30 +141,36 @@ export async function compareRules(seed: number, count: number, into: Comparison
     const ours = timesOfRule(one)
     const { dateutil, libical } = answers[at] ?? { dateutil: null, libical: null }
     if (dateutil !== null) {
-      judge(into, {
+      compareAnswers(into, {
         name,
         peer: 'python-dateutil',
         ours,
         theirs: dateutil,
-        excuse: dateutilExcuse(rule, timeOf(zone, start) / 1000),
+        excuse: dateutilExcuse(rule, parseWallTime(zone, start) / 1000),
       })
     }
     if (libical !== null) {
-      judge(into, { name, peer: 'libical', ours, theirs: libical, excuse: libicalExcuse(rule) })
+      compareAnswers(into, {
+        name,
+        peer: 'libical',
+        ours,
+        theirs: libical,
+        excuse: libicalExcuse(rule),
+      })
     }
   }
 }
 
 function timesOfRule({ rule, zone, start, until }: RuleCase): number[] {
-  const startMs = timeOf(zone, start)
-  const untilMs = timeOf(zone, until)
-  const spec = { ...nothing, rrules: [rule], startMs, timeZone: zone }
+  const startMs = parseWallTime(zone, start)
+  const untilMs = parseWallTime(zone, until)
+  const spec = { ...emptySpec, rrules: [rule], startMs, timeZone: zone }
   return compileSpec(spec, 's')
     .preview(startMs, timesEach)
     .filter((timeMs) => timeMs < untilMs)
     .map((timeMs) => timeMs / 1000)
 }
 
-function timeOf(zone: string, wall: string): number {
-  return timesOfWall(zoneOf(zone), Date.parse(`${wall}Z`) / 1000)[0] as number
+function parseWallTime(zone: string, wall: string): number {
+  return findInstantsOfWallTime(zoneOf(zone), Date.parse(`${wall}Z`) / 1000)[0] as number
 }

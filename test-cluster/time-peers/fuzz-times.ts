@@ -14,7 +14,7 @@ import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import {
   checkWindow,
-  everyPlace,
+  listTestPoints,
   newTally,
   type OracleTally,
   strangeZones,
@@ -39,18 +39,18 @@ const [cases, seed, workers] = [values.cases, values.seed, values.workers].map(N
 /** The batch size for Python, which prints nothing until it has finished a batch. */
 const rulesAtOnce = 500
 
-if (values.share !== undefined) work(Number(values.share))
+if (values.share !== undefined) checkShare(Number(values.share))
 else {
-  const isAsModel = cases === 0 || (await lead())
-  const isAsPeers = await askPeers(Number(values.peers))
+  const isAsModel = cases === 0 || (await compareWithModel())
+  const isAsPeers = await compareWithPeers(Number(values.peers))
   process.exitCode = isAsModel && isAsPeers ? 0 : 1
 }
 
 /**
  * Checks this process's share of the places. Each has its own seed, so the split does not matter.
  */
-function work(share: number): void {
-  const places = everyPlace()
+function checkShare(share: number): void {
+  const places = listTestPoints()
   const casesEach = Math.ceil(cases / places.length)
   for (let i = share; i < places.length; i += workers) {
     const place = places[i]
@@ -64,8 +64,8 @@ function work(share: number): void {
   process.disconnect?.()
 }
 
-async function lead(): Promise<boolean> {
-  const places = everyPlace()
+async function compareWithModel(): Promise<boolean> {
+  const places = listTestPoints()
   const changing = new Set(places.filter(({ changes }) => changes).map(({ zone }) => zone))
   const zones = new Set(places.map(({ zone }) => zone))
   const missing = strangeZones.filter((zone) => !changing.has(zone))
@@ -96,7 +96,7 @@ async function lead(): Promise<boolean> {
   return isGood
 }
 
-async function askPeers(count: number): Promise<boolean> {
+async function compareWithPeers(count: number): Promise<boolean> {
   const found = newComparison()
   for (let done = 0; done < count; done += rulesAtOnce) {
     const some = Math.min(rulesAtOnce, count - done)

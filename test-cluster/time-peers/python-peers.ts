@@ -26,7 +26,7 @@ export interface PeerTimes {
 }
 
 /** Samples the zone's UTC offset, in seconds, every three days from 2025 to 2060. */
-function offsetsOf(zone: string): [number, number][] {
+function sampleOffsets(zone: string): [number, number][] {
   const format = new Intl.DateTimeFormat('en-GB', { timeZone: zone, timeZoneName: 'longOffset' })
   const offsets: [number, number][] = []
   for (let ms = Date.UTC(2025, 0, 1); ms < Date.UTC(2060, 0, 1); ms += 3 * 86_400_000) {
@@ -47,7 +47,7 @@ export async function askPython(cases: readonly RuleCase[]): Promise<PeerTimes[]
   const ended = once(child, 'exit')
   const answer = text(child.stdout)
   const zones = [...new Set(cases.map(({ zone }) => zone))]
-  const offsets = Object.fromEntries(zones.map((zone) => [zone, offsetsOf(zone)]))
+  const offsets = Object.fromEntries(zones.map((zone) => [zone, sampleOffsets(zone)]))
   child.stdin.end(JSON.stringify({ cases, offsets }))
   const [code] = (await ended) as [number | null]
   if (code !== 0) throw new Error(`${program} ended with ${code}`)

@@ -93,12 +93,12 @@ export class ManualClock implements Clock {
   }
 
   /** Fires the timers of at most `delayMsMax` now, as if their delay had gone by in real time. */
-  hurry(delayMsMax: number): void {
+  fireShortTimers(delayMsMax: number): void {
     this.fireAll(({ delayMs }) => delayMs <= delayMsMax)
   }
 
   /** Resolves when nothing is left to do without a timer or the network. */
-  async drained(): Promise<void> {
+  async whenDrained(): Promise<void> {
     do await nextTurn(systemClock)
     while (this.turnsPending > 0)
   }

@@ -4,29 +4,29 @@
 import workerThreads from 'node:worker_threads'
 import zlib from 'node:zlib'
 
-function provide(owner: object, name: string, value: unknown): void {
+function polyfill(owner: object, name: string, value: unknown): void {
   if (!(name in owner)) Object.defineProperty(owner, name, { value, writable: true })
 }
 
-provide(Promise, 'withResolvers', () => {
+polyfill(Promise, 'withResolvers', () => {
   const settlers = {}
   const promise = new Promise((resolve, reject) => Object.assign(settlers, { resolve, reject }))
   return { ...settlers, promise }
 })
 
-provide(URL, 'parse', (text: string, base?: string) =>
+polyfill(URL, 'parse', (text: string, base?: string) =>
   URL.canParse(text, base) ? new URL(text, base) : null,
 )
 
-provide(Map, 'groupBy', groupBy)
+polyfill(Map, 'groupBy', groupBy)
 
-provide(Object, 'groupBy', (items: Iterable<unknown>, keyOf: KeyOf) =>
+polyfill(Object, 'groupBy', (items: Iterable<unknown>, keyOf: KeyOf) =>
   Object.fromEntries(groupBy(items, keyOf) as Map<PropertyKey, unknown>),
 )
 
 // undici looks these up when it is loaded, for features that the executor does not use.
-provide(workerThreads, 'markAsUncloneable', () => {})
-provide(zlib, 'createZstdDecompress', () => {
+polyfill(workerThreads, 'markAsUncloneable', () => {})
+polyfill(zlib, 'createZstdDecompress', () => {
   throw new Error('zstd needs Node 22')
 })
 

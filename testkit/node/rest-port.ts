@@ -9,7 +9,7 @@ import type { RestGateway } from '#engine/api/rest/gateway'
 import { errorAnswer, type HttpAnswer } from '#engine/api/rest/rest-error'
 import { type HttpPort, openHttpPort } from '#engine/node/http-port'
 import { readJson } from '#proto'
-import { durationOf, type Move, timeOf } from '../time-input.ts'
+import { parseDuration, type Move, parseTime } from '../time-input.ts'
 import { ClockError } from './time-driver.ts'
 
 const clockPath = '/v1/testing/clock'
@@ -33,11 +33,12 @@ export function openRestPort(options: RestPortOptions): Promise<HttpPort> {
     monotonicMs: () => systemClock.monotonicMs(),
   })
   const route = async (request: IncomingMessage): Promise<HttpAnswer> => {
-    const message = await names.refusalOf({ headers: request.headers, localAddress: '' })
-    if (message !== undefined) return refused(status.PERMISSION_DENIED, message)
+    const message = await names.findRefusalReason({ headers: request.headers, localAddress: '' })
+    if (message !== undefined) return buildRefusal(status.PERMISSION_DENIED, message)
     const path = URL.parse(request.url ?? '/', 'http://test')?.pathname
     if (path === '/livez' || path === '/readyz') return { status: 200, headers: {}, body: '"ok"' }
-    if (path === clockPath || path === advancePath) return await clockAnswer(request, path, options)
+    if (path === clockPath || path === advancePath)
+      return await handleClockRequest(request, path, options)
     return await options.api.handle(request)
   }
   return openHttpPort({
@@ -55,7 +56,7 @@ export function openRestPort(options: RestPortOptions): Promise<HttpPort> {
   })
 }
 
-async function clockAnswer(
+async function handleClockRequest(
   request: IncomingMessage,
   path: string,
   { nowMs, advance }: RestPortOptions,
@@ -63,25 +64,25 @@ async function clockAnswer(
   const verb = path === clockPath ? 'GET' : 'POST'
   if (request.method !== verb) {
     const message = `${path} knows ${verb}, not ${request.method}`
-    return { ...refused(status.INVALID_ARGUMENT, message, 405), headers: { allow: verb } }
+    return { ...buildRefusal(status.INVALID_ARGUMENT, message, 405), headers: { allow: verb } }
   }
   // Require JSON, as the API does, so that another site's page cannot move the clock (HTTP-1).
   if (verb === 'POST' && !/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {
     const message = 'send the request as JSON, with "content-type: application/json"'
-    return refused(status.INVALID_ARGUMENT, message, 415)
+    return buildRefusal(status.INVALID_ARGUMENT, message, 415)
   }
   try {
-    if (verb === 'POST') await advance(moveOf(await bodyOf(request)))
+    if (verb === 'POST') await advance(parseMove(await readBody(request)))
   } catch (error) {
-    if (error instanceof RangeError) return refused(status.INVALID_ARGUMENT, error.message)
-    if (error instanceof ClockError) return refused(status.ABORTED, error.message)
-    return refused(status.INTERNAL, String(error))
+    if (error instanceof RangeError) return buildRefusal(status.INVALID_ARGUMENT, error.message)
+    if (error instanceof ClockError) return buildRefusal(status.ABORTED, error.message)
+    return buildRefusal(status.INTERNAL, String(error))
   }
   const body = JSON.stringify({ time: new Date(nowMs()).toISOString() })
   return { status: 200, headers: {}, body }
 }
 
-async function bodyOf(request: IncomingMessage): Promise<string> {
+async function readBody(request: IncomingMessage): Promise<string> {
   let text = ''
   for await (const chunk of request.setEncoding('utf8')) {
     if (text.length <= bodyBytesMax) text += String(chunk)
@@ -90,17 +91,17 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
   return text
 }
 
-function moveOf(text: string): Move {
+function parseMove(text: string): Move {
   const read = readJson(text)
   if (!read.ok) throw new RangeError(`the body ${read.wrong}; ${bodyAdvice}`)
   const [[field, value] = [], ...others] = Object.entries(read.value ?? {})
   if (others.length === 0 && typeof value === 'string') {
-    if (field === 'duration') return { byMs: durationOf(value, field) }
-    if (field === 'time') return { toMs: timeOf(value, field) }
+    if (field === 'duration') return { byMs: parseDuration(value, field) }
+    if (field === 'time') return { toMs: parseTime(value, field) }
   }
   throw new RangeError(`the body must have one field, with a text: ${bodyAdvice}`)
 }
 
-function refused(code: status, message: string, http?: number): HttpAnswer {
+function buildRefusal(code: status, message: string, http?: number): HttpAnswer {
   return errorAnswer({ code, message, details: [] }, http)
 }

@@ -6,7 +6,7 @@ import { systemClock } from '#base/clock'
 import type { ApiNode } from '#engine/api/cluster/api-node'
 import { RestGateway } from '#engine/api/rest/gateway'
 import { Routes } from '#engine/api/rest/routes'
-import { type Api, handlersOf, serviceNames, startPublicServer } from '#engine/api/server'
+import { type Api, buildApiHandlers, serviceNames, startPublicServer } from '#engine/api/server'
 import { createWebhookExecutor } from '#engine/delivery/webhook/webhook'
 import { type NodeConfig, parseConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/environment'
@@ -15,7 +15,7 @@ import type { NodeEvent } from '#engine/node/node-events'
 import { openNode } from '#engine/node/open-node'
 import type { Machine } from '#machine'
 import type { Addresses, NodeSettings } from '../thread-messages.ts'
-import { type Move, targetOf, timeMsMax } from '../time-input.ts'
+import { type Move, resolveMove, timeMsMax } from '../time-input.ts'
 import { ManualClock } from './manual-clock.ts'
 import { CountingLog, memoryEnvironment } from './memory-environment.ts'
 import { openRestPort } from './rest-port.ts'
@@ -66,10 +66,10 @@ export class TestNode {
 
   private constructor(settings: NodeSettings) {
     const { host, port, restPort } = settings
-    const addressOf = (at: number): string => `${host.includes(':') ? `[${host}]` : host}:${at}`
+    const formatAddress = (at: number): string => `${host.includes(':') ? `[${host}]` : host}:${at}`
     this.settings = settings
-    this.addresses = { endpoint: addressOf(port), url: `http://${addressOf(restPort)}` }
-    this.config = configOf({ client: addressOf(port), admin: addressOf(restPort) })
+    this.addresses = { endpoint: formatAddress(port), url: `http://${formatAddress(restPort)}` }
+    this.config = buildConfig({ client: formatAddress(port), admin: formatAddress(restPort) })
     this.clock = new ManualClock(settings.startMs)
     this.routes = new WebhookRoutes(settings.allowHosts)
     this.dateOffsetMs = settings.dateOffsetMs
@@ -77,7 +77,7 @@ export class TestNode {
 
   readonly advance = async (move: Move): Promise<void> => {
     const driver = defined(this.driver, 'the node has started')
-    await driver.advanceTo(targetOf(move, this.clock.wallMs()))
+    await driver.advanceTo(resolveMove(move, this.clock.wallMs()))
   }
 
   /** Stops the node. Rejects if the node has failed meanwhile, which is a bug in schedd. */
@@ -98,7 +98,7 @@ export class TestNode {
       if (this.failure !== undefined) throw this.failure
       assert(steps < startStepsMax, 'a single node becomes ready')
       clock.elapse(startStepMs)
-      await clock.drained()
+      await clock.whenDrained()
     }
     const [first] = node.shards.shards.values()
     const { local, scheduler } = defined(first, 'a ready node has its shard')
@@ -107,7 +107,7 @@ export class TestNode {
     // but from now on it keeps even distant timers in memory, where the time driver can see them.
     machine().beginLoad(2 * timeMsMax)
     machine().endLoad()
-    const api = handlersOf(forCallers(node, clock))
+    const api = buildApiHandlers(forCallers(node, clock))
     const { attemptWaitMs, time } = this.settings
     const workers = new WorkerWatch({ gateway: api.gateway, machine, attemptWaitMs })
     this.driver = new TimeDriver({
@@ -119,8 +119,8 @@ export class TestNode {
       writeCount: () => log.writeCount,
       onMove: (wallMs) => void Atomics.store(time, 0, BigInt(wallMs)),
     })
-    log.onWrite = () => this.driver?.notice()
-    const watched = workers.watching(defined(api.unary[leaseTasks], 'workers can poll'))
+    log.onWrite = () => this.driver?.notifyProgress()
+    const watched = workers.wrapLeaseTasks(defined(api.unary[leaseTasks], 'workers can poll'))
     await this.listen(node, { ...api, unary: { ...api.unary, [leaseTasks]: watched } })
   }
 
@@ -155,7 +155,7 @@ export class TestNode {
       route: this.routes.route,
     })
     const { attemptWaitMs } = this.settings
-    const onReport = (): void => this.driver?.notice()
+    const onReport = (): void => this.driver?.notifyProgress()
     this.executor = new SerialExecutor({ webhooks, clock, attemptWaitMs, onReport })
     return this.executor
   }
@@ -168,7 +168,7 @@ export class TestNode {
   }
 }
 
-function configOf(addresses: { readonly client: string; readonly admin: string }): NodeConfig {
+function buildConfig(addresses: { readonly client: string; readonly admin: string }): NodeConfig {
   // Nobody listens at the peer address.
   const nodes = [{ id: 1, peer: 'localhost:1', ...addresses }]
   const config = {

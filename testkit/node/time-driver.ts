@@ -26,7 +26,7 @@ const burstStepMs = 25
  */
 const jobsIntervalMs = 5_000
 /** The interval, in real time, at which workers are checked while the clock waits for them. */
-const lookAgainMs = 5
+const pollIntervalMs = 5
 
 export interface TimeDriverOptions {
   readonly clock: ManualClock
@@ -65,7 +65,7 @@ export class TimeDriver {
   }
 
   /** Reports that something has happened for which the clock may be waiting. */
-  notice(): void {
+  notifyProgress(): void {
     this.wakeUp()
   }
 
@@ -107,9 +107,9 @@ export class TimeDriver {
   private async settle(delayMsMax: number): Promise<void> {
     const { executor, workers, clock } = this.options
     for (;;) {
-      await this.quiet(delayMsMax)
+      await this.runUntilQuiet(delayMsMax)
       if (this.stopReason !== undefined) throw this.stopReason
-      if (executor.isBusy || workers.isBusy()) await this.noticed()
+      if (executor.isBusy || workers.isBusy()) await this.waitForProgress()
       // The leader advances the shard's clock only every few milliseconds.
       else if (this.isOverdue()) clock.elapse(advanceIntervalMs)
       else return
@@ -123,21 +123,21 @@ export class TimeDriver {
   }
 
   /** Runs the node until it writes nothing more to its log, and has no result to write. */
-  private async quiet(delayMsMax: number): Promise<void> {
+  private async runUntilQuiet(delayMsMax: number): Promise<void> {
     const { clock, pump, writeCount, executor } = this.options
     const progress = (): number => writeCount() + executor.reportCount
     pump()
     for (let quietRounds = 0; quietRounds < quietRoundsMin && this.stopReason === undefined; ) {
       const before = progress()
-      clock.hurry(delayMsMax)
-      await clock.drained()
+      clock.fireShortTimers(delayMsMax)
+      await clock.whenDrained()
       quietRounds = progress() === before ? quietRounds + 1 : 0
     }
   }
 
-  private async noticed(): Promise<void> {
+  private async waitForProgress(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
-    const timer = systemClock.after(lookAgainMs, resolve)
+    const timer = systemClock.after(pollIntervalMs, resolve)
     this.wakeUp = resolve
     await promise
     timer.cancel()

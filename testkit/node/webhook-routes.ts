@@ -20,12 +20,12 @@ export class WebhookRoutes {
 
   /** Wraps a connector. Only the socket changes, so URL, credentials and errors stay the task's. */
   readonly route = (direct: Connector): Connector => ({
-    connect: this.routed(direct.connect),
-    connectAs: (certificate) => this.routed(direct.connectAs(certificate)),
+    connect: this.wrapConnect(direct.connect),
+    connectAs: (certificate) => this.wrapConnect(direct.connectAs(certificate)),
     stop: () => direct.stop(),
   })
 
-  private routed(direct: Connector['connect']): Connector['connect'] {
+  private wrapConnect(direct: Connector['connect']): Connector['connect'] {
     return (target, callback) => {
       const { protocol, host, hostname } = target
       const port = this.ports.get(`${protocol}//${host}`)

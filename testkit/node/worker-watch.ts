@@ -45,11 +45,11 @@ export class WorkerWatch {
    * Wraps the LeaseTasks handler to track polling workers. A call without `wait` is assumed to come
    * from the test itself, and the clock does not wait for it.
    */
-  watching(leaseTasks: Handler): Handler {
+  wrapLeaseTasks(leaseTasks: Handler): Handler {
     return async (request, call) => {
       const asked: LeaseRequest = request
       if ((durationMs(asked.wait) ?? 0) <= 0) return await leaseTasks(request, call)
-      const poller = this.pollerOf(asked)
+      const poller = this.getOrCreatePoller(asked)
       poller.openCount += 1
       try {
         const answer = (await leaseTasks(request, call)) as LeaseAnswer
@@ -67,7 +67,7 @@ export class WorkerWatch {
   /** Returns whether any outstanding work has been waited for less than `attemptWaitMs`. */
   isBusy(): boolean {
     const nowMs = systemClock.monotonicMs()
-    const names = [...this.ofStreams(), ...this.ofPollers(nowMs)]
+    const names = [...this.listStreamWork(), ...this.listPollerWork(nowMs)]
     this.awaited = new Map(names.map((name) => [name, this.awaited.get(name) ?? nowMs]))
     return [...this.awaited.values()].some(
       (sinceMs) => nowMs - sinceMs < this.options.attemptWaitMs,
@@ -78,13 +78,18 @@ export class WorkerWatch {
   keepAlive(stepMs: number): void {
     const { gateway } = this.options
     for (const worker of gateway.workers.values()) {
-      worker.heardAtMs = gateway.options.clock.monotonicMs() + stepMs
+      worker.lastMessageAtMs = gateway.options.clock.monotonicMs() + stepMs
       // A renewal fails only when the node stops.
       gateway.renew(worker).catch(() => {})
     }
   }
 
-  private pollerOf({ namespace, workerId, queues = [], handlers = [] }: LeaseRequest): Poller {
+  private getOrCreatePoller({
+    namespace,
+    workerId,
+    queues = [],
+    handlers = [],
+  }: LeaseRequest): Poller {
     const name = JSON.stringify([namespace, workerId, queues, handlers])
     const poller = this.pollers.get(name) ?? {
       interests: queues.map((queue) => ({ namespace: namespace || 'default', queue, handlers })),
@@ -96,15 +101,15 @@ export class WorkerWatch {
     return poller
   }
 
-  private *ofStreams(): Generator<string> {
+  private *listStreamWork(): Generator<string> {
     for (const worker of this.options.gateway.workers.values()) {
       for (const { key, token } of worker.leases.values()) yield `${key} ${token}`
       const isFull = worker.leases.size >= worker.info.capacity
-      if (!worker.isDraining && !isFull) yield* this.dueFor(worker.interests)
+      if (!worker.isDraining && !isFull) yield* this.listDueWork(worker.interests)
     }
   }
 
-  private *ofPollers(nowMs: number): Generator<string> {
+  private *listPollerWork(nowMs: number): Generator<string> {
     const machine = this.options.machine()
     for (const [name, poller] of this.pollers) {
       if (poller.openCount > 0 || poller.leases.size > 0) poller.seenMs = nowMs
@@ -114,7 +119,7 @@ export class WorkerWatch {
         else poller.leases.delete(key)
       }
       if (nowMs - poller.seenMs > pollGapMsMax) this.pollers.delete(name)
-      else yield* this.dueFor(poller.interests)
+      else yield* this.listDueWork(poller.interests)
     }
   }
 
@@ -122,9 +127,9 @@ export class WorkerWatch {
    * Returns a name for each wait list that matches `interests`. The name includes the list's
    * length, so the wait starts again whenever a worker makes progress.
    */
-  private dueFor(interests: readonly Interest[]): string[] {
+  private listDueWork(interests: readonly Interest[]): string[] {
     const machine = this.options.machine()
-    const waitLists = new WorkerWaitLists(machine.waitLists()).of(interests)
+    const waitLists = new WorkerWaitLists(machine.waitLists()).findKeys(interests)
     return waitLists.map((waitList) => `${waitList} ${machine.heldCount(waitList)}`)
   }
 }

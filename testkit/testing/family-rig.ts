@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import { recorded } from './recorded-cluster.ts'
+import { startRecordingCluster } from './recorded-cluster.ts'
 
 export const work = (handler: string, more: object = {}) => ({
   target: { worker: { handler } },
@@ -11,8 +11,11 @@ export const work = (handler: string, more: object = {}) => ({
 })
 export const child = (name: string, more: object = {}) => ({ name, task: work(name), ...more })
 
-export async function familyRig(t: TestContext, options: Parameters<typeof recorded>[1] = {}) {
-  const cluster = await recorded(t, options)
+export async function familyRig(
+  t: TestContext,
+  options: Parameters<typeof startRecordingCluster>[1] = {},
+) {
+  const cluster = await startRecordingCluster(t, options)
   const { client, clock } = cluster
   const get = async (taskId = '') => {
     const { task } = await client.call('GetTask', { taskId })

@@ -16,7 +16,7 @@ interface Recorded extends Pick<TestCluster, 'client' | 'clock'> {
   readonly times: () => number[]
 }
 
-export async function recorded(
+export async function startRecordingCluster(
   t: TestContext,
   { answer, ...options }: TestClusterOptions & { readonly answer?: WebhookHandler } = {},
 ): Promise<Recorded> {

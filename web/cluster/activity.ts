@@ -32,7 +32,7 @@ export function ActivityCharts(
     namespace === undefined ? '/v1/cluster/activity' : path`/v1/namespaces/${namespace}/activity`
   const known = useRef(noHistory)
   const { value = noHistory, error } = useLive(at, 5_000, async (signal) => {
-    known.current = await extended(known.current, at, signal)
+    known.current = await fetchNewSteps(known.current, at, signal)
     return known.current
   })
   const { missingShardCount } = value
@@ -44,7 +44,7 @@ export function ActivityCharts(
     { class: 'stack activity' },
     errorAlert(error),
     missingShardCount > 0 && callout('warn', warning),
-    charts(value, namespace === undefined ? ', all namespaces' : ` in ${namespace}`),
+    renderCharts(value, namespace === undefined ? ', all namespaces' : ` in ${namespace}`),
     namespace !== undefined && h('a', { href: historyLink(namespace) }, 'The last day and week'),
   )
 }
@@ -53,7 +53,7 @@ export function ActivityCharts(
  * Fetches the newest steps and merges them into `known`. If shards were missing from `known`, it
  * fetches all steps again.
  */
-async function extended(known: History, at: string, signal: AbortSignal): Promise<History> {
+async function fetchNewSteps(known: History, at: string, signal: AbortSignal): Promise<History> {
   // Fetch the last two steps again, because their counts may have grown.
   const since = known.missingShardCount > 0 ? '' : (known.steps.at(-2)?.startTime ?? '')
   const fresh = await get<'GetNamespaceActivityResponse'>(at, { since }, signal)
@@ -62,7 +62,7 @@ async function extended(known: History, at: string, signal: AbortSignal): Promis
   return { steps: merged, stepMs: durationMs(fresh.step), missingShardCount }
 }
 
-function charts({ steps, stepMs }: History, scope: string): ComponentChildren {
+function renderCharts({ steps, stepMs }: History, scope: string): ComponentChildren {
   // The last step is incomplete, and would look like a drop.
   const whole = steps.slice(0, -1)
   const times = whole.map(({ startTime = '' }) => Date.parse(startTime) / 1_000)

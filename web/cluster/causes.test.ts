@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { causesOf } from './causes.ts'
+import { summarizeWarnings } from './causes.ts'
 
 const groups = ['the metadata group', ...Array.from({ length: 16 }, (_, i) => `shard ${i + 1}`)]
 const nodesWithout = (...dead: number[]) =>
@@ -13,7 +13,7 @@ test('a dead node is one cause, whatever it does to the shards', () => {
     'node 2 (b) does not answer; after 600 s its replicas go to nodes that can take them',
     ...groups.map((group) => `${group} lacks 1 of its voting replicas`),
   ]
-  assert.deepEqual(causesOf({ nodes: nodesWithout(2), warnings }), [
+  assert.deepEqual(summarizeWarnings({ nodes: nodesWithout(2), warnings }), [
     {
       tone: 'warn',
       title: 'node 2 does not answer',
@@ -28,7 +28,7 @@ test('a lost majority is grave', () => {
     'node 3 does not answer',
     'shard 4 has no leader with a majority',
   ]
-  assert.deepEqual(causesOf({ nodes: nodesWithout(1, 3), warnings }), [
+  assert.deepEqual(summarizeWarnings({ nodes: nodesWithout(1, 3), warnings }), [
     {
       tone: 'bad',
       title: 'nodes 1 and 3 do not answer',
@@ -44,7 +44,7 @@ test('other warnings are kept, once each; a pause is none', () => {
     ...['shard 1', 'shard 2'].map((shard) => `${shard} has 1 replica(s) less than it should`),
   ]
   assert.deepEqual(
-    causesOf({ nodes: nodesWithout(), warnings }).map(({ title }) => title),
+    summarizeWarnings({ nodes: nodesWithout(), warnings }).map(({ title }) => title),
     ['node 1: the disk is nearly full', 'each of 2 shards has 1 replica(s) less than it should'],
   )
 })

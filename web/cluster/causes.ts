@@ -14,33 +14,35 @@ export interface Cause {
 }
 
 /** These patterns match the warning texts of engine/api/cluster/cluster-view.ts. */
-const ofGroup = /^(shard \d+|the metadata group) (.+)$/
-const ofDeadNode = /^node \d+( \(.*\))? does not answer/
-const ofPause = /^the cluster is paused/
+const raftGroupWarning = /^(shard \d+|the metadata group) (.+)$/
+const deadNodeWarning = /^node \d+( \(.*\))? does not answer/
+const pauseWarning = /^the cluster is paused/
 const noMajority = /^has no leader/
 const fewerReplicas = /^lacks \d+ of its voting/
 
 /** Returns the causes, the most serious first. A pause is deliberate, so it is not included. */
-export function causesOf({ nodes = [], warnings = [] }: Status): Cause[] {
+export function summarizeWarnings({ nodes = [], warnings = [] }: Status): Cause[] {
   const dead = nodes.filter(({ alive }) => alive !== true).map(({ nodeId }) => String(nodeId))
   const byText = Map.groupBy(
-    warnings.filter((warning) => ofGroup.test(warning)),
-    (warning) => warning.replace(ofGroup, '$2'),
+    warnings.filter((warning) => raftGroupWarning.test(warning)),
+    (warning) => warning.replace(raftGroupWarning, '$2'),
   )
   const having = (pattern: RegExp): string[] =>
     [...byText].flatMap(([text, all]) => (pattern.test(text) ? all : []))
   const [stopped, weakened] = [having(noMajority), having(fewerReplicas)]
   const effects = [
-    stopped.length > 0 && `No leader, so work waits: ${groupsText(stopped)}.`,
-    weakened.length > 0 && `Still working, with fewer replicas: ${groupsText(weakened)}.`,
+    stopped.length > 0 && `No leader, so work waits: ${describeRaftGroups(stopped)}.`,
+    weakened.length > 0 && `Still working, with fewer replicas: ${describeRaftGroups(weakened)}.`,
   ].filter((text) => text !== false)
   const tone = stopped.length > 0 ? 'bad' : 'warn'
-  const main: Cause = { tone, title: titleOf(dead, stopped), detail: effects.join(' ') }
+  const main: Cause = { tone, title: formatCauseTitle(dead, stopped), detail: effects.join(' ') }
   const ofGroups = [...byText]
     .filter(([text]) => !noMajority.test(text) && !fewerReplicas.test(text))
-    .map(([text, all]) => (all.length > 1 ? `each of ${groupsText(all)} ${text}` : all.join()))
+    .map(([text, all]) =>
+      all.length > 1 ? `each of ${describeRaftGroups(all)} ${text}` : all.join(),
+    )
   const others = warnings.filter(
-    (each) => ![ofGroup, ofDeadNode, ofPause].some((p) => p.test(each)),
+    (each) => ![raftGroupWarning, deadNodeWarning, pauseWarning].some((p) => p.test(each)),
   )
   return [
     ...(dead.length + effects.length > 0 ? [main] : []),
@@ -48,7 +50,7 @@ export function causesOf({ nodes = [], warnings = [] }: Status): Cause[] {
   ]
 }
 
-function titleOf(dead: readonly string[], stopped: readonly string[]): string {
+function formatCauseTitle(dead: readonly string[], stopped: readonly string[]): string {
   if (dead.length === 1) return `node ${dead.join()} does not answer`
   if (dead.length > 1) return `nodes ${new Intl.ListFormat('en-GB').format(dead)} do not answer`
   return stopped.length > 0 ? 'part of the cluster has no leader' : 'replicas are missing'
@@ -58,8 +60,8 @@ function titleOf(dead: readonly string[], stopped: readonly string[]): string {
  * Names the Raft groups that the warnings are about, such as `shard 3` or `16 shards and the
  * metadata group`.
  */
-function groupsText(warnings: readonly string[]): string {
-  const names = warnings.map((warning) => warning.replace(ofGroup, '$1'))
+function describeRaftGroups(warnings: readonly string[]): string {
+  const names = warnings.map((warning) => warning.replace(raftGroupWarning, '$1'))
   const shards = names.filter((name) => name.startsWith('shard'))
   const rest = names.filter((name) => !name.startsWith('shard'))
   return [...(shards.length > 1 ? [plural(shards.length, 'shard')] : shards), ...rest].join(' and ')

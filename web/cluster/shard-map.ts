@@ -3,7 +3,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, path, post } from '../api.ts'
 import { Action } from '../controls.ts'
-import { count, durationMs, span } from '../format.ts'
+import { count, durationMs, formatSpan } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { schedctl } from '../schedctl.ts'
 
@@ -26,13 +26,13 @@ export function shardMap(
     const tone = shard.available === true ? '' : 'bad'
     return h(
       'th',
-      { key: nameOf(shard), scope: 'col', class: tone, title: tooltipOf(shard) },
+      { key: nameOf(shard), scope: 'col', class: tone, title: formatShardTooltip(shard) },
       nameOf(shard),
     )
   })
   const lines = nodes.map((node) => {
     const cells = shards.map((shard) =>
-      h('td', { key: nameOf(shard) }, replicaOf(shard, node, changed)),
+      h('td', { key: nameOf(shard) }, renderReplica(shard, node, changed)),
     )
     return h('tr', { key: node.nodeId }, h('th', { scope: 'row' }, `node ${node.nodeId}`), cells)
   })
@@ -48,16 +48,16 @@ export function shardMap(
   )
 }
 
-function tooltipOf(shard: Shard): string {
+function formatShardTooltip(shard: Shard): string {
   const { liveTaskCount, readyCount, leaseCount, term, commitIndex, clockLag } = shard
   return [
     `${count(liveTaskCount)} tasks, ${count(readyCount)} due, ${count(leaseCount)} in flight`,
     `term ${term ?? 0}, ${count(commitIndex)} entries committed`,
-    `its clock is ${span(durationMs(clockLag))} behind`,
+    `its clock is ${formatSpan(durationMs(clockLag))} behind`,
   ].join('\n')
 }
 
-function replicaOf(
+function renderReplica(
   shard: Shard,
   node: Node,
   changed: (() => Promise<void>) | undefined,

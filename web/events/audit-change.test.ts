@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { changesOf } from './audit-change.ts'
+import { listRequestChanges } from './audit-change.ts'
 
 test('an update shows the fields of its mask, and only those', () => {
   const queue = { queueId: 'mail', description: 'unchanged', rateLimit: { maxBurstSize: 5 } }
   const request = JSON.stringify({ queue, updateMask: 'rateLimit,maxTasks', requestId: 'a' })
-  assert.deepEqual(changesOf(request), [
+  assert.deepEqual(listRequestChanges(request), [
     ['rate limit › max burst size', '5'],
     ['max tasks', '(cleared, or not recorded)'],
   ])
@@ -16,11 +16,11 @@ test('an update shows the fields of its mask, and only those', () => {
 
 test('other calls show their arguments', () => {
   const schedule = { namespace: 'shop', spec: { cron: ['0 2 * * *'] }, labels: { myTeam: 'a' } }
-  assert.deepEqual(changesOf(JSON.stringify({ schedule })), [
+  assert.deepEqual(listRequestChanges(JSON.stringify({ schedule })), [
     ['spec › cron', '0 2 * * *'],
     ['labels › myTeam', 'a'],
   ])
-  assert.deepEqual(changesOf('{"queueId":"mail","reason":"move"}'), [['reason', 'move']])
+  assert.deepEqual(listRequestChanges('{"queueId":"mail","reason":"move"}'), [['reason', 'move']])
 })
 
 test('any text gives pairs of texts', () => {
@@ -28,7 +28,7 @@ test('any text gives pairs of texts', () => {
     .record({ updateMask: fc.string(), queue: fc.jsonValue() })
     .map((r) => JSON.stringify(r))
   const property = fc.property(fc.oneof(fc.string(), fc.json(), masked), (text) =>
-    changesOf(text)
+    listRequestChanges(text)
       .flat()
       .every((part) => typeof part === 'string'),
   )

@@ -12,13 +12,13 @@ const ids = 'request|queue|schedule|rule|channel|calendar|connection|credential|
  */
 const bookkeeping = new RegExp(`^(?:etag|namespace|updateMask|(?:${ids})Id)$`)
 
-export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Change[] {
-  if (fields.length === 0) return changesOf(change)
-  const shown = (json?: string): string => (json === undefined ? 'unset' : textOf(parse(json)))
+export function listAuditChanges({ fields = [], change }: Message<'AuditEvent'>): Change[] {
+  if (fields.length === 0) return listRequestChanges(change)
+  const shown = (json?: string): string => (json === undefined ? 'unset' : formatValue(parse(json)))
   // A host is not a resource, so its name has to be taken from the request.
-  const subject = changesOf(change).filter(([field]) => field === 'host')
+  const subject = listRequestChanges(change).filter(([field]) => field === 'host')
   const changed = fields.map(({ path = '', oldValue, newValue }): Change => {
-    const field = wordsOf(path.split('.'))
+    const field = formatFieldPath(path.split('.'))
     // A path such as `queue/mail` is a whole resource that applying a manifest created or deleted.
     if (oldValue === undefined && /^\w+\/[^.]*$/.test(path)) return [field, shown(newValue)]
     return oldValue === newValue
@@ -29,7 +29,7 @@ export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Chang
 }
 
 /** Lists the fields that a request set, given the request as JSON. */
-export function changesOf(request: string | undefined): Change[] {
+export function listRequestChanges(request: string | undefined): Change[] {
   const parsed = parse(request ?? '{}')
   if (!isRecord(parsed)) return [['request', request ?? '']]
   const { updateMask } = parsed
@@ -52,7 +52,7 @@ export function changesOf(request: string | undefined): Change[] {
       resource,
     )
     return value === undefined
-      ? [[wordsOf(path), '(cleared, or not recorded)']]
+      ? [[formatFieldPath(path), '(cleared, or not recorded)']]
       : flatten(path, value)
   })
 }
@@ -72,13 +72,15 @@ function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
 function flatten(path: readonly string[], value: unknown): Change[] {
   if (isRecord(value))
     return Object.entries(value).flatMap(([name, one]) => flatten([...path, name], one))
-  return [[wordsOf(path), textOf(value)]]
+  return [[formatFieldPath(path), formatValue(value)]]
 }
 
-function textOf(value: unknown): string {
-  if (Array.isArray(value)) return value.map(textOf).join(value.some(isRecord) ? '; ' : ', ')
+function formatValue(value: unknown): string {
+  if (Array.isArray(value)) return value.map(formatValue).join(value.some(isRecord) ? '; ' : ', ')
   if (isRecord(value)) {
-    const parts = Object.entries(value).map(([name, one]) => `${spaced(name)} ${textOf(one)}`)
+    const parts = Object.entries(value).map(
+      ([name, one]) => `${splitCamelCase(name)} ${formatValue(one)}`,
+    )
     return parts.join(', ') || 'on'
   }
   if (typeof value !== 'string') return String(JSON.stringify(value))
@@ -94,14 +96,14 @@ const enumValue = new RegExp(`^(?:ROLE|[A-Z_]+?_(?:${enums}))_([A-Z0-9_]+)$`)
  * Formats a field path for display. Names that the user chose, such as label keys and resource ids,
  * are left unchanged.
  */
-function wordsOf(path: readonly string[]): string {
+function formatFieldPath(path: readonly string[]): string {
   const isOwn = (name: string, at: number): boolean =>
     name.includes('/') || /^(?:labels|metadata|headers|options)$/.test(path[at - 1] ?? '')
   return path
-    .map((name, at) => (isOwn(name, at) ? name : spaced(name).replaceAll('_', ' ')))
+    .map((name, at) => (isOwn(name, at) ? name : splitCamelCase(name).replaceAll('_', ' ')))
     .join(' › ')
 }
 
 /** Splits camel case into words, so that `PauseQueue` becomes "pause queue". */
-export const spaced = (name: string): string =>
+export const splitCamelCase = (name: string): string =>
   name.replace(/(?<=[a-z\d])(?=[A-Z])/g, ' ').toLowerCase()

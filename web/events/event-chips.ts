@@ -6,7 +6,7 @@ import type { Message } from '../messages.ts'
 type EventType = NonNullable<Message<'Event'>['type']>
 
 /** An empty string means that no chip selects the event type. */
-const chipOf: Readonly<Record<EventType, string>> = {
+const chipByEventType: Readonly<Record<EventType, string>> = {
   EVENT_TYPE_TASK_FAILED: 'failed',
   EVENT_TYPE_TASK_EXPIRED: 'failed',
   EVENT_TYPE_LEASE_LOST: 'failed',
@@ -40,7 +40,9 @@ const chipOf: Readonly<Record<EventType, string>> = {
   EVENT_TYPE_UNSPECIFIED: '',
 }
 
-export const eventChips: readonly string[] = [...new Set(Object.values(chipOf))].filter(Boolean)
+export const eventChips: readonly string[] = [...new Set(Object.values(chipByEventType))].filter(
+  Boolean,
+)
 
 export const typesOfChips = (chips: readonly string[]): string[] =>
-  Object.entries(chipOf).flatMap(([type, chip]) => (chips.includes(chip) ? [type] : []))
+  Object.entries(chipByEventType).flatMap(([type, chip]) => (chips.includes(chip) ? [type] : []))

@@ -22,7 +22,7 @@ export function groupTitle(group: Group): string {
  * Returns the body of the receiver's last response on one line. It is empty for users with the
  * viewer role, who may not read responses.
  */
-export function responseOf({ lastResponse }: Group): string {
+export function formatLastResponse({ lastResponse }: Group): string {
   return payload(lastResponse).replaceAll(/\s+/g, ' ')
 }
 
@@ -33,7 +33,7 @@ const subjectWordsMax = 80
  * that have the same title.
  */
 export function groupSubject(group: Group): string {
-  const words = responseOf(group) || (group.httpStatus === undefined ? group.lastError : '')
+  const words = formatLastResponse(group) || (group.httpStatus === undefined ? group.lastError : '')
   if (!words || group.otherCauses === true) return groupTitle(group)
   const cut = words.length > subjectWordsMax ? `${words.slice(0, subjectWordsMax)} …` : words
   return `${groupTitle(group)}: ${cut}`

@@ -2,8 +2,8 @@
 // links to the tasks and offers bulk actions on them.
 
 import { type ComponentChildren, h } from 'preact'
-import { codeBlock, longText, Menu, resourceLink, when } from '../controls.ts'
-import { count, word } from '../format.ts'
+import { codeBlock, longText, Menu, resourceLink, relativeTime } from '../controls.ts'
+import { count, formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { BulkButton } from '../operations/bulk-all.ts'
 import { cancel, purge, retry, run } from '../operations/bulk-kinds.ts'
@@ -11,12 +11,12 @@ import { firstPage } from '../paged.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { sentence } from '../tasks/words.ts'
-import { clockTime, dayOf } from '../zone.ts'
+import { clockTime, formatDay } from '../zone.ts'
 import {
   type Group,
   groupSubject,
   groupTitle,
-  responseOf,
+  formatLastResponse,
   runnableCount,
   waitText,
 } from './group-words.ts'
@@ -36,7 +36,13 @@ interface CardProps extends GroupProps, PageProps {
 export const groupKey = ({ targetKind, target, kind, httpStatus, causeId }: Group): string =>
   [targetKind, target, kind, httpStatus, causeId].join(' ')
 
-function causeOf({ target = '', targetKind = '', kind, httpStatus = 0, causeId = '' }: Group) {
+function buildCauseQuery({
+  target = '',
+  targetKind = '',
+  kind,
+  httpStatus = 0,
+  causeId = '',
+}: Group) {
   const ofCause = { target, kind: targetKind, cause: causeId }
   if (kind === undefined) return ofCause
   return { ...ofCause, failure: kind.replace('FAILURE_KIND_', ''), status: String(httpStatus) }
@@ -48,20 +54,26 @@ function causeOf({ target = '', targetKind = '', kind, httpStatus = 0, causeId =
  */
 function groupHref(route: Route, group: Group, range: string): string {
   if (group.expiredCount !== undefined) {
-    const query = { ...searchesOf(route), ...causeOf(group), states: 'EXPIRED', by: 'ended', range }
+    const query = {
+      ...keepSearchFilters(route),
+      ...buildCauseQuery(group),
+      states: 'EXPIRED',
+      by: 'ended',
+      range,
+    }
     return linkTo(route, { page: 'tasks', query })
   }
   if (group.deadLetterCount === undefined) return retryingHref(route, group)
-  const query = { ...searchesOf(route), ...causeOf(group), view: 'list', range }
+  const query = { ...keepSearchFilters(route), ...buildCauseQuery(group), view: 'list', range }
   return linkTo(route, { page: 'failures', query })
 }
 
 function retryingHref(route: Route, group: Group): string {
-  const query = { ...searchesOf(route), ...causeOf(group), states: 'RETRYING,READY' }
+  const query = { ...keepSearchFilters(route), ...buildCauseQuery(group), states: 'RETRYING,READY' }
   return linkTo(route, { page: 'tasks', query })
 }
 
-const searchesOf = ({ query }: Route) => ({ ...query, ...firstPage, range: '', view: '' })
+const keepSearchFilters = ({ query }: Route) => ({ ...query, ...firstPage, range: '', view: '' })
 
 function RetryGroup({ route, group, after }: GroupProps): ComponentChildren {
   const { deadLetterFilter: filter, deadLetterCount } = group
@@ -91,7 +103,7 @@ export function GroupCard(props: CardProps): ComponentChildren {
       h('strong', null, count(amount)),
       ` ${name}`,
     )
-  const day = dayOf(firstTime) === dayOf(Date.now()) ? '' : `${dayOf(firstTime)} `
+  const day = formatDay(firstTime) === formatDay(Date.now()) ? '' : `${formatDay(firstTime)} `
   return h(
     'li',
     { class: 'card failure-group' },
@@ -110,19 +122,19 @@ export function GroupCard(props: CardProps): ComponentChildren {
         'p',
         { class: 'note' },
         [`Since ${day}${clockTime(firstTime)}. Last: `, resourceLink(route, 'tasks', lastTaskId)],
-        [', ', when(lastTime), '.'],
+        [', ', relativeTime(lastTime), '.'],
       ),
-      reasonsOf(props),
+      renderReasons(props),
     ),
-    h('div', { class: 'actions' }, actionsOf(props)),
+    h('div', { class: 'actions' }, renderActions(props)),
   )
 }
 
-function reasonsOf({ group, down }: CardProps): ComponentChildren {
+function renderReasons({ group, down }: CardProps): ComponentChildren {
   const line = (...text: ComponentChildren[]): ComponentChildren => h('div', null, text)
-  const isStatus = word(group.kind, 'FAILURE_KIND') === 'http status'
-  const [response, waits] = [responseOf(group), waitText(group, down !== undefined)]
-  const nextTry = down?.nextProbeTime && ['; next try ', when(down.nextProbeTime)]
+  const isStatus = formatEnum(group.kind, 'FAILURE_KIND') === 'http status'
+  const [response, waits] = [formatLastResponse(group), waitText(group, down !== undefined)]
+  const nextTry = down?.nextProbeTime && ['; next try ', relativeTime(down.nextProbeTime)]
   return [
     group.expiredCount && line('Never ran: the start deadline passed first.'),
     group.kind === 'FAILURE_KIND_DEPENDENCY' &&
@@ -134,7 +146,7 @@ function reasonsOf({ group, down }: CardProps): ComponentChildren {
   ]
 }
 
-function actionsOf({ route, session, group, down, after }: CardProps): ComponentChildren {
+function renderActions({ route, session, group, down, after }: CardProps): ComponentChildren {
   const { deadLetterFilter: dead, retryingFilter: retrying } = group
   const may = (kind: typeof run): boolean => session.mayCall(kind.all.method, route.namespace)
   const button = (kind: typeof run, filter: typeof dead, label: string): ComponentChildren => {

@@ -2,11 +2,11 @@
 // that fall due in each step (minute) of a period.
 
 import { get, path, type Query } from '../api.ts'
-import { count, durationMs, span } from '../format.ts'
+import { count, durationMs, formatSpan } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { plural } from '../wording.ts'
-import { clockTime, dayOf } from '../zone.ts'
-import { spanOf } from './forecast-shape.ts'
+import { clockTime, formatDay } from '../zone.ts'
+import { getForecastPeriod } from './forecast-shape.ts'
 
 export type Forecast = Message<'Forecast'>
 export type Source = Message<'ForecastSource'>
@@ -34,11 +34,11 @@ export interface Column {
   readonly delayMs: number
 }
 
-export const dueIn = ({ taskCount, runCount }: Column): number => taskCount + runCount
+export const countDue = ({ taskCount, runCount }: Column): number => taskCount + runCount
 
-export function columnsOf(forecast: Forecast, columnsMax: number): Column[] {
+export function buildChartColumns(forecast: Forecast, columnsMax: number): Column[] {
   const { taskCounts = [], runCounts = [], waitingCounts = [], delaySeconds = [] } = forecast
-  const { fromMs } = spanOf(forecast)
+  const { fromMs } = getForecastPeriod(forecast)
   const steps = taskCounts.map((taskCount, at) => ({
     atMs: fromMs + at * durationMs(forecast.step),
     taskCount,
@@ -49,7 +49,7 @@ export function columnsOf(forecast: Forecast, columnsMax: number): Column[] {
   const size = Math.max(1, Math.ceil(steps.length / columnsMax))
   const groups = Map.groupBy(steps, (_, at) => Math.floor(at / size))
   return [...groups.values()].map((group) => ({
-    ...group.reduce((most, step) => (dueIn(step) > dueIn(most) ? step : most)),
+    ...group.reduce((most, step) => (countDue(step) > countDue(most) ? step : most)),
     waitingCount: Math.max(...group.map(({ waitingCount }) => waitingCount)),
     delayMs: Math.max(...group.map(({ delayMs }) => delayMs)),
   }))
@@ -63,7 +63,7 @@ export const longestDelayMs = ({ delaySeconds = [] }: Forecast): number =>
 
 /** Formats a time like `Sat 03:00`. */
 export const dayAndTime = (time: string | number = 0): string =>
-  `${dayOf(time).slice(0, 3)} ${clockTime(time)}`
+  `${formatDay(time).slice(0, 3)} ${clockTime(time)}`
 
 export function dueText({ taskCounts, runCounts, lowerBound }: Forecast): string {
   const runs = plural(total(runCounts), 'schedule run')
@@ -88,5 +88,5 @@ export function lateText(period: LatePeriod): string {
   if (endTime === undefined) return `${what} will wait until it is resumed.`
   const limit = host ? `The connections to ${host} allow about` : causes[cause]
   const why = limit ? `${limit} ${count(rate)} a second.` : 'It is paused.'
-  return `${what} will start up to ${span(durationMs(maxDelay))} late. ${why}`
+  return `${what} will start up to ${formatSpan(durationMs(maxDelay))} late. ${why}`
 }

@@ -16,7 +16,7 @@ export interface Period {
 const [minuteMs, hourMs] = [60_000, 3_600_000]
 const zoomedMinMs = 20 * minuteMs
 
-export function spanOf({ startTime = '', step, taskCounts = [] }: Forecast): Period {
+export function getForecastPeriod({ startTime = '', step, taskCounts = [] }: Forecast): Period {
   const fromMs = Date.parse(startTime)
   return { fromMs, untilMs: fromMs + taskCounts.length * durationMs(step) }
 }
@@ -25,7 +25,10 @@ export function spanOf({ startTime = '', step, taskCounts = [] }: Forecast): Per
  * Converts a lane into a forecast of its own. It keeps the late periods of the namespace and the
  * cluster, because their limits delay this queue too.
  */
-export function laneOf(whole: Forecast, { limit, ...lists }: Message<'ForecastLane'>): Forecast {
+export function laneToForecast(
+  whole: Forecast,
+  { limit, ...lists }: Message<'ForecastLane'>,
+): Forecast {
   const latePeriods = (whole.latePeriods ?? []).filter(
     ({ queue }) => !queue || queue === limit?.queue,
   )
@@ -36,7 +39,7 @@ export function laneOf(whole: Forecast, { limit, ...lists }: Message<'ForecastLa
  * Returns a period of about `lengthMs` around `atMs`. It is rounded to minutes and stays within
  * `whole`.
  */
-export function zoomedTo(whole: Period, atMs: number, lengthMs: number): Period {
+export function computeZoomPeriod(whole: Period, atMs: number, lengthMs: number): Period {
   const wantedMs = Math.max(zoomedMinMs, Math.round(lengthMs / minuteMs) * minuteMs)
   const shownMs = Math.min(wantedMs, whole.untilMs - whole.fromMs)
   // Show more time after `atMs` than before it, because a backlog drains after its peak.
@@ -45,8 +48,9 @@ export function zoomedTo(whole: Period, atMs: number, lengthMs: number): Period 
   return { fromMs, untilMs: fromMs + shownMs }
 }
 
-export function within(forecast: Forecast, { fromMs, untilMs }: Period): Forecast {
-  const stepAt = (ms: number): number => (ms - spanOf(forecast).fromMs) / durationMs(forecast.step)
+export function sliceForecast(forecast: Forecast, { fromMs, untilMs }: Period): Forecast {
+  const stepAt = (ms: number): number =>
+    (ms - getForecastPeriod(forecast).fromMs) / durationMs(forecast.step)
   const cut = (all: readonly number[] = []): number[] => all.slice(stepAt(fromMs), stepAt(untilMs))
   return {
     ...forecast,
@@ -62,7 +66,7 @@ export function within(forecast: Forecast, { fromMs, untilMs }: Period): Forecas
  * Sorts sources by their first due time, but puts schedules that run more often than every five
  * hours last. Otherwise they would bury rare work such as nightly jobs.
  */
-export function rareFirst(sources: readonly Source[], { fromMs, untilMs }: Period): Source[] {
+export function sortRareFirst(sources: readonly Source[], { fromMs, untilMs }: Period): Source[] {
   const runsMax = Math.max(1, (untilMs - fromMs) / (5 * hourMs))
   const isFrequent = ({ count, scheduleCount, times }: Source): number =>
     Number(Boolean(times) && Number(count) / Number(scheduleCount) > runsMax)
@@ -84,6 +88,6 @@ export function comparedQueue({ latePeriods = [] }: Forecast, { queue = '' }: So
  * Returns a heat map intensity from 0 for the quietest hour to 1 for the busiest. The square root
  * keeps small peaks visible.
  */
-export function heatOf(count: number, least: number, most: number): number {
+export function computeHeat(count: number, least: number, most: number): number {
   return most <= least ? 0 : Math.sqrt(Math.max(0, count - least) / (most - least))
 }

@@ -9,7 +9,7 @@ import type { Message } from '../messages.ts'
 import type { Route } from '../route.ts'
 import { plural } from '../wording.ts'
 import type { Forecast } from './forecast-data.ts'
-import { laneOf, type Period, within } from './forecast-shape.ts'
+import { laneToForecast, type Period, sliceForecast } from './forecast-shape.ts'
 import { Lane, timeAxis } from './timeline.ts'
 
 interface LanesProps {
@@ -33,8 +33,8 @@ export function Lanes(props: LanesProps): ComponentChildren {
   const { lanes = [], limits = [], queueCount = 0 } = forecast
   const { whole, ofQueues } = useMemo(
     () => ({
-      whole: within(forecast, period),
-      ofQueues: lanes.map((lane) => within(laneOf(forecast, lane), period)),
+      whole: sliceForecast(forecast, period),
+      ofQueues: lanes.map((lane) => sliceForecast(laneToForecast(forecast, lane), period)),
     }),
     [forecast, period.fromMs, period.untilMs],
   )

@@ -9,7 +9,7 @@ import type { Source } from './forecast-data.ts'
 export type Schedule = Message<'Schedule'>
 
 /** Fetches all schedules of a queue, or of the whole namespace if `queue` is empty. */
-export async function schedulesOf(namespace: string, queue: string, signal?: AbortSignal) {
+export async function fetchSchedules(namespace: string, queue: string, signal?: AbortSignal) {
   const at = path`/v1/namespaces/${namespace}/schedules`
   const all: Schedule[] = []
   let pageToken = ''
@@ -25,9 +25,13 @@ export async function schedulesOf(namespace: string, queue: string, signal?: Abo
 /**
  * Fetches the schedules that have the row's queue and times, regardless of time zone and jitter.
  */
-export async function withTimesOf(namespace: string, source: Source, signal?: AbortSignal) {
-  const all = await schedulesOf(namespace, source.queue ?? '', signal)
-  return all.filter((one) => timesOf(one) === source.times)
+export async function fetchSchedulesWithTimes(
+  namespace: string,
+  source: Source,
+  signal?: AbortSignal,
+) {
+  const all = await fetchSchedules(namespace, source.queue ?? '', signal)
+  return all.filter((one) => formatSourceTimes(one) === source.times)
 }
 
 export function isInRow(schedule: Schedule, source: Source): boolean {
@@ -36,12 +40,12 @@ export function isInRow(schedule: Schedule, source: Source): boolean {
     (taskTemplate?.queue || 'default') === source.queue &&
     (spec?.timeZone || 'UTC') === (source.timeZone || 'UTC') &&
     durationMs(jitter?.max) === durationMs(source.jitter) &&
-    timesOf(schedule) === source.times
+    formatSourceTimes(schedule) === source.times
   )
 }
 
 /** Formats a schedule's times exactly as the server formats `ForecastSource.times`. */
-function timesOf({ spec }: Schedule): string {
+function formatSourceTimes({ spec }: Schedule): string {
   const { cron = [], intervals = [], rrules = [], times = [] } = spec ?? {}
   const every = intervals.map((one) => `every ${durationMs(one.every) / 1_000}s`)
   return [...cron, ...every, ...rrules, ...(times.length > 0 ? ['listed times'] : [])].join('; ')

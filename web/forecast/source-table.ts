@@ -4,12 +4,12 @@
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Column, loaded, resourceLink, table } from '../controls.ts'
-import { count, durationMs, span } from '../format.ts'
+import { count, durationMs, formatSpan } from '../format.ts'
 import { useLive } from '../live.ts'
 import { linkTo, type Route } from '../route.ts'
 import { displayZone, zoneName } from '../zone.ts'
 import { dayAndTime, type Source } from './forecast-data.ts'
-import { isInRow, withTimesOf } from './members.ts'
+import { isInRow, fetchSchedulesWithTimes } from './members.ts'
 
 const namedMax = 2
 const listedMax = 1_000
@@ -22,7 +22,7 @@ export function sourceTable(
   const keyOf = ({ queue, times, timeZone, jitter }: Source): string =>
     [queue, times, timeZone, jitter].join()
   return table(sources, { keyOf, none: 'Nothing is due.' }, [
-    { title: 'What', isLong: true, cell: (source) => whatOf(source, route) },
+    { title: 'What', isLong: true, cell: (source) => renderSourceCell(source, route) },
     { title: 'First due', cell: ({ firstTime }) => dayAndTime(firstTime) },
     { title: 'Queue', cell: ({ queue }) => resourceLink(route, 'queues', queue) },
     { title: 'Due', isNumber: true, cell: (source) => count(source.count) },
@@ -30,7 +30,7 @@ export function sourceTable(
   ])
 }
 
-function whatOf(source: Source, route: Route): ComponentChildren {
+function renderSourceCell(source: Source, route: Route): ComponentChildren {
   const { times, scheduleIds = [], scheduleCount, queue = '' } = source
   if (times === undefined || times === '') {
     const query = { queue, states: 'PENDING,RETRYING' }
@@ -63,7 +63,9 @@ function More(props: MoreProps): ComponentChildren {
 
 function Members({ source, route }: MoreProps): ComponentChildren {
   const key = JSON.stringify(['members', route.namespace, source.queue, source.times])
-  const live = useLive(key, 60_000, (signal) => withTimesOf(route.namespace, source, signal))
+  const live = useLive(key, 60_000, (signal) =>
+    fetchSchedulesWithTimes(route.namespace, source, signal),
+  )
   return loaded(live, (all) => {
     const ids = all.filter((one) => isInRow(one, source)).map(({ scheduleId }) => scheduleId)
     const items = ids
@@ -78,6 +80,6 @@ function Members({ source, route }: MoreProps): ComponentChildren {
 export function timesText({ times = '', timesSummary, timeZone = 'UTC', jitter }: Source): string {
   const isZoned = timeZone !== displayZone() && !/^every [^;]+$/.test(times)
   const zone = isZoned ? ` (${zoneName(timeZone)})` : ''
-  const spread = jitter === undefined ? '' : `, jitter ${span(durationMs(jitter))}`
+  const spread = jitter === undefined ? '' : `, jitter ${formatSpan(durationMs(jitter))}`
   return `${timesSummary ?? times}${zone}${spread}`
 }

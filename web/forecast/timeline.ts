@@ -5,17 +5,17 @@
 import { type ComponentChildren, h } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { timeTicks } from '../chart-ticks.ts'
-import { durationMs, shortCount, span } from '../format.ts'
+import { durationMs, shortCount, formatSpan } from '../format.ts'
 import { plural } from '../wording.ts'
 import {
   type Column,
-  columnsOf,
+  buildChartColumns,
   dayAndTime,
-  dueIn,
+  countDue,
   dueText,
   type Forecast,
 } from './forecast-data.ts'
-import { spanOf } from './forecast-shape.ts'
+import { getForecastPeriod } from './forecast-shape.ts'
 
 interface TimelineProps {
   readonly forecast: Forecast
@@ -57,28 +57,31 @@ export function Lane(props: LaneProps): ComponentChildren {
   const [pointed, setPointed] = useState<Column>()
   // Do not merge steps here, so that each minute can be selected even if several share a bar.
   const busy = useMemo(
-    () => columnsOf(forecast, Infinity).filter((one) => dueIn(one) > 0),
+    () => buildChartColumns(forecast, Infinity).filter((one) => countDue(one) > 0),
     [forecast],
   )
-  const { fromMs, untilMs } = spanOf(forecast)
+  const { fromMs, untilMs } = getForecastPeriod(forecast)
   const halfMs = durationMs(forecast.step) / 2
   const under = ({ currentTarget, clientX }: MouseEvent): Column | undefined => {
     const { left, width } = (currentTarget as HTMLElement).getBoundingClientRect()
-    return nearest(busy, fromMs + ((clientX - left) / width) * (untilMs - fromMs) - halfMs)
+    return findNearestColumn(
+      busy,
+      fromMs + ((clientX - left) / width) * (untilMs - fromMs) - halfMs,
+    )
   }
   const select = (column: Column | undefined): void => column && onSelect(column.atMs)
   const behaviour =
     busy.length === 0
       ? { role: 'img', 'aria-label': `Nothing is due in ${name}` }
       : {
-          ...sliderOf(busy, selectedMs, select),
+          ...buildSliderAttributes(busy, selectedMs, select),
           'aria-label': `Minute to look at in ${name}`,
           onClick: (event: MouseEvent) => select(under(event)),
           onMouseMove: (event: MouseEvent) => setPointed(under(event)),
           onMouseLeave: () => setPointed(undefined),
         }
   const shown = pointed ?? busy.find(({ atMs }) => atMs === selectedMs)
-  const left = scaleOf(forecast)((pointed?.atMs ?? selectedMs) + halfMs)
+  const left = createTimeScale(forecast)((pointed?.atMs ?? selectedMs) + halfMs)
   const cursor =
     left > 0 && left < 100 && h('span', { class: 'cursor', style: { left: `${left}%` } })
   return [
@@ -89,8 +92,8 @@ export function Lane(props: LaneProps): ComponentChildren {
 
 function plot(props: TimelineProps, behaviour: object, cursor?: ComponentChildren) {
   const { forecast, isSmall = false, limit = 0 } = props
-  const columns = columnsOf(forecast, isSmall ? columnsMax.small : columnsMax.large)
-  const most = mostOf(columns)
+  const columns = buildChartColumns(forecast, isSmall ? columnsMax.small : columnsMax.large)
+  const most = findLargestCount(columns)
   const hasLimit = limit > 0 && limit <= limitAboveMax * most
   const top = props.top ?? roundAbove(Math.max(most, hasLimit ? limit : 0))
   return [
@@ -104,7 +107,7 @@ function plot(props: TimelineProps, behaviour: object, cursor?: ComponentChildre
       'div',
       { class: 'plot', ...behaviour },
       lateBands(forecast),
-      drawing(forecast, columns, top),
+      drawBars(forecast, columns, top),
       hasLimit && h('span', { class: 'limit', style: { bottom: `${(100 * limit) / top}%` } }),
       cursor,
     ),
@@ -112,16 +115,17 @@ function plot(props: TimelineProps, behaviour: object, cursor?: ComponentChildre
 }
 
 /** Returns a function that maps a time to its horizontal position, in percent. */
-function scaleOf(forecast: Forecast): (atMs: number) => number {
-  const { fromMs, untilMs } = spanOf(forecast)
+function createTimeScale(forecast: Forecast): (atMs: number) => number {
+  const { fromMs, untilMs } = getForecastPeriod(forecast)
   return (atMs) => Math.min(100, Math.max(0, (100 * (atMs - fromMs)) / (untilMs - fromMs)))
 }
 
 /** Returns the top of the chart's scale, which is a round number above all values. */
-export const topOf = (forecast: Forecast): number => roundAbove(mostOf(columnsOf(forecast, 1)))
+export const computeScaleTop = (forecast: Forecast): number =>
+  roundAbove(findLargestCount(buildChartColumns(forecast, 1)))
 
-function mostOf(columns: readonly Column[]): number {
-  return Math.max(1, ...columns.map((column) => Math.max(dueIn(column), column.waitingCount)))
+function findLargestCount(columns: readonly Column[]): number {
+  return Math.max(1, ...columns.map((column) => Math.max(countDue(column), column.waitingCount)))
 }
 
 function roundAbove(most: number): number {
@@ -129,13 +133,17 @@ function roundAbove(most: number): number {
   return Math.ceil((most * 1.05) / unit) * unit
 }
 
-function nearest(columns: readonly Column[], atMs: number): Column | undefined {
+function findNearestColumn(columns: readonly Column[], atMs: number): Column | undefined {
   const distance = (column: Column | undefined): number => Math.abs((column?.atMs ?? 0) - atMs)
   return columns.reduce((a, b) => (distance(b) < distance(a) ? b : a), columns[0])
 }
 
-function sliderOf(busy: readonly Column[], selectedMs: number, select: (column?: Column) => void) {
-  const current = nearest(busy, selectedMs)
+function buildSliderAttributes(
+  busy: readonly Column[],
+  selectedMs: number,
+  select: (column?: Column) => void,
+) {
+  const current = findNearestColumn(busy, selectedMs)
   const moves: Readonly<Record<string, Column | undefined>> = {
     ArrowLeft: busy.findLast(({ atMs }) => atMs < selectedMs),
     ArrowRight: busy.find(({ atMs }) => atMs > selectedMs),
@@ -159,7 +167,7 @@ function sliderOf(busy: readonly Column[], selectedMs: number, select: (column?:
 
 function columnText({ atMs, runCount, taskCount, delayMs }: Column): string {
   const due = [runCount > 0 && plural(runCount, 'run'), taskCount > 0 && plural(taskCount, 'task')]
-  const delay = delayMs < 10_000 ? '' : `, delayed by up to ${span(delayMs)}`
+  const delay = delayMs < 10_000 ? '' : `, delayed by up to ${formatSpan(delayMs)}`
   return `${dayAndTime(atMs)}: ${due.filter(Boolean).join(' and ')} due${delay}`
 }
 
@@ -167,10 +175,10 @@ function columnText({ atMs, runCount, taskCount, delayMs }: Column): string {
  * Draws the bars as one SVG path per series. The view box is 100 units high, and each step of the
  * forecast is one unit wide.
  */
-function drawing(forecast: Forecast, columns: readonly Column[], top: number): ComponentChildren {
+function drawBars(forecast: Forecast, columns: readonly Column[], top: number): ComponentChildren {
   const stepCount = forecast.taskCounts?.length ?? 0
   const size = Math.ceil(stepCount / columns.length)
-  const { fromMs } = spanOf(forecast)
+  const { fromMs } = getForecastPeriod(forecast)
   const series = (name: string, countOf: (column: Column) => number, share: number) => {
     const bars = columns.map((column, at) => {
       if (countOf(column) === 0) return ''
@@ -187,7 +195,7 @@ function drawing(forecast: Forecast, columns: readonly Column[], top: number): C
     { viewBox: `0 0 ${stepCount} 100`, preserveAspectRatio: 'none', 'aria-hidden': true },
     series('waiting', ({ waitingCount }) => waitingCount, 1),
     // The runs are drawn over the lower part of the sum.
-    series('stored', (column) => (column.taskCount === 0 ? 0 : dueIn(column)), 0.7),
+    series('stored', (column) => (column.taskCount === 0 ? 0 : countDue(column)), 0.7),
     series('runs', ({ runCount }) => runCount, 0.7),
   )
 }
@@ -197,7 +205,7 @@ function drawing(forecast: Forecast, columns: readonly Column[], top: number): C
  * and would shade the whole chart. Paused tasks still appear as waiting.
  */
 function lateBands(forecast: Forecast): ComponentChildren {
-  const xOf = scaleOf(forecast)
+  const xOf = createTimeScale(forecast)
   const late = (forecast.latePeriods ?? []).filter(({ cause }) => cause !== 'FORECAST_BASIS_PAUSED')
   return late.map(({ startTime = '', endTime }) => {
     const left = xOf(Date.parse(startTime))
@@ -208,9 +216,9 @@ function lateBands(forecast: Forecast): ComponentChildren {
 }
 
 export function timeAxis(forecast: Forecast, labelsMax: number): ComponentChildren {
-  const { fromMs, untilMs } = spanOf(forecast)
+  const { fromMs, untilMs } = getForecastPeriod(forecast)
   const labels = timeTicks(fromMs, untilMs, labelsMax).map(({ atMs, text, isDay }) => {
-    const left = scaleOf(forecast)(atMs)
+    const left = createTimeScale(forecast)(atMs)
     const look = { class: isDay ? 'day' : '', style: { left: `${left}%` } }
     return left >= 3 && left <= 96 && h('span', look, text)
   })

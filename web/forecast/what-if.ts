@@ -5,24 +5,24 @@ import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { ApiError, failureText, patch, path, type Query } from '../api.ts'
 import { callout, commandLine, details, errorAlert, loading, meter } from '../controls.ts'
-import { errorsOf } from '../form-fields.ts'
+import { assignErrorsToFields } from '../form-fields.ts'
 import { type Field, Form, type Values } from '../form.ts'
-import { count, span } from '../format.ts'
+import { count, formatSpan } from '../format.ts'
 import { useDebounced, useLive } from '../live.ts'
-import { quoted, schedctl } from '../schedctl.ts'
+import { quoteForShell, schedctl } from '../schedctl.ts'
 import { plural } from '../wording.ts'
 import {
-  columnsOf,
-  dueIn,
+  buildChartColumns,
+  countDue,
   type Forecast,
   getForecast,
   longestDelayMs,
   type Source,
 } from './forecast-data.ts'
 import { comparedQueue } from './forecast-shape.ts'
-import { isInRow, type Schedule, withTimesOf } from './members.ts'
+import { isInRow, type Schedule, fetchSchedulesWithTimes } from './members.ts'
 import { timesText } from './source-table.ts'
-import { Timeline, topOf } from './timeline.ts'
+import { Timeline, computeScaleTop } from './timeline.ts'
 
 export interface WhatIfProps {
   readonly namespace: string
@@ -38,7 +38,7 @@ export interface WhatIfProps {
   readonly after: () => Promise<void>
 }
 
-const againMs = 60_000
+const pollIntervalMs = 60_000
 const updatesAtOnceMax = 4
 const namedMax = 5
 /**
@@ -51,10 +51,12 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
   const [doneCount, setDoneCount] = useState<number>()
   const [isWide, setWide] = useState(false)
   const key = JSON.stringify(['members', namespace, source.queue, source.times])
-  const { value: alike } = useLive(key, againMs, (signal) => withTimesOf(namespace, source, signal))
+  const { value: alike } = useLive(key, pollIntervalMs, (signal) =>
+    fetchSchedulesWithTimes(namespace, source, signal),
+  )
   const members = alike?.filter((one) => isWide || isInRow(one, source))
   const ids = members?.map(({ scheduleId = '' }) => scheduleId)
-  const fields = fieldsFor(members ?? [])
+  const fields = buildFields(members ?? [])
   const send = async (values: Values): Promise<string> => {
     if (!mayApply) return ''
     if (!isChange(values)) throw new Error('Give a time to spread over, or another time to run at.')
@@ -62,9 +64,9 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
     // Fetch the schedules again to get current etags. Skip any that were added in the meantime,
     // because the user has not agreed to change them.
     const agreed = new Set(ids)
-    const current = await withTimesOf(namespace, source)
+    const current = await fetchSchedulesWithTimes(namespace, source)
     const schedules = current.filter(({ scheduleId = '' }) => agreed.has(scheduleId))
-    await applyTo(schedules, values, setDoneCount).finally(() => setDoneCount(undefined))
+    await updateSchedules(schedules, values, setDoneCount).finally(() => setDoneCount(undefined))
     await after()
     return `${plural(schedules.length, 'schedule')} changed.`
   }
@@ -77,7 +79,7 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
     `Include ${plural(otherCount, 'schedule')} with these times but another zone or jitter`,
   )
   const isFolded = (ids?.length ?? 0) > namedMax
-  const command = (values: Values): string => commandOf(namespace, ids ?? [], values)
+  const command = (values: Values): string => buildUpdateCommand(namespace, ids ?? [], values)
   return h(Form, {
     title: `What if: ${timesText(source)}`,
     subject: source.queue ?? '',
@@ -94,13 +96,13 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
     initial: { jitter: suggestedJitter(props) },
     preview: (values) => [
       h(Comparison, { ...props, values, fields, isWide }),
-      isFolded && folded(command(values)),
+      isFolded && renderCollapsedCommand(command(values)),
     ],
     command: (values) => (isFolded ? '' : command(values)),
   })
 }
 
-function fieldsFor(members: readonly Schedule[]): Field[] {
+function buildFields(members: readonly Schedule[]): Field[] {
   return [
     {
       name: 'jitter',
@@ -118,7 +120,7 @@ function fieldsFor(members: readonly Schedule[]): Field[] {
   ]
 }
 
-function folded(command: string): ComponentChildren {
+function renderCollapsedCommand(command: string): ComponentChildren {
   const summary = h('summary', null, 'As a schedctl command')
   return command !== '' && h('details', { class: 'folded' }, summary, commandLine(command))
 }
@@ -181,9 +183,9 @@ function Comparison(props: ComparisonProps): ComponentChildren {
     10_000,
     async (signal) => (isChange(values) ? await getForecast(namespace, query, signal) : undefined),
   )
-  const wrong = error && Object.values(errorsOf(error, props.fields)).join('\n')
+  const wrong = error && Object.values(assignErrorsToFields(error, props.fields)).join('\n')
   const scope = queue === '' ? 'All queues' : `Queue ${queue}`
-  const top = Math.max(topOf(before ?? {}), topOf(after ?? {}))
+  const top = Math.max(computeScaleTop(before ?? {}), computeScaleTop(after ?? {}))
   const chart = (title: string, forecast: Forecast): ComponentChildren => [
     h('h3', null, title),
     h(Timeline, { forecast, top, isSmall: true }),
@@ -193,12 +195,12 @@ function Comparison(props: ComparisonProps): ComponentChildren {
     { class: 'preview', 'aria-live': 'polite' },
     before && chart(`${scope} now`, before),
     wrong && errorAlert(new ApiError('INVALID_ARGUMENT', wrong)),
-    before && after && [chart('With the change', after), outcomeOf(before, after, queue)],
+    before && after && [chart('With the change', after), renderOutcome(before, after, queue)],
     (!before || (isChange(values) && !after)) && !wrong && loading(),
   )
 }
 
-function outcomeOf(before: Forecast, after: Forecast, queue: string): ComponentChildren {
+function renderOutcome(before: Forecast, after: Forecast, queue: string): ComponentChildren {
   const both = (of: (forecast: Forecast) => string): string => `${of(before)} → ${of(after)}`
   const lateCount = after.latePeriods?.length ?? 0
   const where = queue === '' ? '' : ` in queue ${queue}`
@@ -208,9 +210,12 @@ function outcomeOf(before: Forecast, after: Forecast, queue: string): ComponentC
     details([
       [
         'Longest delay',
-        both((one) => (longestDelayMs(one) === 0 ? 'none' : span(longestDelayMs(one)))),
+        both((one) => (longestDelayMs(one) === 0 ? 'none' : formatSpan(longestDelayMs(one)))),
       ],
-      ['Busiest minute', both((one) => count(Math.max(0, ...columnsOf(one, 1).map(dueIn))))],
+      [
+        'Busiest minute',
+        both((one) => count(Math.max(0, ...buildChartColumns(one, 1).map(countDue)))),
+      ],
     ]),
     after.lowerBound === true
       ? callout('busy', 'Still counting …')
@@ -222,7 +227,7 @@ function outcomeOf(before: Forecast, after: Forecast, queue: string): ComponentC
  * Updates the schedules a few at a time, and stops at the first failure. It is safe to call again
  * in order to update the remaining schedules.
  */
-async function applyTo(
+async function updateSchedules(
   schedules: readonly Schedule[],
   values: Values,
   onProgress: (doneCount: number) => void,
@@ -243,10 +248,10 @@ async function applyTo(
   }
 }
 
-function commandOf(namespace: string, ids: readonly string[], values: Values): string {
+function buildUpdateCommand(namespace: string, ids: readonly string[], values: Values): string {
   if (!isChange(values) || ids.length === 0 || ids.length > commandIdsMax) return ''
   const options = { namespace, jitter: values['jitter']?.trim(), cron: values['cron']?.trim() }
   if (ids.length === 1) return schedctl('schedule update', ids, options)
   const update = schedctl('schedule update', [], options)
-  return `for id in ${ids.map(quoted).join(' ')}; do ${update} -- "$id"; done`
+  return `for id in ${ids.map(quoteForShell).join(' ')}; do ${update} -- "$id"; done`
 }

@@ -8,8 +8,8 @@ import { card, type Column, loaded } from '../controls.ts'
 import { useDebounced, useLive } from '../live.ts'
 import type { Route } from '../route.ts'
 import { dayAndTime, type Forecast, getForecast, type Source } from './forecast-data.ts'
-import { type Period, rareFirst, spanOf } from './forecast-shape.ts'
-import { isInRow, type Schedule, schedulesOf } from './members.ts'
+import { type Period, sortRareFirst, getForecastPeriod } from './forecast-shape.ts'
+import { isInRow, type Schedule, fetchSchedules } from './members.ts'
 import { sourceTable, timesText } from './source-table.ts'
 
 interface WhatRunsProps {
@@ -44,7 +44,7 @@ export function WhatRuns(props: WhatRunsProps): ComponentChildren {
   const { value: schedules = [] } = useLive(
     `searched ${namespace} ${search !== ''}`,
     60_000,
-    async (signal) => (search === '' ? [] : await schedulesOf(namespace, '', signal)),
+    async (signal) => (search === '' ? [] : await fetchSchedules(namespace, '', signal)),
   )
   const live = zoom === undefined ? { value: forecast.sources ?? [], error: undefined } : zoomed
   const note = [
@@ -61,9 +61,9 @@ export function WhatRuns(props: WhatRunsProps): ComponentChildren {
   return card(
     { title: 'What runs', note: note.filter(Boolean).join(' · '), actions: field },
     loaded(live, (sources) => {
-      const found = search === '' ? sources : matching(sources, schedules, search)
+      const found = search === '' ? sources : filterSources(sources, schedules, search)
       if (found.length === 0 && search !== '') return h('p', { class: 'none' }, 'No row matches.')
-      return sourceTable(rareFirst(found, zoom ?? spanOf(forecast)), route, action)
+      return sourceTable(sortRareFirst(found, zoom ?? getForecastPeriod(forecast)), route, action)
     }),
   )
 }
@@ -72,7 +72,11 @@ export function WhatRuns(props: WhatRunsProps): ComponentChildren {
  * Returns the rows that match the search. If a row matches through the ids of its schedules, it
  * lists only the matching ids.
  */
-function matching(sources: readonly Source[], all: readonly Schedule[], search: string): Source[] {
+function filterSources(
+  sources: readonly Source[],
+  all: readonly Schedule[],
+  search: string,
+): Source[] {
   const matches = (text = ''): boolean => text.toLowerCase().includes(search)
   const named = all.filter(({ scheduleId }) => matches(scheduleId))
   return sources.flatMap((source) => {

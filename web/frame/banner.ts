@@ -3,11 +3,11 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { ApiError, apiEvents, get, path } from '../api.ts'
-import { causesOf } from '../cluster/causes.ts'
+import { summarizeWarnings } from '../cluster/causes.ts'
 import { resumeCluster } from '../cluster/pause.ts'
 import type { Status } from '../cluster/status.ts'
 import { callout, loading, page, pauseText, pill } from '../controls.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import { isOffline, type Live, useEvent, useLive } from '../live.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
@@ -18,7 +18,7 @@ import { clockTime } from '../zone.ts'
 export function health({ value, error }: Live<Status>, route: Route): ComponentChildren {
   if (isOffline(error)) return pill('offline', 'bad')
   if (value?.health === undefined) return null
-  const working = word(value.health, 'CLUSTER_HEALTH')
+  const working = formatEnum(value.health, 'CLUSTER_HEALTH')
   const isPaused = value.paused === true && working !== 'unavailable'
   const state = error !== undefined ? 'unavailable' : isPaused ? 'paused' : working
   const href = linkTo(route, { page: 'cluster' })
@@ -41,11 +41,15 @@ export function banners(
   props: PageProps,
   more: ComponentChildren,
 ): ComponentChildren {
-  const content = isOffline(error) ? offline(value) : ofCluster(value, props)
+  const content = isOffline(error) ? renderOfflineBanner(value) : renderClusterBanners(value, props)
   return h('div', { class: 'banners', 'aria-live': 'polite' }, content, more)
 }
 
-function offline({ nodes = [], answeringNodeId, answerTime }: Status): ComponentChildren {
+function renderOfflineBanner({
+  nodes = [],
+  answeringNodeId,
+  answerTime,
+}: Status): ComponentChildren {
   const since = answerTime && ` This page is from ${clockTime(answerTime, { hasSeconds: true })}.`
   const others = nodes
     .filter(({ nodeId, alive }) => alive === true && nodeId !== answeringNodeId)
@@ -58,10 +62,10 @@ function offline({ nodes = [], answeringNodeId, answerTime }: Status): Component
   return callout('bad', text, others)
 }
 
-function ofCluster(status: Status, { route, session }: PageProps): ComponentChildren {
+function renderClusterBanners(status: Status, { route, session }: PageProps): ComponentChildren {
   // These two pages list the causes themselves.
   const isListed = route.page === 'overview' || route.page === 'cluster'
-  const [cause] = isListed || status.health === 'CLUSTER_HEALTH_OK' ? [] : causesOf(status)
+  const [cause] = isListed || status.health === 'CLUSTER_HEALTH_OK' ? [] : summarizeWarnings(status)
   const more = h(
     'a',
     { class: 'button', href: linkTo(route, { page: 'cluster' }) },

@@ -8,8 +8,8 @@ import { useLastNamespace } from '../last-namespace.ts'
 import { Frozen, isOffline } from '../live.ts'
 import { Notices } from '../notices.ts'
 import { Problems, useProblems } from '../overview/problems.ts'
-import { type Verdict, verdictOf } from '../overview/verdict.ts'
-import { prefer, preference, useAppearance } from '../preferences.ts'
+import { type Verdict, computeVerdict } from '../overview/verdict.ts'
+import { setPreference, preference, useAppearance } from '../preferences.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { plural } from '../wording.ts'
@@ -25,7 +25,7 @@ export function Frame(props: NavigationProps): ComponentChildren {
   const { route, session } = props
   const status = useStatus(session)
   const problems = useProblems(props)
-  const verdict = verdictOf(problems.value ?? {}, route.namespace)
+  const verdict = computeVerdict(problems.value ?? {}, route.namespace)
   useLastNamespace(route.namespace, problems)
   useAppearance()
   const freeze = useFreeze(route)
@@ -54,7 +54,7 @@ export function Frame(props: NavigationProps): ComponentChildren {
       problemCount(verdict, route),
       health(status, route),
       h(Shortcuts, { route, session }),
-      appearance(freeze.button),
+      renderDisplaySettings(freeze.button),
     ),
     h(Problems.Provider, { value: problems }, h(Navigation, props)),
     h(
@@ -64,7 +64,7 @@ export function Frame(props: NavigationProps): ComponentChildren {
       h(
         Frozen.Provider,
         { value: freeze.isFrozen },
-        h(Problems.Provider, { value: problems }, contentOf(props)),
+        h(Problems.Provider, { value: problems }, renderContent(props)),
       ),
     ),
     h(Notices, {}),
@@ -117,7 +117,7 @@ function useAnnouncedPage(
   }, [title])
 }
 
-function appearance(freezeButton: ComponentChildren): ComponentChildren {
+function renderDisplaySettings(freezeButton: ComponentChildren): ComponentChildren {
   const choice = (
     name: 'zone' | 'theme',
     label: string,
@@ -129,7 +129,8 @@ function appearance(freezeButton: ComponentChildren): ComponentChildren {
         'aria-label': label,
         title: label,
         value: preference(name),
-        onChange: ({ currentTarget }) => prefer(name, (currentTarget as HTMLSelectElement).value),
+        onChange: ({ currentTarget }) =>
+          setPreference(name, (currentTarget as HTMLSelectElement).value),
       },
       Object.entries(options).map(([value, text]) => h('option', { value }, text)),
     )
@@ -143,7 +144,7 @@ function appearance(freezeButton: ComponentChildren): ComponentChildren {
   )
 }
 
-function contentOf({ route, session }: PageProps): ComponentChildren {
+function renderContent({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
   if (!session.sees(namespace)) {
     const others = session.namespaces.map((name) =>

@@ -8,7 +8,7 @@ import { count, shortCount } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import { useNamespaces } from '../namespaces.ts'
 import { Problems } from '../overview/problems.ts'
-import { toneOf, verdictOf } from '../overview/verdict.ts'
+import { severityToTone, computeVerdict } from '../overview/verdict.ts'
 import type { PageEntry } from '../page-entry.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
@@ -96,9 +96,9 @@ function useBadges({ route, session }: PageProps): Readonly<Record<string, Badge
   const listing = useContext(Problems).value ?? {}
   const { openAlertCount = 0 } = listing.summaries?.find((one) => one.namespace === namespace) ?? {}
   const troubled = receivers.filter(({ state = '' }) => !/_(?:OK|IDLE)$/.test(state))
-  const tone = toneOf(listing.problems?.[0]?.severity)
+  const tone = severityToTone(listing.problems?.[0]?.severity)
   return {
-    overview: { amount: verdictOf(listing, namespace).ownCount, unit: 'to look at', tone },
+    overview: { amount: computeVerdict(listing, namespace).ownCount, unit: 'to look at', tone },
     alerts: { amount: openAlertCount, unit: 'firing', tone: 'bad' },
     tasks: { amount: sum(/PENDING|READY|CLAIMED|RUNNING|RETRYING/), unit: 'unfinished', tone: '' },
     failures: { amount: sum(/FAILED/), unit: 'dead letters', tone: 'bad' },

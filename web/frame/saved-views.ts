@@ -5,7 +5,7 @@ import { type ComponentChildren, h } from 'preact'
 import { icon } from '../controls.ts'
 import { FieldError, FormButton, type Values } from '../form.ts'
 import { firstPage } from '../paged.ts'
-import { prefer, preference } from '../preferences.ts'
+import { setPreference, preference } from '../preferences.ts'
 import { linkTo, parseRoute, type Route } from '../route.ts'
 import { pageNamed } from './pages.ts'
 
@@ -16,10 +16,10 @@ const nameCharsMax = 60
  * Loads the views as a map from URL to name. They are stored as a query string because, unlike
  * JSON, it can be parsed whatever the stored text is.
  */
-const stored = (): URLSearchParams => new URLSearchParams(preference('views'))
+const loadViews = (): URLSearchParams => new URLSearchParams(preference('views'))
 
 export function savedViews(namespace: string): { readonly name: string; readonly to: Route }[] {
-  return [...stored()]
+  return [...loadViews()]
     .map(([address, name]) => ({ name, to: parseRoute(address) }))
     .filter(({ to }) => to.namespace === namespace)
 }
@@ -28,16 +28,16 @@ export function savedViews(namespace: string): { readonly name: string; readonly
  * Builds the canonical URL of a view. It points to the list's first page, and its filters are
  * sorted so that the order in which they were set does not matter.
  */
-function addressOf(route: Route): string {
+function buildViewUrl(route: Route): string {
   const fields = Object.entries({ ...route.query, ...firstPage })
   const query = Object.fromEntries(fields.sort(([a], [b]) => a.localeCompare(b)))
   return linkTo(route, { id: route.id, query })
 }
 
 export function SavedViews({ route }: { readonly route: Route }): ComponentChildren {
-  const here = addressOf(route)
+  const here = buildViewUrl(route)
   const items = savedViews(route.namespace).map(({ name, to }) => {
-    const href = addressOf(to)
+    const href = buildViewUrl(to)
     const removal = `Remove the view ${name}`
     return h(
       'li',
@@ -50,7 +50,7 @@ export function SavedViews({ route }: { readonly route: Route }): ComponentChild
       ),
       h(
         'button',
-        { class: 'symbol', 'aria-label': removal, title: removal, onClick: () => forget(href) },
+        { class: 'symbol', 'aria-label': removal, title: removal, onClick: () => removeView(href) },
         icon('close'),
       ),
     )
@@ -61,7 +61,7 @@ export function SavedViews({ route }: { readonly route: Route }): ComponentChild
     button: 'Save',
     intro: 'The page and its filters get a link in the navigation of this browser.',
     fields: [{ name: 'name', label: 'Name', isRequired: true }],
-    initial: { name: stored().get(here) ?? suggestedName(route) },
+    initial: { name: loadViews().get(here) ?? suggestedName(route) },
     // There is no equivalent command, because views are stored only in the browser.
     command: () => '',
     send: async (values: Values) => save(route, values['name']?.trim() ?? ''),
@@ -83,22 +83,22 @@ function suggestedName({ page, id, query }: Route): string {
 }
 
 function save(route: Route, name: string): string {
-  const views = stored()
-  const address = addressOf(route)
+  const views = loadViews()
+  const address = buildViewUrl(route)
   if (name.length > nameCharsMax)
     throw new FieldError('name', `Use at most ${nameCharsMax} characters.`)
   if (!views.has(address) && savedViews(route.namespace).length >= viewsMax) {
     throw new Error(`A namespace can have ${viewsMax} saved views. Remove one first.`)
   }
   views.set(address, name)
-  prefer('views', String(views))
+  setPreference('views', String(views))
   return 'View saved.'
 }
 
-function forget(address: string): void {
-  const views = stored()
+function removeView(address: string): void {
+  const views = loadViews()
   views.delete(address)
-  prefer('views', String(views))
+  setPreference('views', String(views))
   // Move the focus, because the button that has it is about to be removed.
   document.querySelector<HTMLElement>('.views > button')?.focus()
 }

@@ -2,7 +2,7 @@
 // and queues by a prefix of their id.
 
 import { get, path } from '../api.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import type { Route } from '../route.ts'
 
 export interface Result {
@@ -17,7 +17,7 @@ export interface Result {
 export const namespacesMax = 20
 const pageSize = '5'
 
-export async function findIn(
+export async function searchNamespace(
   namespace: string,
   text: string,
   signal: AbortSignal,
@@ -44,9 +44,9 @@ export async function findIn(
   const allTasks = [...exact, ...tasks.filter(({ taskId }) => taskId !== exact[0]?.taskId)]
   return [
     ...schedules.map((one) =>
-      result('schedule', one.scheduleId, word(one.state, 'SCHEDULE_STATE')),
+      result('schedule', one.scheduleId, formatEnum(one.state, 'SCHEDULE_STATE')),
     ),
-    ...queues.map((one) => result('queue', one.queueId, word(one.state, 'QUEUE_STATE'))),
-    ...allTasks.map((one) => result('task', one.taskId, word(one.state, 'TASK_STATE'))),
+    ...queues.map((one) => result('queue', one.queueId, formatEnum(one.state, 'QUEUE_STATE'))),
+    ...allTasks.map((one) => result('task', one.taskId, formatEnum(one.state, 'TASK_STATE'))),
   ]
 }

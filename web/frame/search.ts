@@ -11,7 +11,7 @@ import type { PageProps } from '../session.ts'
 import { plural } from '../wording.ts'
 import { listedPages } from './pages.ts'
 import { savedViews } from './saved-views.ts'
-import { findIn, namespacesMax, type Result } from './search-results.ts'
+import { searchNamespace, namespacesMax, type Result } from './search-results.ts'
 
 export function Search(props: PageProps): ComponentChildren {
   const [isOpen, setOpen] = useState(false)
@@ -119,7 +119,7 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
         if (!stop.signal.aborted)
           setFound((before) => ({ ...before, [`${namespace} ${wanted}`]: answer }))
       }
-      findIn(namespace, wanted, stop.signal).then(keep, keep)
+      searchNamespace(namespace, wanted, stop.signal).then(keep, keep)
     }
     return () => stop.abort()
   }, [wanted, searched.join()])

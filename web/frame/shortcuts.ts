@@ -6,7 +6,7 @@ import { type ComponentChildren, h } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { Dialog, icon } from '../controls.ts'
 import { useEvent } from '../live.ts'
-import { prefer, preference } from '../preferences.ts'
+import { setPreference, preference } from '../preferences.ts'
 import { go } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { rowLink } from '../table.ts'
@@ -30,22 +30,22 @@ const pageKeys: Readonly<Record<string, string>> = {
 const find = (selector: string) => document.querySelector<HTMLElement>(selector)
 
 const shortcuts: Readonly<Record<string, readonly [what: string, act: () => void]>> = {
-  '/': ['Filter the list, or search', filter],
-  j: ['Next row, also from its page', () => step(1)],
-  k: ['Previous row', () => step(-1)],
+  '/': ['Filter the list, or search', focusFilter],
+  j: ['Next row, also from its page', () => moveToAdjacentRow(1)],
+  k: ['Previous row', () => moveToAdjacentRow(-1)],
   x: ['Select the row', () => find('tr:focus-within > .tick > input')?.click()],
   a: ['Go to the actions for the selected rows', () => find('.selection button')?.focus()],
   u: ['Back to the list', () => find('.trail > .back')?.click()],
   '.': ['Freeze the page, or let it update again', () => find('.top .freezes')?.click()],
 }
 
-function filter(): void {
+function focusFilter(): void {
   const field = find('main input[type=search]')
   if (field?.checkVisibility() === true) field.focus()
   else find('.opens-search')?.click()
 }
 
-function step(by: 1 | -1): void {
+function moveToAdjacentRow(by: 1 | -1): void {
   if (find('.trail > .note') !== null)
     return find(`.trail > [rel=${by > 0 ? 'next' : 'prev'}]`)?.click()
   const links = [
@@ -92,7 +92,7 @@ export function Shortcuts(props: PageProps): ComponentChildren {
   const toggle = h('input', {
     type: 'checkbox',
     checked: isOn,
-    onChange: () => prefer('shortcuts', isOn ? 'off' : ''),
+    onChange: () => setPreference('shortcuts', isOn ? 'off' : ''),
   })
   const lists = [
     keyList([

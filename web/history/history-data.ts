@@ -22,7 +22,7 @@ export const startMsOf = ({ startTime = '' }: Step): number => Date.parse(startT
  * Returns one of a step's counts. A zero in an incomplete step becomes null, so that missing data
  * is drawn as a gap.
  */
-export function countIn({ counts, incomplete }: Step, name: CountName): number | null {
+export function readStepCount({ counts, incomplete }: Step, name: CountName): number | null {
   const count = Number(counts?.[name] ?? 0)
   return count === 0 && incomplete === true ? null : count
 }
@@ -30,7 +30,7 @@ export function countIn({ counts, incomplete }: Step, name: CountName): number |
 /**
  * Returns one of a step's durations. It is at least 1 ms, because the chart's scale is logarithmic.
  */
-export function spanIn({ counts }: Step, name: SpanName): number | null {
+export function readStepDuration({ counts }: Step, name: SpanName): number | null {
   return counts?.[name] === undefined ? null : Math.max(1, durationMs(counts[name]))
 }
 
@@ -50,7 +50,7 @@ export function rangeName({ step }: History, aMs: number, bMs: number): string {
  * Returns how far back a histogram must reach to include `since`: 1, 6 or 24 hours, or at most a
  * week.
  */
-export function reachMs(since: string, nowMs: number): number {
+export function chooseLookbackMs(since: string, nowMs: number): number {
   const agoMs = since === '' ? weekMs : nowMs - Date.parse(since)
   // Allow a second of slack, because by now "the last hour" started slightly over an hour ago.
   return [hourMs, 6 * hourMs, 24 * hourMs].find((ms) => agoMs <= ms + 1_000) ?? weekMs

@@ -8,16 +8,16 @@ import { timeTicks } from '../chart-ticks.ts'
 import { count, durationMs } from '../format.ts'
 import { useLive } from '../live.ts'
 import { firstPage } from '../paged.ts'
-import { rangeOf } from '../range.ts'
+import { readRange } from '../range.ts'
 import { go, type Route } from '../route.ts'
-import { clockTime, dayOf } from '../zone.ts'
+import { clockTime, formatDay } from '../zone.ts'
 import {
-  countIn,
+  readStepCount,
   type CountName,
   type History,
   hourMs,
   rangeName,
-  reachMs,
+  chooseLookbackMs,
   startMsOf,
   type Step,
   weekMs,
@@ -62,8 +62,8 @@ const everyMs = 15_000
  * apply.
  */
 export function RangeHistogram({ route, of, fallback }: HistogramProps): ComponentChildren {
-  const { since, until } = rangeOf(route, fallback).bounds()
-  const backMs = reachMs(since, Date.now())
+  const { since, until } = readRange(route, fallback).bounds()
+  const backMs = chooseLookbackMs(since, Date.now())
   const queue = route.query['queue'] ?? ''
   const at = path`/v1/namespaces/${route.namespace}/history`
   const { value: history, error } = useLive(
@@ -99,7 +99,7 @@ function Bars({ history, subject, scope, chosen, choose }: BarsProps): Component
   const [pointed, point] = useState<Step>()
   const [anchor, setAnchor] = useState<Step>()
   const amountIn = (step: Step): number =>
-    subject.counts.reduce((sum, name) => sum + (countIn(step, name) ?? 0), 0)
+    subject.counts.reduce((sum, name) => sum + (readStepCount(step, name) ?? 0), 0)
   const most = Math.max(1, ...steps.map(amountIn))
   const under = ({ currentTarget, clientX }: PointerEvent): Step | undefined => {
     const { left, width } = (currentTarget as HTMLElement).getBoundingClientRect()
@@ -135,15 +135,15 @@ function Bars({ history, subject, scope, chosen, choose }: BarsProps): Component
   return h(
     'div',
     { class: `histogram ${subject.tone}` },
-    h('p', null, h('span', null, title), h('span', null, readout(pointed, amountIn))),
+    h('p', null, h('span', null, title), h('span', null, describeHoveredStep(pointed, amountIn))),
     h('div', { class: 'bars', role: 'img', 'aria-label': title, ...behaviour }, bars),
     axis(steps, stepMs),
   )
 }
 
-function readout(step: Step | undefined, amountIn: (step: Step) => number): string {
+function describeHoveredStep(step: Step | undefined, amountIn: (step: Step) => number): string {
   if (step === undefined) return 'Drag to choose a time'
-  const time = `${dayOf(startMsOf(step)).slice(0, 3)} ${clockTime(startMsOf(step))}`
+  const time = `${formatDay(startMsOf(step)).slice(0, 3)} ${clockTime(startMsOf(step))}`
   if (step.incomplete !== true) return `${time}: ${count(amountIn(step))}`
   return `${time}: ${amountIn(step) === 0 ? 'not counted' : `at least ${count(amountIn(step))}`}`
 }

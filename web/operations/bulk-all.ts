@@ -4,13 +4,13 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { type ButtonLook, buttonLook } from '../action.ts'
+import { type ButtonLook, buildButtonAttributes } from '../action.ts'
 import { failureText, get, path, post } from '../api.ts'
 import { type Field, FieldError, Form, type FormProps, type Values } from '../form.ts'
 import { notify } from '../notices.ts'
 import type { Route } from '../route.ts'
-import { type Filter, optionsOf, queryOf } from '../tasks/filter.ts'
-import { numberIn } from '../form-input.ts'
+import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/filter.ts'
+import { parseNumberField } from '../form-input.ts'
 import { plural } from '../wording.ts'
 import { type BulkKind, cancel, fixFields, retry } from './bulk-kinds.ts'
 import { watchOperation } from './progress.ts'
@@ -44,19 +44,20 @@ export function BulkButton(props: BulkProps): ComponentChildren {
     else notify(`No matching ${props.kind.noun} can be ${props.kind.done}.`)
   }
   const onClick = (): void =>
-    void countOf(props).then(open, (error: unknown) => notify(failureText(error), true))
+    void countMatchingTasks(props).then(open, (error: unknown) => notify(failureText(error), true))
   return [
-    h('button', { ...buttonLook(props), onClick }, props.label),
-    found && h(Form, { ...formOf(props, found), close: () => setFound(undefined) }),
+    h('button', { ...buildButtonAttributes(props), onClick }, props.label),
+    found && h(Form, { ...buildConfirmationForm(props, found), close: () => setFound(undefined) }),
   ]
 }
 
-async function countOf({ route, kind, ...props }: BulkProps): Promise<Counted> {
-  const filter = kind === retry ? await untilNewest(route, props.filter) : props.filter
+async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise<Counted> {
+  const filter =
+    kind === retry ? await limitToExistingDeadLetters(route, props.filter) : props.filter
   if (kind === cancel && filter.scheduleId) return await countWithBufferedRuns(route, filter)
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
-  const answer = await get<'CountTasksResponse'>(at, { ...queryOf(filter), ...ofKind })
+  const answer = await get<'CountTasksResponse'>(at, { ...toTaskQuery(filter), ...ofKind })
   const amount = (answer.byState ?? [])
     .filter(({ state = '' }) => kind.states.test(state))
     .reduce((sum, { count = 0 }) => sum + Number(count), 0)
@@ -81,9 +82,9 @@ async function countWithBufferedRuns({ namespace }: Route, filter: Filter): Prom
  * down, and they would exceed the bound. The cut-off is taken from the newest dead letter, because
  * the browser's clock may be wrong.
  */
-async function untilNewest({ namespace }: Route, filter: Filter): Promise<Filter> {
+async function limitToExistingDeadLetters({ namespace }: Route, filter: Filter): Promise<Filter> {
   const { states: _, ...ofDeadLetters } = filter
-  const query = { ...queryOf(ofDeadLetters), pageSize: '1' }
+  const query = { ...toTaskQuery(ofDeadLetters), pageSize: '1' }
   const at = path`/v1/namespaces/${namespace}/deadLetters`
   const [newest] = (await get<'ListDeadLettersResponse'>(at, query)).deadLetters ?? []
   if (newest?.task?.endTime === undefined) return filter
@@ -100,14 +101,14 @@ const maxField: Field = {
   isHalf: true,
 }
 
-function boundIn(values: Values): number {
-  const bound = numberIn('max', values['max']) ?? noBound
+function parseBound(values: Values): number {
+  const bound = parseNumberField('max', values['max']) ?? noBound
   // Reject 0, because the server would interpret it as "no bound".
   if (bound < 1) throw new FieldError('max', 'Write at least 1, or leave it empty for no bound.')
   return bound
 }
 
-function formOf(
+function buildConfirmationForm(
   { route, kind, subject, after }: BulkProps,
   found: Counted,
 ): Omit<FormProps, 'close'> {
@@ -118,8 +119,8 @@ function formOf(
   const perSecond = String(all.perSecond ?? '')
   const send = async (values: Values, requestId: string): Promise<string> => {
     const options = {
-      maxPerSecond: numberIn('rate', values['rate']) ?? 0,
-      maxAffected: String(boundIn(values)),
+      maxPerSecond: parseNumberField('rate', values['rate']) ?? 0,
+      maxAffected: String(parseBound(values)),
       reason: values['reason'],
       requestId,
     }
@@ -151,7 +152,7 @@ function formOf(
     initial: { rate: perSecond, max: isLowerBound ? '' : String(amount) },
     command(values) {
       const { rate, max, reason } = values
-      return all.command({ namespace, ...optionsOf(filter), rate, max, reason }, values)
+      return all.command({ namespace, ...toTaskFilterOptions(filter), rate, max, reason }, values)
     },
     send,
   }

@@ -4,13 +4,13 @@
 
 import { patch, path, post, remove } from '../api.ts'
 import { type Field, FieldError, type Values } from '../form.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import type { Task } from '../messages.ts'
 import { type CommandOptions, schedctl } from '../schedctl.ts'
 import type { Method } from '../session.ts'
-import { pairLines, pairsIn, withPayload } from '../form-input.ts'
-import { waitOf } from '../tasks/family.ts'
-import { type Changes, overridesOf } from '../tasks/task-actions.ts'
+import { pairLines, parsePairLines, buildCommandWithPayload } from '../form-input.ts'
+import { findActiveWait } from '../tasks/family.ts'
+import { type Changes, buildOverrides } from '../tasks/task-actions.ts'
 
 export interface BulkKind {
   /** The verb on the button, such as "Cancel". */
@@ -69,7 +69,7 @@ export const cancel: BulkKind = {
         reason,
         requestId,
       })
-      return word(answer.task?.state, 'TASK_STATE') === 'cancelled'
+      return formatEnum(answer.task?.state, 'TASK_STATE') === 'cancelled'
     },
     command: (ids, namespace, { reason }) => schedctl('task cancel', ids, { namespace, reason }),
   },
@@ -80,7 +80,7 @@ export const run: BulkKind = {
   done: 'made due now',
   noun: 'task',
   states: /PENDING|RETRYING/,
-  leavesOut: (task) => waitOf(task) !== undefined,
+  leavesOut: (task) => findActiveWait(task) !== undefined,
   groupNote: 'Any that wait for other tasks are left out.',
   all: {
     method: 'OperationService/BulkRunTasks',
@@ -94,8 +94,11 @@ export const run: BulkKind = {
   },
 }
 
-function labelChanges({ set, remove: removed = '' }: Values) {
-  const [setLabels, removeLabels] = [pairsIn('set', set), removed.split(/[\s,]+/).filter(Boolean)]
+function parseLabelChanges({ set, remove: removed = '' }: Values) {
+  const [setLabels, removeLabels] = [
+    parsePairLines('set', set),
+    removed.split(/[\s,]+/).filter(Boolean),
+  ]
   if (Object.keys(setLabels).length + removeLabels.length > 0) return { setLabels, removeLabels }
   throw new FieldError('set', 'Name a label to set or to remove.')
 }
@@ -118,9 +121,9 @@ export const label: BulkKind = {
   all: {
     method: 'OperationService/BulkUpdateTaskLabels',
     path: 'tasks:bulkUpdateLabels',
-    request: labelChanges,
+    request: parseLabelChanges,
     command(options, values) {
-      const { setLabels, removeLabels } = labelChanges(values)
+      const { setLabels, removeLabels } = parseLabelChanges(values)
       return schedctl('task label', [], {
         ...options,
         set: pairLines(setLabels),
@@ -131,14 +134,14 @@ export const label: BulkKind = {
   each: {
     method: 'TaskService/UpdateTask',
     async change(task, values, requestId) {
-      const { setLabels: labels, removeLabels } = labelChanges(values)
+      const { setLabels: labels, removeLabels } = parseLabelChanges(values)
       const updateMask = {
         paths: [...Object.keys(labels), ...removeLabels].map((key) => `labels.${key}`),
       }
       return await patch(pathOf(task), { task: { labels }, updateMask, requestId }).then(Boolean)
     },
     command(ids, namespace, values) {
-      const { setLabels, removeLabels } = labelChanges(values)
+      const { setLabels, removeLabels } = parseLabelChanges(values)
       const options = {
         namespace,
         label: [...pairLines(setLabels), ...removeLabels.map((key) => `${key}-`)],
@@ -151,7 +154,7 @@ export const label: BulkKind = {
 /**
  * Reads the changes to make to dead letters before they are retried. Empty fields change nothing.
  */
-const changesIn = ({ url, host, payload, queue }: Values): Changes => ({
+const readChanges = ({ url, host, payload, queue }: Values): Changes => ({
   host: host || undefined,
   url: url || undefined,
   payload: payload || undefined,
@@ -171,15 +174,21 @@ export const retry: BulkKind = {
     // A receiver that has just recovered must not be overrun.
     perSecond: 10,
     request: (values) => ({
-      overrides: overridesOf(changesIn(values)),
+      overrides: buildOverrides(readChanges(values)),
       // Have the server refuse to overwrite values that differ between tasks, unless the user
       // allows it. A warning would arrive only after the values were lost.
       onDifference: `ON_DIFFERENCE_${values['overwrite'] ? 'OVERWRITE' : 'REFUSE'}`,
     }),
     command(options, values) {
-      const { url, host, payload, queue: toQueue } = changesIn(values)
+      const { url, host, payload, queue: toQueue } = readChanges(values)
       const overwrite = Boolean(values['overwrite'])
-      return withPayload(payload, 'dlq redrive', [], { ...options, host, url, toQueue, overwrite })
+      return buildCommandWithPayload(payload, 'dlq redrive', [], {
+        ...options,
+        host,
+        url,
+        toQueue,
+        overwrite,
+      })
     },
   },
   each: {

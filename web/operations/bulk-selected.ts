@@ -14,7 +14,7 @@ import type { BulkKind } from './bulk-kinds.ts'
 
 const callsAtOnceMax = 4
 /** These error statuses mean that the task has changed or was deleted since it was listed. */
-const overtaken = ['ABORTED', 'FAILED_PRECONDITION', 'NOT_FOUND']
+const conflictStatuses = ['ABORTED', 'FAILED_PRECONDITION', 'NOT_FOUND']
 
 interface SelectedProps extends PageProps {
   readonly kinds: readonly BulkKind[]
@@ -111,7 +111,8 @@ async function changeEach(
         )
         ;(isChanged ? changed : unchanged).add(taskId)
       } catch (error) {
-        if (error instanceof ApiError && overtaken.includes(error.status)) unchanged.add(taskId)
+        if (error instanceof ApiError && conflictStatuses.includes(error.status))
+          unchanged.add(taskId)
         else errors.push(error)
       }
       onProgress(changed.size + unchanged.size)

@@ -1,6 +1,6 @@
 // Formats the state and progress of a bulk operation.
 
-import { count, word } from '../format.ts'
+import { count, formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { sentence } from '../tasks/words.ts'
 
@@ -20,9 +20,11 @@ const queuing: Readonly<Record<string, string>> = {
  * Returns the text and colour of the operation's state badge. If the colour is omitted, the badge
  * uses the default for that text.
  */
-export function stateOf(operation: Operation): readonly [name: string, tone?: string] {
+export function describeOperationState(
+  operation: Operation,
+): readonly [name: string, tone?: string] {
   const { state, kind = '', dryRun, failedCount, stopping } = operation
-  const name = word(state, 'OPERATION_STATE')
+  const name = formatEnum(state, 'OPERATION_STATE')
   if (dryRun === true) return [name === 'succeeded' ? 'dry run' : `dry run, ${name}`, '']
   if (stopping === true) return ['stopping', 'warn']
   if (name !== 'succeeded') return [name]

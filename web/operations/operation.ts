@@ -3,11 +3,11 @@
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, path, post } from '../api.ts'
 import { Action, meter, pill } from '../controls.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import { schedctl } from '../schedctl.ts'
 import type { Session } from '../session.ts'
 import { sentence } from '../tasks/words.ts'
-import { type Operation, progressText, stateOf } from './operation-words.ts'
+import { type Operation, progressText, describeOperationState } from './operation-words.ts'
 
 export { type Operation, progressText }
 
@@ -21,14 +21,14 @@ const titles: Readonly<Record<string, string>> = {
 }
 
 export function operationTitle({ kind }: Operation): string {
-  const name = word(kind, 'OPERATION_KIND')
+  const name = formatEnum(kind, 'OPERATION_KIND')
   return titles[name] ?? sentence(name).slice(0, -1)
 }
 
 export const isActive = ({ state }: Operation): boolean => /PENDING|RUNNING/.test(state ?? '')
 
 export function operationPill(operation: Operation): ComponentChildren {
-  return pill(...stateOf(operation))
+  return pill(...describeOperationState(operation))
 }
 
 export function progressBar(operation: Operation): ComponentChildren {

@@ -3,7 +3,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, path } from '../api.ts'
 import { loaded, tile } from '../controls.ts'
-import { count, durationMs, shortCount, span } from '../format.ts'
+import { count, durationMs, shortCount, formatSpan } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
@@ -36,7 +36,7 @@ export function Figures(props: {
   })
   return loaded(counts, (all) => {
     const ofState = (name: string, states: string, tone = ''): ComponentChildren => {
-      const amount = amountOf(all, states)
+      const amount = countInStates(all, states)
       const to =
         states === 'FAILED'
           ? { page: 'failures', query: { range: 'all' } }
@@ -59,7 +59,7 @@ export function Figures(props: {
   })
 }
 
-function amountOf({ byState = [] }: Counts, states: string): number {
+function countInStates({ byState = [] }: Counts, states: string): number {
   return byState
     .filter(({ state = '' }) => states.split(',').includes(state.replace('TASK_STATE_', '')))
     .reduce((sum, each) => sum + Number(each.count ?? 0), 0)
@@ -78,9 +78,12 @@ function successTile(
   }
   if (ended === undefined) return show(0, 0, '')
   if (ended.lowerBound !== true) {
-    const [good, all] = [amountOf(ended, 'COMPLETED'), amountOf(ended, 'COMPLETED,FAILED,EXPIRED')]
+    const [good, all] = [
+      countInStates(ended, 'COMPLETED'),
+      countInStates(ended, 'COMPLETED,FAILED,EXPIRED'),
+    ]
     if (all === 0) return show(0, 0, 'no task ended in the last hour')
-    const expired = amountOf(ended, 'EXPIRED')
+    const expired = countInStates(ended, 'EXPIRED')
     const lost = expired === 0 ? '' : `; ${count(expired)} expired`
     return show(good, all, `${count(good)} of ${count(all)} tasks in the last hour${lost}`)
   }
@@ -105,5 +108,5 @@ function delayTile(route: Route, queues: readonly Queue[]): ComponentChildren {
   if (slowest === undefined)
     return tile(href, 'dispatch delay', '–', '', 'nothing started in the last minute')
   const note = `last minute's worst p99: ${slowest.queueId}`
-  return tile(href, 'dispatch delay', span(p99(slowest)), '', note)
+  return tile(href, 'dispatch delay', formatSpan(p99(slowest)), '', note)
 }

@@ -22,7 +22,10 @@ const kindOf = ({ kind = 'PROBLEM_KIND_UNSPECIFIED' }: Problem): string =>
  * Returns the label and destination of the link to a problem's details. The label is empty if no
  * page has details.
  */
-export function detailsOf(problem: Problem, route: Route): readonly [string, Partial<Route>] {
+export function chooseDetailsLink(
+  problem: Problem,
+  route: Route,
+): readonly [string, Partial<Route>] {
   const { subjectKind, subject: id = '', queue = '' } = problem
   if (subjectKind === 'schedule') return ['See runs', { page: 'schedules', id }]
   switch (kindOf(problem)) {
@@ -52,7 +55,10 @@ export function detailsOf(problem: Problem, route: Route): readonly [string, Par
   }
 }
 
-export function fixOf(problem: Problem, { route, session }: PageProps): ComponentChildren {
+export function renderFixButton(
+  problem: Problem,
+  { route, session }: PageProps,
+): ComponentChildren {
   const { namespace } = route
   const { subject: id = '', subjectKind: kind = '' } = problem
   const at = path`/v1/namespaces/${namespace}`

@@ -3,16 +3,16 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useContext, useState } from 'preact/hooks'
-import { commandLine, icon, loading, longText, pill, table, when } from '../controls.ts'
-import { count, durationMs, span } from '../format.ts'
+import { commandLine, icon, loading, longText, pill, table, relativeTime } from '../controls.ts'
+import { count, durationMs, formatSpan } from '../format.ts'
 import { useUnlessFrozen } from '../live.ts'
 import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { capitalized, plural } from '../wording.ts'
 import { Problems } from './problems.ts'
-import { acknowledgement, detailsOf, fixOf } from './remedies.ts'
-import { type Problem, type ProblemSummary, toneOf, verdictOf } from './verdict.ts'
+import { acknowledgement, chooseDetailsLink, renderFixButton } from './remedies.ts'
+import { type Problem, type ProblemSummary, severityToTone, computeVerdict } from './verdict.ts'
 
 /** The number of problems that are shown before the user asks for more. */
 const shownMax = 10
@@ -24,7 +24,7 @@ export function Summary(props: PageProps): ComponentChildren {
   const [showsAll, setShowsAll] = useState(false)
   if (listing === undefined && error === undefined)
     return h('section', { class: 'card' }, loading())
-  const verdict = verdictOf(listing ?? {}, namespace)
+  const verdict = computeVerdict(listing ?? {}, namespace)
   // If the poll failed, say so instead of showing a stale "Everything is fine."
   const unknown = error && {
     tone: 'warn',
@@ -69,8 +69,8 @@ export function Summary(props: PageProps): ComponentChildren {
 function problemLine(problem: Problem, props: PageProps): ComponentChildren {
   const { problemId, kind, title = '', subjectKind, detail, error, sinceTime, remedy } = problem
   const given = problem.acknowledgement
-  const [label, to] = detailsOf(problem, props.route)
-  const fix = fixOf(problem, props)
+  const [label, to] = chooseDetailsLink(problem, props.route)
+  const fix = renderFixButton(problem, props)
   const link = {
     class: 'button quiet',
     'aria-label': `${label}: ${title}`,
@@ -80,18 +80,18 @@ function problemLine(problem: Problem, props: PageProps): ComponentChildren {
   const isAhead = kind === 'PROBLEM_KIND_FORECAST_LATE'
   return h(
     'li',
-    { key: problemId, class: given ? 'known' : toneOf(problem.severity) },
+    { key: problemId, class: given ? 'known' : severityToTone(problem.severity) },
     h(
       'div',
       { class: 'about' },
       h('strong', null, subjectKind === 'receiver' ? title : capitalized(title)),
-      sinceTime && !isAhead && h('span', { class: 'note' }, ' began ', when(sinceTime)),
+      sinceTime && !isAhead && h('span', { class: 'note' }, ' began ', relativeTime(sinceTime)),
       given
         ? h(
             'div',
             { class: 'detail' },
             `Acknowledged${by}${given.note ? `: ${given.note}` : ''}. It returns `,
-            when(given.until),
+            relativeTime(given.until),
             given.endCount ? `, or at a count of ${count(given.endCount)}.` : '.',
           )
         : [
@@ -119,9 +119,9 @@ function otherNamespaces(summaries: readonly ProblemSummary[], route: Route): Co
   const worst = ({ problemCount = 0, acknowledgedCount, severity, title }: ProblemSummary) =>
     problemCount === 0
       ? `${acknowledgedCount} acknowledged`
-      : [pill(plural(problemCount, 'problem'), toneOf(severity)), ' ', title]
+      : [pill(plural(problemCount, 'problem'), severityToTone(severity)), ' ', title]
   const waited = ({ delay }: ProblemSummary): string =>
-    durationMs(delay) < 1_000 ? '–' : span(durationMs(delay))
+    durationMs(delay) < 1_000 ? '–' : formatSpan(durationMs(delay))
   return table(summaries, { keyOf: (row) => row.namespace, none: '' }, [
     { title: 'Other namespaces', cell: name },
     { title: 'Worst problem', isLong: true, cell: worst },

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ProblemSummary, verdictOf } from './verdict.ts'
+import { type ProblemSummary, computeVerdict } from './verdict.ts'
 
 function said(...summaries: ProblemSummary[]): string {
-  const { tone, count, headline } = verdictOf({ summaries }, 'default')
+  const { tone, count, headline } = computeVerdict({ summaries }, 'default')
   return `${tone} ${count}: ${headline}`
 }
 

@@ -20,10 +20,10 @@ export interface Verdict {
   readonly others: readonly ProblemSummary[]
 }
 
-export const toneOf = (severity: Problem['severity']): 'warn' | 'bad' =>
+export const severityToTone = (severity: Problem['severity']): 'warn' | 'bad' =>
   severity === 'ALERT_SEVERITY_WARNING' ? 'warn' : 'bad'
 
-export function verdictOf({ summaries = [] }: Listing, namespace: string): Verdict {
+export function computeVerdict({ summaries = [] }: Listing, namespace: string): Verdict {
   const sum = (some: readonly ProblemSummary[], field: 'problemCount' | 'acknowledgedCount') =>
     some.reduce((total, one) => total + (one[field] ?? 0), 0)
   const others = summaries
@@ -50,5 +50,5 @@ export function verdictOf({ summaries = [] }: Listing, namespace: string): Verdi
         ? `${plural(count, 'problem')} in ${where}, none in ${namespace}.`
         : `${plural(ownCount, 'problem')} here, and ${count - ownCount} in ${where}.`
   // The API returns the most severe summary first.
-  return { ...counts, tone: toneOf(summaries[0]?.severity), headline, note: known }
+  return { ...counts, tone: severityToTone(summaries[0]?.severity), headline, note: known }
 }

@@ -14,9 +14,9 @@ import {
   pill,
   sideBySide,
   table,
-  when,
+  relativeTime,
 } from '../controls.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
@@ -58,7 +58,10 @@ export function Alerts(props: PageProps): ComponentChildren {
     { title: 'Alerts', lead: 'Rules watch this namespace and tell people through channels.' },
     seesChannels && h('a', { class: 'button', href: settings }, 'Edit rules and channels'),
     errorAlert(error),
-    card('Open alerts', rules.length === 0 ? unwatched(namespace) : alertTable(alerts, route)),
+    card(
+      'Open alerts',
+      rules.length === 0 ? renderNoRulesHint(namespace) : alertTable(alerts, route),
+    ),
     sideBySide(
       card('Rules', ruleTable(rules)),
       channels && card('Channels', channelTable(channels, props)),
@@ -66,7 +69,7 @@ export function Alerts(props: PageProps): ComponentChildren {
   )
 }
 
-function unwatched(namespace: string): ComponentChildren {
+function renderNoRulesHint(namespace: string): ComponentChildren {
   return empty(
     'Nobody is told when something breaks',
     'Create a channel (Slack, PagerDuty, mail or a webhook), then a rule that uses it.',
@@ -99,7 +102,7 @@ function alertTable(alerts: readonly Alert[], route: Route): ComponentChildren {
       )
     })
   const name = ({ condition, ruleId }: Alert): ComponentChildren => [
-    capitalized(word(condition, 'ALERT_CONDITION')),
+    capitalized(formatEnum(condition, 'ALERT_CONDITION')),
     h('div', { class: 'note' }, `rule ${ruleId}`),
   ]
   const keyOf = ({ ruleId, condition }: Alert): string => `${ruleId} ${condition}`
@@ -108,7 +111,11 @@ function alertTable(alerts: readonly Alert[], route: Route): ComponentChildren {
     { title: 'About', isLong: true, cell: subjects },
     {
       title: 'Fired',
-      cell: ({ startTime, endTime }) => [when(startTime), ' ', endTime && pill('resolved', 'good')],
+      cell: ({ startTime, endTime }) => [
+        relativeTime(startTime),
+        ' ',
+        endTime && pill('resolved', 'good'),
+      ],
     },
     { title: 'Last message', isLong: true, cell: deliveries },
   ])

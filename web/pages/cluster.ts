@@ -3,7 +3,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, invoke, path } from '../api.ts'
 import { ActivityCharts } from '../cluster/activity.ts'
-import { causesOf } from '../cluster/causes.ts'
+import { summarizeWarnings } from '../cluster/causes.ts'
 import { pauseCluster } from '../cluster/pause.ts'
 import { shardLegend, shardMap } from '../cluster/shard-map.ts'
 import type { Status } from '../cluster/status.ts'
@@ -17,9 +17,9 @@ import {
   pendingPage,
   pill,
   table,
-  when,
+  relativeTime,
 } from '../controls.ts'
-import { bytes, count, durationMs, span, word } from '../format.ts'
+import { bytes, count, durationMs, formatSpan, formatEnum } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { schedctl } from '../schedctl.ts'
@@ -43,7 +43,7 @@ export function Cluster({ session }: PageProps): ComponentChildren {
   if (status === undefined) return pendingPage(error)
   const { nodes = [], shards = [], directory = {}, paused = false } = status
   const changed = session.mayCall('ClusterService/DrainNode') ? reload : undefined
-  const health = word(status.health, 'CLUSTER_HEALTH')
+  const health = formatEnum(status.health, 'CLUSTER_HEALTH')
   const lead = [
     status.clusterId,
     `schedd ${status.clusterVersion}`,
@@ -64,7 +64,7 @@ export function Cluster({ session }: PageProps): ComponentChildren {
 
 function causeList(status: Status): ComponentChildren {
   const { warnings = [] } = status
-  const causes = causesOf(status).map(({ tone, title, detail }) =>
+  const causes = summarizeWarnings(status).map(({ tone, title, detail }) =>
     callout(tone, [h('strong', null, `${capitalized(title)}. `), detail]),
   )
   if (causes.length === 0) return null
@@ -94,14 +94,14 @@ function nodeTable({ nodes = [], answeringNodeId }: Status, changed?: Reload): C
   })
   const clock = ({ clockOffset }: Node): string => {
     const ms = durationMs(clockOffset)
-    return `${ms < 0 ? '−' : ''}${span(Math.abs(ms))}`
+    return `${ms < 0 ? '−' : ''}${formatSpan(Math.abs(ms))}`
   }
   const state = ({ alive = false, state, startTime, lastSeenTime }: Node): ComponentChildren => [
-    pill(alive ? word(state, 'NODE_STATE') : 'unavailable'),
+    pill(alive ? formatEnum(state, 'NODE_STATE') : 'unavailable'),
     h(
       'div',
       { class: 'note' },
-      alive ? ['started ', when(startTime)] : ['seen ', when(lastSeenTime)],
+      alive ? ['started ', relativeTime(startTime)] : ['seen ', relativeTime(lastSeenTime)],
     ),
   ]
   return table(nodes, { keyOf: (row) => row.nodeId, none: 'No nodes.' }, [
@@ -114,12 +114,12 @@ function nodeTable({ nodes = [], answeringNodeId }: Status, changed?: Reload): C
     figure('Disk free', (node) => bytes(node.diskFreeBytes)),
     figure('Clock offset', clock),
     ...(changed
-      ? [{ title: '', isActions: true, cell: (node: Node) => drainOf(node, changed) }]
+      ? [{ title: '', isActions: true, cell: (node: Node) => renderDrainButton(node, changed) }]
       : []),
   ])
 }
 
-function drainOf({ nodeId, state }: Node, after: Reload): ComponentChildren {
+function renderDrainButton({ nodeId, state }: Node, after: Reload): ComponentChildren {
   const id = String(nodeId)
   const at = path`/v1/cluster/nodes/${id}`
   if (state === 'NODE_STATE_JOINING' || state === 'NODE_STATE_LEAVING') return null
@@ -156,9 +156,9 @@ function ClusterEvents(): ComponentChildren {
       {
         title: 'Event',
         isLong: true,
-        cell: ({ type, message }) => message ?? word(type, 'EVENT_TYPE'),
+        cell: ({ type, message }) => message ?? formatEnum(type, 'EVENT_TYPE'),
       },
-      { title: 'When', isNumber: true, cell: ({ time }) => when(time) },
+      { title: 'When', isNumber: true, cell: ({ time }) => relativeTime(time) },
     ])
   return card('Recent events', loaded(live, list))
 }

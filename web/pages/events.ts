@@ -2,11 +2,11 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { path } from '../api.ts'
-import { changesIn, spaced } from '../events/audit-change.ts'
+import { listAuditChanges, splitCamelCase } from '../events/audit-change.ts'
 import {
   chips,
   empty,
-  exactly,
+  absoluteTime,
   longText,
   page,
   pill,
@@ -16,10 +16,10 @@ import {
   toolbar,
 } from '../controls.ts'
 import { eventChips, typesOfChips } from '../events/event-chips.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { firstPage, pagedCard, searchField, usePages } from '../paged.ts'
-import { RangePicker, rangeOf } from '../range.ts'
+import { RangePicker, readRange } from '../range.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { capitalized } from '../wording.ts'
@@ -42,7 +42,7 @@ export function Events({ route, session }: PageProps): ComponentChildren {
 }
 
 function timeFilter(route: Route): Readonly<Record<string, string>> {
-  const { since, until } = rangeOf(route).bounds()
+  const { since, until } = readRange(route).bounds()
   return { 'time.from': since, 'time.until': until }
 }
 
@@ -72,32 +72,32 @@ function RecentEvents({ route }: PageProps): ComponentChildren {
     ),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: (row) => row.eventId, none }, [
-        { title: 'About', isLong: true, cell: (event) => subjectOf(event, route) },
+        { title: 'About', isLong: true, cell: (event) => renderEventSubject(event, route) },
         {
           title: 'Event',
-          cell: ({ type }) => pill(word(type, 'EVENT_TYPE'), toneOf(String(type))),
+          cell: ({ type }) => pill(formatEnum(type, 'EVENT_TYPE'), eventTypeToTone(String(type))),
         },
-        { title: 'Time', cell: ({ time }) => exactly(time) },
-        { title: 'Details', isLong: true, cell: detailOf },
+        { title: 'Time', cell: ({ time }) => absoluteTime(time) },
+        { title: 'Details', isLong: true, cell: renderEventDetail },
       ]),
     ),
   ]
 }
 
-function toneOf(type: string): string {
+function eventTypeToTone(type: string): string {
   if (/FAILED|LOST|FULL|DISABLED|EXPIRED/.test(type)) return 'bad'
   if (/RETRYING|OVERDUE|PAUSED|LATE/.test(type)) return 'warn'
   return type.endsWith('TASK_COMPLETED') ? 'good' : ''
 }
 
-function detailOf({ type, message, attempt }: Event): ComponentChildren {
+function renderEventDetail({ type, message, attempt }: Event): ComponentChildren {
   // An event carries the attempt's current state. Show the attempt's error only for failure events,
   // or it would also appear on earlier events such as the start.
   const isFailure = /RETRYING|FAILED|LOST/.test(String(type))
   return longText(message ?? (isFailure ? attempt?.error?.message : undefined))
 }
 
-function subjectOf(
+function renderEventSubject(
   { taskId, scheduleId, queueId, namespace }: Event,
   route: Route,
 ): ComponentChildren {
@@ -139,14 +139,14 @@ function AuditLog({ route, session }: PageProps): ComponentChildren {
     ),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: (row) => row.auditEventId, none }, [
-        { title: 'Action', isLong: true, cell: (entry) => actionOf(entry, isAll) },
-        { title: 'Change', isLong: true, cell: changeOf },
+        { title: 'Action', isLong: true, cell: (entry) => renderAuditAction(entry, isAll) },
+        { title: 'Change', isLong: true, cell: renderAuditChanges },
         {
           title: 'By',
           isLong: true,
           cell: ({ actor, sourceAddress }) => [actor, note(sourceAddress?.replace(/:\d+$/, ''))],
         },
-        { title: 'Time', cell: ({ time }) => exactly(time) },
+        { title: 'Time', cell: ({ time }) => absoluteTime(time) },
       ]),
     ),
   ]
@@ -154,10 +154,10 @@ function AuditLog({ route, session }: PageProps): ComponentChildren {
 
 const note = (text: ComponentChildren): ComponentChildren => h('div', { class: 'note' }, text)
 
-function actionOf(entry: AuditEvent, showsNamespace: boolean): ComponentChildren {
+function renderAuditAction(entry: AuditEvent, showsNamespace: boolean): ComponentChildren {
   const { method = '', resource, namespace, statusCode = 0 } = entry
   return [
-    `${capitalized(spaced(method.replace(/^.*\//, '')))} `,
+    `${capitalized(splitCamelCase(method.replace(/^.*\//, '')))} `,
     statusCode !== 0 && pill('failed'),
     note([showsNamespace && namespace && `${namespace}: `, resource]),
   ]
@@ -166,8 +166,8 @@ function actionOf(entry: AuditEvent, showsNamespace: boolean): ComponentChildren
 /** The number of changed fields that are shown before the rest are collapsed. */
 const changesShownMax = 4
 
-function changeOf(entry: AuditEvent): ComponentChildren {
-  const lines = changesIn(entry).map(([field, value, before]) =>
+function renderAuditChanges(entry: AuditEvent): ComponentChildren {
+  const lines = listAuditChanges(entry).map(([field, value, before]) =>
     h(
       'li',
       null,

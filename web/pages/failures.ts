@@ -25,14 +25,14 @@ import { purge, retry } from '../operations/bulk-kinds.ts'
 import { SelectedActions } from '../operations/bulk-selected.ts'
 import { OperationProgress } from '../operations/progress.ts'
 import { firstPage, pagedCard } from '../paged.ts'
-import { type Range, rangeOf } from '../range.ts'
+import { type Range, readRange } from '../range.ts'
 import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { idOf, nameCell, noteLine, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
-import { type Filter, filterIn, queryOf, within } from '../tasks/filter.ts'
+import { type Filter, parseTaskFilter, toTaskQuery, withTimeRange } from '../tasks/filter.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { plural } from '../wording.ts'
 
@@ -45,7 +45,7 @@ const isList = ({ page: name, query }: Route): boolean =>
 const defaultRange = (route: Route): string => (route.page === 'dead-letters' ? 'all' : '1h')
 
 export function Failures(props: PageProps): ComponentChildren {
-  const range = rangeOf(props.route, defaultRange(props.route))
+  const range = readRange(props.route, defaultRange(props.route))
   return h(isList(props.route) ? DeadLetters : Groups, { ...props, range })
 }
 
@@ -53,8 +53,8 @@ interface ViewProps extends PageProps {
   readonly range: Range
 }
 
-const filterOf = ({ query }: Route, bounds: Bounds): Filter =>
-  within(filterIn({ ...query, states: '' }), 'endTime', bounds)
+const buildFilter = ({ query }: Route, bounds: Bounds): Filter =>
+  withTimeRange(parseTaskFilter({ ...query, states: '' }), 'endTime', bounds)
 
 interface FrameView {
   readonly hasDead: boolean
@@ -62,7 +62,7 @@ interface FrameView {
   readonly download?: ComponentChildren
 }
 
-function frame(
+function renderFailuresPage(
   { route, session, range }: ViewProps,
   view: FrameView,
   ...content: ComponentChildren[]
@@ -72,7 +72,7 @@ function frame(
     const href = linkTo(route, { page: 'failures', query })
     return { label, href, isCurrent: isList(route) === (name === 'list') }
   }
-  const bulk = { route, filter: filterOf(route, range.bounds()) }
+  const bulk = { route, filter: buildFilter(route, range.bounds()) }
   const actions = [
     h(
       Menu,
@@ -112,11 +112,11 @@ function Groups(props: ViewProps): ComponentChildren {
   const { route, session, range } = props
   const at = path`/v1/namespaces/${route.namespace}/tasks`
   const live = useLive(JSON.stringify(['failures', at, route.query]), 5_000, async (signal) => {
-    const query = { ...queryOf(filterOf(route, range.bounds())), byCause: 'true' }
+    const query = { ...toTaskQuery(buildFilter(route, range.bounds())), byCause: 'true' }
     const [failures, all, down] = await Promise.all([
       get<'CountFailuresResponse'>(`${at}:countFailures`, query, signal),
       get<'CountTasksResponse'>(`${at}:count`, { 'filter.states': 'TASK_STATE_FAILED' }, signal),
-      receiversDown(route, signal),
+      fetchDownReceivers(route, signal),
     ])
     return { ...failures, down, deadCount: Number(all.count ?? 0) }
   })
@@ -129,7 +129,7 @@ function Groups(props: ViewProps): ComponentChildren {
     const own = { key: groupKey(group), group, range: range.name, down, after: reload }
     return h(GroupCard, { route, session, ...own })
   })
-  const isNarrowed = range.name !== 'all' || Object.keys(filterIn(route.query)).length > 0
+  const isNarrowed = range.name !== 'all' || Object.keys(parseTaskFilter(route.query)).length > 0
   const others = isNarrowed &&
     !lowerBound &&
     deadCount > shownCount && [
@@ -137,7 +137,7 @@ function Groups(props: ViewProps): ComponentChildren {
       h('a', { href: linkTo(route, { query: { range: 'all' } }) }, 'Show all'),
     ]
   const none = h('div', { class: 'card' }, empty('No failures', others))
-  return frame(
+  return renderFailuresPage(
     props,
     { hasDead: shownCount > 0, reload },
     lowerBound &&
@@ -160,7 +160,7 @@ function Groups(props: ViewProps): ComponentChildren {
  * Fetches the receivers whose circuit breaker is open. On an error it returns none, so that the
  * failures can still be shown.
  */
-async function receiversDown(
+async function fetchDownReceivers(
   { namespace }: Route,
   signal: AbortSignal,
 ): Promise<Message<'Receiver'>[]> {
@@ -181,7 +181,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
   const list = {
     at: path`/v1/namespaces/${route.namespace}/deadLetters`,
     range,
-    queryOf: (bounds: Bounds) => queryOf(filterOf(route, bounds)),
+    queryOf: (bounds: Bounds) => toTaskQuery(buildFilter(route, bounds)),
   }
   const paged = useRangedPages<'ListDeadLettersResponse', Task>(route, list, tasksOf)
   const { items: rows = [], reload } = paged
@@ -192,7 +192,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     none: empty('No dead letters'),
     selection: mayChange ? selection : undefined,
   }
-  const columns = [...columnsOf(route), ...(mayChange ? [retryColumn(route, reload)] : [])]
+  const columns = [...buildColumns(route), ...(mayChange ? [retryColumn(route, reload)] : [])]
   const download = downloadButton<'ListDeadLettersResponse', Task>({
     name: `dead-letters-${route.namespace}`,
     at: list.at,
@@ -200,7 +200,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     itemsOf: tasksOf,
     columns: taskColumns,
   })
-  return frame(
+  return renderFailuresPage(
     props,
     { hasDead: rows.length > 0, reload, download: rows.length > 0 && download },
     pagedCard(paged, () => table(rows, options, columns)),
@@ -208,7 +208,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
   )
 }
 
-function columnsOf(route: Route): Column<Task>[] {
+function buildColumns(route: Route): Column<Task>[] {
   return [
     { title: 'Task', isLong: true, cell: (row) => nameCell(route, row) },
     {

@@ -15,7 +15,7 @@ import {
   mainAndAside,
   page,
   tabs,
-  when,
+  relativeTime,
 } from '../controls.ts'
 import {
   dayAndTime,
@@ -27,7 +27,7 @@ import {
   scopeText,
   type Source,
 } from '../forecast/forecast-data.ts'
-import { type Period, spanOf, zoomedTo } from '../forecast/forecast-shape.ts'
+import { type Period, getForecastPeriod, computeZoomPeriod } from '../forecast/forecast-shape.ts'
 import { Lanes } from '../forecast/lanes.ts'
 import { sourceTable } from '../forecast/source-table.ts'
 import { WhatIf } from '../forecast/what-if.ts'
@@ -108,7 +108,7 @@ function Outlook(props: OutlookProps): ComponentChildren {
   const { peak } = forecast
   const [chosenMs, onSelect] = useState<number>()
   const [wanted, setZoom] = useState<Zoom>()
-  const whole = spanOf(forecast)
+  const whole = getForecastPeriod(forecast)
   // Drop the selection once its minute has passed, because the API rejects times in the past.
   const isAhead = chosenMs !== undefined && chosenMs >= whole.fromMs
   const selectedMs = isAhead ? chosenMs : Date.parse(peak?.startTime ?? '')
@@ -128,13 +128,13 @@ function Outlook(props: OutlookProps): ComponentChildren {
       'Tasks and schedule runs of this period appear here.',
       create,
     )
-    return [verdict(props), h('div', { class: 'card' }, nothing), limitsCard(forecast)]
+    return [renderLatenessBanner(props), h('div', { class: 'card' }, nothing), limitsCard(forecast)]
   }
-  const zoom = wanted && zoomedTo(whole, wanted.atMs, wanted.lengthMs)
+  const zoom = wanted && computeZoomPeriod(whole, wanted.atMs, wanted.lengthMs)
   const period = zoom ?? whole
   const actions = zoomButtons({ whole, period, selectedMs }, setZoom)
   return [
-    verdict(props),
+    renderLatenessBanner(props),
     card(
       { title: 'Due per minute', note: dueText(forecast), actions },
       h(Lanes, { route, forecast, period, selectedMs, onSelect }),
@@ -162,7 +162,7 @@ function zoomButtons(
   const { whole, period, selectedMs: atMs } = shown
   const lengthOf = ({ fromMs, untilMs }: Period): number => untilMs - fromMs
   const button = (name: string, factor: number): ComponentChildren => {
-    const lengthMs = lengthOf(zoomedTo(whole, atMs, lengthOf(period) * factor))
+    const lengthMs = lengthOf(computeZoomPeriod(whole, atMs, lengthOf(period) * factor))
     // Snap to the whole period when close to it. Because of rounding, zooming out might otherwise
     // stop just short.
     const onClick = (): void =>
@@ -177,7 +177,7 @@ function zoomButtons(
  * Renders the banner that says whether tasks will be late. All late periods share one banner, so
  * that the chart stays in view.
  */
-function verdict(props: OutlookProps): ComponentChildren {
+function renderLatenessBanner(props: OutlookProps): ComponentChildren {
   const { latePeriods: [worst, ...rest] = [], lowerBound, peak } = props.forecast
   if (worst === undefined) {
     if (lowerBound === true)
@@ -185,7 +185,12 @@ function verdict(props: OutlookProps): ComponentChildren {
     return peak && callout('good', 'No known limit makes anything late.')
   }
   const line = (period: LatePeriod): ComponentChildren =>
-    h('div', { class: 'late-period' }, h('span', null, lateText(period)), remedy(props, period))
+    h(
+      'div',
+      { class: 'late-period' },
+      h('span', null, lateText(period)),
+      renderRemedyButton(props, period),
+    )
   const more = h('summary', null, `And ${plural(rest.length, 'more late period')}`)
   return callout('warn', [line(worst), rest.length > 0 && h('details', null, more, rest.map(line))])
 }
@@ -194,7 +199,7 @@ function verdict(props: OutlookProps): ComponentChildren {
  * Renders a button that opens the what-if dialog for the schedules that contribute most to a late
  * period. If there are no such schedules, or the cause is a pause, it links to the queue.
  */
-function remedy({ route, forecast, query, onTry }: OutlookProps, period: LatePeriod) {
+function renderRemedyButton({ route, forecast, query, onTry }: OutlookProps, period: LatePeriod) {
   const { queue = '', cause, peakTime = '' } = period
   const largest = (sources: readonly Source[] = []): Source | undefined =>
     sources.find((source) => source.times && [source.queue, ''].includes(queue))
@@ -253,6 +258,7 @@ function rateText({ rate, basis, measureTime, host }: Message<'ForecastLimit'>):
   if (basis === 'FORECAST_BASIS_RATE_LIMIT') return `${perSecond}, by its rate limit`
   if (basis === 'FORECAST_BASIS_CONCURRENCY_LIMIT')
     return `about ${perSecond}, by its concurrency limit`
-  if (basis === 'FORECAST_BASIS_MEASURED') return [`${perSecond}, measured `, when(measureTime)]
+  if (basis === 'FORECAST_BASIS_MEASURED')
+    return [`${perSecond}, measured `, relativeTime(measureTime)]
   return 'Not measured yet'
 }

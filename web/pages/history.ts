@@ -15,20 +15,20 @@ import {
   tile,
   tiles,
 } from '../controls.ts'
-import { count, durationMs, shortCount, span } from '../format.ts'
+import { count, durationMs, shortCount, formatSpan } from '../format.ts'
 import {
-  countIn,
+  readStepCount,
   type CountName,
   type History,
   rangeName,
-  spanIn,
+  readStepDuration,
   type SpanName,
   startMsOf,
   weekMs,
 } from '../history/history-data.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
-import { rangeOf } from '../range.ts'
+import { readRange } from '../range.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
@@ -41,7 +41,7 @@ const everyMs = 15_000
 export function HistoryPage({ route }: PageProps): ComponentChildren {
   const { namespace } = route
   const { queue = '', receiver = '' } = route.query
-  const range = rangeOf(route, '24h')
+  const range = readRange(route, '24h')
   const at = path`/v1/namespaces/${namespace}/history`
   const live = useLive(JSON.stringify([at, range.name, queue, receiver]), everyMs, (signal) => {
     const { since, until: endTime } = range.bounds()
@@ -62,15 +62,15 @@ export function HistoryPage({ route }: PageProps): ComponentChildren {
     tabs('How far back', views),
     loaded(live, (history) => [
       gapNote(history),
-      figures(route, history, range.name),
-      charts(route, history),
-      totals(route, history),
+      renderTotalTiles(route, history, range.name),
+      renderCharts(route, history),
+      renderTotalTables(route, history),
     ]),
     commandLine(schedctl('history', [], { namespace, from, until, queue, receiver })),
   )
 }
 
-function scoped(route: Route, only: Readonly<Record<string, string>>): Partial<Route> {
+function buildScopedRoute(route: Route, only: Readonly<Record<string, string>>): Partial<Route> {
   return { query: { ...route.query, queue: '', receiver: '', ...only } }
 }
 
@@ -85,7 +85,7 @@ function scopeChoice(route: Route, history: History | undefined): ComponentChild
   }
   const onChange = ({ currentTarget }: Event): void => {
     const [kind = '', ...name] = (currentTarget as HTMLSelectElement).value.split('=')
-    go(route, scoped(route, { [kind]: name.join('=') }))
+    go(route, buildScopedRoute(route, { [kind]: name.join('=') }))
   }
   const { queue = '', receiver } = route.query
   const value = receiver ? `receiver=${receiver}` : `queue=${queue}`
@@ -103,7 +103,11 @@ function gapNote({ steps = [] }: History): ComponentChildren {
   return steps.some(({ incomplete }) => incomplete) && callout('', text)
 }
 
-function figures(route: Route, { total, steps = [] }: History, range: string): ComponentChildren {
+function renderTotalTiles(
+  route: Route,
+  { total, steps = [] }: History,
+  range: string,
+): ComponentChildren {
   const { queue = '', receiver } = route.query
   const isPartial = steps.some(({ incomplete }) => incomplete)
   const failures = receiver ? '' : linkTo(route, { page: 'failures', query: { range, queue } })
@@ -126,7 +130,7 @@ function figures(route: Route, { total, steps = [] }: History, range: string): C
   )
 }
 
-function charts(route: Route, history: History): ComponentChildren {
+function renderCharts(route: Route, history: History): ComponentChildren {
   const { steps = [] } = history
   const stepSeconds = durationMs(history.step) / 1_000
   const seconds = (some: typeof steps): number[] => some.map((step) => startMsOf(step) / 1_000)
@@ -138,7 +142,7 @@ function charts(route: Route, history: History): ComponentChildren {
     h(Chart, {
       key: title,
       title,
-      note: unit === 'count' ? `per ${span(stepSeconds * 1_000)}` : '',
+      note: unit === 'count' ? `per ${formatSpan(stepSeconds * 1_000)}` : '',
       unit,
       lines,
       times: seconds(steps),
@@ -147,10 +151,10 @@ function charts(route: Route, history: History): ComponentChildren {
       onRange,
     })
   const counts = (name: string, tone: string, field: CountName): Line => {
-    return { name, tone, values: steps.map((step) => countIn(step, field)) }
+    return { name, tone, values: steps.map((step) => readStepCount(step, field)) }
   }
   const spans = (name: string, tone: string, field: SpanName): Line => {
-    return { name, tone, values: steps.map((step) => spanIn(step, field)) }
+    return { name, tone, values: steps.map((step) => readStepDuration(step, field)) }
   }
   const succeeded = counts('succeeded', 'good-hue', 'succeededCount')
   const attempts = chart(
@@ -183,12 +187,17 @@ function charts(route: Route, history: History): ComponentChildren {
   )
 }
 
-function totals(route: Route, { queues = [], receivers = [] }: History): ComponentChildren {
+function renderTotalTables(
+  route: Route,
+  { queues = [], receivers = [] }: History,
+): ComponentChildren {
   const named = (title: string, kind: string): Column<Total> => ({
     title,
     isLong: true,
     cell: ({ name }) =>
-      name ? h('a', { href: linkTo(route, scoped(route, { [kind]: name })) }, name) : 'All others',
+      name
+        ? h('a', { href: linkTo(route, buildScopedRoute(route, { [kind]: name })) }, name)
+        : 'All others',
   })
   const amount = (title: string, field: CountName): Column<Total> => {
     return { title, isNumber: true, cell: ({ counts }) => count(counts?.[field]) }
@@ -225,4 +234,4 @@ function totals(route: Route, { queues = [], receivers = [] }: History): Compone
 }
 
 const spanText = (duration: string | undefined): string =>
-  duration === undefined ? '–' : span(durationMs(duration))
+  duration === undefined ? '–' : formatSpan(durationMs(duration))

@@ -6,13 +6,13 @@ import { type Field, FieldError, Form, type Values } from '../form.ts'
 import type { Schedule } from '../messages.ts'
 import { go, type Route } from '../route.ts'
 import {
-  changeOf,
+  buildScheduleChange,
   createCommand,
   hasTimes,
   scheduleFields,
   titles,
-  uncopiedOf,
-  valuesOf,
+  listUncopiedScheduleParts,
+  scheduleToFormValues,
 } from '../schedules/schedule-values.ts'
 import { TimesPreview } from '../schedules/times-preview.ts'
 import { displayZone } from '../zone.ts'
@@ -43,7 +43,7 @@ export function NewSchedule(props: {
     const schedule = {
       scheduleId: values['id']?.trim(),
       initialPauseReason: values['paused']?.trim(),
-      ...changeOf({}, values).schedule,
+      ...buildScheduleChange({}, values).schedule,
     }
     const at = path`/v1/namespaces/${namespace}/schedules`
     const made = await post<'CreateScheduleResponse'>(at, { schedule, requestId })
@@ -51,7 +51,7 @@ export function NewSchedule(props: {
     go(route, { page: 'schedules', id })
     return `Schedule ${id} created.`
   }
-  const uncopied = like === undefined ? [] : uncopiedOf(like)
+  const uncopied = like === undefined ? [] : listUncopiedScheduleParts(like)
   return h(Form, {
     title: like === undefined ? 'New schedule' : `Duplicate schedule ${like.scheduleId}`,
     button: 'Create',
@@ -60,7 +60,7 @@ export function NewSchedule(props: {
     send,
     intro: uncopied.length > 0 && `Not copied: ${uncopied.join(', ')}.`,
     // Default to the display time zone, because most users think in their own zone.
-    initial: valuesOf(like ?? { spec: { timeZone: displayZone() } }),
+    initial: scheduleToFormValues(like ?? { spec: { timeZone: displayZone() } }),
     preview: (values) => h(TimesPreview, { namespace, values }),
     command: (values) => createCommand(namespace, values),
   })

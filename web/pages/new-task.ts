@@ -6,7 +6,13 @@ import { Form, type Values } from '../form.ts'
 import type { Task } from '../messages.ts'
 import { go, type Route } from '../route.ts'
 import { useSuggestions } from '../tasks/filter-bar.ts'
-import { createCommand, taskFields, taskOf, uncopiedOf, valuesOf } from '../tasks/task-form.ts'
+import {
+  createCommand,
+  taskFields,
+  buildTask,
+  listUncopiedTaskParts,
+  taskToFormValues,
+} from '../tasks/task-form.ts'
 
 export function NewTask(props: {
   readonly route: Route
@@ -18,18 +24,18 @@ export function NewTask(props: {
   const { queue: queues = [] } = useSuggestions(namespace)
   const send = async (values: Values, requestId: string): Promise<string> => {
     const at = path`/v1/namespaces/${namespace}/tasks`
-    const made = await post<'CreateTaskResponse'>(at, { task: taskOf(values), requestId })
+    const made = await post<'CreateTaskResponse'>(at, { task: buildTask(values), requestId })
     const id = made.task?.taskId ?? ''
     go(route, { page: 'tasks', id })
     return `Task ${id} created.`
   }
-  const uncopied = original === undefined ? [] : uncopiedOf(original)
+  const uncopied = original === undefined ? [] : listUncopiedTaskParts(original)
   return h(Form, {
     title: original === undefined ? 'New task' : 'Duplicate task',
     button: 'Create',
     intro: uncopied.length === 0 ? undefined : `Not copied: ${uncopied.join(', ')}.`,
     fields: taskFields(queues),
-    initial: valuesOf(original ?? {}),
+    initial: taskToFormValues(original ?? {}),
     command: (values) => createCommand(namespace, values),
     close,
     send,

@@ -2,8 +2,17 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { get } from '../api.ts'
-import { copyButton, empty, loaded, longText, page, table, tabs, when } from '../controls.ts'
-import { span } from '../format.ts'
+import {
+  copyButton,
+  empty,
+  loaded,
+  longText,
+  page,
+  table,
+  tabs,
+  relativeTime,
+} from '../controls.ts'
+import { formatSpan } from '../format.ts'
 import { useLive } from '../live.ts'
 import {
   isActive,
@@ -27,7 +36,7 @@ export function Operations({ route, session }: PageProps): ComponentChildren {
   // Request that list if the user may see it, and filter it here.
   const scope = session.may('VIEWER') ? '' : namespace
   const live = useLive(`operations ${namespace}`, 2_000, async (signal) => {
-    const all = await allOperations(scope, signal)
+    const all = await fetchAllOperations(scope, signal)
     return all.filter((operation) => (operation.namespace ?? namespace) === namespace).sort(byRank)
   })
   const showsDryRuns = query['view'] === 'dry-runs'
@@ -42,11 +51,11 @@ export function Operations({ route, session }: PageProps): ComponentChildren {
     ? empty('No dry runs', 'A dry run counts what an operation would change, and changes nothing.')
     : empty('No operations', 'Changes to many tasks or schedules appear here for seven days.')
   const list = table(ofView(showsDryRuns) ?? [], { keyOf: (row) => row.operationId, none }, [
-    { title: 'Operation', isLong: true, cell: titleOf },
+    { title: 'Operation', isLong: true, cell: renderTitle },
     { title: 'State', cell: operationPill },
-    { title: 'Progress', isLong: true, cell: progressOf },
-    { title: 'Started', cell: ({ createTime }) => when(createTime) },
-    { title: 'Took', isNumber: true, cell: tookOf },
+    { title: 'Progress', isLong: true, cell: renderProgress },
+    { title: 'Started', cell: ({ createTime }) => relativeTime(createTime) },
+    { title: 'Took', isNumber: true, cell: formatElapsedTime },
     { title: '', isActions: true, cell: (row) => stopButton(row, session, live.reload) },
   ])
   return page(
@@ -57,7 +66,7 @@ export function Operations({ route, session }: PageProps): ComponentChildren {
   )
 }
 
-async function allOperations(namespace: string, signal: AbortSignal): Promise<Operation[]> {
+async function fetchAllOperations(namespace: string, signal: AbortSignal): Promise<Operation[]> {
   const all: Operation[] = []
   let pageToken = ''
   for (let pages = 0; pages < pagesMax; pages += 1) {
@@ -76,7 +85,7 @@ function byRank(a: Operation, b: Operation): number {
   return Number(isActive(b)) - Number(isActive(a)) || newer
 }
 
-function titleOf(operation: Operation): ComponentChildren {
+function renderTitle(operation: Operation): ComponentChildren {
   const { operationId = '', createdBy, namespace } = operation
   const more = [namespace === undefined && 'whole cluster', createdBy && `by ${createdBy}`]
   const note = [operationId, ...more].filter(Boolean).join(', ')
@@ -89,7 +98,7 @@ function titleOf(operation: Operation): ComponentChildren {
   ]
 }
 
-function progressOf(operation: Operation): ComponentChildren {
+function renderProgress(operation: Operation): ComponentChildren {
   const failures = operation.failures?.map(({ resourceId, error }) =>
     h('li', null, `${resourceId}: ${error?.message}`),
   )
@@ -102,8 +111,8 @@ function progressOf(operation: Operation): ComponentChildren {
   ]
 }
 
-function tookOf({ createTime = '', endTime }: Operation): string {
+function formatElapsedTime({ createTime = '', endTime }: Operation): string {
   return endTime === undefined
     ? ''
-    : span(Math.max(0, Date.parse(endTime) - Date.parse(createTime)))
+    : formatSpan(Math.max(0, Date.parse(endTime) - Date.parse(createTime)))
 }

@@ -3,7 +3,16 @@
 import { type ComponentChildren, h } from 'preact'
 import { get, path } from '../api.ts'
 import { ActivityCharts } from '../cluster/activity.ts'
-import { card, empty, loaded, mainAndAside, page, resourceLink, table, when } from '../controls.ts'
+import {
+  card,
+  empty,
+  loaded,
+  mainAndAside,
+  page,
+  resourceLink,
+  table,
+  relativeTime,
+} from '../controls.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { OperationProgress } from '../operations/progress.ts'
@@ -12,7 +21,7 @@ import { useQueueStats } from '../overview/queue-stats.ts'
 import { Summary } from '../overview/summary.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { clockTime, dayOf } from '../zone.ts'
+import { clockTime, formatDay } from '../zone.ts'
 import { FirstSteps } from './first-steps.ts'
 import { Tonight } from './tonight.ts'
 
@@ -56,8 +65,8 @@ function NextRuns({ route }: { readonly route: Route }): ComponentChildren {
         title: 'Next run',
         isNumber: true,
         cell: ({ nextRunTime: time }) => [
-          when(time),
-          time && h('div', { class: 'note' }, `${dayOf(time)}, ${clockTime(time)}`),
+          relativeTime(time),
+          time && h('div', { class: 'note' }, `${formatDay(time)}, ${clockTime(time)}`),
         ],
       },
     ])

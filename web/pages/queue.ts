@@ -16,12 +16,12 @@ import {
   table,
   tile,
   tiles,
-  when,
+  relativeTime,
 } from '../controls.ts'
 import { count, shortCount } from '../format.ts'
 import type { Message } from '../messages.ts'
-import { backlogLine, heldBack, reasonText } from '../queues/backlog.ts'
-import { delayOf, limitOf, rate, stateOf } from '../queues/figures.ts'
+import { backlogLine, describeBlockReasons, reasonText } from '../queues/backlog.ts'
+import { formatDelay, renderLimit, rate, renderQueueState } from '../queues/figures.ts'
 import { Keys } from '../queues/keys.ts'
 import {
   deleteQueueButton,
@@ -32,9 +32,9 @@ import {
 } from '../queues/queue-actions.ts'
 import { limits, type Queue, queueKind } from '../queues/queue-kind.ts'
 import { EditButton } from '../resources/edit.ts'
-import { editing, pathOf } from '../resources/kind.ts'
+import { makeEditable, pathOf } from '../resources/kind.ts'
 import { useFresh } from '../resources/resource-list.ts'
-import { newerRows } from '../resources/table-settings.ts'
+import { describeNewerFields } from '../resources/table-settings.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 
@@ -48,12 +48,12 @@ export function QueuePage({ route, session }: PageProps): ComponentChildren {
   const mayChange = session.mayCall(queueKind.changedBy, namespace)
   const back = { href: linkTo(route, { page: 'queues' }), label: 'Queues' }
   const limitRows = Object.values(limits).map(
-    (setting) => [setting.label, limitOf(queue, setting, session)] as const,
+    (setting) => [setting.label, renderLimit(queue, setting, session)] as const,
   )
   const hosts = stats?.hostDelays ?? []
   return page(
-    { title: [id, ' ', stateOf(queue)], lead: queue.description, back, copy: id },
-    mayChange && actionsOf(queue, route),
+    { title: [id, ' ', renderQueueState(queue)], lead: queue.description, back, copy: id },
+    mayChange && renderActions(queue, route),
     errorAlert(error),
     pause && callout('warn', ['No task starts while the queue is paused: ', pauseText(pause)]),
     drain &&
@@ -62,20 +62,20 @@ export function QueuePage({ route, session }: PageProps): ComponentChildren {
         ['New tasks are refused while the queue drains: ', pauseText(drain)],
         mayChange && undrainButton(queue),
       ),
-    countsOf(queue, route),
+    renderCountTiles(queue, route),
     sideBySide(
-      card('Now', nowOf(queue)),
-      card('Limits', details([...limitRows, ...newerRows('Queue', queue)])),
+      card('Now', renderCurrentStats(queue)),
+      card('Limits', details([...limitRows, ...describeNewerFields('Queue', queue)])),
     ),
     hosts.length > 0 && card('Receivers that hold tasks back', hostTable(hosts)),
     h(Keys, { route, session, queue }),
   )
 }
 
-function actionsOf(queue: Queue, route: Route): ComponentChildren {
+function renderActions(queue: Queue, route: Route): ComponentChildren {
   return [
     pauseQueueButton(queue),
-    h(EditButton<Queue>, { of: editing(queueKind, queue) }),
+    h(EditButton<Queue>, { of: makeEditable(queueKind, queue) }),
     h(
       Menu,
       { label: 'More' },
@@ -86,7 +86,7 @@ function actionsOf(queue: Queue, route: Route): ComponentChildren {
   ]
 }
 
-function countsOf(queue: Queue, route: Route): ComponentChildren {
+function renderCountTiles(queue: Queue, route: Route): ComponentChildren {
   const { stats, queueId = '' } = queue
   const figure = (amount: string | undefined): string => (stats ? shortCount(amount) : '?')
   const tasks = (states: string): string =>
@@ -106,14 +106,17 @@ function countsOf(queue: Queue, route: Route): ComponentChildren {
   )
 }
 
-function nowOf(queue: Queue): ComponentChildren {
+function renderCurrentStats(queue: Queue): ComponentChildren {
   const { stats } = queue
   if (stats === undefined) return h('p', { class: 'note' }, 'Not every shard has answered.')
   const { latencyP50, latencyP99, workerCount = 0, workerCredits = 0 } = stats
-  const delay = `typically ${delayOf(latencyP50)}, 99 % within ${delayOf(latencyP99)}`
+  const delay = `typically ${formatDelay(latencyP50)}, 99 % within ${formatDelay(latencyP99)}`
   return details([
-    ['Oldest due', stats.oldestReadyTime === undefined ? 'none' : when(stats.oldestReadyTime)],
-    ['Held back by', heldBack(queue) || 'nothing'],
+    [
+      'Oldest due',
+      stats.oldestReadyTime === undefined ? 'none' : relativeTime(stats.oldestReadyTime),
+    ],
+    ['Held back by', describeBlockReasons(queue) || 'nothing'],
     ['Starts per second', rate(stats.dispatchRate)],
     ['Failures per second', rate(stats.failureRate)],
     ['From due to sent', latencyP50 === undefined ? '–' : delay],
@@ -129,6 +132,6 @@ function hostTable(hosts: readonly Message<'HostDelay'>[]): ComponentChildren {
     { title: 'Receiver', isLong: true, cell: ({ host }) => host },
     { title: 'Reason', cell: ({ reason }) => reasonText(reason) },
     { title: 'Tasks', isNumber: true, cell: ({ readyCount }) => count(readyCount) },
-    { title: 'Next try', cell: ({ nextTryTime }) => when(nextTryTime) },
+    { title: 'Next try', cell: ({ nextTryTime }) => relativeTime(nextTryTime) },
   ])
 }

@@ -2,16 +2,16 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents } from '../api.ts'
-import { page, resourceLink, table, toolbar, when } from '../controls.ts'
+import { page, resourceLink, table, toolbar, relativeTime } from '../controls.ts'
 import { count } from '../format.ts'
 import { useEvent } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { pagedCard, searchField, usePages } from '../paged.ts'
-import { backlogLine, heldBack } from '../queues/backlog.ts'
-import { limitOf, rate, stateOf } from '../queues/figures.ts'
+import { backlogLine, describeBlockReasons } from '../queues/backlog.ts'
+import { renderLimit, rate, renderQueueState } from '../queues/figures.ts'
 import { limits, type Queue, queueKind } from '../queues/queue-kind.ts'
 import { collectionPath } from '../resources/kind.ts'
-import { described, newButton } from '../resources/resource-list.ts'
+import { withDescription, newButton } from '../resources/resource-list.ts'
 import type { PageProps } from '../session.ts'
 
 export function Queues(props: PageProps): ComponentChildren {
@@ -30,22 +30,26 @@ export function Queues(props: PageProps): ComponentChildren {
 
 function queueTable(rows: readonly Queue[], { route, session }: PageProps): ComponentChildren {
   const name = (row: Queue) =>
-    described(resourceLink(route, 'queues', row.queueId), row.description)
+    withDescription(resourceLink(route, 'queues', row.queueId), row.description)
   return table(rows, { keyOf: ({ queueId }) => queueId, none: 'No matching queues.' }, [
     { title: 'Queue', isLong: true, cell: name },
-    { title: 'State', cell: stateOf },
-    { title: 'Pending', isNumber: true, cell: numberOf((stats) => stats.pendingCount) },
-    { title: 'Due', isNumber: true, cell: backlogOf },
-    { title: 'Oldest due', isLong: true, cell: oldestOf },
-    { title: 'In flight', isNumber: true, cell: numberOf((stats) => stats.inFlightCount) },
-    { title: 'Retrying', isNumber: true, cell: numberOf((stats) => stats.retryingCount, 'warn') },
+    { title: 'State', cell: renderQueueState },
+    { title: 'Pending', isNumber: true, cell: createCountCell((stats) => stats.pendingCount) },
+    { title: 'Due', isNumber: true, cell: renderBacklog },
+    { title: 'Oldest due', isLong: true, cell: renderOldestDue },
+    { title: 'In flight', isNumber: true, cell: createCountCell((stats) => stats.inFlightCount) },
+    {
+      title: 'Retrying',
+      isNumber: true,
+      cell: createCountCell((stats) => stats.retryingCount, 'warn'),
+    },
     {
       title: 'Dead letters',
       isNumber: true,
-      cell: numberOf((stats) => stats.deadLetterCount, 'bad'),
+      cell: createCountCell((stats) => stats.deadLetterCount, 'bad'),
     },
     { title: 'Starts/s', isNumber: true, cell: ({ stats }) => stats && rate(stats.dispatchRate) },
-    { title: 'Limit', isNumber: true, cell: (row) => limitOf(row, limits.rate, session, '/s') },
+    { title: 'Limit', isNumber: true, cell: (row) => renderLimit(row, limits.rate, session, '/s') },
   ])
 }
 
@@ -53,7 +57,7 @@ function queueTable(rows: readonly Queue[], { route, session }: PageProps): Comp
  * Returns a cell renderer for a count. Zeros are dimmed so that other numbers stand out, and an
  * unknown count is shown as "?".
  */
-function numberOf(of: (stats: Message<'QueueStats'>) => string | undefined, tone = '') {
+function createCountCell(of: (stats: Message<'QueueStats'>) => string | undefined, tone = '') {
   return ({ stats }: Queue): ComponentChildren => {
     if (stats === undefined) return '?'
     const amount = Number(of(stats) ?? 0)
@@ -61,12 +65,14 @@ function numberOf(of: (stats: Message<'QueueStats'>) => string | undefined, tone
   }
 }
 
-function backlogOf(queue: Queue): ComponentChildren {
-  const due = numberOf((stats) => stats.readyCount)(queue)
+function renderBacklog(queue: Queue): ComponentChildren {
+  const due = createCountCell((stats) => stats.readyCount)(queue)
   return h('span', { class: 'backlog' }, backlogLine(queue), due)
 }
 
-function oldestOf(queue: Queue): ComponentChildren {
+function renderOldestDue(queue: Queue): ComponentChildren {
   const time = queue.stats?.oldestReadyTime
-  return time === undefined ? null : described(when(time), heldBack(queue))
+  return time === undefined
+    ? null
+    : withDescription(relativeTime(time), describeBlockReasons(queue))
 }

@@ -15,7 +15,7 @@ import {
   pill,
   resourceLink,
   table,
-  when,
+  relativeTime,
 } from '../controls.ts'
 import { FormButton, type FormProps, type Values } from '../form.ts'
 import { count } from '../format.ts'
@@ -28,7 +28,7 @@ import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { noteLine } from '../tasks/cells.ts'
 import { FieldError } from '../field-error.ts'
-import { numberIn } from '../form-input.ts'
+import { parseNumberField } from '../form-input.ts'
 import { plural } from '../wording.ts'
 
 type Receiver = Message<'Receiver'>
@@ -44,7 +44,9 @@ interface Context {
  * For each receiver state, the badge's text and colour, and the phrase for the summary at the top
  * of the page. The most serious state comes first.
  */
-const looks: Readonly<Record<string, readonly [name: string, tone: string, problem?: string]>> = {
+const stateDisplays: Readonly<
+  Record<string, readonly [name: string, tone: string, problem?: string]>
+> = {
   'circuit open': ['down', 'bad', 'does not answer'],
   failing: ['failing', 'bad', 'fails most attempts'],
   disabled: ['URL disabled', 'bad', 'has a disabled URL'],
@@ -53,7 +55,7 @@ const looks: Readonly<Record<string, readonly [name: string, tone: string, probl
   ok: ['ok', 'good'],
   idle: ['idle', ''],
 }
-const rankOf = (receiver: Receiver): number => Object.keys(looks).indexOf(stateOf(receiver))
+const rankOf = (receiver: Receiver): number => Object.keys(stateDisplays).indexOf(stateOf(receiver))
 
 const rowsMax = 1_000
 const namedMax = 3
@@ -87,22 +89,22 @@ export function Receivers({ route, session }: PageProps): ComponentChildren {
       h(FormButton, { label: 'Disable a URL', form: disableForm(context) }),
     ],
     loaded(live, ({ receivers, disabled, isCut }) => [
-      summaryOf(receivers),
+      renderSummary(receivers),
       isCut && callout('warn', `Only the first ${count(rowsMax)} are shown; schedctl lists all.`),
       h(
         'div',
         { class: 'card' },
-        table(receivers, { keyOf: ({ host }) => host, none }, columnsOf(context)),
+        table(receivers, { keyOf: ({ host }) => host, none }, buildColumns(context)),
       ),
       disabled.length > 0 && card('Disabled URLs', disabledTable(disabled, context)),
     ]),
   )
 }
 
-function summaryOf(receivers: readonly Receiver[]): ComponentChildren {
+function renderSummary(receivers: readonly Receiver[]): ComponentChildren {
   if (receivers.every((receiver) => stateOf(receiver) === 'idle')) return null
   const problems = receivers.flatMap((receiver) => {
-    const problem = looks[stateOf(receiver)]?.[2]
+    const problem = stateDisplays[stateOf(receiver)]?.[2]
     const { target, waitingCount } = receiver
     const waiting = waitingCount === undefined ? '' : ` (${plural(waitingCount, 'task')} waiting)`
     return problem === undefined ? [] : [`${target} ${problem}${waiting}`]
@@ -110,12 +112,12 @@ function summaryOf(receivers: readonly Receiver[]): ComponentChildren {
   if (problems.length === 0) return callout('good', 'All receivers answer.')
   const more = problems.length > namedMax ? `; and ${problems.length - namedMax} more` : ''
   return callout(
-    looks[stateOf(receivers[0] ?? {})]?.[1] ?? '',
+    stateDisplays[stateOf(receivers[0] ?? {})]?.[1] ?? '',
     `${problems.slice(0, namedMax).join('; ')}${more}.`,
   )
 }
 
-function columnsOf(context: Context): Column<Receiver>[] {
+function buildColumns(context: Context): Column<Receiver>[] {
   const { route, mayChange } = context
   const buttons = (receiver: Receiver): ComponentChildren => {
     const { host = '', target = '', failureCount } = receiver
@@ -141,11 +143,12 @@ function columnsOf(context: Context): Column<Receiver>[] {
 }
 
 function stateCell(receiver: Receiver): ComponentChildren {
-  const [name = '', tone = ''] = looks[stateOf(receiver)] ?? []
+  const [name = '', tone = ''] = stateDisplays[stateOf(receiver)] ?? []
   const { openTime, waitingCount } = receiver
   return [
     pill(name, tone),
-    openTime && noteLine(name === 'throttled' ? 'slowed down ' : 'circuit opened ', when(openTime)),
+    openTime &&
+      noteLine(name === 'throttled' ? 'slowed down ' : 'circuit opened ', relativeTime(openTime)),
     waitingCount && noteLine(`${count(waitingCount)} waiting`),
   ]
 }
@@ -160,7 +163,9 @@ function rateCell({ host, attemptCount, failureCount = '0' }: Receiver): Compone
 }
 
 function errorNote({ lastError, lastFailureTime }: Receiver): ComponentChildren {
-  return lastError && noteLine('Last error ', when(lastFailureTime), ': ', longText(lastError))
+  return (
+    lastError && noteLine('Last error ', relativeTime(lastFailureTime), ': ', longText(lastError))
+  )
 }
 
 function limitText({
@@ -181,7 +186,7 @@ function connectionsText({ adaptive, maxPerNode }: Message<'ConnectionLimit'> = 
   return [adaptive && 'auto', maxPerNode].filter(Boolean).join(':')
 }
 
-function connectionsIn(text = ''): Message<'ConnectionLimit'> | undefined {
+function parseConnectionLimit(text = ''): Message<'ConnectionLimit'> | undefined {
   const given = text.trim()
   if (given === '') return undefined
   if (given === 'auto') return { adaptive: true }
@@ -235,14 +240,14 @@ function limitForm(
       }),
     async send(values, requestId) {
       const next = {
-        maxDispatchesPerSecond: numberIn('rate', values['rate']),
-        maxConcurrentDispatches: numberIn('concurrency', values['concurrency']),
-        maxBurstSize: numberIn('burst', values['burst']),
+        maxDispatchesPerSecond: parseNumberField('rate', values['rate']),
+        maxConcurrentDispatches: parseNumberField('concurrency', values['concurrency']),
+        maxBurstSize: parseNumberField('burst', values['burst']),
       }
       const request = {
         host: values['host'],
         limit: isUnlimited(values) ? undefined : next,
-        connections: connectionsIn(values['connections']),
+        connections: parseConnectionLimit(values['connections']),
         requestId,
       }
       await post(path`/v1/namespaces/${namespace}/hostLimits:set`, request)
@@ -297,7 +302,7 @@ function disabledTable(
       isLong: true,
       cell: ({ url, credential }) => [url, credential && ` with ${credential}`],
     },
-    { title: 'Since', cell: ({ disableTime }) => when(disableTime) },
+    { title: 'Since', cell: ({ disableTime }) => relativeTime(disableTime) },
     { title: 'By', cell: ({ taskId }) => (taskId ? resourceLink(route, 'tasks', taskId) : 'hand') },
     { title: 'Reason', isLong: true, cell: ({ reason }) => longText(reason) },
     ...(mayChange ? [{ title: '', isActions: true, cell: enable }] : []),

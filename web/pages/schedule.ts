@@ -9,7 +9,7 @@ import {
   chips,
   details,
   errorAlert,
-  exactly,
+  absoluteTime,
   loaded,
   mainAndAside,
   Menu,
@@ -18,29 +18,29 @@ import {
   pill,
   resourceLink,
 } from '../controls.ts'
-import { count, specText, targetText, word } from '../format.ts'
+import { count, specText, targetText, formatEnum } from '../format.ts'
 import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
 import type { Schedule, Task } from '../messages.ts'
-import { choiceLabel, newerRows, settingAt } from '../resources/table-settings.ts'
+import { choiceLabel, describeNewerFields, settingAt } from '../resources/table-settings.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import { EditSchedule } from '../schedules/edit-schedule.ts'
 import { durationBars, runTable } from '../schedules/runs.ts'
 import {
   backfill,
-  deletion,
+  deleteScheduleButton,
   pauseOrResume,
   pauseUntil,
   runNow,
   schedulePath,
 } from '../schedules/schedule-actions.ts'
 import { ScheduleSummary } from '../schedules/schedule-summary.ts'
-import { settings, valuesOf } from '../schedules/schedule-values.ts'
+import { settings, scheduleToFormValues } from '../schedules/schedule-values.ts'
 import { explain, explanations, nextTimes } from '../schedules/times-preview.ts'
 import { WhyNot } from '../schedules/why-not.ts'
 import type { PageProps } from '../session.ts'
-import { requestOf } from '../tasks/timeline.ts'
+import { renderRequest } from '../tasks/timeline.ts'
 import { zoneName } from '../zone.ts'
 import { NewSchedule } from './new-schedule.ts'
 
@@ -76,10 +76,10 @@ export function SchedulePage({ route, session }: PageProps): ComponentChildren {
       pauseUntil(subject),
       backfill(subject),
       h('button', { type: 'button', onClick: () => setForm('copy') }, 'Duplicate …'),
-      deletion(subject, () => go(route, { page: 'schedules' })),
+      deleteScheduleButton(subject, () => go(route, { page: 'schedules' })),
     ),
   ]
-  const title = [id, ' ', pill(word(schedule.state, 'SCHEDULE_STATE'))]
+  const title = [id, ' ', pill(formatEnum(schedule.state, 'SCHEDULE_STATE'))]
   const back = { href: linkTo(route, {}), label: 'Schedules' }
   return page(
     { title, lead: meaning.summary, back, copy: id },
@@ -92,9 +92,9 @@ export function SchedulePage({ route, session }: PageProps): ComponentChildren {
         nextTimes(meaning.nextTimes),
         explanations(meaning.explanations),
       ),
-      card('Request', requestOf(schedule.taskTemplate ?? {}, mayChange)),
+      card('Request', renderRequest(schedule.taskTemplate ?? {}, mayChange)),
       h(WhyNot, { key: id, schedule }),
-      card('Details', detailsOf(schedule, route)),
+      card('Details', renderDetails(schedule, route)),
     ]),
     form === 'edit' && h(EditSchedule, { ...subject, close }),
     form === 'copy' && h(NewSchedule, { route, like: schedule, close }),
@@ -136,9 +136,9 @@ function Runs(props: {
   )
 }
 
-function detailsOf(schedule: Schedule, route: Route): ComponentChildren {
+function renderDetails(schedule: Schedule, route: Route): ComponentChildren {
   const { taskTemplate, spec, remainingRuns, maxRuns } = schedule
-  const values = valuesOf(schedule)
+  const values = scheduleToFormValues(schedule)
   const chosen = (name: string): string => choiceLabel(settingAt(settings, name), values[name])
   return details([
     ['Description', schedule.description],
@@ -148,10 +148,10 @@ function detailsOf(schedule: Schedule, route: Route): ComponentChildren {
     ['Queue', resourceLink(route, 'queues', taskTemplate?.queue || 'default')],
     ['If runs overlap', chosen('overlapPolicy')],
     ['Missed runs', chosen('catchup.mode')],
-    ...newerRows('Schedule', schedule),
+    ...describeNewerFields('Schedule', schedule),
     ['Runs left', Number(maxRuns ?? 0) > 0 ? count(remainingRuns) : ''],
     ['Labels', values['labels']?.replaceAll('\n', ', ')],
-    ['Changed', exactly(schedule.updateTime)],
-    ['Created', exactly(schedule.createTime)],
+    ['Changed', absoluteTime(schedule.updateTime)],
+    ['Created', absoluteTime(schedule.createTime)],
   ])
 }

@@ -17,11 +17,11 @@ import {
   tabs,
   toolbar,
   useSelection,
-  when,
+  relativeTime,
 } from '../controls.ts'
 import type { CsvColumns } from '../csv.ts'
 import { downloadButton } from '../download.ts'
-import { specText, targetText, word } from '../format.ts'
+import { specText, targetText, formatEnum } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Message, Schedule } from '../messages.ts'
 import { OperationProgress } from '../operations/progress.ts'
@@ -33,14 +33,14 @@ import { RunDots } from '../schedules/runs.ts'
 import { schedulePath } from '../schedules/schedule-actions.ts'
 import {
   type ScheduleFilter,
-  scheduleFilterIn,
-  scheduleQueryOf,
+  parseScheduleFilter,
+  toScheduleQuery,
 } from '../schedules/schedule-filter.ts'
 import { WeekCalendar } from '../schedules/week-calendar.ts'
 import type { PageProps } from '../session.ts'
 import { noteLine } from '../tasks/cells.ts'
 import { useSuggestions } from '../tasks/filter-bar.ts'
-import { listIn } from '../tasks/filter.ts'
+import { splitCommaList } from '../tasks/filter.ts'
 import { pairLines } from '../form-input.ts'
 import { plural } from '../wording.ts'
 import { NewSchedule } from './new-schedule.ts'
@@ -55,7 +55,7 @@ export function Schedules({ route, session }: PageProps): ComponentChildren {
   const isCalendar = route.query['view'] === 'calendar'
   const { namespace } = route
   const download = downloadButton<'ListSchedulesResponse', Schedule>({
-    ...listOf(route),
+    ...buildListRequest(route),
     name: `schedules-${namespace}`,
     itemsOf: ({ schedules }) => schedules,
     columns: csvColumns,
@@ -64,7 +64,9 @@ export function Schedules({ route, session }: PageProps): ComponentChildren {
     'Schedules',
     [
       !isCalendar && download,
-      !isCalendar && mayEdit && h(ChangeAll, { namespace, filter: scheduleFilterIn(route.query) }),
+      !isCalendar &&
+        mayEdit &&
+        h(ChangeAll, { namespace, filter: parseScheduleFilter(route.query) }),
       mayEdit && h('button', { class: 'main', onClick: () => setNew(true) }, 'New schedule'),
     ],
     tabs('View', [
@@ -86,15 +88,15 @@ const orders = [
   ['next_run_time', 'Next run first'],
 ] as const
 
-function listOf({ namespace, query }: Route) {
+function buildListRequest({ namespace, query }: Route) {
   const orderBy = query['order'] || 'failing_first'
   const at = path`/v1/namespaces/${namespace}/schedules`
-  return { at, query: { ...scheduleQueryOf(scheduleFilterIn(query)), orderBy } }
+  return { at, query: { ...toScheduleQuery(parseScheduleFilter(query)), orderBy } }
 }
 
 function ScheduleList(props: PageProps & { readonly mayEdit: boolean }): ComponentChildren {
   const { route, session, mayEdit } = props
-  const { at, query } = listOf(route)
+  const { at, query } = buildListRequest(route)
   const paged = usePages<'ListSchedulesResponse', Schedule>(
     route,
     at,
@@ -103,7 +105,7 @@ function ScheduleList(props: PageProps & { readonly mayEdit: boolean }): Compone
   )
   const selection = useSelection((paged.items ?? []).map(idOf))
   const none =
-    Object.keys(scheduleFilterIn(route.query)).length === 0
+    Object.keys(parseScheduleFilter(route.query)).length === 0
       ? empty('No schedules yet', 'A schedule makes a task at each of its times.')
       : 'No matching schedules.'
   return [
@@ -121,8 +123,8 @@ function ScheduleList(props: PageProps & { readonly mayEdit: boolean }): Compone
           ],
         },
         { title: 'State', cell: statePill },
-        { title: 'Runs', isLong: true, cell: timesOf },
-        { title: 'Next run', cell: ({ nextRunTime }) => when(nextRunTime) },
+        { title: 'Runs', isLong: true, cell: renderTimes },
+        { title: 'Next run', cell: ({ nextRunTime }) => relativeTime(nextRunTime) },
         { title: 'Last 20 runs', cell: (schedule) => h(RunDots, { schedule }) },
       ]),
     ),
@@ -149,8 +151,8 @@ function Filters({ route }: { readonly route: Route }): ComponentChildren {
   const options = orders.map(([value, label]) => h('option', { value }, label))
   return [
     toolbar(
-      chips('States', stateChips, listIn(states), set('states')),
-      chips('Last run', failingChips, listIn(failing), set('failing')),
+      chips('States', stateChips, splitCommaList(states), set('states')),
+      chips('Last run', failingChips, splitCommaList(failing), set('failing')),
       h('span', { class: 'note' }, matching && plural(matching.count ?? 0, 'schedule')),
     ),
     toolbar(
@@ -168,11 +170,11 @@ function Filters({ route }: { readonly route: Route }): ComponentChildren {
  */
 function useCounts({ namespace, query }: Route): Partial<Record<'all' | 'matching', Counts>> {
   const at = path`/v1/namespaces/${namespace}/schedules:count`
-  const filter = scheduleFilterIn(query)
+  const filter = parseScheduleFilter(query)
   const { states, minConsecutiveFailures, ...others } = filter
   const { value = {}, reload } = useLive(JSON.stringify([at, filter]), 5_000, async (signal) => {
     const countOf = (of: ScheduleFilter): Promise<Counts> =>
-      get<'CountSchedulesResponse'>(at, scheduleQueryOf(of), signal)
+      get<'CountSchedulesResponse'>(at, toScheduleQuery(of), signal)
     const all = await countOf(others)
     return { all, matching: (states ?? minConsecutiveFailures) ? await countOf(filter) : all }
   })
@@ -184,7 +186,7 @@ const queueOf = ({ taskTemplate }: Schedule): string => taskTemplate?.queue || '
 
 const csvColumns: CsvColumns<Schedule> = {
   id: idOf,
-  state: ({ state }) => word(state, 'SCHEDULE_STATE'),
+  state: ({ state }) => formatEnum(state, 'SCHEDULE_STATE'),
   times: ({ spec }) => specText(spec),
   queue: queueOf,
   target: ({ taskTemplate: { target } = {} }) => target?.webhook?.url ?? targetText(target),
@@ -195,14 +197,14 @@ const csvColumns: CsvColumns<Schedule> = {
 }
 
 /** Falls back to the raw spec, because nodes of older versions do not send a summary. */
-const timesOf = ({ specSummary, spec }: Schedule): ComponentChildren =>
+const renderTimes = ({ specSummary, spec }: Schedule): ComponentChildren =>
   h('span', { title: specText(spec) }, specSummary || specText(spec))
 
 function statePill({ state, stats, lastTaskState }: Schedule): ComponentChildren {
   const isFailing = state === 'SCHEDULE_STATE_ACTIVE' && (stats?.consecutiveFailures ?? 0) > 0
   // A successful manual retry does not reset `consecutiveFailures`, so check the last run too.
   if (isFailing && lastTaskState === 'TASK_STATE_COMPLETED') return pill('recovered', 'warn')
-  return isFailing ? pill('failing', 'bad') : pill(word(state, 'SCHEDULE_STATE'))
+  return isFailing ? pill('failing', 'bad') : pill(formatEnum(state, 'SCHEDULE_STATE'))
 }
 
 function bulkActions({ namespace }: Route, selection: Selection, after: () => Promise<void>) {

@@ -26,8 +26,10 @@ interface Section {
   readonly content: (props: PageProps) => ComponentChildren
 }
 
-const listed = <R extends Resource>(listing: Listing<R>, props: PageProps): ComponentChildren =>
-  h(ResourceCard<R>, { ...props, listing })
+const renderResourceCard = <R extends Resource>(
+  listing: Listing<R>,
+  props: PageProps,
+): ComponentChildren => h(ResourceCard<R>, { ...props, listing })
 
 const noAccessControl = empty(
   'Access control is off',
@@ -58,25 +60,25 @@ const sections: readonly Section[] = [
     id: 'secrets',
     label: 'Secrets',
     needs: 'SecretService/ListWebhookSecrets',
-    content: (props) => [h(Secrets, props), listed(credentials, props)],
+    content: (props) => [h(Secrets, props), renderResourceCard(credentials, props)],
   },
   {
     id: 'connections',
     label: 'Connections',
     needs: 'ConnectionService/ListConnections',
-    content: (props) => listed(connections, props),
+    content: (props) => renderResourceCard(connections, props),
   },
   {
     id: 'calendars',
     label: 'Calendars',
     needs: 'CalendarService/ListCalendars',
-    content: (props) => listed(calendars, props),
+    content: (props) => renderResourceCard(calendars, props),
   },
   {
     id: 'notifications',
     label: 'Notifications',
     needs: 'NotificationService/ListNotificationRules',
-    content: (props) => [listed(channels, props), h(Rules, props)],
+    content: (props) => [renderResourceCard(channels, props), h(Rules, props)],
   },
   {
     id: 'backups',

@@ -14,11 +14,11 @@ import { usePages } from '../paged.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
-import { stateNamed } from '../task-summary.ts'
+import { toTaskState } from '../task-summary.ts'
 import { capitalized } from '../wording.ts'
 import { dueCell, idOf, stateCell, targetLine } from '../tasks/cells.ts'
-import { childCount, groupsOf, policyText, type Progress } from '../tasks/family.ts'
-import { queryOf } from '../tasks/filter.ts'
+import { childCount, listChildGroups, policyText, type Progress } from '../tasks/family.ts'
+import { toTaskQuery } from '../tasks/filter.ts'
 
 /** The card's tabs. The first tab that has any children is selected by default. */
 const views = [
@@ -44,7 +44,7 @@ export function Children({
     // page token would be used with a different filter.
     { ...route, query: { ...route.query, children: view.name } },
     { at: path`/v1/namespaces/${namespace}/tasks`, totalCount },
-    queryOf({ parentId: id, states: view.states.map(stateNamed) }),
+    toTaskQuery({ parentId: id, states: view.states.map(toTaskState) }),
     ({ tasks }) => tasks,
   )
   const choices = views.map(({ name }) => ({
@@ -70,20 +70,22 @@ export function Children({
     h('a', { class: 'button', href: linkTo(route, { query: { parent: id } }) }, 'Search'),
   ]
   const none = totalCount > 0 ? 'None on this page. Ended ones may have been deleted.' : 'None.'
-  const bars = groupsOf(task).map((group) => bar(group, group === task.started))
+  const bars = listChildGroups(task).map((group) =>
+    renderProgressBar(group, group === task.started),
+  )
   return [
     h(OperationProgress, { ...props, onProgress: () => void reload() }),
     card(
       { title: 'Children', actions },
       h('div', { class: 'group-progress' }, bars, tabs('Children by state', choices)),
       errorAlert(error),
-      items ? table(items, { keyOf: idOf, none }, columnsOf(route)) : !error && loading(),
+      items ? table(items, { keyOf: idOf, none }, buildColumns(route)) : !error && loading(),
       pager,
     ),
   ]
 }
 
-function bar(group: Progress, isStarted: boolean): ComponentChildren {
+function renderProgressBar(group: Progress, isStarted: boolean): ComponentChildren {
   const { totalCount = 0, unfinishedCount = 0, completedCount = 0 } = group
   const endedCount = totalCount - unfinishedCount
   const label = isStarted ? 'Started by its run' : 'Before its run'
@@ -92,7 +94,7 @@ function bar(group: Progress, isStarted: boolean): ComponentChildren {
   return h('div', null, text, meter(endedCount, totalCount, label, tone))
 }
 
-function columnsOf(route: Route): Column<Task>[] {
+function buildColumns(route: Route): Column<Task>[] {
   const link = (child: Task): ComponentChildren =>
     h('a', { href: linkTo(route, { id: idOf(child) }) }, breakable(child.parent?.name ?? ''))
   return [

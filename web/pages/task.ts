@@ -7,26 +7,26 @@ import {
   card,
   details,
   errorAlert,
-  exactly,
+  absoluteTime,
   mainAndAside,
   page,
   pendingPage,
   pill,
   resourceLink,
-  when,
+  relativeTime,
 } from '../controls.ts'
-import { durationMs, span, targetText, word } from '../format.ts'
+import { durationMs, formatSpan, targetText, formatEnum } from '../format.ts'
 import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
-import { newerRows } from '../resources/table-settings.ts'
+import { describeNewerFields } from '../resources/table-settings.ts'
 import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { pairLines } from '../form-input.ts'
-import { groupsOf, waitOf } from '../tasks/family.ts'
+import { listChildGroups, findActiveWait } from '../tasks/family.ts'
 import { TaskActions } from '../tasks/task-actions.ts'
-import { requestOf, timeline } from '../tasks/timeline.ts'
+import { renderRequest, timeline } from '../tasks/timeline.ts'
 import { inDisplayZone, verdict } from '../tasks/verdict.ts'
 import { NewTask } from './new-task.ts'
 import { Children } from './task-children.ts'
@@ -54,7 +54,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
   return page(
     {
-      title: [id, ' ', pill(word(task.state, 'TASK_STATE'))],
+      title: [id, ' ', pill(formatEnum(task.state, 'TASK_STATE'))],
       back: { href: linkTo(route, { page: 'tasks' }), label: 'Tasks' },
       copy: id,
     },
@@ -66,17 +66,17 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     verdict(route, task, explanations),
     mainAndAside(
       [
-        groupsOf(task).length > 0 && h(Children, { key: at, route, session, task }),
+        listChildGroups(task).length > 0 && h(Children, { key: at, route, session, task }),
         card('Timeline', timeline(task, attempts, mayChange, log)),
-        !hasStarted && card('Request', requestOf(task, mayChange)),
+        !hasStarted && card('Request', renderRequest(task, mayChange)),
       ],
-      [card('Details', detailsOf(task, route)), card('Retries and limits', limitsOf(task))],
+      [card('Details', renderDetails(task, route)), card('Retries and limits', renderLimits(task))],
     ),
     original && h(NewTask, { route, original, close: () => setOriginal(undefined) }),
   )
 }
 
-function detailsOf(task: Task, route: Route): ComponentChildren {
+function renderDetails(task: Task, route: Route): ComponentChildren {
   const { scheduleId, endTime, expireTime, parent } = task
   const labels = pairLines(task.labels).map((label) => {
     const href = linkTo(route, { page: 'tasks', query: { labels: label } })
@@ -90,10 +90,10 @@ function detailsOf(task: Task, route: Route): ComponentChildren {
     ['Target', targetText(task.target)],
     ['Queue', resourceLink(route, 'queues', task.queue)],
     ['Schedule', scheduleId && resourceLink(route, 'schedules', scheduleId)],
-    ['Created', exactly(task.createTime)],
-    [waitOf(task) ? 'Not before' : 'Due', exactly(task.scheduleTime)],
-    ['Ended', endTime && exactly(endTime)],
-    ['Deleted after', expireTime && exactly(expireTime)],
+    ['Created', absoluteTime(task.createTime)],
+    [findActiveWait(task) ? 'Not before' : 'Due', absoluteTime(task.scheduleTime)],
+    ['Ended', endTime && absoluteTime(endTime)],
+    ['Deleted after', expireTime && absoluteTime(expireTime)],
     ['Labels', labels.length === 0 ? undefined : labels],
     ['Metadata', labelText(task.metadata ?? {})],
     ['Priority', task.priority],
@@ -104,19 +104,23 @@ function detailsOf(task: Task, route: Route): ComponentChildren {
   ])
 }
 
-function limitsOf(task: Task): ComponentChildren {
+function renderLimits(task: Task): ComponentChildren {
   const { minBackoff, maxBackoff, maxAge } = task.retryPolicy ?? {}
   const length = (text: string | undefined): string =>
-    durationMs(text) > 0 ? span(durationMs(text)) : ''
+    durationMs(text) > 0 ? formatSpan(durationMs(text)) : ''
   const isOnce = task.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
   return details([
     ['Attempts', attemptsText(task)],
-    ['Backoff', minBackoff && `${span(durationMs(minBackoff))} to ${span(durationMs(maxBackoff))}`],
+    [
+      'Backoff',
+      minBackoff &&
+        `${formatSpan(durationMs(minBackoff))} to ${formatSpan(durationMs(maxBackoff))}`,
+    ],
     ['Gives up after', length(maxAge)],
     ['Timeout', length(task.attemptTimeout)],
     ['Expires if late by', length(task.startDeadline)],
     ['Delivery', isOnce ? 'at most once' : 'at least once'],
-    ...newerRows('Task', task),
+    ...describeNewerFields('Task', task),
   ])
 }
 
@@ -132,12 +136,14 @@ export function labelText(labels: Readonly<Record<string, string | undefined>>):
   return pairLines(labels).join(', ')
 }
 
-export function explained(explanations: readonly Message<'Explanation'>[]): ComponentChildren {
+export function renderExplanations(
+  explanations: readonly Message<'Explanation'>[],
+): ComponentChildren {
   return h(
     'ol',
     { class: 'story' },
     explanations.map(({ code, message = '', time }, i) =>
-      h('li', { key: `${code}${i}` }, inDisplayZone(message), ' ', time && when(time)),
+      h('li', { key: `${code}${i}` }, inDisplayZone(message), ' ', time && relativeTime(time)),
     ),
   )
 }

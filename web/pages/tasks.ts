@@ -13,15 +13,22 @@ import { cancel, label, purge, retry, run } from '../operations/bulk-kinds.ts'
 import { SelectedActions } from '../operations/bulk-selected.ts'
 import { OperationProgress } from '../operations/progress.ts'
 import { firstPage, pagedCard } from '../paged.ts'
-import { rangeOf } from '../range.ts'
+import { readRange } from '../range.ts'
 import { go, linkTo, type Route } from '../route.ts'
 
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
-import { stateNamed } from '../task-summary.ts'
+import { toTaskState } from '../task-summary.ts'
 import { dueCell, idOf, nameCell, stateCell, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
-import { type Filter, filterIn, listIn, queryOf, timeFieldIn, within } from '../tasks/filter.ts'
+import {
+  type Filter,
+  parseTaskFilter,
+  splitCommaList,
+  toTaskQuery,
+  readTimeField,
+  withTimeRange,
+} from '../tasks/filter.ts'
 import { pairLines } from '../form-input.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { NewTask } from './new-task.ts'
@@ -40,7 +47,11 @@ export function Tasks(props: PageProps): ComponentChildren {
   const { paged, order, download } = useTasks(route)
   const { items: rows = [], reload } = paged
   const selection = useSelection(rows.map(idOf))
-  const filter = within(filterIn(route.query), timeFieldIn(route.query), rangeOf(route).bounds())
+  const filter = withTimeRange(
+    parseTaskFilter(route.query),
+    readTimeField(route.query),
+    readRange(route).bounds(),
+  )
   const mayChange = session.mayCall('TaskService/CreateTask', namespace)
   const bulk = [run, label, cancel].map((kind) => {
     const look = { label: `${kind.verb} all matching`, isDangerous: kind.isDangerous === true }
@@ -62,12 +73,12 @@ export function Tasks(props: PageProps): ComponentChildren {
     h(OperationProgress, { ...props, onProgress: () => void reload() }),
     h(StateChips, { route, filter }),
     h(FilterBar, { route, names: searches, range: 'all', seenLabels, hasTimeChoice: true }),
-    h(RangeHistogram, { route, of: timeFieldIn(route.query) }),
+    h(RangeHistogram, { route, of: readTimeField(route.query) }),
     pagedCard(paged, () =>
       table(
         rows,
         { keyOf: idOf, none, selection: mayChange ? selection : undefined },
-        columnsOf(route),
+        buildColumns(route),
       ),
     ),
     h(SelectedActions, { ...props, kinds, rows, selection, after: reload }),
@@ -83,11 +94,11 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
   // The server keeps counters per queue. Any other filter makes it scan tasks, so poll less often.
   const everyMs = Object.keys(filter).every((name) => name === 'queues') ? 3_000 : 15_000
   const { value, reload } = useLive(JSON.stringify([at, others]), everyMs, (signal) =>
-    get<'CountTasksResponse'>(at, queryOf(filter), signal),
+    get<'CountTasksResponse'>(at, toTaskQuery(filter), signal),
   )
   useEvent(apiEvents, 'changed', reload)
   const all = states.map((state) => {
-    const found = value?.byState?.find((each) => each.state === stateNamed(state))
+    const found = value?.byState?.find((each) => each.state === toTaskState(state))
     // If counting stopped at its limit, the count of a missing state is unknown rather than zero.
     const count = found?.count ?? (value === undefined || value.lowerBound ? undefined : 0)
     return { value: state, label: state.toLowerCase(), count }
@@ -95,7 +106,7 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
   const choose = (next: readonly string[]): void =>
     go(route, { query: { ...route.query, ...firstPage, states: next.join() } })
   return [
-    chips('States', all, listIn(chosen), choose),
+    chips('States', all, splitCommaList(chosen), choose),
     value?.lowerBound && h('p', { class: 'note' }, 'There are more: counting stopped at a limit.'),
   ]
 }
@@ -109,9 +120,9 @@ type Order = 'due' | 'newest' | 'started' | 'none'
 const fallbacks = new Map<string, Order>()
 
 function useTasks(route: Route) {
-  const filter = filterIn(route.query)
-  const range = rangeOf(route)
-  const wanted = listIn(route.query['states'])
+  const filter = parseTaskFilter(route.query)
+  const range = readRange(route)
+  const wanted = splitCommaList(route.query['states'])
   const started = (wanted.length > 0 ? wanted : states).filter((one) => !/PENDING|READY/.test(one))
   // The server can sort by due time only if the list is limited to waiting states and has no other
   // filter, because it reads that order from its index of due times.
@@ -123,13 +134,13 @@ function useTasks(route: Route) {
     range.name === 'all'
   const name = JSON.stringify([route.namespace, filter, range.name])
   const order = isByDue ? 'due' : (fallbacks.get(name) ?? 'newest')
-  const listed = order === 'started' ? { ...filter, states: started.map(stateNamed) } : filter
+  const listed = order === 'started' ? { ...filter, states: started.map(toTaskState) } : filter
   const orderBy = { due: 'next_attempt_time', none: '' }[order as string] ?? 'create_time desc'
   const list = {
     at: path`/v1/namespaces/${route.namespace}/tasks`,
     range,
     queryOf: (bounds: Bounds) => ({
-      ...queryOf(within(listed, timeFieldIn(route.query), bounds)),
+      ...toTaskQuery(withTimeRange(listed, readTimeField(route.query), bounds)),
       orderBy,
     }),
   }
@@ -185,7 +196,7 @@ function orderNote(route: Route, order: Order): ComponentChildren {
 
 // ----------------------------------------------------------------------------------------- table
 
-function columnsOf(route: Route): Column<Task>[] {
+function buildColumns(route: Route): Column<Task>[] {
   return [
     {
       title: 'Task',

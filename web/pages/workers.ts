@@ -11,7 +11,7 @@ import {
   resourceLink,
   table,
   toolbar,
-  when,
+  relativeTime,
 } from '../controls.ts'
 import { count } from '../format.ts'
 import { useLive } from '../live.ts'
@@ -46,16 +46,19 @@ export function Workers({ route }: PageProps): ComponentChildren {
     toolbar(searchField(route, 'queue', 'Queue'), searchField(route, 'labels', 'Labels: zone=a')),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: (row) => `${row.workerId} ${row.address}`, none }, [
-        { title: 'Worker', isLong: true, cell: nameOf },
-        { title: 'State', cell: stateOf },
-        { title: 'In flight', cell: loadOf },
+        { title: 'Worker', isLong: true, cell: renderName },
+        { title: 'State', cell: renderState },
+        { title: 'In flight', cell: renderLoad },
         { title: 'Queues', isLong: true, cell: queueLinks },
         { title: 'Handlers', isLong: true, cell: ({ handlers }) => handlers?.join(', ') || 'any' },
         {
           title: 'Connected',
-          cell: ({ connectTime, nodeId }) => [when(connectTime), noteLine(`to node ${nodeId}`)],
+          cell: ({ connectTime, nodeId }) => [
+            relativeTime(connectTime),
+            noteLine(`to node ${nodeId}`),
+          ],
         },
-        { title: 'Last heard', cell: ({ lastSeenTime }) => when(lastSeenTime) },
+        { title: 'Last heard', cell: ({ lastSeenTime }) => relativeTime(lastSeenTime) },
       ]),
     ),
   )
@@ -94,18 +97,18 @@ function UnservedQueues({ route }: { readonly route: Route }): ComponentChildren
     )
 }
 
-function nameOf({ workerId, address, clientVersion, labels }: Worker): ComponentChildren {
+function renderName({ workerId, address, clientVersion, labels }: Worker): ComponentChildren {
   const note = [address, clientVersion, ...pairLines(labels)].filter(Boolean).join(', ')
   return [workerId, noteLine(note)]
 }
 
-function stateOf({ draining, inFlightCount = 0, capacity = 0 }: Worker): ComponentChildren {
+function renderState({ draining, inFlightCount = 0, capacity = 0 }: Worker): ComponentChildren {
   if (draining === true) return pill('draining')
   if (inFlightCount === 0) return pill('idle')
   return capacity > 0 && inFlightCount >= capacity ? pill('full', 'warn') : pill('working', 'busy')
 }
 
-function loadOf({ workerId, inFlightCount = 0, capacity }: Worker): ComponentChildren {
+function renderLoad({ workerId, inFlightCount = 0, capacity }: Worker): ComponentChildren {
   if (capacity === undefined) return count(inFlightCount)
   const text = `${count(inFlightCount)} of ${count(capacity)}`
   return [h('div', null, text), meter(inFlightCount, capacity, `Load of ${workerId}`)]

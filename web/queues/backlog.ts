@@ -3,44 +3,44 @@
 
 import type { ComponentChildren } from 'preact'
 import { sparkline } from '../controls.ts'
-import { count, word } from '../format.ts'
+import { count, formatEnum } from '../format.ts'
 import type { Queue } from './queue-kind.ts'
 
 const samplesMax = 100
-const coursesMax = 1_000
+const seriesMax = 1_000
 /**
  * After a longer gap between samples the line starts over, because the values in between are
  * unknown.
  */
 const gapMsMax = 60_000
 
-interface Course {
+interface BacklogSeries {
   readonly atMs: number
   readonly samples: readonly number[]
 }
 
-const courses = new Map<string, Course>()
+const seriesByQueue = new Map<string, BacklogSeries>()
 /**
  * The stats objects that have been sampled already. Each poll returns new objects, so this prevents
  * a re-render or a cached response from adding a duplicate sample.
  */
 const sampled = new WeakSet<object>()
 
-function samplesOf({ namespace, queueId, stats }: Queue): readonly number[] {
+function recordSample({ namespace, queueId, stats }: Queue): readonly number[] {
   const key = `${namespace}/${queueId}`
-  const known = courses.get(key)
+  const known = seriesByQueue.get(key)
   if (stats === undefined || sampled.has(stats)) return known?.samples ?? []
   sampled.add(stats)
   const atMs = performance.now()
   const earlier = known !== undefined && atMs - known.atMs < gapMsMax ? known.samples : []
   const samples = [...earlier, Number(stats.readyCount ?? 0)].slice(-samplesMax)
-  if (known === undefined && courses.size >= coursesMax) courses.clear()
-  courses.set(key, { atMs, samples })
+  if (known === undefined && seriesByQueue.size >= seriesMax) seriesByQueue.clear()
+  seriesByQueue.set(key, { atMs, samples })
   return samples
 }
 
 export function backlogLine(queue: Queue): ComponentChildren {
-  const samples = samplesOf(queue)
+  const samples = recordSample(queue)
   if (!samples.some((sample) => sample > 0)) return null
   const [first = 0, last = 0] = [samples[0], samples.at(-1)]
   const label = `Due tasks went from ${count(first)} to ${count(last)} while you watched`
@@ -69,9 +69,9 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 export function reasonText(reason: string | undefined): string {
-  const name = word(reason, 'BLOCK_REASON')
+  const name = formatEnum(reason, 'BLOCK_REASON')
   return reasons[name] ?? name
 }
 
-export const heldBack = ({ stats }: Queue): string =>
+export const describeBlockReasons = ({ stats }: Queue): string =>
   (stats?.blockedBy ?? []).map(reasonText).join(', ')

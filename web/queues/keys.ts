@@ -11,8 +11,14 @@ import type { Message } from '../messages.ts'
 import { searchField, usePages } from '../paged.ts'
 import { assertUnchanged, EditButton } from '../resources/edit.ts'
 import { type Editable, pathOf } from '../resources/kind.ts'
-import { described } from '../resources/resource-list.ts'
-import { changedOf, codecs, messageOf, optionsOf, valuesOf } from '../resources/setting.ts'
+import { withDescription } from '../resources/resource-list.ts'
+import {
+  findChangedSettings,
+  codecs,
+  buildMessage,
+  buildSettingOptions,
+  toFormValues,
+} from '../resources/setting.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { pauseButton } from './queue-actions.ts'
@@ -41,8 +47,8 @@ export function Keys(props: PageProps & { readonly queue: Queue }): ComponentChi
   useEvent(apiEvents, 'changed', paged.reload)
   const mayChange = session.mayCall('QueueService/SetKeyLimit', route.namespace)
   const columns: Column<Key>[] = [
-    { title: 'Key', isLong: true, cell: ({ key, pause }) => described(key, pause?.reason) },
-    { title: 'State', cell: stateOf },
+    { title: 'Key', isLong: true, cell: ({ key, pause }) => withDescription(key, pause?.reason) },
+    { title: 'State', cell: renderState },
     { title: 'Pending', isNumber: true, cell: ({ pendingCount }) => count(pendingCount) },
     { title: 'Due', isNumber: true, cell: ({ readyCount }) => count(readyCount) },
     { title: 'In flight', isNumber: true, cell: ({ inFlightCount }) => count(inFlightCount) },
@@ -63,7 +69,7 @@ export function Keys(props: PageProps & { readonly queue: Queue }): ComponentChi
   )
 }
 
-function stateOf({ pause, throttledUntil }: Key): ComponentChildren {
+function renderState({ pause, throttledUntil }: Key): ComponentChildren {
   if (pause !== undefined) return pill('paused')
   return pill(throttledUntil === undefined ? 'active' : 'throttled')
 }
@@ -78,7 +84,7 @@ function buttons(queue: Queue, key: Key): ComponentChildren {
   const { namespace, queueId = '' } = queue
   const name = key.key ?? ''
   return [
-    h(EditButton<Key>, { of: editingKey(queue, key), isQuiet: true }),
+    h(EditButton<Key>, { of: makeKeyEditable(queue, key), isQuiet: true }),
     pauseButton({
       name: `key ${name}`,
       at: `${pathOf(queueKind, queue)}/keys`,
@@ -93,23 +99,23 @@ function buttons(queue: Queue, key: Key): ComponentChildren {
 
 /** Sends all the form's values, because the call replaces all of a key's limits at once. */
 function setLimit(queue: Queue, key: string, values: Values, requestId: string) {
-  const request = { ...messageOf(settings, values), key, requestId }
+  const request = { ...buildMessage(settings, values), key, requestId }
   return post(`${pathOf(queueKind, queue)}/keys:setLimit`, request)
 }
 
 function limitCommand({ namespace, queueId = '' }: Queue, key: string, values: Values): string {
-  const given = changedOf(settings, {}, values)
-  const options = given.length === 0 ? { clear: true } : optionsOf(given, values)
+  const given = findChangedSettings(settings, {}, values)
+  const options = given.length === 0 ? { clear: true } : buildSettingOptions(given, values)
   return schedctl('queue key limit', [queueId, key], { ...options, namespace })
 }
 
-function editingKey(queue: Queue, resource: Key): Editable<Key> {
+function makeKeyEditable(queue: Queue, resource: Key): Editable<Key> {
   const { key = '' } = resource
   const of: Editable<Key> = {
     name: `key ${key}`,
     settings,
     resource,
-    valuesOf: (one) => valuesOf(settings, one),
+    valuesOf: (one) => toFormValues(settings, one),
     async reread() {
       const at = `${pathOf(queueKind, queue)}/keys`
       const { keys = [] } = await get<'ListKeysResponse'>(at, { keyPrefix: key })

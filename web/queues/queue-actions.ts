@@ -5,7 +5,7 @@ import { useRef } from 'preact/hooks'
 import { invoke, newRequestId, post, remove } from '../api.ts'
 import { Action } from '../controls.ts'
 import { type Field, FormButton, type FormProps, type Values } from '../form.ts'
-import { commandOn, pathOf } from '../resources/kind.ts'
+import { buildResourceCommand, pathOf } from '../resources/kind.ts'
 import { go, type Route } from '../route.ts'
 import type { CommandOptions } from '../schedctl.ts'
 import { plural } from '../wording.ts'
@@ -70,13 +70,13 @@ export function pauseQueueButton(queue: Queue): ComponentChildren {
     name: `queue ${queue.queueId}`,
     at: pathOf(queueKind, queue),
     isPaused: queue.state === 'QUEUE_STATE_PAUSED',
-    command: (verb, options) => commandOn(queueKind, queue, verb, options),
+    command: (verb, options) => buildResourceCommand(queueKind, queue, verb, options),
   })
 }
 
 export function undrainButton(queue: Queue): ComponentChildren {
   const act = invoke(`${pathOf(queueKind, queue)}:undrain`, `${queue.queueId} accepts tasks again.`)
-  const command = commandOn(queueKind, queue, 'undrain')
+  const command = buildResourceCommand(queueKind, queue, 'undrain')
   return h(Action, { label: 'Accept tasks again', act, command })
 }
 
@@ -93,14 +93,14 @@ export function drainButton(queue: Queue): ComponentChildren {
     fields: [reason],
     send,
     intro: 'New tasks are refused. The tasks in the queue still run, until it is empty.',
-    command: (values: Values) => commandOn(queueKind, queue, 'drain', values),
+    command: (values: Values) => buildResourceCommand(queueKind, queue, 'drain', values),
   }
   return h(FormButton, { label: 'Drain', form })
 }
 
 const tasks = (amount: number): string => plural(amount, 'task')
 
-async function waitingCountOf(queue: Queue): Promise<number> {
+async function countWaitingTasks(queue: Queue): Promise<number> {
   const at = `${pathOf(queueKind, queue)}:purge`
   const { operation } = await post<'PurgeQueueResponse'>(at, { options: { dryRun: true } })
   return Number(operation?.totalCount ?? 0)
@@ -113,7 +113,7 @@ async function waitingCountOf(queue: Queue): Promise<number> {
 export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChildren {
   const agreed = useRef(0)
   const question = async (): Promise<string> => {
-    agreed.current = await waitingCountOf(queue)
+    agreed.current = await countWaitingTasks(queue)
     // Stop here, because the server would interpret `maxAffected: 0` as "no limit".
     if (agreed.current === 0) throw new Error(`No task waits in ${queue.queueId}.`)
     const waiting = `${tasks(agreed.current)} waiting in ${queue.queueId}`
@@ -124,7 +124,7 @@ export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChil
     await post(`${pathOf(queueKind, queue)}:purge`, { options })
     return `Cancelling ${tasks(agreed.current)}. Operations shows the progress.`
   }
-  const command = commandOn(queueKind, queue, 'purge')
+  const command = buildResourceCommand(queueKind, queue, 'purge')
   const look = { label: 'Purge', name: `Purge queue ${queue.queueId}`, isDangerous: true }
   return h(Action, { ...look, question, act, command })
 }
@@ -136,7 +136,7 @@ export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChil
 export function deleteQueueButton(queue: Queue, route: Route): ComponentChildren {
   const { queueId = '', stats } = queue
   const question = async (): Promise<string> => {
-    const waiting = await waitingCountOf(queue)
+    const waiting = await countWaitingTasks(queue)
     if (waiting > 0)
       throw new Error(`${queueId} still has ${tasks(waiting)}. Drain or purge it first.`)
     const dead = Number(stats?.deadLetterCount ?? 0)
@@ -149,5 +149,10 @@ export function deleteQueueButton(queue: Queue, route: Route): ComponentChildren
     return `Deleted queue ${queueId}.`
   }
   const look = { label: 'Delete', name: `Delete queue ${queueId}`, isDangerous: true }
-  return h(Action, { ...look, question, act, command: commandOn(queueKind, queue, 'delete') })
+  return h(Action, {
+    ...look,
+    question,
+    act,
+    command: buildResourceCommand(queueKind, queue, 'delete'),
+  })
 }

@@ -4,21 +4,21 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { type ButtonLook, buttonLook } from '../action.ts'
+import { type ButtonLook, buildButtonAttributes } from '../action.ts'
 import { ApiError, newRequestId } from '../api.ts'
 import { callout } from '../controls.ts'
-import { errorsOf } from '../form-fields.ts'
+import { assignErrorsToFields } from '../form-fields.ts'
 import { Form, type Values } from '../form.ts'
 import { notify } from '../notices.ts'
 import type { Change, Editable } from './kind.ts'
-import { changedOf, type Setting } from './setting.ts'
+import { findChangedSettings, type Setting } from './setting.ts'
 
 export function EditButton<R>(
   props: Partial<ButtonLook> & { readonly of: Editable<R> },
 ): ComponentChildren {
   const { of, label = 'Edit' } = props
   const [isOpen, setOpen] = useState(false)
-  const look = buttonLook({ name: `${label} ${of.name}`, ...props, label })
+  const look = buildButtonAttributes({ name: `${label} ${of.name}`, ...props, label })
   return [
     h('button', { ...look, onClick: () => setOpen(true) }, label),
     isOpen && h(EditForm<R>, { of, close: () => setOpen(false) }),
@@ -37,7 +37,7 @@ function EditForm<R>(props: { readonly of: Editable<R>; readonly close: () => vo
     button: 'Save',
     intro,
     close,
-    fields: of.settings.map(whenEditing),
+    fields: of.settings.map(makeSecretOptional),
     initial: of.valuesOf(base),
     send: save,
     command: (values) => (changeOf(values).changed.length > 0 ? of.command(changeOf(values)) : ''),
@@ -45,7 +45,7 @@ function EditForm<R>(props: { readonly of: Editable<R>; readonly close: () => vo
 }
 
 /** A stored secret is never shown, so its field may stay empty. */
-function whenEditing(setting: Setting): Setting {
+function makeSecretOptional(setting: Setting): Setting {
   const isSecret = setting.codec?.isExact === true && setting.isRequired === true
   return isSecret ? { ...setting, isRequired: false, hint: 'unchanged' } : setting
 }
@@ -53,7 +53,7 @@ function whenEditing(setting: Setting): Setting {
 function useEdit<R>(of: Editable<R>) {
   const [state, setState] = useState({ base: of.resource, conflict: '', round: 0 })
   const changeOf = (values: Values): Change<R> => {
-    const changed = changedOf(of.settings, of.valuesOf(state.base), values)
+    const changed = findChangedSettings(of.settings, of.valuesOf(state.base), values)
     return { base: state.base, values, changed }
   }
   const save = async (values: Values, requestId: string): Promise<string> => {
@@ -75,11 +75,13 @@ function useEdit<R>(of: Editable<R>) {
 
 function conflictText<R>(of: Editable<R>, before: R, now: R): string {
   const values = of.valuesOf(now)
-  const news = changedOf(of.settings, of.valuesOf(before), values).map(({ name, label, type }) => {
-    const value = values[name] ?? ''
-    if (type === 'checkbox') return `${label} is now ${value === '' ? 'off' : 'on'}`
-    return value.includes('\n') ? `${label} changed` : `${label} is now ${value || 'unset'}`
-  })
+  const news = findChangedSettings(of.settings, of.valuesOf(before), values).map(
+    ({ name, label, type }) => {
+      const value = values[name] ?? ''
+      if (type === 'checkbox') return `${label} is now ${value === '' ? 'off' : 'on'}`
+      return value.includes('\n') ? `${label} changed` : `${label} is now ${value || 'unset'}`
+    },
+  )
   const what = news.length === 0 ? '' : `: ${news.join('; ')}`
   const advice = 'Nothing was saved. Save again to make your change on top of theirs.'
   return `Somebody changed ${of.name} meanwhile${what}. ${advice}`
@@ -91,7 +93,8 @@ function conflictText<R>(of: Editable<R>, before: R, now: R): string {
  */
 export async function assertUnchanged<R>(of: Editable<R>, change: Change<R>): Promise<void> {
   const now = of.valuesOf(await of.reread())
-  const differsFrom = (values: Values): boolean => changedOf(of.settings, values, now).length > 0
+  const differsFrom = (values: Values): boolean =>
+    findChangedSettings(of.settings, values, now).length > 0
   // If the resource already has the new values, this may be a retry of our own write after a lost
   // response, so it is not a conflict.
   if (differsFrom(of.valuesOf(change.base)) && differsFrom(change.values)) {
@@ -136,7 +139,8 @@ function InPlaceForm<R>(props: InPlaceProps<R> & { readonly close: () => void })
         notify(notice, false, commandOrNone(of, changeOf(values)))
         close()
       },
-      (error: unknown) => setProblem(Object.values(errorsOf(error, of.settings)).join('\n')),
+      (error: unknown) =>
+        setProblem(Object.values(assignErrorsToFields(error, of.settings)).join('\n')),
     )
   }
   const onInput = (event: Event): void => {

@@ -7,20 +7,20 @@ import { FieldError } from '../field-error.ts'
 import type { Field } from '../form-fields.ts'
 import { toBase64 } from '../format.ts'
 import type { Message } from '../messages.ts'
-import { pairLines, pairsIn, payloadText } from '../form-input.ts'
-import { editableTime, instantOf } from '../zone.ts'
+import { pairLines, parsePairLines, payloadText } from '../form-input.ts'
+import { editableTime, parseInstant } from '../zone.ts'
 import { type Codec, codecs, durationText, fromFile } from './setting.ts'
 
-export function codecOf(field: ListedField): Codec {
+export function chooseCodec(field: ListedField): Codec {
   const { type, isList, empty, file, helpOfNo } = field
   if (file !== undefined) return fromFile(file)
   if (helpOfNo !== undefined) return codecs.flag
   const one = type === 'enum' ? enumCodec(field) : (byType[type] ?? plain)
-  if (isList) return listOf(one, type === 'Duration')
+  if (isList) return createListCodec(one, type === 'Duration')
   return empty === undefined ? one : { ...one, unset: codecs.text.unset }
 }
 
-export const linesOf = (text = ''): string[] =>
+export const splitLines = (text = ''): string[] =>
   text
     .split('\n')
     .map((line) => line.trim())
@@ -30,8 +30,9 @@ export const linesOf = (text = ''): string[] =>
  * Builds the codec for a list, with one item per line, or comma-separated items if `isShort` is
  * set.
  */
-function listOf({ show, read, words }: Codec, isShort: boolean): Codec {
-  const itemsOf = (text: string): string[] => linesOf(isShort ? text.replaceAll(',', '\n') : text)
+function createListCodec({ show, read, words }: Codec, isShort: boolean): Codec {
+  const itemsOf = (text: string): string[] =>
+    splitLines(isShort ? text.replaceAll(',', '\n') : text)
   return {
     show: (items: readonly never[]) => items.map(show).join(isShort ? ', ' : '\n'),
     read: (text, field) => itemsOf(text).map((item) => read(item, field)),
@@ -40,28 +41,28 @@ function listOf({ show, read, words }: Codec, isShort: boolean): Codec {
 }
 
 /** Converts an enum name such as `BUFFER_ONE` to `buffer-one`. */
-const wordOf = (name: string): string => name.toLowerCase().replaceAll('_', '-')
+const toKebabCase = (name: string): string => name.toLowerCase().replaceAll('_', '-')
 
 export const enumName = ({ prefix = '' }: ListedField, word: string): string =>
   prefix + word.toUpperCase().replaceAll('-', '_')
 
 const enumWord = ({ prefix = '' }: ListedField, name = ''): string =>
-  wordOf(name.slice(prefix.length)).replace('unspecified', '')
+  toKebabCase(name.slice(prefix.length)).replace('unspecified', '')
 
 /** Lists an enum's values as pairs of kebab-case name and label, with the default first. */
-export function labelsOf({ values = [], choices = {} }: ListedField): [string, string][] {
+export function listEnumLabels({ values = [], choices = {} }: ListedField): [string, string][] {
   const names = new Set([...Object.keys(choices), ...values])
-  return [...names].map((name) => [wordOf(name), choices[name] ?? wordOf(name)])
+  return [...names].map((name) => [toKebabCase(name), choices[name] ?? toKebabCase(name)])
 }
 
 /**
  * Lists the options of an enum's drop-down. Unless the field is required, the default has the value
  * ''.
  */
-export function choicesOf(field: ListedField): [string, string][] {
-  if (field.isRequired) return labelsOf(field)
-  if (field.choices === undefined) return [['', 'default'], ...labelsOf(field)]
-  return labelsOf(field).map(([word, label], at) => [at === 0 ? '' : word, label])
+export function listEnumChoices(field: ListedField): [string, string][] {
+  if (field.isRequired) return listEnumLabels(field)
+  if (field.choices === undefined) return [['', 'default'], ...listEnumLabels(field)]
+  return listEnumLabels(field).map(([word, label], at) => [at === 0 ? '' : word, label])
 }
 
 function enumCodec(field: ListedField): Codec {
@@ -77,8 +78,11 @@ function enumCodec(field: ListedField): Codec {
   }
 }
 
-export function timeIn(text: string, { name, label }: Pick<Field, 'name' | 'label'>): string {
-  const time = instantOf(text)
+export function parseTimeField(
+  text: string,
+  { name, label }: Pick<Field, 'name' | 'label'>,
+): string {
+  const time = parseInstant(text)
   if (time !== undefined) return time
   throw new FieldError(name, `${label}: "${text}" is not a time such as 2027-01-31 15:00.`)
 }
@@ -87,8 +91,13 @@ export function timeIn(text: string, { name, label }: Pick<Field, 'name' | 'labe
  * Builds the codec for a map, with one pair per line. An update through schedctl keeps the entries
  * that it does not mention, so a deleted entry is passed as its name followed by `removal`.
  */
-function pairsOf(separator: string, removal: string, normal = (text: string) => text): Codec {
-  const read = (text: string, field: Field) => pairsIn(field.name, normal(text), separator.trim())
+function createMapCodec(
+  separator: string,
+  removal: string,
+  normal = (text: string) => text,
+): Codec {
+  const read = (text: string, field: Field) =>
+    parsePairLines(field.name, normal(text), separator.trim())
   return {
     show: (pairs: Record<string, string>) => pairLines(pairs, separator).join('\n'),
     read,
@@ -103,7 +112,9 @@ function pairsOf(separator: string, removal: string, normal = (text: string) => 
 }
 
 /** The codec for headers, which accepts both `Name: value` and `name=value`. */
-export const headers: Codec = pairsOf(': ', ':', (text) => text.replaceAll(/^([^:=\n]+)=/gm, '$1:'))
+export const headers: Codec = createMapCodec(': ', ':', (text) =>
+  text.replaceAll(/^([^:=\n]+)=/gm, '$1:'),
+)
 
 type Broker = Message<'QueueTarget'>
 
@@ -121,7 +132,7 @@ function destinationText({ connection, rabbitmq, nats, redisStream, kafka, sqs }
   return [connection, ...found].join(':')
 }
 
-function destinationIn(text: string, { name, label }: Field): Broker {
+function parseDestination(text: string, { name, label }: Field): Broker {
   const [, connection = '', kind = '', rest = ''] = /^([^:]+):([^:]+):(.+)$/.exec(text) ?? []
   const slash = rest.indexOf('/')
   const exchange = rest.slice(0, Math.max(0, slash))
@@ -149,7 +160,7 @@ function intervalText({ every = '0s', anchor, phase = '0s' }: Message<'IntervalS
  * Parses an interval such as `1h,anchor=start,phase=10s`. Errors are reported at the "When" field,
  * where the user types intervals.
  */
-function intervalIn(text: string): object {
+function parseInterval(text: string): object {
   const [every, ...more] = text.split(',')
   const pairs = more.map((pair) => {
     const [name, value = ''] = pair.split('=')
@@ -166,16 +177,16 @@ const byType: Readonly<Record<string, Codec>> = {
   bool: { ...codecs.flag, unset: undefined },
   // A binary payload is shown as empty, because a text field would corrupt it.
   bytes: { show: (base64: string) => payloadText(base64) ?? '', read: toBase64, isExact: true },
-  map: pairsOf('=', '-'),
+  map: createMapCodec('=', '-'),
   Duration: codecs.duration,
-  Timestamp: { show: editableTime, read: timeIn, words: timeIn },
+  Timestamp: { show: editableTime, read: parseTimeField, words: parseTimeField },
   WorkerTarget: {
     show: ({ handler = '' }: Message<'WorkerTarget'>) => handler,
     read: (handler) => ({ handler }),
     unset: () => ({ worker: true }),
   },
-  QueueTarget: { show: destinationText, read: destinationIn },
-  IntervalSpec: { show: intervalText, read: intervalIn },
+  QueueTarget: { show: destinationText, read: parseDestination },
+  IntervalSpec: { show: intervalText, read: parseInterval },
   CalendarUse: {
     show: ({ calendarId, mode }: Message<'CalendarUse'>) =>
       `${calendarId}=${enumWord(modes, mode) || 'exclude'}`,

@@ -7,7 +7,13 @@ import { get, newRequestId, patch, post, remove } from '../api.ts'
 import type { Values } from '../form.ts'
 import { type CommandOptions, schedctl } from '../schedctl.ts'
 import type { Method } from '../session.ts'
-import { changedOf, messageOf, optionsOf, type Setting, valuesOf } from './setting.ts'
+import {
+  findChangedSettings,
+  buildMessage,
+  buildSettingOptions,
+  type Setting,
+  toFormValues,
+} from './setting.ts'
 
 export interface Resource {
   readonly namespace?: string
@@ -21,7 +27,7 @@ export interface Kind<R extends Resource> extends ResourceNames {
   /** Returns the values of the settings that exist only in the form and are not sent to the API. */
   readonly virtualValues?: (resource: R) => Values
   /** Builds the schedctl options, for a kind whose options do not map one to one to its fields. */
-  readonly options?: typeof optionsOf
+  readonly options?: typeof buildSettingOptions
 }
 
 /** Everything that an edit form needs to save a resource and to handle concurrent changes to it. */
@@ -59,7 +65,7 @@ export function pathOf<R extends Resource>(kind: Kind<R>, resource: R): string {
 }
 
 /** Builds a command on a resource, such as `schedctl queue pause mail --namespace shop`. */
-export function commandOn<R extends Resource>(
+export function buildResourceCommand<R extends Resource>(
   kind: Kind<R>,
   resource: R,
   verb: string,
@@ -73,41 +79,50 @@ export function commandOn<R extends Resource>(
  * Returns the `send` and `command` functions of a form that creates a resource. The form's field
  * `id` holds the new resource's id.
  */
-export function creating<R extends Resource>(kind: Kind<R>, namespace: string) {
-  const given = (values: Values): Setting[] => changedOf(kind.settings, {}, values)
+export function buildCreateHandlers<R extends Resource>(kind: Kind<R>, namespace: string) {
+  const given = (values: Values): Setting[] => findChangedSettings(kind.settings, {}, values)
   const named = (id: string) => ({ namespace, [kind.idField]: id }) as unknown as R
   return {
     async send(values: Values, requestId: string): Promise<string> {
       const id = (values['id'] ?? '').trim()
-      const resource = { ...messageOf(given(values), values), ...named(id) }
+      const resource = { ...buildMessage(given(values), values), ...named(id) }
       await post(collectionPath(kind, namespace), { [kind.field]: resource, requestId })
       return `Created ${kind.noun} ${id}.`
     },
     command(values: Values): string {
-      const options = (kind.options ?? optionsOf)(given(values), values)
-      return commandOn(kind, named((values['id'] ?? '').trim() || 'NAME'), 'create', options)
+      const options = (kind.options ?? buildSettingOptions)(given(values), values)
+      return buildResourceCommand(
+        kind,
+        named((values['id'] ?? '').trim() || 'NAME'),
+        'create',
+        options,
+      )
     },
   }
 }
 
-export function editing<R extends Resource>(kind: Kind<R>, resource: R): Editable<R> {
+export function makeEditable<R extends Resource>(kind: Kind<R>, resource: R): Editable<R> {
   const at = pathOf(kind, resource)
   return {
     name: `${kind.noun} ${idOf(kind, resource)}`,
     settings: kind.settings,
     resource,
-    valuesOf: (one) => ({ ...valuesOf(kind.settings, one), ...kind.virtualValues?.(one) }),
+    valuesOf: (one) => ({ ...toFormValues(kind.settings, one), ...kind.virtualValues?.(one) }),
     reread: async () => ((await get(at)) as Record<string, unknown>)[kind.field] as R,
     save({ base, values, changed }, requestId) {
       // The mask names only the changed fields, so fields that this form does not know are
       // preserved.
       const updateMask = changed.map(({ name }) => name).join(',')
-      const changes = { ...messageOf(changed, values), etag: base.etag }
+      const changes = { ...buildMessage(changed, values), etag: base.etag }
       return patch(at, { [kind.field]: changes, updateMask, requestId })
     },
     command({ base, values, changed }) {
-      const options = (kind.options ?? optionsOf)(changed, values, valuesOf(kind.settings, base))
-      return commandOn(kind, resource, 'update', options)
+      const options = (kind.options ?? buildSettingOptions)(
+        changed,
+        values,
+        toFormValues(kind.settings, base),
+      )
+      return buildResourceCommand(kind, resource, 'update', options)
     },
   }
 }

@@ -4,11 +4,18 @@ import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, post, type Query } from '../api.ts'
 import { Action, card, type Column, empty, loaded, table } from '../controls.ts'
 import { type Field, FormButton, type Values } from '../form.ts'
-import { durationMs, span } from '../format.ts'
+import { durationMs, formatSpan } from '../format.ts'
 import { type Live, useEvent, useLive } from '../live.ts'
 import type { PageProps } from '../session.ts'
 import { EditButton } from './edit.ts'
-import { collectionPath, commandOn, creating, deleteOne, editing, idOf } from './kind.ts'
+import {
+  collectionPath,
+  buildResourceCommand,
+  buildCreateHandlers,
+  deleteOne,
+  makeEditable,
+  idOf,
+} from './kind.ts'
 import { type Kind, pathOf, type Resource } from './kind.ts'
 
 /** Limits the pages of one list. No kind has more than 10,000 resources, but pages may be short. */
@@ -63,7 +70,11 @@ export function newButton<R extends Resource>(
   const settings = kind.settings.map((setting) => ({ ...setting, isFixed: false }))
   const fields = [nameField(kind.idField), ...settings]
   const form = { title: label, button: 'Create', fields, initial }
-  return h(FormButton, { label, isMain, form: { ...form, ...creating(kind, route.namespace) } })
+  return h(FormButton, {
+    label,
+    isMain,
+    form: { ...form, ...buildCreateHandlers(kind, route.namespace) },
+  })
 }
 
 export function deleteButton<R extends Resource>(
@@ -77,7 +88,7 @@ export function deleteButton<R extends Resource>(
     isDangerous: true,
     isQuiet: true,
     question: consequence,
-    command: commandOn(kind, resource, 'delete'),
+    command: buildResourceCommand(kind, resource, 'delete'),
     act: () => deleteOne(kind, resource),
   })
 }
@@ -91,9 +102,9 @@ export function testButton<R extends Resource>(kind: Kind<R>, resource: R, succe
   const act = async (): Promise<string> => {
     const answer = await post<'TestConnectionResponse'>(`${pathOf(kind, resource)}:test`)
     if (answer.error !== undefined) throw new Error(`${id} fails: ${answer.error.message}`)
-    return `${id} ${success} (${span(durationMs(answer.duration))}).`
+    return `${id} ${success} (${formatSpan(durationMs(answer.duration))}).`
   }
-  const command = commandOn(kind, resource, 'test')
+  const command = buildResourceCommand(kind, resource, 'test')
   return h(Action, { label: 'Test', name: `Test ${kind.noun} ${id}`, isQuiet: true, act, command })
 }
 
@@ -119,12 +130,16 @@ export function ResourceCard<R extends Resource & { readonly description?: strin
   const live = useResources(kind, route.namespace)
   const buttons = (row: R): ComponentChildren => [
     listing.moreActions?.(row),
-    h(EditButton<R>, { of: editing(kind, row), isQuiet: true }),
+    h(EditButton<R>, { of: makeEditable(kind, row), isQuiet: true }),
     deleteButton(kind, row, listing.consequence(row)),
   ]
   const mayChange = session.mayCall(kind.changedBy, route.namespace)
   const columns: Column<R>[] = [
-    { title: 'Name', isLong: true, cell: (row) => described(idOf(kind, row), row.description) },
+    {
+      title: 'Name',
+      isLong: true,
+      cell: (row) => withDescription(idOf(kind, row), row.description),
+    },
     ...listing.columns,
     ...(mayChange ? [{ title: '', isActions: true, cell: buttons }] : []),
   ]
@@ -136,7 +151,7 @@ export function ResourceCard<R extends Resource & { readonly description?: strin
 }
 
 /** Renders a name with its description below it. */
-export function described(
+export function withDescription(
   name: ComponentChildren,
   description?: ComponentChildren,
 ): ComponentChildren {

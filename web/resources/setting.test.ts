@@ -3,8 +3,15 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { changedOf, codecs, durationText, fromFile, messageOf, optionsOf } from './setting.ts'
-import { type Setting, valuesOf } from './setting.ts'
+import {
+  findChangedSettings,
+  codecs,
+  durationText,
+  fromFile,
+  buildMessage,
+  buildSettingOptions,
+} from './setting.ts'
+import { type Setting, toFormValues } from './setting.ts'
 
 const settings: readonly Setting[] = [
   { name: 'limit.rate', label: 'Rate', option: 'rate', codec: codecs.number },
@@ -18,23 +25,28 @@ const settings: readonly Setting[] = [
     isFor: ({ kind }) => kind === 'basic',
   },
 ]
-const before = valuesOf(settings, { limit: { rate: 5, age: '5400s' }, tls: true })
+const before = toFormValues(settings, { limit: { rate: 5, age: '5400s' }, tls: true })
 
 test('only what was changed and is in sight is sent', () => {
   const after = { ...before, 'limit.rate': ' 7 ', 'basic.password': 'left over' }
-  assert.deepEqual(messageOf(changedOf(settings, before, after), after), { limit: { rate: '7' } })
+  assert.deepEqual(buildMessage(findChangedSettings(settings, before, after), after), {
+    limit: { rate: '7' },
+  })
 })
 
 test('a secret keeps its spaces, and stays out of the command', () => {
   const after = { ...before, kind: 'basic', 'basic.password': ' hush ' }
-  const changed = changedOf(settings, before, after)
-  assert.deepEqual(messageOf(changed, after), { basic: { password: ' hush ' } })
-  assert.deepEqual(optionsOf(changed, after), { 'secret-file': 'password.txt' })
+  const changed = findChangedSettings(settings, before, after)
+  assert.deepEqual(buildMessage(changed, after), { basic: { password: ' hush ' } })
+  assert.deepEqual(buildSettingOptions(changed, after), { 'secret-file': 'password.txt' })
 })
 
 test('an emptied field is unset by the command', () => {
   const optionsFor = (more: Readonly<Record<string, string>>) =>
-    optionsOf(changedOf(settings, before, { ...before, ...more }), { ...before, ...more })
+    buildSettingOptions(findChangedSettings(settings, before, { ...before, ...more }), {
+      ...before,
+      ...more,
+    })
   assert.deepEqual(optionsFor({ 'limit.rate': '', tls: '' }), { rate: 0, 'no-tls': true })
   assert.deepEqual(optionsFor({ 'limit.age': '' }), { clear: 'age' })
 })

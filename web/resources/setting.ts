@@ -46,7 +46,7 @@ export interface Codec {
 }
 
 const asGiven = (value: string): string => value
-const itemsOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
+const splitItems = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
 /**
  * Sets an option to ''. The string is wrapped in a list, because `schedctl()` omits empty values.
  */
@@ -59,7 +59,7 @@ export const codecs = {
   /** Numbers are sent as text. The server parses them and reports any error. */
   number: { show: String, read: asGiven, unset: (option) => ({ [option]: 0 }) },
   duration: { show: durationText, read: asGiven },
-  list: { show: (items: string[]) => items.join(', '), read: itemsOf, words: itemsOf },
+  list: { show: (items: string[]) => items.join(', '), read: splitItems, words: splitItems },
   flag: {
     show: (isOn: boolean) => (isOn ? 'true' : ''),
     read: () => true,
@@ -102,7 +102,7 @@ export function putAt(tree: Tree, path: string, value: unknown): void {
   parent[last] = value
 }
 
-export function valuesOf(settings: readonly Setting[], resource: object): Values {
+export function toFormValues(settings: readonly Setting[], resource: object): Values {
   const shown = settings.map(({ name, codec = text }) => {
     const value = valueAt(resource, name)
     return [name, value === undefined ? '' : codec.show(value as never)]
@@ -110,30 +110,35 @@ export function valuesOf(settings: readonly Setting[], resource: object): Values
   return Object.fromEntries(shown) as Values
 }
 
-function textOf({ name, codec }: Setting, values: Values): string {
+function readFieldText({ name, codec }: Setting, values: Values): string {
   const typed = values[name] ?? ''
   return codec?.isExact === true ? typed : typed.trim()
 }
 
 /** Returns the visible settings whose values differ between `before` and `after`. */
-export function changedOf(settings: readonly Setting[], before: Values, after: Values): Setting[] {
+export function findChangedSettings(
+  settings: readonly Setting[],
+  before: Values,
+  after: Values,
+): Setting[] {
   return settings.filter(
-    (one) => one.isFor?.(after) !== false && textOf(one, before) !== textOf(one, after),
+    (one) =>
+      one.isFor?.(after) !== false && readFieldText(one, before) !== readFieldText(one, after),
   )
 }
 
 /** Builds the API message that contains the values of the given settings. */
-export function messageOf(settings: readonly Setting[], values: Values): Tree {
+export function buildMessage(settings: readonly Setting[], values: Values): Tree {
   const message: Tree = {}
   for (const setting of settings) {
-    const written = textOf(setting, values)
+    const written = readFieldText(setting, values)
     if (written === '' || setting.isVirtual === true) continue
     putAt(message, setting.name, (setting.codec ?? text).read(written, setting))
   }
   return message
 }
 
-export function optionsOf(
+export function buildSettingOptions(
   settings: readonly Setting[],
   values: Values,
   before: Values = {},
@@ -142,9 +147,9 @@ export function optionsOf(
   const options = settings.map((setting): CommandOptions => {
     const { option, codec = text } = setting
     if (option === undefined) return {}
-    const written = textOf(setting, values)
+    const written = readFieldText(setting, values)
     const words = written === '' ? [] : (codec.words?.(written, setting) ?? written)
-    const removals = codec.removals?.(textOf(setting, before), written, setting) ?? []
+    const removals = codec.removals?.(readFieldText(setting, before), written, setting) ?? []
     if (removals.length > 0) return { [option]: [words, removals].flat().map(String) }
     if (written !== '') return { [option]: words }
     if (codec.unset === undefined) cleared.push(option)

@@ -6,7 +6,7 @@ import { type Codec, codecs, type Setting } from './setting.ts'
 
 type Day = Message<'CalendarDay'>
 
-function daysIn(text: string): Day[] {
+function parseDays(text: string): Day[] {
   const lines = text.split('\n').map((line) => line.trim())
   return lines.filter(Boolean).map((line) => {
     const [, date = '', name = ''] = /^(\S+)\s*(.*)$/s.exec(line) ?? []
@@ -24,8 +24,8 @@ const days: Codec = {
       .filter(({ fromIcsUrl }) => fromIcsUrl !== true)
       .map(({ date, name = '' }) => `${date} ${name.replaceAll('\n', ' ')}`.trim())
       .join('\n'),
-  read: daysIn,
-  words: (text) => daysIn(text).map(({ date = '', name }) => (name ? `${date}=${name}` : date)),
+  read: parseDays,
+  words: (text) => parseDays(text).map(({ date = '', name }) => (name ? `${date}=${name}` : date)),
 }
 
 const weekdayIndexes = (text: string): number[] =>
@@ -45,7 +45,7 @@ export const weekdays: Codec = {
  * Splits text into `name=value` pairs, one per line. A line that does not start with `name=`
  * continues the previous value, such as a PEM block.
  */
-const pairsIn = (text: string): string[] => text.split(/\n+(?=[a-z]{1,16}=)/)
+const splitPairs = (text: string): string[] => text.split(/\n+(?=[a-z]{1,16}=)/)
 const pairs: Codec = {
   show: (all: Record<string, string>) =>
     Object.entries(all)
@@ -53,12 +53,12 @@ const pairs: Codec = {
       .join('\n'),
   read: (text) =>
     Object.fromEntries(
-      pairsIn(text).map((pair) => {
+      splitPairs(text).map((pair) => {
         const [name = '', ...value] = pair.split('=')
         return [name, value.join('=')]
       }),
     ),
-  words: pairsIn,
+  words: splitPairs,
 }
 
 /** For each syntax, the properties that override the default setting for the field's type. */

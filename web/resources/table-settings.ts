@@ -12,8 +12,8 @@ import {
 } from '#proto/fields'
 import type { Values } from '../form-fields.ts'
 import { zoneName } from '../zone.ts'
-import { choicesOf, codecOf } from './field-codecs.ts'
-import { type Setting, valuesOf } from './setting.ts'
+import { listEnumChoices, chooseCodec } from './field-codecs.ts'
+import { type Setting, toFormValues } from './setting.ts'
 import { syntaxes } from './syntaxes.ts'
 
 interface Layout {
@@ -44,9 +44,9 @@ export function tableSettings(message: DefinedMessage, layout: Layout): Setting[
   return fields
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .map((field) => ({
-      ...settingOf(field),
+      ...buildSetting(field),
       ...(field.section && { section: titles[field.section] ?? `More: ${field.section}` }),
-      ...partOfWhole(field, fields),
+      ...linkToParentMessage(field, fields),
       ...showIfChosen(field, layout),
       ...changes?.[field.path],
     }))
@@ -85,14 +85,14 @@ function showIfChosen(field: OfferedField, { isChosen }: Layout): Partial<Settin
  */
 const InZone = (): string => `In ${zoneName()}.`
 
-function settingOf(field: OfferedField): Setting {
+function buildSetting(field: OfferedField): Setting {
   const { path: name, label = '', hint = '', option, type, isList, sets } = field
   const { note: help, isRequired = false, syntax } = field
   const isHalf = field.empty !== 'always' && help === undefined
-  const setting = { name, label, hint, help, option, codec: codecOf(field), isHalf, isRequired }
+  const setting = { name, label, hint, help, option, codec: chooseCodec(field), isHalf, isRequired }
   if (syntax !== undefined) return { ...setting, ...syntaxes[syntax] }
   if (type === 'bool' || sets !== undefined) return { ...setting, type: 'checkbox' }
-  if (type === 'enum' && !isList) return { ...setting, choices: choicesOf(field) }
+  if (type === 'enum' && !isList) return { ...setting, choices: listEnumChoices(field) }
   const isLong = type === 'bytes' || type === 'map' || (isList === true && type !== 'Duration')
   const look = type === 'Timestamp' && { hint: '2027-01-31 15:00', help: h(InZone, {}) }
   return { ...setting, isLong, ...look }
@@ -102,14 +102,14 @@ function settingOf(field: OfferedField): Setting {
  * Handles a field of a nested message that can only be replaced as a whole. Changing the field
  * updates the whole message, and the other fields stay hidden until the first one is filled in.
  */
-function partOfWhole(field: OfferedField, all: readonly OfferedField[]): Partial<Setting> {
+function linkToParentMessage(field: OfferedField, all: readonly OfferedField[]): Partial<Setting> {
   const { parent } = field
   if (parent?.whole === undefined) return {}
   const first = all.find((one) => one.parent === parent) ?? field
-  return { paths: [parent.path], ...(first !== field && shownWith(first.path)) }
+  return { paths: [parent.path], ...(first !== field && showWhenFilled(first.path)) }
 }
 
-export const shownWith = (name: string): Pick<Setting, 'isFor'> => ({
+export const showWhenFilled = (name: string): Pick<Setting, 'isFor'> => ({
   isFor: (values: Values) => Boolean(values[name]?.trim()),
 })
 
@@ -117,10 +117,10 @@ export const shownWith = (name: string): Pick<Setting, 'isFor'> => ({
  * Returns label and value rows for a detail page, for the fields that were added in a later version
  * (those with `since`). The pages render the original fields by hand.
  */
-export function newerRows(message: DefinedMessage, resource: object): [string, string][] {
+export function describeNewerFields(message: DefinedMessage, resource: object): [string, string][] {
   const newer = offeredFields(message).filter(({ since, label }) => since && label)
-  return newer.map(settingOf).map((setting) => {
-    const value = valuesOf([setting], resource)[setting.name] ?? ''
+  return newer.map(buildSetting).map((setting) => {
+    const value = toFormValues([setting], resource)[setting.name] ?? ''
     const shown = setting.type === 'checkbox' ? 'yes' : choiceLabel(setting, value)
     return [setting.label, value && shown]
   })

@@ -23,7 +23,7 @@ export function alarmSettings(section: string): Setting[] {
  * Finds the callback that the form shows for an event, which is the first one with a webhook
  * target.
  */
-const callbackOf = ({ callbacks = [] }: Schedule, event: string) =>
+const findCallback = ({ callbacks = [] }: Schedule, event: string) =>
   callbacks.find(
     ({ events = [], target }) =>
       target?.webhook !== undefined && events.some((one) => one === `CALLBACK_EVENT_${event}`),
@@ -36,7 +36,7 @@ const callbackOf = ({ callbacks = [] }: Schedule, event: string) =>
 function unshownCallbacks(schedule: Schedule): NonNullable<Schedule['callbacks']> {
   return (schedule.callbacks ?? []).flatMap((callback) => {
     const shown = Object.values(alarmEvents)
-      .filter((event) => callbackOf(schedule, event) === callback)
+      .filter((event) => findCallback(schedule, event) === callback)
       .map((event) => `CALLBACK_EVENT_${event}`)
     const events = (callback.events ?? []).filter((event) => !shown.includes(event))
     return events.length === 0 ? [] : [{ ...callback, events }]
@@ -58,7 +58,7 @@ export function hasRichCallbacks(schedule: Schedule): boolean {
 }
 
 export function alarmValues(schedule: Schedule): Values {
-  const [failing, recovered] = Object.values(alarmEvents).map((one) => callbackOf(schedule, one))
+  const [failing, recovered] = Object.values(alarmEvents).map((one) => findCallback(schedule, one))
   return {
     'on-failures': failing?.target?.webhook?.url ?? '',
     'on-failures-count': String((failing ?? recovered)?.consecutiveFailures ?? ''),
@@ -66,11 +66,11 @@ export function alarmValues(schedule: Schedule): Values {
   }
 }
 
-export function callbacksOf(values: Values, before: Schedule): object[] {
+export function buildCallbacks(values: Values, before: Schedule): object[] {
   const consecutiveFailures = values['on-failures-count'] || 2
   const own = Object.entries(alarmEvents).flatMap(([name, event]) => {
     const url = values[name]?.trim() ?? ''
-    const old = callbackOf(before, event)
+    const old = findCallback(before, event)
     const target = { webhook: { ...old?.target?.webhook, url } }
     const events = [`CALLBACK_EVENT_${event}`]
     return url === '' ? [] : { ...old, events, consecutiveFailures, target }

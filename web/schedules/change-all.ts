@@ -3,7 +3,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { buttonLook } from '../action.ts'
+import { buildButtonAttributes } from '../action.ts'
 import { failureText, get, path, post } from '../api.ts'
 import { Menu } from '../controls.ts'
 import { Form, type FormProps } from '../form.ts'
@@ -12,7 +12,7 @@ import { notify } from '../notices.ts'
 import { watchOperation } from '../operations/progress.ts'
 import { schedctl } from '../schedctl.ts'
 import { plural } from '../wording.ts'
-import { type ScheduleFilter, scheduleOptionsOf, scheduleQueryOf } from './schedule-filter.ts'
+import { type ScheduleFilter, toScheduleFilterOptions, toScheduleQuery } from './schedule-filter.ts'
 
 interface Change {
   readonly verb: 'Pause' | 'Resume' | 'Delete'
@@ -46,14 +46,14 @@ export function ChangeAll({ namespace, filter: given }: Matching): ComponentChil
     const isPossible = state === undefined || given.states?.includes(state) !== false
     const at = path`/v1/namespaces/${namespace}/schedules:count`
     const { count }: Message<'CountSchedulesResponse'> = isPossible
-      ? await get<'CountSchedulesResponse'>(at, scheduleQueryOf(filter))
+      ? await get<'CountSchedulesResponse'>(at, toScheduleQuery(filter))
       : {}
     if (count === undefined) notify(`No matching schedule can be ${verb.toLowerCase()}d.`)
-    else setForm(formOf(change, { namespace, filter }, count))
+    else setForm(buildConfirmationForm(change, { namespace, filter }, count))
   }
   const items = changes.map((change) => {
     const label = `${change.verb} all matching`
-    const look = buttonLook({ label, isDangerous: change.verb === 'Delete' })
+    const look = buildButtonAttributes({ label, isDangerous: change.verb === 'Delete' })
     const onClick = (): void =>
       void open(change).catch((error: unknown) => notify(`${label}: ${failureText(error)}`, true))
     return h('button', { ...look, onClick }, label)
@@ -66,14 +66,14 @@ export function ChangeAll({ namespace, filter: given }: Matching): ComponentChil
   )
 }
 
-function formOf(
+function buildConfirmationForm(
   { verb, effect }: Change,
   { namespace, filter }: Matching,
   count: string,
 ): Omit<FormProps, 'close'> {
   const many = plural(count, 'schedule')
   const done = `${verb.toLowerCase()}d`
-  const options = { namespace, ...scheduleOptionsOf(filter), max: count }
+  const options = { namespace, ...toScheduleFilterOptions(filter), max: count }
   return {
     title: `${verb} all matching schedules`,
     button: `${verb} ${many}`,

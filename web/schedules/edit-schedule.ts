@@ -10,11 +10,11 @@ import type { Schedule } from '../messages.ts'
 import { schedulePath } from './schedule-actions.ts'
 import {
   changedFields,
-  changeOf,
+  buildScheduleChange,
   hasBinaryPayload,
   scheduleFields,
   updateCommand,
-  valuesOf,
+  scheduleToFormValues,
 } from './schedule-values.ts'
 import { TimesPreview } from './times-preview.ts'
 
@@ -30,15 +30,15 @@ export function EditSchedule(props: {
   const { namespace = '', scheduleId = '' } = schedule
   const [opened] = useState(schedule)
   const known = useRef(opened)
-  const initial = valuesOf(opened)
+  const initial = scheduleToFormValues(opened)
   /** Applies the user's edits to `base`, which may be a newer version of the schedule. */
   const onto = (base: Schedule, values: Values): Values => {
     const own = changedFields(initial, values).map(({ name }) => [name, values[name] ?? ''])
-    return { ...valuesOf(base), ...Object.fromEntries(own) }
+    return { ...scheduleToFormValues(base), ...Object.fromEntries(own) }
   }
   const send = async (values: Values, requestId: string): Promise<string> => {
     const base = known.current
-    const { schedule: changes, updateMask } = changeOf(base, onto(base, values))
+    const { schedule: changes, updateMask } = buildScheduleChange(base, onto(base, values))
     if (updateMask === '') return 'Nothing was changed.'
     const request = { schedule: { ...changes, etag: base.etag }, updateMask }
     try {
@@ -46,7 +46,7 @@ export function EditSchedule(props: {
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 'ABORTED') throw error
       known.current = (await get<'GetScheduleResponse'>(schedulePath(base))).schedule ?? base
-      const theirs = otherChangeText(base, known.current)
+      const theirs = describeConcurrentChange(base, known.current)
       throw new Error(`Not saved. ${theirs} Save again to make your changes on top of that.`)
     }
     await after()
@@ -62,16 +62,17 @@ export function EditSchedule(props: {
     initial,
     close,
     send,
-    intro: schedule.etag !== opened.etag && callout('warn', otherChangeText(opened, schedule)),
+    intro:
+      schedule.etag !== opened.etag && callout('warn', describeConcurrentChange(opened, schedule)),
     preview: (values) =>
       h(TimesPreview, { namespace, before: schedule, values: onto(schedule, values) }),
     command: (values) => updateCommand(schedule, onto(schedule, values)),
   })
 }
 
-function otherChangeText(before: Schedule, after: Schedule): string {
-  const values = valuesOf(after)
-  const changes = changedFields(valuesOf(before), values).map(
+function describeConcurrentChange(before: Schedule, after: Schedule): string {
+  const values = scheduleToFormValues(after)
+  const changes = changedFields(scheduleToFormValues(before), values).map(
     ({ name, label }) => `${label} is now "${values[name]?.slice(0, quotedCharsMax)}"`,
   )
   if (before.state !== after.state) changes.push(`it is ${after.pause ? 'paused' : 'resumed'}`)

@@ -4,7 +4,7 @@ import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { get } from '../api.ts'
 import { longText, pill, table } from '../controls.ts'
-import { count, skipText, span, word } from '../format.ts'
+import { count, skipText, formatSpan, formatEnum } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Schedule, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
@@ -17,7 +17,7 @@ const dotCount = 20
 const barsMax = 50
 const dotsEveryMs = 60_000
 
-const stateOf = ({ state }: Task): string => word(state, 'TASK_STATE')
+const stateOf = ({ state }: Task): string => formatEnum(state, 'TASK_STATE')
 
 const tones: Readonly<Record<string, string>> = {
   completed: 'good',
@@ -73,7 +73,7 @@ function tallyText(runs: readonly Task[] | undefined): string {
 
 function runText(run: Task): string {
   const ms = runDurationMs(run)
-  return `${timeText(run.nominalTime)}: ${stateOf(run)}${ms === undefined ? '' : ` in ${span(ms)}`}`
+  return `${timeText(run.nominalTime)}: ${stateOf(run)}${ms === undefined ? '' : ` in ${formatSpan(ms)}`}`
 }
 
 export function durationBars(newestFirst: readonly Task[]): ComponentChildren {
@@ -85,7 +85,7 @@ export function durationBars(newestFirst: readonly Task[]): ComponentChildren {
     const height = `${(100 * (runDurationMs(run) ?? 0)) / longestMs}%`
     return h('i', { class: toneOf(run), title: runText(run), style: { height } })
   })
-  const label = `Durations of the last ${runs.length} runs, up to ${span(longestMs)}`
+  const label = `Durations of the last ${runs.length} runs, up to ${formatSpan(longestMs)}`
   return [
     h('p', { class: 'note', 'aria-hidden': true }, label),
     h('div', { class: 'run-bars', role: 'img', 'aria-label': label }, bars),
@@ -95,7 +95,7 @@ export function durationBars(newestFirst: readonly Task[]): ComponentChildren {
 export function runTable(runs: readonly Task[], route: Route, none: string): ComponentChildren {
   const durationText = (run: Task): string => {
     const ms = runDurationMs(run)
-    return ms === undefined ? '–' : span(ms)
+    return ms === undefined ? '–' : formatSpan(ms)
   }
   return table(runs, { keyOf: (run) => `${run.taskId} ${run.nominalTime}`, none }, [
     { title: 'Run', cell: (run) => runLink(run, route) },
@@ -115,7 +115,7 @@ function runLink({ taskId = '', nominalTime, state }: Task, route: Route): Compo
 
 function detailsText(run: Task): string {
   const { skipReason, missedCount = 0, firstMissedTime, attemptCount = 0, lastError } = run
-  const source = word(run.triggerSource, 'TRIGGER_SOURCE')
+  const source = formatEnum(run.triggerSource, 'TRIGGER_SOURCE')
   const since = firstMissedTime === undefined ? '' : ` since ${timeText(firstMissedTime)}`
   return [
     skipText(skipReason),

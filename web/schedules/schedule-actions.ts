@@ -4,12 +4,12 @@ import { type ComponentChildren, h } from 'preact'
 import { fieldAt } from '#proto/fields'
 import { get, invoke, newRequestId, path, post, remove } from '../api.ts'
 import { Action, loaded } from '../controls.ts'
-import { errorsOf } from '../form-fields.ts'
+import { assignErrorsToFields } from '../form-fields.ts'
 import { type Field, FormButton, type Values } from '../form.ts'
 import { skipText } from '../format.ts'
 import { useDebounced, useLive } from '../live.ts'
 import type { Schedule } from '../messages.ts'
-import { enumName, labelsOf, timeIn } from '../resources/field-codecs.ts'
+import { enumName, listEnumLabels, parseTimeField } from '../resources/field-codecs.ts'
 import { schedctl } from '../schedctl.ts'
 import { plural } from '../wording.ts'
 import { editableTime, zoneName } from '../zone.ts'
@@ -22,8 +22,11 @@ export interface Subject {
 export const schedulePath = ({ namespace = '', scheduleId = '' }: Schedule): string =>
   path`/v1/namespaces/${namespace}/schedules/${scheduleId}`
 
-const commandOf = (verb: string, { namespace, scheduleId = '' }: Schedule, options = {}): string =>
-  schedctl(`schedule ${verb}`, [scheduleId], { namespace, ...options })
+const buildScheduleCommand = (
+  verb: string,
+  { namespace, scheduleId = '' }: Schedule,
+  options = {},
+): string => schedctl(`schedule ${verb}`, [scheduleId], { namespace, ...options })
 
 export function runNow({ schedule, after }: Subject): ComponentChildren {
   const act = async (): Promise<string> => {
@@ -35,21 +38,26 @@ export function runNow({ schedule, after }: Subject): ComponentChildren {
     if (task?.state !== 'TASK_STATE_SKIPPED') return 'Extra run started.'
     throw new Error(`${schedule.scheduleId} skipped the run: ${skipText(task.skipReason)}.`)
   }
-  return h(Action, { label: 'Run now', after, act, command: commandOf('trigger', schedule) })
+  return h(Action, {
+    label: 'Run now',
+    after,
+    act,
+    command: buildScheduleCommand('trigger', schedule),
+  })
 }
 
 export function pauseOrResume({ schedule, after }: Subject): ComponentChildren {
   if (schedule.state === 'SCHEDULE_STATE_COMPLETED') return null
   const [label, verb] = schedule.pause === undefined ? ['Pause', 'pause'] : ['Resume', 'resume']
   const act = invoke(`${schedulePath(schedule)}:${verb}`, `Schedule ${verb}d.`)
-  return h(Action, { label, after, act, command: commandOf(verb, schedule) })
+  return h(Action, { label, after, act, command: buildScheduleCommand(verb, schedule) })
 }
 
 export function pauseUntil({ schedule, after }: Subject): ComponentChildren {
   const end: Field = { name: 'until', label: 'Resume at', hint: '2027-01-31 15:00; empty: by hand' }
   const requestOf = ({ reason, until = '' }: Values) => ({
     reason,
-    until: until.trim() === '' ? undefined : timeIn(until, end),
+    until: until.trim() === '' ? undefined : parseTimeField(until, end),
   })
   const send = async (values: Values, requestId: string): Promise<string> => {
     await post(`${schedulePath(schedule)}:pause`, { ...requestOf(values), requestId })
@@ -62,7 +70,7 @@ export function pauseUntil({ schedule, after }: Subject): ComponentChildren {
     send,
     intro: `Runs that fall into the pause are skipped. Times are in ${zoneName()}.`,
     fields: [{ name: 'reason', label: 'Reason' }, end],
-    command: (values: Values) => commandOf('pause', schedule, requestOf(values)),
+    command: (values: Values) => buildScheduleCommand('pause', schedule, requestOf(values)),
   }
   return h(FormButton, { label: 'Pause until …', form })
 }
@@ -89,15 +97,15 @@ const backfillFields: readonly Field[] = [
     name: 'overlap',
     label: 'If the last run is not over',
     api: 'overlapPolicy',
-    choices: labelsOf(overlap),
+    choices: listEnumLabels(overlap),
   },
   { name: 'rate', label: 'Runs a second', api: 'maxPerSecond', hint: '10' },
 ]
 
 function backfillRequest(values: Values) {
   return {
-    startTime: timeIn(values['from'] ?? '', from),
-    endTime: timeIn(values['until'] ?? '', until),
+    startTime: parseTimeField(values['from'] ?? '', from),
+    endTime: parseTimeField(values['until'] ?? '', until),
     overlapPolicy: enumName(overlap, values['overlap'] ?? ''),
     maxPerSecond: values['rate']?.trim() || 0,
   }
@@ -128,7 +136,12 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
     command: (values: Values): string => {
       const { startTime, endTime } = backfillRequest(values)
       const { overlap, rate } = values
-      return commandOf('backfill', schedule, { from: startTime, until: endTime, overlap, rate })
+      return buildScheduleCommand('backfill', schedule, {
+        from: startTime,
+        until: endTime,
+        overlap,
+        rate,
+      })
     },
   }
   return h(FormButton, { label: 'Backfill …', form })
@@ -142,14 +155,14 @@ function BackfillCount(props: { readonly at: string; readonly values: Values }):
       const { operation } = await post<'BackfillScheduleResponse'>(props.at, request)
       return `${plural(operation?.totalCount, 'time')} in this period.`
     } catch (error) {
-      return Object.values(errorsOf(error, backfillFields)).join('\n')
+      return Object.values(assignErrorsToFields(error, backfillFields)).join('\n')
     }
   })
   const text = loaded(live, (found) => h('p', { class: 'meaning' }, found))
   return h('div', { class: 'preview', 'aria-live': 'polite' }, text)
 }
 
-export function deletion({ schedule }: Subject, gone: () => void): ComponentChildren {
+export function deleteScheduleButton({ schedule }: Subject, gone: () => void): ComponentChildren {
   const at = schedulePath(schedule)
   return h(Action, {
     label: 'Delete',
@@ -160,7 +173,7 @@ export function deletion({ schedule }: Subject, gone: () => void): ComponentChil
       const going = plural(stats?.runningCount ?? 0, 'run')
       return `${schedule.scheduleId} will create no more runs. ${going} not yet over will go on.`
     },
-    command: commandOf('delete', schedule),
+    command: buildScheduleCommand('delete', schedule),
     act: async () => {
       await remove(at, { requestId: newRequestId() })
       gone()

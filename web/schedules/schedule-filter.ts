@@ -2,26 +2,26 @@
 // options.
 
 import type { Query } from '../api.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import type { CommandOptions } from '../schedctl.ts'
-import { listIn } from '../tasks/filter.ts'
+import { splitCommaList } from '../tasks/filter.ts'
 
 export type ScheduleFilter = Message<'ScheduleFilter'>
 
-export function scheduleFilterIn(address: Readonly<Record<string, string>>): ScheduleFilter {
+export function parseScheduleFilter(address: Readonly<Record<string, string>>): ScheduleFilter {
   const { id, queue, labels, states, failing } = address
-  const stateNames = listIn(states).map((state) => `SCHEDULE_STATE_${state}`)
+  const stateNames = splitCommaList(states).map((state) => `SCHEDULE_STATE_${state}`)
   return {
     ...(id && { scheduleIdContains: id }),
-    ...(queue && { queues: listIn(queue) }),
+    ...(queue && { queues: splitCommaList(queue) }),
     ...(labels && { labelSelector: labels }),
     ...(states && { states: stateNames as NonNullable<ScheduleFilter['states']> }),
     ...(failing && { minConsecutiveFailures: Number(failing) }),
   }
 }
 
-export function scheduleQueryOf(filter: ScheduleFilter): Query {
+export function toScheduleQuery(filter: ScheduleFilter): Query {
   const fields = Object.entries(filter)
   return Object.fromEntries(
     fields.map(([name, value]) => [`filter.${name}`, [value].flat().map(String)]),
@@ -29,12 +29,12 @@ export function scheduleQueryOf(filter: ScheduleFilter): Query {
 }
 
 /** Converts a filter to schedctl options. An empty filter becomes `--all`. */
-export function scheduleOptionsOf(filter: ScheduleFilter): CommandOptions {
+export function toScheduleFilterOptions(filter: ScheduleFilter): CommandOptions {
   const fields = {
     'id-contains': filter.scheduleIdContains,
     queue: filter.queues?.join(),
     labels: filter.labelSelector,
-    state: filter.states?.map((state) => word(state, 'SCHEDULE_STATE')).join(),
+    state: filter.states?.map((state) => formatEnum(state, 'SCHEDULE_STATE')).join(),
     failures: filter.minConsecutiveFailures,
   }
   const terms = Object.entries(fields).flatMap(([name, value]) => (value ? `${name}=${value}` : []))

@@ -3,8 +3,8 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, path } from '../api.ts'
-import { callout, pauseText, resourceLink, tile, tiles, when } from '../controls.ts'
-import { count, span, word } from '../format.ts'
+import { callout, pauseText, resourceLink, tile, tiles, relativeTime } from '../controls.ts'
+import { count, formatSpan, formatEnum } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Schedule, Task } from '../messages.ts'
 import { pauseQueueButton } from '../queues/queue-actions.ts'
@@ -70,12 +70,12 @@ function Figures({ route, schedule, runs, isCut }: SummaryProps): ComponentChild
   const completed = Number(stats.completedCount ?? 0) + recovered
   const failed = Number(stats.failedCount ?? 0) - recovered
   const [most] = (stats.skipped ?? []).toSorted((a, b) => Number(b.count) - Number(a.count))
-  const mostly = most && `mostly: ${word(most.reason, 'SKIP_REASON')}`
+  const mostly = most && `mostly: ${formatEnum(most.reason, 'SKIP_REASON')}`
   const durations = runs.flatMap((run) => runDurationMs(run) ?? []).sort((a, b) => a - b)
   const median = durations[Math.floor(durations.length / 2)]
   const retried = recovered > 0 && `${count(recovered)} more succeeded when retried`
   return tiles(
-    tile('', 'Next run', when(nextRunTime)),
+    tile('', 'Next run', relativeTime(nextRunTime)),
     tile(
       only('COMPLETED'),
       'Completed',
@@ -85,7 +85,7 @@ function Figures({ route, schedule, runs, isCut }: SummaryProps): ComponentChild
     ),
     tile(only('FAILED'), 'Failed', count(failed), failed > 0 ? 'bad' : '', retried),
     tile(only('SKIPPED'), 'Skipped', skippedText(schedule, runs, isCut), '', mostly),
-    tile('', 'Usual duration', median === undefined ? '–' : span(median)),
+    tile('', 'Usual duration', median === undefined ? '–' : formatSpan(median)),
   )
 }
 

@@ -6,7 +6,13 @@ import test from 'node:test'
 import fc from 'fast-check'
 import type { Schedule } from '../messages.ts'
 import { durationText } from '../resources/setting.ts'
-import { changeOf, specOf, uncopiedOf, updateCommand, valuesOf } from './schedule-values.ts'
+import {
+  buildScheduleChange,
+  buildSpec,
+  listUncopiedScheduleParts,
+  updateCommand,
+  scheduleToFormValues,
+} from './schedule-values.ts'
 
 const stored: Schedule = {
   namespace: 'shop',
@@ -19,11 +25,13 @@ const stored: Schedule = {
   jitter: { max: '90s', mode: 'JITTER_MODE_RANDOM' },
   taskTemplate: { target: { webhook: { url: 'https://example.com/a', templatePayload: true } } },
 }
-const values = valuesOf(stored)
+const values = scheduleToFormValues(stored)
 
 test('times are shown as they can be typed', () => {
   assert.equal(values['times'], '0 2 * * *; every 1h30m,anchor=start,phase=10s')
-  assert.deepEqual(specOf(values)?.intervals, [{ ...stored.spec?.intervals?.[0], every: '1h30m' }])
+  assert.deepEqual(buildSpec(values)?.intervals, [
+    { ...stored.spec?.intervals?.[0], every: '1h30m' },
+  ])
   assert.equal(durationText('86400.250s'), '1d250ms')
 })
 
@@ -31,14 +39,14 @@ const target = 'taskTemplate.target'
 
 /** The mask, the template that is sent, and the options of the command. */
 function edit(before: Schedule, typed: Readonly<Record<string, string>>): unknown[] {
-  const changed = { ...valuesOf(before), ...typed }
-  const { schedule, updateMask } = changeOf(before, changed)
+  const changed = { ...scheduleToFormValues(before), ...typed }
+  const { schedule, updateMask } = buildScheduleChange(before, changed)
   const options = updateCommand(before, changed).split(' --namespace shop ')[1]
   return [updateMask, schedule.taskTemplate, options]
 }
 
 test('only what was changed is sent, and the rest is kept', () => {
-  assert.equal(changeOf(stored, values).updateMask, '')
+  assert.equal(buildScheduleChange(stored, values).updateMask, '')
   const url = 'https://example.com/b'
   assert.deepEqual(edit(stored, { [`${target}.webhook.url`]: url, 'jitter.max': '' }), [
     `${target}.webhook.url,jitter`,
@@ -69,7 +77,7 @@ test('a target is replaced only by one of another kind, and keeps its headers', 
 
 test('emptying the age of the retention keeps its count, also in the command', () => {
   const before = { ...stored, retention: { maxAge: '60s', maxCount: '5' } }
-  const command = updateCommand(before, { ...valuesOf(before), 'retention.maxAge': '' })
+  const command = updateCommand(before, { ...scheduleToFormValues(before), 'retention.maxAge': '' })
   assert.match(command, /"retention":\{"maxAge":null,"maxCount":"5"\}.* \| schedctl apply/)
 })
 
@@ -80,8 +88,8 @@ test('editing one callback keeps the others, and its own count', () => {
   const chat = { events: failing, consecutiveFailures: 3, target: webhook('chat') }
   const pager = { events: failing, consecutiveFailures: 10, target: webhook('pager') }
   const before = { ...stored, callbacks: [worker, chat, pager] }
-  const changed = { ...valuesOf(before), 'on-failures': 'https://example.com/room' }
-  assert.deepEqual(changeOf(before, changed).schedule.callbacks, [
+  const changed = { ...scheduleToFormValues(before), 'on-failures': 'https://example.com/room' }
+  assert.deepEqual(buildScheduleChange(before, changed).schedule.callbacks, [
     { ...chat, consecutiveFailures: '3', target: webhook('room') },
     worker,
     pager,
@@ -92,9 +100,12 @@ test('editing one callback keeps the others, and its own count', () => {
 
 test('a copy names what it leaves out, and never has a garbled payload', () => {
   const binary = { ...stored, taskTemplate: { ...stored.taskTemplate, payload: btoa('\x08\xff') } }
-  assert.deepEqual(uncopiedOf(binary), ['its binary payload'])
-  assert.equal(changeOf({}, valuesOf(binary)).schedule.taskTemplate?.payload, undefined)
-  assert.deepEqual(uncopiedOf({ spec: { cron: ['@daily'] } }), [])
+  assert.deepEqual(listUncopiedScheduleParts(binary), ['its binary payload'])
+  assert.equal(
+    buildScheduleChange({}, scheduleToFormValues(binary)).schedule.taskTemplate?.payload,
+    undefined,
+  )
+  assert.deepEqual(listUncopiedScheduleParts({ spec: { cron: ['@daily'] } }), [])
 })
 
 test('any text is either sent or refused at its own field', () => {
@@ -116,7 +127,7 @@ test('any text is either sent or refused at its own field', () => {
   const name = fc.constantFrom(...Object.keys(values).filter((one) => one !== target))
   const property = fc.property(name, text, fc.constantFrom('', 'queue'), (field, typed, kind) => {
     try {
-      changeOf(stored, {
+      buildScheduleChange(stored, {
         ...values,
         [target]: kind,
         [`${target}.queue`]: 'a:nats:b',

@@ -3,17 +3,17 @@
 import { listFields } from '#proto/fields'
 import type { Field, Values } from '../form-fields.ts'
 import type { Schedule } from '../messages.ts'
-import { linesOf } from '../resources/field-codecs.ts'
+import { splitLines } from '../resources/field-codecs.ts'
 import * as table from '../resources/setting.ts'
-import { shownWith, tableSettings } from '../resources/table-settings.ts'
-import { type CommandOptions, quoted, schedctl } from '../schedctl.ts'
-import { payloadText, withPayload } from '../form-input.ts'
+import { showWhenFilled, tableSettings } from '../resources/table-settings.ts'
+import { type CommandOptions, quoteForShell, schedctl } from '../schedctl.ts'
+import { payloadText, buildCommandWithPayload } from '../form-input.ts'
 import { uncopiedParts, withContentType, withTarget } from '../tasks/work-settings.ts'
 import {
   alarmOptions,
   alarmSettings,
   alarmValues,
-  callbacksOf,
+  buildCallbacks,
   hasRichCallbacks,
 } from './alarms.ts'
 
@@ -34,7 +34,7 @@ const changes: Record<string, Partial<table.Setting>> = {
   bufferLimit: { isFor: ({ overlapPolicy }) => overlapPolicy === 'buffer-all', isHalf: false },
   // Replace the whole jitter, so that clearing this field makes the queue's jitter apply again.
   'jitter.max': { paths: ['jitter'] },
-  'jitter.mode': shownWith('jitter.max'),
+  'jitter.mode': showWhenFilled('jitter.max'),
 }
 
 const when: Field = {
@@ -53,17 +53,17 @@ export const settings: readonly table.Setting[] = [
 
 export const scheduleFields: readonly Field[] = [when, ...settings.filter(({ label }) => label)]
 
-export function valuesOf(schedule: Schedule): Values {
-  const values = table.valuesOf(settings, schedule)
-  const intervals = linesOf(values['spec.intervals']).map((interval) => `every ${interval}`)
-  const times = [...linesOf(values['spec.cron']), ...intervals].join('; ')
+export function scheduleToFormValues(schedule: Schedule): Values {
+  const values = table.toFormValues(settings, schedule)
+  const intervals = splitLines(values['spec.intervals']).map((interval) => `every ${interval}`)
+  const times = [...splitLines(values['spec.cron']), ...intervals].join('; ')
   const all: Values = { ...values, ...alarmValues(schedule), times }
   return Object.fromEntries(scheduleFields.map(({ name }) => [name, all[name] ?? '']))
 }
 
 /** Splits the form's "When" field into the values for `spec.cron` and `spec.intervals`. */
-function withTimes(values: Values): Values {
-  const entries = linesOf(values['times']?.replaceAll(';', '\n'))
+function splitWhenField(values: Values): Values {
+  const entries = splitLines(values['times']?.replaceAll(';', '\n'))
   const everyOf = (entry: string): string | undefined => /^every\s+(.+)$/i.exec(entry)?.[1]
   const intervals = entries.flatMap((entry) => everyOf(entry)?.replaceAll(/\s*,\s*/g, ',') ?? [])
   return {
@@ -79,7 +79,7 @@ export const hasTimes = (values: Values): boolean =>
 export const hasBinaryPayload = ({ taskTemplate }: Schedule): boolean =>
   payloadText(taskTemplate?.payload) === undefined
 
-export function uncopiedOf(schedule: Schedule): string[] {
+export function listUncopiedScheduleParts(schedule: Schedule): string[] {
   return uncopiedParts(schedule.taskTemplate ?? {}, {
     'the callbacks of its tasks': schedule.taskTemplate?.callbacks?.length,
     'its other callbacks and their options': hasRichCallbacks(schedule),
@@ -97,11 +97,11 @@ const isWithin = (path: string, outer: string): boolean => `${path}.`.startsWith
  * Compares the form with `before`. Returns the update mask's paths and the settings that they
  * cover.
  */
-function differenceOf(before: Schedule, typed: Values) {
-  const old = withTimes(valuesOf(before))
+function diffSchedule(before: Schedule, typed: Values) {
+  const old = splitWhenField(scheduleToFormValues(before))
   const hasNewPayload = typed[`${template}payload`] !== old[`${template}payload`]
-  const values = withTimes(hasNewPayload ? withContentType(typed, template) : typed)
-  const changed = table.changedOf(settings, old, values)
+  const values = splitWhenField(hasNewPayload ? withContentType(typed, template) : typed)
+  const changed = table.findChangedSettings(settings, old, values)
   const named = [...new Set(changed.flatMap(({ name, paths = [name] }) => paths))]
   const paths = named.filter((path) => !named.some((one) => one !== path && isWithin(path, one)))
   const sent = settings.filter(
@@ -116,23 +116,23 @@ function differenceOf(before: Schedule, typed: Values) {
 /**
  * Builds the changed part of a schedule and its update mask. For a new schedule, `before` is empty.
  */
-export function changeOf(before: Schedule, typed: Values) {
-  const { values, paths, sent } = differenceOf(before, typed)
-  const callbacks = paths.includes('callbacks') && { callbacks: callbacksOf(values, before) }
-  const schedule: Schedule = { ...table.messageOf(sent, values), ...callbacks }
+export function buildScheduleChange(before: Schedule, typed: Values) {
+  const { values, paths, sent } = diffSchedule(before, typed)
+  const callbacks = paths.includes('callbacks') && { callbacks: buildCallbacks(values, before) }
+  const schedule: Schedule = { ...table.buildMessage(sent, values), ...callbacks }
   return { schedule, updateMask: paths.join() }
 }
 
-export const timeValuesOf = (values: Values): Values =>
+export const pickTimeValues = (values: Values): Values =>
   Object.fromEntries(Object.entries(values).filter(([name]) => /^(?:times$|spec\.)/.test(name)))
 
 /** Builds only the schedule's spec, which is all that a preview of its times needs. */
-export const specOf = (values: Values): Schedule['spec'] =>
-  changeOf({}, timeValuesOf(values)).schedule.spec ?? {}
+export const buildSpec = (values: Values): Schedule['spec'] =>
+  buildScheduleChange({}, pickTimeValues(values)).schedule.spec ?? {}
 
-function optionsOf(before: Schedule, typed: Values): CommandOptions {
-  const { old, values, paths, sent } = differenceOf(before, typed)
-  const options = table.optionsOf(sent, values, old)
+function buildScheduleOptions(before: Schedule, typed: Values): CommandOptions {
+  const { old, values, paths, sent } = diffSchedule(before, typed)
+  const options = table.buildSettingOptions(sent, values, old)
   const alarms = paths.includes('callbacks') ? alarmOptions(values) : {}
   // `--sign-with` already turns signing on, so `unsigned` does not have to be cleared.
   const isImplied = (name: string): boolean => name === 'unsigned' && 'sign-with' in options
@@ -142,14 +142,19 @@ function optionsOf(before: Schedule, typed: Values): CommandOptions {
 
 export function createCommand(namespace: string, values: Values): string {
   const [id, paused] = [values['id']?.trim(), values['paused']?.trim()]
-  const options = { namespace, id, ...optionsOf({}, values), paused }
-  return withPayload(values[`${template}payload`] || undefined, 'schedule create', [], options)
+  const options = { namespace, id, ...buildScheduleOptions({}, values), paused }
+  return buildCommandWithPayload(
+    values[`${template}payload`] || undefined,
+    'schedule create',
+    [],
+    options,
+  )
 }
 
 export function updateCommand(before: Schedule, values: Values): string {
-  const { paths } = differenceOf(before, values)
+  const { paths } = diffSchedule(before, values)
   if (paths.length === 0) return ''
-  const options = optionsOf(before, values)
+  const options = buildScheduleOptions(before, values)
   // `schedule update` would replace all callbacks with the two that it has options for, and can
   // clear the retention only as a whole. Use `apply` if that would lose something.
   const losesCallbacks = paths.includes('callbacks') && hasRichCallbacks(before)
@@ -161,7 +166,7 @@ export function updateCommand(before: Schedule, values: Values): string {
   const { data } = options
   const all = { namespace, ...options }
   if (typeof data !== 'string') return schedctl('schedule update', [scheduleId], all)
-  return withPayload(data, 'schedule update', [scheduleId], all)
+  return buildCommandWithPayload(data, 'schedule update', [scheduleId], all)
 }
 
 /** The fields of a schedule that users set. */
@@ -173,11 +178,11 @@ const definition = listFields('Schedule')
 function applyCommand(before: Schedule, values: Values): string {
   const kept = Object.entries(structuredClone(before)).filter(([name]) => definition.includes(name))
   const schedule = Object.fromEntries(kept)
-  const change = changeOf(before, values)
+  const change = buildScheduleChange(before, values)
   for (const path of change.updateMask.split(',')) {
     // In the input of `apply`, null unsets a field.
     table.putAt(schedule, path, table.valueAt(change.schedule, path) ?? null)
   }
   const apply = schedctl('apply --file -', [], { namespace: before.namespace })
-  return `printf %s ${quoted(JSON.stringify({ schedule }))} | ${apply}`
+  return `printf %s ${quoteForShell(JSON.stringify({ schedule }))} | ${apply}`
 }

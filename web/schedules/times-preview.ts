@@ -3,22 +3,28 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { path, post } from '../api.ts'
-import { loading, when } from '../controls.ts'
-import { errorsOf, type Values } from '../form-fields.ts'
+import { loading, relativeTime } from '../controls.ts'
+import { assignErrorsToFields, type Values } from '../form-fields.ts'
 import { skipText } from '../format.ts'
 import { useDebounced, useLive } from '../live.ts'
 import type { Message, Schedule } from '../messages.ts'
 import { capitalized } from '../wording.ts'
-import { clockTime, dayOf, zoneName } from '../zone.ts'
-import { hasTimes, scheduleFields, specOf, timeValuesOf, valuesOf } from './schedule-values.ts'
+import { clockTime, formatDay, zoneName } from '../zone.ts'
+import {
+  hasTimes,
+  scheduleFields,
+  buildSpec,
+  pickTimeValues,
+  scheduleToFormValues,
+} from './schedule-values.ts'
 
-type Meaning = Message<'ExplainScheduleResponse'>
+type ScheduleExplanation = Message<'ExplainScheduleResponse'>
 type Time = Message<'MatchingTime'>
 
 const shownMax = 6
-const againMs = 30_000
+const pollIntervalMs = 30_000
 
-export function explain(namespace: string, request: object): Promise<Meaning> {
+export function explain(namespace: string, request: object): Promise<ScheduleExplanation> {
   return post<'ExplainScheduleResponse'>(
     path`/v1/namespaces/${namespace}/schedules:explain`,
     request,
@@ -32,7 +38,7 @@ export function explain(namespace: string, request: object): Promise<Meaning> {
 export function timeText(time = ''): string {
   const isFar = Math.abs(Date.parse(time) - Date.now()) > 300 * 86_400_000
   const clock = clockTime(time, { hasSeconds: Date.parse(time) % 60_000 !== 0 })
-  return `${dayOf(time)}${isFar ? ` ${time.slice(0, 4)}` : ''} ${clock}`
+  return `${formatDay(time)}${isFar ? ` ${time.slice(0, 4)}` : ''} ${clock}`
 }
 
 export function nextTimes(times: readonly Time[] = []): ComponentChildren {
@@ -45,7 +51,7 @@ export function nextTimes(times: readonly Time[] = []): ComponentChildren {
       'li',
       { key: nominalTime },
       h(why === '' ? 'span' : 's', null, timeText(time)),
-      h('span', { class: 'note' }, when(time), notes),
+      h('span', { class: 'note' }, relativeTime(time), notes),
     )
   })
   return h('ol', { class: 'times' }, items)
@@ -56,17 +62,17 @@ export function nextTimes(times: readonly Time[] = []): ComponentChildren {
  */
 const shownElsewhere = new Set(['NEXT', 'PAUSED', 'FAILING'])
 
-export function explanations(all: Meaning['explanations'] = []): ComponentChildren {
+export function explanations(all: ScheduleExplanation['explanations'] = []): ComponentChildren {
   const items = all
     .filter(({ code = '' }) => !shownElsewhere.has(code))
-    .map(({ message }) => h('li', null, sentenceOf(message)))
+    .map(({ message }) => h('li', null, formatExplanation(message)))
   return h('ul', { class: 'caveats note' }, items)
 }
 
 /**
  * Turns a message from the server into a sentence, and converts its UTC times to the display zone.
  */
-export function sentenceOf(message = ''): string {
+export function formatExplanation(message = ''): string {
   const text = message.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => timeText(time))
   return `${capitalized(text)}.`
 }
@@ -78,7 +84,7 @@ export function TimesPreview(props: {
   readonly before?: Schedule
 }): ComponentChildren {
   const { namespace, before } = props
-  const values = useDebounced(timeValuesOf(props.values))
+  const values = useDebounced(pickTimeValues(props.values))
   // `H` in a cron expression is derived from a hash of the schedule's id, so the preview needs the
   // id.
   const scheduleId = useDebounced(
@@ -88,7 +94,8 @@ export function TimesPreview(props: {
   )
   const isEmpty = !hasTimes(values)
   const isChanged =
-    before && JSON.stringify(values) !== JSON.stringify(timeValuesOf(valuesOf(before)))
+    before &&
+    JSON.stringify(values) !== JSON.stringify(pickTimeValues(scheduleToFormValues(before)))
   const key = JSON.stringify([
     'preview',
     namespace,
@@ -97,18 +104,18 @@ export function TimesPreview(props: {
     before?.etag,
     values,
   ])
-  const { value } = useLive(key, againMs, async () => {
+  const { value } = useLive(key, pollIntervalMs, async () => {
     if (isEmpty) return {}
     try {
       const [old, fresh] = await Promise.all([
         before && explain(namespace, { scheduleId: before.scheduleId }),
         isChanged === false
           ? undefined
-          : explain(namespace, { schedule: { scheduleId, spec: specOf(values) } }),
+          : explain(namespace, { schedule: { scheduleId, spec: buildSpec(values) } }),
       ])
       return { old, fresh }
     } catch (error) {
-      return { wrong: Object.values(errorsOf(error, scheduleFields)).join('\n') }
+      return { wrong: Object.values(assignErrorsToFields(error, scheduleFields)).join('\n') }
     }
   })
   const { old, fresh, wrong } = value ?? {}
@@ -123,7 +130,7 @@ export function TimesPreview(props: {
     meaning && [
       h('p', { class: 'meaning' }, meaning.summary),
       old && fresh
-        ? differenceOf(old, fresh)
+        ? renderTimesDiff(old, fresh)
         : [h('h3', null, `Next runs, ${zoneName()}`), nextTimes(meaning.nextTimes)],
       explanations(meaning.explanations),
     ],
@@ -134,12 +141,17 @@ export function TimesPreview(props: {
  * Renders the upcoming runs before and after the change side by side. Both lists are truncated, so
  * a run is marked as removed or added only within the period that the other list covers.
  */
-function differenceOf(old: Meaning, fresh: Meaning): ComponentChildren {
-  const runsOf = ({ nextTimes: all = [] }: Meaning): number[] =>
+function renderTimesDiff(old: ScheduleExplanation, fresh: ScheduleExplanation): ComponentChildren {
+  const runsOf = ({ nextTimes: all = [] }: ScheduleExplanation): number[] =>
     all
       .filter((one) => skipText(one.skipReason) === '')
       .map((one) => Date.parse(one.nominalTime ?? ''))
-  const column = (title: string, own: Meaning, other: Meaning, tag: 'del' | 'ins') => {
+  const column = (
+    title: string,
+    own: ScheduleExplanation,
+    other: ScheduleExplanation,
+    tag: 'del' | 'ins',
+  ) => {
     const others = runsOf(other)
     const knownMs =
       (other.nextTimes?.length ?? 0) < (own.nextTimes?.length ?? 0) ? Infinity : Math.max(...others)

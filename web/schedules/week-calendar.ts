@@ -3,14 +3,19 @@
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { card, loaded, sideBySide } from '../controls.ts'
-import { type Column, columnsOf, dayAndTime, getForecast } from '../forecast/forecast-data.ts'
-import { heatOf, rareFirst } from '../forecast/forecast-shape.ts'
+import {
+  type Column,
+  buildChartColumns,
+  dayAndTime,
+  getForecast,
+} from '../forecast/forecast-data.ts'
+import { computeHeat, sortRareFirst } from '../forecast/forecast-shape.ts'
 import { sourceTable } from '../forecast/source-table.ts'
 import { shortCount } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Route } from '../route.ts'
 import { plural } from '../wording.ts'
-import { clockTime, dayOf, zoneName } from '../zone.ts'
+import { clockTime, formatDay, zoneName } from '../zone.ts'
 
 const everyMs = 30_000
 const week = { horizon: '7d', step: '1h' }
@@ -24,7 +29,7 @@ export function WeekCalendar({ route }: { readonly route: Route }): ComponentChi
     getForecast(namespace, week, signal),
   )
   return loaded(live, (forecast) => {
-    const steps = columnsOf(forecast, Infinity)
+    const steps = buildChartColumns(forecast, Infinity)
     const ahead = steps.filter(({ runCount }) => runCount > 0)
     const shown = ahead.find(({ atMs }) => atMs === chosenMs) ?? ahead[0]
     const note = forecast.lowerBound === true ? 'still counting' : zoneName()
@@ -43,17 +48,17 @@ function grid(steps: readonly Column[], shown: Column | undefined, choose: (atMs
   const cell = (step: Column | undefined): ComponentChildren => {
     if (step === undefined) return h('span', null)
     if (step.runCount === 0) return h('span', { class: 'idle' })
-    const heat = 6 + 36 * heatOf(step.runCount, least, most)
+    const heat = 6 + 36 * computeHeat(step.runCount, least, most)
     const button = {
       type: 'button',
       style: { '--heat': `${heat}%` },
-      'aria-label': `${dayOf(step.atMs)} ${clockTime(step.atMs)}: ${plural(step.runCount, 'run')}`,
+      'aria-label': `${formatDay(step.atMs)} ${clockTime(step.atMs)}: ${plural(step.runCount, 'run')}`,
       'aria-pressed': step === shown,
       onClick: () => choose(step.atMs),
     } as const
     return h('button', button, shortCount(step.runCount))
   }
-  const days = [...Map.groupBy(steps, ({ atMs }) => dayOf(atMs))].slice(0, daysShown)
+  const days = [...Map.groupBy(steps, ({ atMs }) => formatDay(atMs))].slice(0, daysShown)
   return h(
     'div',
     { class: 'week' },
@@ -80,7 +85,7 @@ function Hour({
     `The hour from ${dayAndTime(atMs)}`,
     loaded(live, ({ peak: { sources = [] } = {} }) => {
       const runs = sources.filter(({ times }) => times)
-      return sourceTable(rareFirst(runs, { fromMs: atMs, untilMs: atMs + 3_600_000 }), route)
+      return sourceTable(sortRareFirst(runs, { fromMs: atMs, untilMs: atMs + 3_600_000 }), route)
     }),
   )
 }

@@ -7,26 +7,32 @@ import { card, commandLine, loaded } from '../controls.ts'
 import { useLive } from '../live.ts'
 import type { Schedule } from '../messages.ts'
 import { schedctl } from '../schedctl.ts'
-import { editableTime, instantOf, zoneName } from '../zone.ts'
-import { explain, sentenceOf } from './times-preview.ts'
+import { editableTime, parseInstant, zoneName } from '../zone.ts'
+import { explain, formatExplanation } from './times-preview.ts'
 
-const againMs = 10_000
+const pollIntervalMs = 10_000
 
 export function WhyNot({ schedule }: { readonly schedule: Schedule }): ComponentChildren {
   const { namespace = '', scheduleId = '', lastNominalTime } = schedule
   const [example] = useState(editableTime(lastNominalTime ?? Date.now()))
   const [asked, setAsked] = useState<string>()
-  const atTime = asked === undefined ? undefined : instantOf(asked)
-  const live = useLive(`why ${namespace} ${scheduleId} ${asked} ${atTime}`, againMs, async () => {
-    if (asked === undefined) return []
-    if (atTime === undefined) throw new Error(`"${asked}" is not a time such as ${example}.`)
-    return (await explain(namespace, { scheduleId, atTime })).explanations ?? []
-  })
+  const atTime = asked === undefined ? undefined : parseInstant(asked)
+  const live = useLive(
+    `why ${namespace} ${scheduleId} ${asked} ${atTime}`,
+    pollIntervalMs,
+    async () => {
+      if (asked === undefined) return []
+      if (atTime === undefined) throw new Error(`"${asked}" is not a time such as ${example}.`)
+      return (await explain(namespace, { scheduleId, atTime })).explanations ?? []
+    },
+  )
   const onSubmit = (event: Event): void => {
     event.preventDefault()
     setAsked((event.currentTarget as HTMLFormElement).querySelector('input')?.value)
   }
-  const answer = loaded(live, (all) => all.map(({ message }) => h('p', null, sentenceOf(message))))
+  const answer = loaded(live, (all) =>
+    all.map(({ message }) => h('p', null, formatExplanation(message))),
+  )
   return card(
     { title: 'Why did a run not happen?', note: zoneName() },
     h(

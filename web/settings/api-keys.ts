@@ -2,23 +2,29 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, post, remove } from '../api.ts'
-import { Action, card, empty, loaded, pill, table, when } from '../controls.ts'
+import { Action, card, empty, loaded, pill, table, relativeTime } from '../controls.ts'
 import { FormButton, type FormProps } from '../form.ts'
 import { fromNow } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { useNamespaces } from '../namespaces.ts'
 import { EditButton } from '../resources/edit.ts'
-import { commandOn, editing, type Kind, pathOf, type Resource } from '../resources/kind.ts'
-import { described, useResources } from '../resources/resource-list.ts'
+import {
+  buildResourceCommand,
+  makeEditable,
+  type Kind,
+  pathOf,
+  type Resource,
+} from '../resources/kind.ts'
+import { withDescription, useResources } from '../resources/resource-list.ts'
 import { type ShownOnce, useShownOnce } from '../resources/shown-once.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
-import { grantFields, grantIn, grantsCodec, grantsSetting, grantsText } from './grants.ts'
+import { grantFields, formatChosenGrant, grantsCodec, grantsSetting, grantsText } from './grants.ts'
 
 type ApiKey = Message<'ApiKey'> & Resource
 
-const lives = [30, 90, 365].map((days) => [`${days}d`, `in ${days} days`] as const)
-const endOf = (life: string): string =>
+const lifetimeChoices = [30, 90, 365].map((days) => [`${days}d`, `in ${days} days`] as const)
+const computeExpireTime = (life: string): string =>
   new Date(Date.now() + Number.parseInt(life, 10) * 86_400_000).toISOString()
 
 export const keyKind: Kind<ApiKey> = {
@@ -37,8 +43,8 @@ export const keyKind: Kind<ApiKey> = {
       name: 'expireTime',
       label: 'Expires',
       option: 'expires-in',
-      choices: [['', 'as before'], ...lives],
-      codec: { show: () => '', read: endOf },
+      choices: [['', 'as before'], ...lifetimeChoices],
+      codec: { show: () => '', read: computeExpireTime },
     },
   ],
 }
@@ -50,21 +56,21 @@ export function ApiKeys(props: PageProps): ComponentChildren {
   const [dialog, show] = useShownOnce()
   const none = empty('No API keys', 'Give each application and each person a key of their own.')
   const buttons = (key: ApiKey): ComponentChildren => [
-    h(EditButton<ApiKey>, { of: editing(keyKind, key), isQuiet: true }),
+    h(EditButton<ApiKey>, { of: makeEditable(keyKind, key), isQuiet: true }),
     revokeButton(key, session.actor === `key/${key.apiKeyId}`),
   ]
-  const form = creation(props, namespaces, show)
+  const form = buildCreateForm(props, namespaces, show)
   return card(
     { title: 'API keys', actions: h(FormButton, { label: 'New key', form }) },
     loaded(live, (keys) =>
       table(keys, { keyOf: ({ apiKeyId }) => apiKeyId, none }, [
-        { title: 'Key', isLong: true, cell: nameOf },
+        { title: 'Key', isLong: true, cell: renderName },
         { title: 'Roles', isLong: true, cell: ({ grants }) => grantsText(grants) },
         {
           title: 'Last used',
-          cell: ({ lastUsedTime }) => (lastUsedTime ? when(lastUsedTime) : 'never'),
+          cell: ({ lastUsedTime }) => (lastUsedTime ? relativeTime(lastUsedTime) : 'never'),
         },
-        { title: 'Expires', cell: expiryOf },
+        { title: 'Expires', cell: renderExpiry },
         { title: '', isActions: true, cell: buttons },
       ]),
     ),
@@ -72,14 +78,14 @@ export function ApiKeys(props: PageProps): ComponentChildren {
   )
 }
 
-function nameOf({ apiKeyId, description }: ApiKey): ComponentChildren {
+function renderName({ apiKeyId, description }: ApiKey): ComponentChildren {
   const id = h('code', null, apiKeyId)
-  return description === undefined ? id : described(description, id)
+  return description === undefined ? id : withDescription(description, id)
 }
 
-function expiryOf({ expireTime }: ApiKey): ComponentChildren {
+function renderExpiry({ expireTime }: ApiKey): ComponentChildren {
   if (expireTime === undefined) return 'never'
-  return Date.parse(expireTime) <= Date.now() ? pill('expired') : when(expireTime)
+  return Date.parse(expireTime) <= Date.now() ? pill('expired') : relativeTime(expireTime)
 }
 
 function revokeButton(key: ApiKey, isOwn: boolean): ComponentChildren {
@@ -94,7 +100,7 @@ function revokeButton(key: ApiKey, isOwn: boolean): ComponentChildren {
     isDangerous: true,
     isQuiet: true,
     question: `"${description}" stops working within a second. ${effect}`,
-    command: commandOn(keyKind, key, 'delete'),
+    command: buildResourceCommand(keyKind, key, 'delete'),
     async act() {
       await remove(pathOf(keyKind, key), { requestId: newRequestId() })
       return `Revoked key ${apiKeyId}.`
@@ -102,7 +108,7 @@ function revokeButton(key: ApiKey, isOwn: boolean): ComponentChildren {
   })
 }
 
-function creation(
+function buildCreateForm(
   props: PageProps,
   namespaces: readonly string[],
   show: (shown: ShownOnce) => void,
@@ -114,18 +120,18 @@ function creation(
     fields: [
       { name: 'description', label: 'Description', hint: 'shop backend' },
       ...grantFields(props, namespaces),
-      { name: 'life', label: 'Expires', choices: [...lives, ['', 'never']] },
+      { name: 'life', label: 'Expires', choices: [...lifetimeChoices, ['', 'never']] },
     ],
     command: (values) =>
       schedctl('key create', [], {
-        grant: grantIn(values),
+        grant: formatChosenGrant(values),
         description: values['description'],
         expiresIn: values['life'],
       }),
     async send(values, requestId) {
       const { description, life } = values
-      const grants = grantsCodec.read(grantIn(values))
-      const apiKey = { description, grants, expireTime: life ? endOf(life) : undefined }
+      const grants = grantsCodec.read(formatChosenGrant(values))
+      const apiKey = { description, grants, expireTime: life ? computeExpireTime(life) : undefined }
       const { key = '' } = await post<'CreateApiKeyResponse'>('/v1/apiKeys', { apiKey, requestId })
       const advice = 'Copy the key now. It is not shown again: the cluster keeps only its hash.'
       show({ title: 'Your new key', advice, secret: key })

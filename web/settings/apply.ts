@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks'
 import { ApiError, failureText, newRequestId, path, post } from '../api.ts'
 import { callout, card, commandLine, pill, sideBySide } from '../controls.ts'
 import { download } from '../download.ts'
-import { count, word } from '../format.ts'
+import { count, formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { listAll } from '../resources/resource-list.ts'
 import { schedctl } from '../schedctl.ts'
@@ -39,7 +39,7 @@ type Editor = ReturnType<typeof useEditor>
 /**
  * Loads the file parser on demand. Its YAML library would make the main bundle a quarter larger.
  */
-const files = (): Promise<typeof ResourceFile> =>
+const loadFileParser = (): Promise<typeof ResourceFile> =>
   (import('/ui/resource-file.js' as string) as Promise<typeof ResourceFile>).catch(() => {
     throw new Error('The part of the page that reads files did not load. Reload the page.')
   })
@@ -49,7 +49,7 @@ export function ExportAndApply({ route: { namespace }, session }: PageProps): Co
   const editor = useEditor()
   const { button, write } = editor
   const exported = async (format: Format): Promise<string> =>
-    (await files()).fileOf(await listAll(at, 'resources'), format)
+    (await loadFileParser()).formatResourceFile(await listAll(at, 'resources'), format)
   const save = (format: Format): ComponentChildren =>
     button(`Download ${format.toUpperCase()}`, async () =>
       download(`${namespace}.${format}`, await exported(format)),
@@ -66,14 +66,15 @@ export function ExportAndApply({ route: { namespace }, session }: PageProps): Co
   )
   if (!session.mayCall('ConfigService/ApplyResources', namespace)) return exporting
   const load = button('Load the current state', async () => write({ text: await exported('yaml') }))
-  const editing = card({ title: 'Apply', actions: load }, inputsOf(editor, at))
-  return [exporting, sideBySide(editing, card('Changes', changesOf(editor, at, namespace)))]
+  const editing = card({ title: 'Apply', actions: load }, renderInputs(editor, at))
+  return [exporting, sideBySide(editing, card('Changes', renderChanges(editor, at, namespace)))]
 }
 
-function inputsOf({ input, write, run, button }: Editor, at: string): ComponentChildren {
+function renderInputs({ input, write, run, button }: Editor, at: string): ComponentChildren {
   const open = ({ currentTarget }: Event): void => {
     const chosen = [...((currentTarget as HTMLInputElement).files ?? [])]
-    if (chosen.length > 0) run(async () => write({ text: await (await files()).textOf(chosen) }))
+    if (chosen.length > 0)
+      run(async () => write({ text: await (await loadFileParser()).readFiles(chosen) }))
   }
   const bound = (name: keyof Input) => ({
     value: input[name],
@@ -115,8 +116,8 @@ function inputsOf({ input, write, run, button }: Editor, at: string): ComponentC
   )
 }
 
-function changesOf({ input, outcome, button }: Editor, at: string, namespace: string) {
-  const deletedCount = countOf(outcome?.changes ?? [], 'DELETE')
+function renderChanges({ input, outcome, button }: Editor, at: string, namespace: string) {
+  const deletedCount = countChanges(outcome?.changes ?? [], 'DELETE')
   const [label, look] =
     deletedCount === 0
       ? ['Apply', 'main']
@@ -133,7 +134,7 @@ function changesOf({ input, outcome, button }: Editor, at: string, namespace: st
         ? callout(outcome.tone, outcome.text, accept)
         : 'Nothing changes before you have seen it here.',
     ),
-    outcome?.changes?.map(changeOf),
+    outcome?.changes?.map(renderChange),
     commandLine(schedctl('apply', [], { file: 'resources.yaml', ...pruning, namespace })),
   )
 }
@@ -167,7 +168,7 @@ function useEditor() {
 }
 
 async function send(at: string, { text, prune }: Input, fields: object): Promise<Change[]> {
-  const { resourcesIn, placeOf } = await files()
+  const { resourcesIn, placeOf } = await loadFileParser()
   const written = resourcesIn(text)
   const resources = written.map(({ value }) => value)
   try {
@@ -176,7 +177,7 @@ async function send(at: string, { text, prune }: Input, fields: object): Promise
     // List deletions first, because they most need the user's review.
     return changes
       .filter(({ action }) => action !== 'CHANGE_ACTION_NONE')
-      .toSorted((a, b) => countOf([b], 'DELETE') - countOf([a], 'DELETE'))
+      .toSorted((a, b) => countChanges([b], 'DELETE') - countChanges([a], 'DELETE'))
   } catch (error) {
     if (!(error instanceof ApiError) || error.violations.length === 0) throw error
     const lines = error.violations.map(
@@ -187,17 +188,17 @@ async function send(at: string, { text, prune }: Input, fields: object): Promise
 }
 
 const resources = (amount: number): string => plural(amount, 'resource')
-const countOf = (changes: readonly Change[], action: 'CREATE' | 'UPDATE' | 'DELETE'): number =>
+const countChanges = (changes: readonly Change[], action: 'CREATE' | 'UPDATE' | 'DELETE'): number =>
   changes.filter((change) => change.action === `CHANGE_ACTION_${action}`).length
 
 async function plan(at: string, input: Input): Promise<Outcome> {
   const changes = await send(at, input, { dryRun: true })
   if (changes.length === 0) return { tone: 'good', text: 'The cluster matches the file.' }
   const parts = (['CREATE', 'UPDATE', 'DELETE'] as const)
-    .filter((action) => countOf(changes, action) > 0)
-    .map((action) => `${count(countOf(changes, action))} ${action.toLowerCase()}d`)
+    .filter((action) => countChanges(changes, action) > 0)
+    .map((action) => `${count(countChanges(changes, action))} ${action.toLowerCase()}d`)
   const text = `${resources(changes.length)} would change: ${parts.join(', ')}.`
-  const tone = countOf(changes, 'DELETE') > 0 ? 'warn' : 'busy'
+  const tone = countChanges(changes, 'DELETE') > 0 ? 'warn' : 'busy'
   return { tone, text, changes, requestId: newRequestId() }
 }
 
@@ -214,7 +215,7 @@ async function apply(at: string, input: Input, agreed: Outcome): Promise<Outcome
   }
   // Never delete more than the diff showed. If it showed no deletions, turn pruning off, because
   // the server would replace a limit of 0 with its default.
-  const maxDeletions = countOf(now.changes, 'DELETE')
+  const maxDeletions = countChanges(now.changes, 'DELETE')
   const bounded = maxDeletions === 0 ? { ...input, prune: '' } : input
   const changes = await send(at, bounded, { maxDeletions, requestId: agreed.requestId })
   const failedCount = changes.filter(({ error }) => error !== undefined).length
@@ -223,16 +224,16 @@ async function apply(at: string, input: Input, agreed: Outcome): Promise<Outcome
   return { tone: 'bad', text: `${failedCount} of ${resources(changes.length)} failed.`, changes }
 }
 
-function changeOf(change: Change): ComponentChildren {
+function renderChange(change: Change): ComponentChildren {
   const { kind, resourceId, fields = [], warnings = [], error } = change
-  const action = word(change.action, 'CHANGE_ACTION')
+  const action = formatEnum(change.action, 'CHANGE_ACTION')
   const line = (sign: string, tone: string, field = '', value?: string): ComponentChildren =>
     value !== undefined && h('li', { class: tone }, `${sign} ${field}: ${value}`)
   const lines = fields.map(({ path: field, oldValue, newValue }) => [
     line('−', 'bad', field, oldValue),
     line('+', 'good', field, newValue),
   ])
-  const title = ` ${word(kind, 'RESOURCE_KIND')} ${resourceId}`
+  const title = ` ${formatEnum(kind, 'RESOURCE_KIND')} ${resourceId}`
   return h(
     'div',
     { class: 'resource-change' },

@@ -3,12 +3,21 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { ApiError, apiEvents, get, newRequestId, path, post } from '../api.ts'
-import { Action, card, empty, exactly, loaded, pill, table, when } from '../controls.ts'
+import {
+  Action,
+  card,
+  empty,
+  absoluteTime,
+  loaded,
+  pill,
+  table,
+  relativeTime,
+} from '../controls.ts'
 import { FormButton, type FormProps } from '../form.ts'
 import { bytes } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { searchField } from '../paged.ts'
-import { described, listAll, useFresh } from '../resources/resource-list.ts'
+import { withDescription, listAll, useFresh } from '../resources/resource-list.ts'
 import { go, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
@@ -38,7 +47,7 @@ export function Backups({ route, session }: PageProps): ComponentChildren {
   const mayChange = session.mayCall('ClusterService/CreateBackup')
   const actions = [
     searchField(route, 'location', 'another location'),
-    mayChange && h(FormButton, { label: 'Back up now', form: creation(route, location) }),
+    mayChange && h(FormButton, { label: 'Back up now', form: buildCreateForm(route, location) }),
   ]
   const nowhere = empty(
     'No location for backups',
@@ -56,7 +65,7 @@ export function Backups({ route, session }: PageProps): ComponentChildren {
           {
             title: 'Backup',
             isLong: true,
-            cell: (one) => described(exactly(one.createTime), one.backupId),
+            cell: (one) => withDescription(absoluteTime(one.createTime), one.backupId),
           },
           {
             title: 'State',
@@ -68,10 +77,10 @@ export function Backups({ route, session }: PageProps): ComponentChildren {
             isNumber: true,
             cell: (one) => (one.completeTime ? bytes(one.sizeBytes) : '–'),
           },
-          { title: 'Kind', isLong: true, cell: kindOf },
+          { title: 'Kind', isLong: true, cell: describeBackupKind },
           {
             title: 'Verified',
-            cell: ({ verifyTime }) => (verifyTime ? when(verifyTime) : 'never'),
+            cell: ({ verifyTime }) => (verifyTime ? relativeTime(verifyTime) : 'never'),
           },
           { title: '', isActions: true, cell: verify },
         ],
@@ -80,7 +89,7 @@ export function Backups({ route, session }: PageProps): ComponentChildren {
   )
 }
 
-const kindOf = ({ scheduled, encrypted }: Backup): string =>
+const describeBackupKind = ({ scheduled, encrypted }: Backup): string =>
   `${scheduled ? 'scheduled' : 'by hand'}, ${encrypted ? 'encrypted' : 'not encrypted'}`
 
 /**
@@ -92,7 +101,7 @@ const waitSeconds = 20
  * Waits for an operation for up to `waitSeconds`, and resolves to whether it has succeeded. Rejects
  * if it has failed.
  */
-async function hasSucceeded({ operationId = '' }: Message<'Operation'> = {}): Promise<boolean> {
+async function waitForSuccess({ operationId = '' }: Message<'Operation'> = {}): Promise<boolean> {
   const wait = path`/v1/operations/${operationId}:wait`
   const { operation = {} } = await get<'WaitOperationResponse'>(wait, {
     timeout: `${waitSeconds}s`,
@@ -102,7 +111,7 @@ async function hasSucceeded({ operationId = '' }: Message<'Operation'> = {}): Pr
   return operation.state === 'OPERATION_STATE_SUCCEEDED'
 }
 
-function creation(route: Route, shown: string): Omit<FormProps, 'close'> {
+function buildCreateForm(route: Route, shown: string): Omit<FormProps, 'close'> {
   return {
     title: 'Back up now',
     button: 'Back up',
@@ -112,7 +121,7 @@ function creation(route: Route, shown: string): Omit<FormProps, 'close'> {
     command: ({ location }) => schedctl('backup create', [], { location, wait: true }),
     async send({ location = '' }, requestId) {
       const { operation } = await post<'CreateBackupResponse'>(at, { location, requestId })
-      const isDone = await hasSucceeded(operation)
+      const isDone = await waitForSuccess(operation)
       go(route, { id: route.id, query: { location } })
       return isDone
         ? 'The backup is complete.'
@@ -125,7 +134,7 @@ function verifyButton({ backupId = '' }: Backup, location: string): ComponentChi
   const act = async (): Promise<string> => {
     const request = { location, requestId: newRequestId() }
     const started = await post<'VerifyBackupResponse'>(at + path`/${backupId}:verify`, request)
-    const isDone = await hasSucceeded(started.operation)
+    const isDone = await waitForSuccess(started.operation)
     return isDone
       ? `The checksums of ${backupId} are right.`
       : 'Verifying. Operations shows the outcome.'

@@ -3,16 +3,16 @@
 
 import type { ComponentChildren } from 'preact'
 import { resources } from '#proto/fields'
-import { longText, pill, when } from '../controls.ts'
+import { longText, pill, relativeTime } from '../controls.ts'
 import type { Message } from '../messages.ts'
-import { described, type Listing } from '../resources/resource-list.ts'
+import { withDescription, type Listing } from '../resources/resource-list.ts'
 import { weekdays } from '../resources/syntaxes.ts'
 import { formSettings } from '../resources/table-settings.ts'
 import { plural } from '../wording.ts'
 
 type Calendar = Message<'Calendar'>
 
-function contentOf(one: Calendar): string {
+function summarizeDays(one: Calendar): string {
   const [single, annual] = [one.days?.length ?? 0, one.annualDays?.length ?? 0]
   const parts = [
     single > 0 && plural(single, 'date'),
@@ -22,21 +22,22 @@ function contentOf(one: Calendar): string {
   return parts.filter(Boolean).join(', ') || 'none'
 }
 
-function nextDateOf({ days: all = [] }: Calendar): string {
+function formatNextDate({ days: all = [] }: Calendar): string {
   const today = new Date().toISOString().slice(0, 10)
   const coming = all.filter(({ date = '' }) => date >= today)
   const [next] = coming.toSorted((a, b) => (a.date ?? '').localeCompare(b.date ?? ''))
   return next === undefined ? '–' : `${next.date} ${next.name ?? ''}`
 }
 
-function subscriptionOf(calendar: Calendar): ComponentChildren {
+function renderSubscription(calendar: Calendar): ComponentChildren {
   const { icsUrl, lastError, lastReadTime, readWarnings = [] } = calendar
   if (icsUrl === undefined) return '–'
-  if (lastError !== undefined) return described(pill('cannot be read', 'bad'), longText(lastError))
+  if (lastError !== undefined)
+    return withDescription(pill('cannot be read', 'bad'), longText(lastError))
   if (lastReadTime === undefined) return 'being read'
-  const read = ['read ', when(lastReadTime)]
+  const read = ['read ', relativeTime(lastReadTime)]
   const warnings = readWarnings.map(({ message }) => `It ${message}.`).join(' ')
-  return warnings === '' ? read : described(read, longText(warnings))
+  return warnings === '' ? read : withDescription(read, longText(warnings))
 }
 
 export const calendars: Listing<Calendar> = {
@@ -44,10 +45,10 @@ export const calendars: Listing<Calendar> = {
   title: 'Calendars',
   purpose: 'Days such as public holidays, which schedules leave out or keep to.',
   columns: [
-    { title: 'Days', isLong: true, cell: contentOf },
-    { title: 'Next date', isLong: true, cell: nextDateOf },
-    { title: 'Subscription', isLong: true, cell: subscriptionOf },
+    { title: 'Days', isLong: true, cell: summarizeDays },
+    { title: 'Next date', isLong: true, cell: formatNextDate },
+    { title: 'Subscription', isLong: true, cell: renderSubscription },
   ],
   consequence: (one) =>
-    `${one.calendarId} and its days (${contentOf(one)}) are deleted, unless a schedule uses it.`,
+    `${one.calendarId} and its days (${summarizeDays(one)}) are deleted, unless a schedule uses it.`,
 }

@@ -1,7 +1,7 @@
 // The settings card for connections to message brokers.
 
 import { resources } from '#proto/fields'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import type { Kind } from '../resources/kind.ts'
 import { type Listing, testButton } from '../resources/resource-list.ts'
@@ -14,8 +14,11 @@ const kind: Kind<Connection> = {
   settings: formSettings('Connection', { titles: { advanced: 'Options of the broker' } }),
 }
 
-function brokerOf(one: Connection): string {
-  const name = choiceLabel(settingAt(kind.settings, 'kind'), word(one.kind, 'CONNECTION_KIND'))
+function describeBroker(one: Connection): string {
+  const name = choiceLabel(
+    settingAt(kind.settings, 'kind'),
+    formatEnum(one.kind, 'CONNECTION_KIND'),
+  )
   return one.tls === true ? `${name}, TLS` : name
 }
 
@@ -25,7 +28,7 @@ export const connections: Listing<Connection> = {
   initial: { kind: 'rabbitmq' },
   purpose: 'With a connection, tasks are published to RabbitMQ, NATS, Redis, Kafka or SQS.',
   columns: [
-    { title: 'Broker', cell: brokerOf },
+    { title: 'Broker', cell: describeBroker },
     { title: 'Addresses', isLong: true, cell: ({ addresses = [] }) => addresses.join(', ') },
     { title: 'Credential', cell: ({ credential }) => credential ?? '–' },
   ],

@@ -1,15 +1,15 @@
 // The credentials with which webhooks and broker connections authenticate.
 
 import { resources } from '#proto/fields'
-import { when } from '../controls.ts'
+import { relativeTime } from '../controls.ts'
 import type { Values } from '../form.ts'
 import type { Message } from '../messages.ts'
 import type { Kind } from '../resources/kind.ts'
 import type { Listing } from '../resources/resource-list.ts'
-import { changedOf, optionsOf, type Setting } from '../resources/setting.ts'
+import { findChangedSettings, buildSettingOptions, type Setting } from '../resources/setting.ts'
 import { findKind, formSettings, kindSetting } from '../resources/table-settings.ts'
 import type { CommandOptions } from '../schedctl.ts'
-import { usersText } from './users.ts'
+import { describeDependents } from './users.ts'
 
 type Credential = Message<'Credential'>
 
@@ -21,8 +21,8 @@ const material = settings.filter(({ isFor }) => isFor !== undefined)
  * Builds the schedctl options for a change. schedctl replaces all kind-specific settings together,
  * so if one has changed, the unchanged ones must be passed too.
  */
-function options(changed: readonly Setting[], values: Values): CommandOptions {
-  const others = optionsOf(
+function buildCredentialOptions(changed: readonly Setting[], values: Values): CommandOptions {
+  const others = buildSettingOptions(
     changed.filter((one) => one.isFor === undefined),
     values,
   )
@@ -30,12 +30,16 @@ function options(changed: readonly Setting[], values: Values): CommandOptions {
   const secrets = material.filter(({ type }) => type === 'password')
   const whole = { ...values, ...Object.fromEntries(secrets.map(({ name }) => [name, 'any'])) }
   const bearer = values['kind'] === 'bearer'
-  return { bearer, ...optionsOf(changedOf(material, {}, whole), whole), ...others }
+  return {
+    bearer,
+    ...buildSettingOptions(findChangedSettings(material, {}, whole), whole),
+    ...others,
+  }
 }
 
 const kind: Kind<Credential> = {
   ...resources.Credential,
-  options,
+  options: buildCredentialOptions,
   virtualValues: (one) => ({ kind: findKind('Credential', one).name }),
   settings: [kindSetting('Credential'), ...settings],
 }
@@ -50,15 +54,15 @@ export const credentials: Listing<Credential> = {
       title: 'Kind',
       cell: (one) => [
         findKind('Credential', one).label,
-        one.expireTime && [', ends ', when(one.expireTime)],
+        one.expireTime && [', ends ', relativeTime(one.expireTime)],
       ],
     },
     { title: 'Sent to', isLong: true, cell: (one) => one.allowedHosts?.join(', ') || 'any host' },
-    { title: 'Changed', cell: ({ updateTime }) => when(updateTime) },
+    { title: 'Changed', cell: ({ updateTime }) => relativeTime(updateTime) },
   ],
   consequence:
     ({ namespace = '', credentialId: id = '' }) =>
     async () =>
       `Deliveries that name ${id} fail until it is created again.` +
-      (await usersText(namespace, 'credential', id)),
+      (await describeDependents(namespace, 'credential', id)),
 }

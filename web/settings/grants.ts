@@ -2,7 +2,7 @@
 // `shop=editor` for one namespace, or just `viewer` for all namespaces.
 
 import type { Field, Values } from '../form.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { type Codec, codecs, type Setting } from '../resources/setting.ts'
 import type { PageProps } from '../session.ts'
@@ -12,7 +12,9 @@ type Grant = Message<'Grant'>
 export const grantsCodec = {
   show: (grants: readonly Grant[]): string =>
     grants
-      .map(({ namespace, role }) => `${namespace ? `${namespace}=` : ''}${word(role, 'ROLE')}`)
+      .map(
+        ({ namespace, role }) => `${namespace ? `${namespace}=` : ''}${formatEnum(role, 'ROLE')}`,
+      )
       .join(', '),
   read: (text: string): object[] =>
     codecs.list.read(text).map((written) => {
@@ -32,7 +34,9 @@ export const grantsSetting: Setting = {
 }
 
 export function grantsText(grants: readonly Grant[] = []): string {
-  const each = grants.map(({ namespace, role }) => `${word(role, 'ROLE')} in ${namespace ?? 'all'}`)
+  const each = grants.map(
+    ({ namespace, role }) => `${formatEnum(role, 'ROLE')} in ${namespace ?? 'all'}`,
+  )
   return each.join(', ') || 'none'
 }
 
@@ -62,6 +66,6 @@ export function grantFields({ session }: PageProps, namespaces: readonly string[
 }
 
 /** Formats the values of `grantFields` as a grant, such as `shop=editor`. */
-export function grantIn({ role = '', namespace = '' }: Values): string {
+export function formatChosenGrant({ role = '', namespace = '' }: Values): string {
   return namespace === '' || role === 'operator' ? role : `${namespace}=${role}`
 }

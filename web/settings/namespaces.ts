@@ -4,12 +4,12 @@
 import { type ComponentChildren, h } from 'preact'
 import { resources } from '#proto/fields'
 import { get } from '../api.ts'
-import { card, details, loaded, meter, pill, sideBySide, table, when } from '../controls.ts'
+import { card, details, loaded, meter, pill, sideBySide, table, relativeTime } from '../controls.ts'
 import { bytes, count } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { EditButton } from '../resources/edit.ts'
-import { editing, type Kind, pathOf } from '../resources/kind.ts'
-import { deleteButton, described, newButton } from '../resources/resource-list.ts'
+import { makeEditable, type Kind, pathOf } from '../resources/kind.ts'
+import { deleteButton, withDescription, newButton } from '../resources/resource-list.ts'
 import { useFresh, useResources } from '../resources/resource-list.ts'
 import { durationText } from '../resources/setting.ts'
 import { formSettings, settingAt } from '../resources/table-settings.ts'
@@ -42,31 +42,31 @@ export function ThisNamespace({ route: { namespace }, session }: PageProps): Com
   const edit = (label: string): ComponentChildren =>
     resource &&
     session.mayCall(kind.changedBy) &&
-    h(EditButton<Namespace>, { of: editing(kind, resource), name: label })
+    h(EditButton<Namespace>, { of: makeEditable(kind, resource), name: label })
   return sideBySide(
     card(
       { title: `Namespace ${namespace}`, actions: edit('Edit this namespace') },
-      loaded(own, (answer) => aboutOf(answer.namespace ?? {})),
+      loaded(own, (answer) => renderDetails(answer.namespace ?? {})),
     ),
-    card({ title: 'Use and quotas', actions: edit('Edit quotas') }, loaded(use, usageOf)),
+    card({ title: 'Use and quotas', actions: edit('Edit quotas') }, loaded(use, renderUsage)),
   )
 }
 
-const stateOf = ({ paused }: Namespace) => pill(paused === true ? 'paused' : 'active')
+const renderState = ({ paused }: Namespace) => pill(paused === true ? 'paused' : 'active')
 
-function aboutOf(one: Namespace): ComponentChildren {
+function renderDetails(one: Namespace): ComponentChildren {
   const { maxAge } = one.retention ?? {}
   return details([
-    ['State', stateOf(one)],
+    ['State', renderState(one)],
     ['Description', one.description],
     ['Webhooks go to', one.allowedHosts?.join(', ') || 'any host'],
     ['Finished tasks', `deleted after ${maxAge === undefined ? '7d' : durationText(maxAge)}`],
     ['Unknown queues', one.createQueuesOnUse ? 'are created with their first task' : 'are refused'],
-    ['Created', one.createTime && when(one.createTime)],
+    ['Created', one.createTime && relativeTime(one.createTime)],
   ])
 }
 
-function usageOf({ usage = {}, quotas: limits = {} }: Usage): ComponentChildren {
+function renderUsage({ usage = {}, quotas: limits = {} }: Usage): ComponentChildren {
   const rows = quotas.map(([quota, use]) => {
     const { label } = settingAt(kind.settings, `quotas.${quota}`)
     const [used, most] = [Number(usage[use] ?? 0), Number(limits[quota] ?? 0)]
@@ -86,7 +86,7 @@ export function AllNamespaces(props: PageProps): ComponentChildren {
     h('a', { href: linkTo(route, { namespace }) }, namespace)
   const buttons = (one: Namespace): ComponentChildren =>
     session.mayCall(kind.changedBy) && [
-      h(EditButton<Namespace>, { of: editing(kind, one), isQuiet: true }),
+      h(EditButton<Namespace>, { of: makeEditable(kind, one), isQuiet: true }),
       one.namespace !== 'default' &&
         deleteButton(kind, one, `${one.namespace} is deleted if it is empty, and all roles in it.`),
     ]
@@ -94,8 +94,8 @@ export function AllNamespaces(props: PageProps): ComponentChildren {
     { title: 'All namespaces', actions: newButton(kind, props) },
     loaded(live, (all) =>
       table(all, { keyOf: ({ namespace }) => namespace, none: '' }, [
-        { title: 'Name', isLong: true, cell: (one) => described(link(one), one.description) },
-        { title: 'State', cell: stateOf },
+        { title: 'Name', isLong: true, cell: (one) => withDescription(link(one), one.description) },
+        { title: 'State', cell: renderState },
         { title: '', isActions: true, cell: buttons },
       ]),
     ),

@@ -10,10 +10,10 @@ import { useNamespaces } from '../namespaces.ts'
 import { assertUnchanged, EditButton } from '../resources/edit.ts'
 import type { Editable } from '../resources/kind.ts'
 import { listAll, useList } from '../resources/resource-list.ts'
-import { valuesOf } from '../resources/setting.ts'
+import { toFormValues } from '../resources/setting.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
-import { grantFields, grantIn, grantsCodec, grantsSetting, grantsText } from './grants.ts'
+import { grantFields, formatChosenGrant, grantsCodec, grantsSetting, grantsText } from './grants.ts'
 
 type Person = Message<'SubjectGrants'>
 
@@ -25,10 +25,10 @@ export function People(props: PageProps): ComponentChildren {
     'For people who use single sign-on, and for JWTs and client certificates.',
   )
   const buttons = (person: Person): ComponentChildren => [
-    h(EditButton<Person>, { of: editingPerson(person), isQuiet: true }),
+    h(EditButton<Person>, { of: makePersonEditable(person), isQuiet: true }),
     removeButton(person),
   ]
-  const form = addition(props, namespaces, live.value ?? [])
+  const form = buildGrantForm(props, namespaces, live.value ?? [])
   return card(
     { title: 'People', actions: h(FormButton, { label: 'Give a role', form }) },
     loaded(live, (people) =>
@@ -46,25 +46,25 @@ function setGrants(subject: string, written: string, requestId: string): Promise
   return post(path`/v1/subjects/${subject}:setGrants`, { grants, requestId })
 }
 
-const commandOf = (subject: string, written: string): string =>
+const buildSetCommand = (subject: string, written: string): string =>
   schedctl('subject set', [subject], { grant: grantsCodec.words(written) })
 
 const readPeople = (): Promise<Person[]> => listAll('/v1/subjects', 'subjects')
 
-function editingPerson(resource: Person): Editable<Person> {
+function makePersonEditable(resource: Person): Editable<Person> {
   const { subject = '' } = resource
   const settings = [grantsSetting]
   const of: Editable<Person> = {
     name: subject,
     settings,
     resource,
-    valuesOf: (one) => valuesOf(settings, one),
+    valuesOf: (one) => toFormValues(settings, one),
     reread: async () => (await readPeople()).find((one) => one.subject === subject) ?? { subject },
     async save(change, requestId) {
       await assertUnchanged(of, change)
       return await setGrants(subject, change.values['grants'] ?? '', requestId)
     },
-    command: ({ values }) => commandOf(subject, values['grants'] ?? ''),
+    command: ({ values }) => buildSetCommand(subject, values['grants'] ?? ''),
   }
   return of
 }
@@ -76,12 +76,12 @@ function removeButton({ subject = '', grants }: Person): ComponentChildren {
     isDangerous: true,
     isQuiet: true,
     question: `${subject} loses these roles at once: ${grantsText(grants)}.`,
-    command: commandOf(subject, ''),
+    command: buildSetCommand(subject, ''),
     act: () => setGrants(subject, '', newRequestId()).then(() => `Removed ${subject}.`),
   })
 }
 
-function addition(
+function buildGrantForm(
   props: PageProps,
   namespaces: readonly string[],
   shown: readonly Person[],
@@ -90,7 +90,9 @@ function addition(
   // The call replaces all of the subject's roles, so it has to include the existing ones.
   const allRoles = (values: Values, people: readonly Person[]): string => {
     const { grants = [] } = people.find(({ subject }) => subject === subjectIn(values)) ?? {}
-    return [...new Set([...grantsCodec.words(grantsCodec.show(grants)), grantIn(values)])].join()
+    return [
+      ...new Set([...grantsCodec.words(grantsCodec.show(grants)), formatChosenGrant(values)]),
+    ].join()
   }
   const help = 'As the provider or the certificate names them. They see it after signing in.'
   return {
@@ -101,7 +103,7 @@ function addition(
       { name: 'subject', label: 'Subject', help, isRequired: true },
       ...grantFields(props, namespaces),
     ],
-    command: (values) => commandOf(subjectIn(values) || 'SUBJECT', allRoles(values, shown)),
+    command: (values) => buildSetCommand(subjectIn(values) || 'SUBJECT', allRoles(values, shown)),
     async send(values, requestId) {
       await setGrants(subjectIn(values), allRoles(values, await readPeople()), requestId)
       return `Saved ${subjectIn(values)}.`

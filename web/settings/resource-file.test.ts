@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { fileOf, placeOf, resourcesIn } from './resource-file.ts'
+import { formatResourceFile, placeOf, resourcesIn } from './resource-file.ts'
 
 const meant = { 'queue.labels.*': 'text', payloadJson: 'json' } as const
 const valuesIn = (text: string): unknown[] => resourcesIn(text, meant).map(({ value }) => value)
 
 test('the slices of a queue become one entry', () => {
   const slice = (queueId: string, key: string) => ({ queue: { queueId }, keys: [{ key }] })
-  const file = fileOf(
+  const file = formatResourceFile(
     [slice('a', '1'), slice('a', '2'), { queue: { queueId: 'b' }, keys: [] }],
     'yaml',
   )

@@ -4,11 +4,11 @@
 
 import {
   camelCase,
-  documentOf,
+  formatResourceDocument,
   type MeantAt,
-  resourcesWritten,
+  parseResources,
   SourceError,
-  type Written,
+  type ParsedResource,
 } from '#cli/resource-documents'
 import type { Message } from '../messages.ts'
 
@@ -24,7 +24,7 @@ type Resource = Message<'Resource'>
  * Formats exported resources as a file. The API splits a queue with many keys into several
  * consecutive entries, which this merges into one.
  */
-export function fileOf(exported: readonly Resource[], format: 'yaml' | 'json'): string {
+export function formatResourceFile(exported: readonly Resource[], format: 'yaml' | 'json'): string {
   const resources: Resource[] = []
   for (const resource of exported) {
     const last = resources.at(-1)
@@ -33,7 +33,7 @@ export function fileOf(exported: readonly Resource[], format: 'yaml' | 'json'): 
     resources.push({ ...resource, keys })
   }
   const sparse = JSON.parse(JSON.stringify({ resources }, withoutEmptyLists)) as { resources: [] }
-  return `${documentOf(sparse.resources, format)}\n`
+  return `${formatResourceDocument(sparse.resources, format)}\n`
 }
 
 const withoutEmptyLists = (name: string, value: unknown): unknown =>
@@ -43,7 +43,7 @@ const withoutEmptyLists = (name: string, value: unknown): unknown =>
  * Reads files and joins them into one multi-document YAML text. Like schedctl, it accepts only
  * UTF-8, or UTF-16 with a byte order mark.
  */
-export async function textOf(files: readonly File[]): Promise<string> {
+export async function readFiles(files: readonly File[]): Promise<string> {
   const texts = files.map(async (file) => {
     const bytes = new Uint8Array(await file.arrayBuffer())
     const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.subarray(0, 2).join()]
@@ -64,25 +64,25 @@ const resourcesMax = 1_000
 /**
  * Parses the resources in a text. If the text is invalid, it throws an error for the user to read.
  */
-export function resourcesIn(text: string, meant = meantInResources): readonly Written[] {
-  const written = read(text, meantBy(meant))
+export function resourcesIn(text: string, meant = meantInResources): readonly ParsedResource[] {
+  const written = read(text, createFieldTypeLookup(meant))
   if (written.length === 0) throw new Error('There is no resource in it.')
   if (written.length <= resourcesMax) return written
   throw new Error(`It has more than ${resourcesMax} resources. Apply it with the command below.`)
 }
 
-function read(text: string, meantAt: MeantAt): readonly Written[] {
+function read(text: string, meantAt: MeantAt): readonly ParsedResource[] {
   try {
-    return resourcesWritten({ file: 'Line', text }, meantAt)
+    return parseResources({ file: 'Line', text }, meantAt)
   } catch (error) {
     if (!(error instanceof SourceError)) throw error
-    const exact = error.message.includes('more digits') ? exactJson(text) : undefined
+    const exact = error.message.includes('more digits') ? parseExactJson(text) : undefined
     if (exact !== undefined) return exact.map((value) => ({ value, locationOf: (path) => path }))
     throw new Error(`Line ${error.line}: ${error.message}`, { cause: error })
   }
 }
 
-function meantBy(table: typeof meantInResources): MeantAt {
+function createFieldTypeLookup(table: typeof meantInResources): MeantAt {
   return (path) => {
     const steps = path.map(camelCase)
     const upTo = (length: number): string => steps.slice(0, length).join('.')
@@ -95,16 +95,16 @@ function meantBy(table: typeof meantInResources): MeantAt {
  * Converts the field path of a validation error, such as `resources[2].queue.max_tasks`, to a
  * position in the text.
  */
-export function placeOf(field: string, written: readonly Written[]): string {
+export function placeOf(field: string, written: readonly ParsedResource[]): string {
   if (field.startsWith('prune')) return 'Delete what the file leaves out'
   const [, at, path = ''] = /^resources\[(\d+)\]\.?(.*)$/s.exec(field) ?? []
   return written[Number(at)]?.locationOf(path).replace(/^Line:(\d+) ?/, 'Line $1, ') ?? field
 }
 
 /** Parses JSON without rounding long numbers. Returns undefined if the text is not JSON. */
-function exactJson(text: string): Written['value'][] | undefined {
+function parseExactJson(text: string): ParsedResource['value'][] | undefined {
   try {
-    const json = JSON.parse(text, keepingDigits) as { resources?: [] }
+    const json = JSON.parse(text, preserveDigits) as { resources?: [] }
     return [json.resources ?? json].flat()
   } catch {
     return undefined
@@ -115,7 +115,11 @@ function exactJson(text: string): Written['value'][] | undefined {
  * A JSON reviver that keeps the digits of numbers. A payload may contain a 19-digit id, which a
  * JavaScript number would round.
  */
-function keepingDigits(_: string, value: unknown, context?: { readonly source?: string }): unknown {
+function preserveDigits(
+  _: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
   if (typeof value !== 'number') return value
   const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown }
   if (rawJSON !== undefined && context?.source !== undefined) return rawJSON(context.source)

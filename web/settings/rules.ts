@@ -7,8 +7,13 @@ import { pill } from '../controls.ts'
 import type { Values } from '../form.ts'
 import type { Message } from '../messages.ts'
 import type { Kind } from '../resources/kind.ts'
-import { described, type Listing, ResourceCard, useResources } from '../resources/resource-list.ts'
-import { codecs, optionsOf, type Setting } from '../resources/setting.ts'
+import {
+  withDescription,
+  type Listing,
+  ResourceCard,
+  useResources,
+} from '../resources/resource-list.ts'
+import { codecs, buildSettingOptions, type Setting } from '../resources/setting.ts'
 import { formSettings } from '../resources/table-settings.ts'
 import type { CommandOptions } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
@@ -21,14 +26,14 @@ const checkbox = { type: 'checkbox', codec: codecs.presence, isHalf: true } as c
 const conditionSettings = conditions.map(([name, label]) => ({ name, label, ...checkbox }))
 
 /** Builds the schedctl options for a change. schedctl takes all conditions as one list, `--on`. */
-function options(changed: readonly Setting[], values: Values): CommandOptions {
+function buildRuleOptions(changed: readonly Setting[], values: Values): CommandOptions {
   const isListed = conditions.some(([name]) => changed.some((one) => one.name === name))
   const on = conditions.filter(([name]) => values[name])
   const names = on.map(([, label]) => label.toLowerCase().replace(' ', '-'))
-  return { ...optionsOf(changed, values), on: isListed && names.join(',') }
+  return { ...buildSettingOptions(changed, values), on: isListed && names.join(',') }
 }
 
-function kindOf(channels: readonly string[]): Kind<Rule> {
+function buildRuleKind(channels: readonly string[]): Kind<Rule> {
   const known =
     channels.length === 0 ? 'Create a channel first.' : `One or more of: ${channels.join(', ')}.`
   const settings = formSettings('NotificationRule', {
@@ -40,22 +45,22 @@ function kindOf(channels: readonly string[]): Kind<Rule> {
     ...resources.NotificationRule,
     // The conditions follow the first setting, which names the channels.
     settings: settings.toSpliced(1, 0, ...conditionSettings),
-    options,
+    options: buildRuleOptions,
     virtualValues: ({ severity }) => (severity === undefined ? { severity: 'error' } : {}),
   }
 }
 
-function stateOf({ disabled, alerts = [], warnings = [] }: Rule): ComponentChildren {
+function renderState({ disabled, alerts = [], warnings = [] }: Rule): ComponentChildren {
   if (disabled === true) return pill('off')
   const isFiring = alerts.some(({ endTime }) => endTime === undefined)
   const calm = warnings.length === 0 ? pill('watching', 'good') : pill('impaired', 'warn')
-  return described(isFiring ? pill('firing', 'bad') : calm, warnings.join('; '))
+  return withDescription(isFiring ? pill('firing', 'bad') : calm, warnings.join('; '))
 }
 
-function watchedBy(rule: Rule): ComponentChildren {
+function describeConditions(rule: Rule): ComponentChildren {
   const on = conditions.filter(([name]) => name in rule)
   const text = on.map(([, label]) => label.toLowerCase()).join(', ')
-  return described(text, rule.queue && `in queue ${rule.queue}`)
+  return withDescription(text, rule.queue && `in queue ${rule.queue}`)
 }
 
 export function Rules(props: PageProps): ComponentChildren {
@@ -63,7 +68,7 @@ export function Rules(props: PageProps): ComponentChildren {
   const channels = value.map(({ channelId = '' }) => channelId)
   const everything = Object.fromEntries(conditions.map(([name]) => [name, 'true']))
   const listing: Listing<Rule> = {
-    kind: kindOf(channels),
+    kind: buildRuleKind(channels),
     title: 'Rules',
     initial: {
       ...everything,
@@ -72,8 +77,8 @@ export function Rules(props: PageProps): ComponentChildren {
     },
     purpose: 'A rule tells you when tasks fail, are late or never run, and when schedules pause.',
     columns: [
-      { title: 'State', isLong: true, cell: stateOf },
-      { title: 'Watches', isLong: true, cell: watchedBy },
+      { title: 'State', isLong: true, cell: renderState },
+      { title: 'Watches', isLong: true, cell: describeConditions },
       { title: 'Notifies', isLong: true, cell: (rule) => rule.channels?.join(', ') },
     ],
     consequence: ({ ruleId }) =>

@@ -3,16 +3,26 @@
 import { type ComponentChildren, h } from 'preact'
 import { resources } from '#proto/fields'
 import { post } from '../api.ts'
-import { card, copyButton, empty, loaded, table, when } from '../controls.ts'
+import { card, copyButton, empty, loaded, table, relativeTime } from '../controls.ts'
 import { FormButton, type FormProps, type Values } from '../form.ts'
 import type { Message } from '../messages.ts'
-import { collectionPath, commandOn, type Kind, pathOf } from '../resources/kind.ts'
-import { deleteButton, described, nameField, useResources } from '../resources/resource-list.ts'
-import { changedOf, messageOf, optionsOf, type Setting } from '../resources/setting.ts'
+import { collectionPath, buildResourceCommand, type Kind, pathOf } from '../resources/kind.ts'
+import {
+  deleteButton,
+  withDescription,
+  nameField,
+  useResources,
+} from '../resources/resource-list.ts'
+import {
+  findChangedSettings,
+  buildMessage,
+  buildSettingOptions,
+  type Setting,
+} from '../resources/setting.ts'
 import { type ShownOnce, useShownOnce } from '../resources/shown-once.ts'
 import { formSettings } from '../resources/table-settings.ts'
 import type { PageProps } from '../session.ts'
-import { usersText } from './users.ts'
+import { describeDependents } from './users.ts'
 
 type Secret = Message<'WebhookSecret'>
 type Show = (shown: ShownOnce) => void
@@ -25,7 +35,7 @@ const creationSettings = formSettings('CreateWebhookSecretRequest', {
 const rotationSettings = formSettings('RotateWebhookSecretRequest')
 
 const filledOptions = (settings: readonly Setting[], values: Values) =>
-  optionsOf(changedOf(settings, {}, values), values)
+  buildSettingOptions(findChangedSettings(settings, {}, values), values)
 
 export function Secrets({ route: { namespace } }: PageProps): ComponentChildren {
   const live = useResources(secretKind, namespace)
@@ -39,20 +49,20 @@ export function Secrets({ route: { namespace } }: PageProps): ComponentChildren 
       label: 'Rotate',
       name: `Rotate secret ${secret.secretId}`,
       isQuiet: true,
-      form: rotation(secret, show),
+      form: buildRotateForm(secret, show),
     }),
-    deleteButton(secretKind, secret, () => consequenceOf(secret)),
+    deleteButton(secretKind, secret, () => describeDeletionEffects(secret)),
   ]
   const hasDefault = live.value?.some(({ secretId }) => secretId === 'default') === true
-  const form = { ...creation(namespace, show), initial: { id: hasDefault ? '' : 'default' } }
+  const form = { ...buildCreateForm(namespace, show), initial: { id: hasDefault ? '' : 'default' } }
   return card(
     { title: 'Signing secrets', actions: h(FormButton, { label: 'New secret', form }) },
     loaded(live, (secrets) =>
       table(secrets, { keyOf: ({ secretId }) => secretId, none }, [
         { title: 'Name', isLong: true, cell: ({ secretId }) => secretId },
-        { title: 'Algorithm', cell: algorithmOf },
-        { title: 'Fingerprint', isLong: true, cell: fingerprintOf },
-        { title: 'Created', cell: ({ createTime }) => when(createTime) },
+        { title: 'Algorithm', cell: renderAlgorithm },
+        { title: 'Fingerprint', isLong: true, cell: renderFingerprint },
+        { title: 'Created', cell: ({ createTime }) => relativeTime(createTime) },
         { title: '', isActions: true, cell: buttons },
       ]),
     ),
@@ -60,19 +70,22 @@ export function Secrets({ route: { namespace } }: PageProps): ComponentChildren 
   )
 }
 
-function algorithmOf({ publicKey }: Secret): ComponentChildren {
+function renderAlgorithm({ publicKey }: Secret): ComponentChildren {
   return publicKey === undefined ? 'HMAC-SHA256' : ['Ed25519 ', copyButton(publicKey, 'public key')]
 }
 
-function fingerprintOf(secret: Secret): ComponentChildren {
+function renderFingerprint(secret: Secret): ComponentChildren {
   const { fingerprint, previousFingerprint, previousExpireTime } = secret
-  const previous = previousExpireTime && [`${previousFingerprint} ends `, when(previousExpireTime)]
-  return described(h('code', null, fingerprint), previous)
+  const previous = previousExpireTime && [
+    `${previousFingerprint} ends `,
+    relativeTime(previousExpireTime),
+  ]
+  return withDescription(h('code', null, fingerprint), previous)
 }
 
-async function consequenceOf({ namespace = '', secretId = '' }: Secret): Promise<string> {
+async function describeDeletionEffects({ namespace = '', secretId = '' }: Secret): Promise<string> {
   const unsigned = secretId === 'default' ? ' Webhooks that name no secret go out unsigned.' : ''
-  const users = await usersText(namespace, 'secret', secretId)
+  const users = await describeDependents(namespace, 'secret', secretId)
   return `Webhooks that name ${secretId} fail until it is created again.${unsigned}${users}`
 }
 
@@ -86,7 +99,7 @@ function reveal(answer: Message<'CreateWebhookSecretResponse'>, show: Show): str
   return ''
 }
 
-function creation(namespace: string, show: Show): Omit<FormProps, 'close'> {
+function buildCreateForm(namespace: string, show: Show): Omit<FormProps, 'close'> {
   const help = 'The secret "default" signs all webhooks that name no other.'
   const secretOf = ({ id = '' }: Values): Secret => ({ namespace, secretId: id.trim() || 'NAME' })
   return {
@@ -94,9 +107,14 @@ function creation(namespace: string, show: Show): Omit<FormProps, 'close'> {
     button: 'Create',
     fields: [{ ...nameField('secretId'), help }, ...creationSettings],
     command: (values) =>
-      commandOn(secretKind, secretOf(values), 'create', filledOptions(creationSettings, values)),
+      buildResourceCommand(
+        secretKind,
+        secretOf(values),
+        'create',
+        filledOptions(creationSettings, values),
+      ),
     async send(values, requestId) {
-      const request = { ...secretOf(values), ...messageOf(creationSettings, values), requestId }
+      const request = { ...secretOf(values), ...buildMessage(creationSettings, values), requestId }
       return reveal(
         await post<'CreateWebhookSecretResponse'>(collectionPath(secretKind, namespace), request),
         show,
@@ -105,18 +123,18 @@ function creation(namespace: string, show: Show): Omit<FormProps, 'close'> {
   }
 }
 
-function rotation(secret: Secret, show: Show): Omit<FormProps, 'close'> {
+function buildRotateForm(secret: Secret, show: Show): Omit<FormProps, 'close'> {
   return {
     title: `Rotate secret ${secret.secretId}`,
     button: 'Rotate',
     initial: { overlap: '1d' },
     fields: rotationSettings,
     command: (values) =>
-      commandOn(secretKind, secret, 'rotate', filledOptions(rotationSettings, values)),
+      buildResourceCommand(secretKind, secret, 'rotate', filledOptions(rotationSettings, values)),
     send: async (values, requestId) =>
       reveal(
         await post<'RotateWebhookSecretResponse'>(`${pathOf(secretKind, secret)}:rotate`, {
-          ...messageOf(rotationSettings, values),
+          ...buildMessage(rotationSettings, values),
           requestId,
         }),
         show,

@@ -9,7 +9,7 @@ import { listAll } from '../resources/resource-list.ts'
  * Returns a sentence, with a leading space, that names the resources that use the secret or
  * credential. Returns '' if there are none. Tasks are not searched.
  */
-export async function usersText(
+export async function describeDependents(
   namespace: string,
   kind: 'secret' | 'credential',
   id: string,

@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { codeBlock } from '../controls.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import { meter } from '../inline.ts'
 import type { Message } from '../messages.ts'
 import { clockTime } from '../zone.ts'
@@ -42,5 +42,5 @@ export function attemptLog(attempt: Attempt, log: readonly LogLine[]): Component
 
 function lineText({ time = '', level, message = '' }: LogLine): string {
   const at = clockTime(Date.parse(time), { hasSeconds: true })
-  return `${at} ${word(level, 'LOG_LEVEL').padEnd(7)} ${message}`
+  return `${at} ${formatEnum(level, 'LOG_LEVEL').padEnd(7)} ${message}`
 }

@@ -2,13 +2,13 @@
 // columns low.
 
 import { type ComponentChildren, h } from 'preact'
-import { pill, resourceLink, when } from '../controls.ts'
+import { pill, resourceLink, relativeTime } from '../controls.ts'
 import type { CsvColumns } from '../csv.ts'
-import { skipText, targetText, word } from '../format.ts'
+import { skipText, targetText, formatEnum } from '../format.ts'
 import type { Task } from '../messages.ts'
 import type { Route } from '../route.ts'
 import { pairLines } from '../form-input.ts'
-import { waitOf, waitText } from './family.ts'
+import { findActiveWait, waitText } from './family.ts'
 import { causeText } from './words.ts'
 import { plural } from '../wording.ts'
 
@@ -40,13 +40,13 @@ export function stateCell(task: Task): ComponentChildren {
     .filter(Boolean)
     .join(', ')
   return [
-    pill(word(state, 'TASK_STATE')),
+    pill(formatEnum(state, 'TASK_STATE')),
     note && noteLine(h('span', { title: lastError?.message }, note)),
   ]
 }
 
 export function timeCell(time: string | undefined): ComponentChildren {
-  return h('span', { class: 'unbroken' }, when(time))
+  return h('span', { class: 'unbroken' }, relativeTime(time))
 }
 
 /** Renders the time at which a task ended, or otherwise the time at which it is due. */
@@ -54,18 +54,18 @@ export function dueCell(task: Task): ComponentChildren {
   const { state, endTime, nextAttemptTime, scheduleTime } = task
   // A skip may be recorded long after its scheduled time.
   if (state === 'TASK_STATE_SKIPPED') return timeCell(scheduleTime)
-  return timeCell(waitOf(task) ? undefined : (endTime ?? nextAttemptTime ?? scheduleTime))
+  return timeCell(findActiveWait(task) ? undefined : (endTime ?? nextAttemptTime ?? scheduleTime))
 }
 
 /** The columns of the CSV download. */
 export const taskColumns: CsvColumns<Task> = {
   id: idOf,
-  state: ({ state }) => word(state, 'TASK_STATE'),
+  state: ({ state }) => formatEnum(state, 'TASK_STATE'),
   queue: ({ queue }) => queue,
   target: ({ target }) => target?.webhook?.url ?? targetText(target),
   schedule: ({ scheduleId }) => scheduleId,
   created: ({ createTime }) => createTime,
-  due: (task) => (waitOf(task) ? undefined : task.scheduleTime),
+  due: (task) => (findActiveWait(task) ? undefined : task.scheduleTime),
   ended: ({ endTime }) => endTime,
   attempts: ({ attemptCount = 0 }) => attemptCount,
   'last status': ({ lastError, result }) => lastError?.httpStatus ?? result?.httpStatus,

@@ -9,7 +9,7 @@ import { plural } from '../wording.ts'
 export type Progress = Message<'GroupProgress'>
 
 /** Returns the progress of the tasks that this task is currently waiting for, if any. */
-export function waitOf({ awaited, started }: Task): Progress | undefined {
+export function findActiveWait({ awaited, started }: Task): Progress | undefined {
   return [awaited, started].find((one) => one?.deadlineTime !== undefined)
 }
 
@@ -27,21 +27,21 @@ export const hasRun = ({ started }: Task): boolean => started?.sealed === true
  * Returns the task's groups of children: the children that it waits for before its run, and the
  * children that its run started. Predecessors are not children, so they are excluded.
  */
-export function groupsOf({ parent, awaited, started }: Task): Progress[] {
+export function listChildGroups({ parent, awaited, started }: Task): Progress[] {
   return [parent?.after ? undefined : awaited, started].filter((one) => one !== undefined)
 }
 
 export function childCount(task: Task, name: keyof Progress & `${string}Count`): number {
-  return groupsOf(task).reduce((sum, group) => sum + (group[name] ?? 0), 0)
+  return listChildGroups(task).reduce((sum, group) => sum + (group[name] ?? 0), 0)
 }
 
 /** Returns a text such as `waits for 3 of 50 children`, or '' if the task is not waiting. */
 export function waitText(task: Task): string {
-  const wait = waitOf(task)
+  const wait = findActiveWait(task)
   if (wait === undefined) return ''
   const { unfinishedCount = 0, totalCount } = wait
   if (unfinishedCount === 0) return 'waits for its group to be sealed'
-  const all = groupsOf(task).includes(wait)
+  const all = listChildGroups(task).includes(wait)
     ? plural(totalCount, 'child', 'children')
     : plural(totalCount, 'predecessor')
   return `waits for ${count(unfinishedCount)} of ${all}`

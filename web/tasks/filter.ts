@@ -1,12 +1,12 @@
 // Parses a task filter from a page's URL, and converts it to API parameters and schedctl options.
 
 import type { Query } from '../api.ts'
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import type { CommandOptions } from '../schedctl.ts'
 
 export type Filter = Message<'TaskFilter'>
-type Address = Readonly<Record<string, string>>
+type UrlParameters = Readonly<Record<string, string>>
 
 /**
  * "No response" has the status 0, and is sent as the range from 0 to 99. The range from 0 to 0
@@ -14,17 +14,17 @@ type Address = Readonly<Record<string, string>>
  */
 const noStatusMax = 99
 
-export const listIn = (text = ''): string[] => text.split(',').filter((part) => part !== '')
+export const splitCommaList = (text = ''): string[] => text.split(',').filter((part) => part !== '')
 
 /**
  * Builds a filter from a page's URL parameters. Empty fields are omitted, because bulk calls reject
  * them.
  */
-export function filterIn(address: Address): Filter {
+export function parseTaskFilter(address: UrlParameters): Filter {
   const { states, queue, failure, status = '', kind } = address
   const fields = {
-    states: listIn(states).map((state) => `TASK_STATE_${state}`),
-    queues: listIn(queue),
+    states: splitCommaList(states).map((state) => `TASK_STATE_${state}`),
+    queues: splitCommaList(queue),
     taskIdPrefix: address['id'],
     scheduleId: address['schedule'],
     parentId: address['parent'],
@@ -32,8 +32,8 @@ export function filterIn(address: Address): Filter {
     labelSelector: address['labels'],
     errorContains: address['error'],
     causeId: address['cause'],
-    targetKinds: listIn(kind),
-    failureKinds: listIn(failure).map((name) => `FAILURE_KIND_${name}`),
+    targetKinds: splitCommaList(kind),
+    failureKinds: splitCommaList(failure).map((name) => `FAILURE_KIND_${name}`),
     httpStatuses:
       status === '' ? [] : [{ first: Number(status), last: Number(status) || noStatusMax }],
   }
@@ -45,12 +45,12 @@ export function filterIn(address: Address): Filter {
 export const timeFields = { created: 'createTime', due: 'scheduleTime', ended: 'endTime' } as const
 type TimeField = (typeof timeFields)[keyof typeof timeFields]
 
-export function timeFieldIn({ by = '' }: Address): TimeField {
+export function readTimeField({ by = '' }: UrlParameters): TimeField {
   return by === 'due' || by === 'ended' ? timeFields[by] : timeFields.created
 }
 
 /** Adds a time range to a filter. `since` and `until` are ISO times, or '' for an open end. */
-export function within(
+export function withTimeRange(
   filter: Filter,
   field: TimeField,
   { since, until }: { readonly since: string; readonly until: string },
@@ -62,7 +62,7 @@ export function within(
 /**
  * Converts a filter to the query parameters of a GET call, which can carry only one HTTP status.
  */
-export function queryOf(filter: Filter): Query {
+export function toTaskQuery(filter: Filter): Query {
   const { createTime, scheduleTime, endTime, httpStatuses, ...others } = filter
   const status = httpStatuses?.[0]
   const fields = {
@@ -80,9 +80,9 @@ export function queryOf(filter: Filter): Query {
 }
 
 /** Converts a filter to schedctl options. An empty filter becomes `--all`. */
-export function optionsOf(filter: Filter): CommandOptions {
+export function toTaskFilterOptions(filter: Filter): CommandOptions {
   const names = (values: readonly string[] | undefined, prefix: string): string | undefined =>
-    values?.map((value) => word(value, prefix).replaceAll(' ', '_')).join()
+    values?.map((value) => formatEnum(value, prefix).replaceAll(' ', '_')).join()
   const options = {
     state: names(filter.states, 'TASK_STATE'),
     queue: filter.queues?.join(),

@@ -6,15 +6,21 @@ import { useState } from 'preact/hooks'
 import { ApiError, newRequestId, patch, path, post, remove } from '../api.ts'
 import { Action, Menu } from '../controls.ts'
 import { type Field, Form, type FormProps, type Values } from '../form.ts'
-import { toBase64, word } from '../format.ts'
+import { toBase64, formatEnum } from '../format.ts'
 import type { Task } from '../messages.ts'
 import { go } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
-import { cancelQuestion, hasFailedWaiting, hasRun, runQuestion, waitOf } from './family.ts'
+import { cancelQuestion, hasFailedWaiting, hasRun, runQuestion, findActiveWait } from './family.ts'
 import { useSuggestions } from './filter-bar.ts'
-import { dueHint, dueOf, dueOptions, payloadText, withPayload } from '../form-input.ts'
-import { contentTypeOf } from './work-settings.ts'
+import {
+  dueHint,
+  parseDueTime,
+  dueOptions,
+  payloadText,
+  buildCommandWithPayload,
+} from '../form-input.ts'
+import { detectContentType } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
   readonly task: Task
@@ -30,9 +36,9 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   const { namespace, id } = route
   const { queue: queues = [] } = useSuggestions(namespace)
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
-  const state = word(task.state, 'TASK_STATE')
+  const state = formatEnum(task.state, 'TASK_STATE')
   const isWaiting = (state === 'pending' || state === 'retrying') && !hasRun(task)
-  const isBehindOthers = waitOf(task) !== undefined || hasFailedWaiting(task)
+  const isBehindOthers = findActiveWait(task) !== undefined || hasFailedWaiting(task)
   const opener = (label: string, onClick: () => void): ComponentChildren =>
     h('button', { key: label, type: 'button', onClick }, label)
   const action = (verb: string, label: string, done: string) => ({
@@ -40,7 +46,7 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
     label,
     after,
     command: schedctl(`task ${verb}`, [id], { namespace }),
-    act: () => change(task, verb, done),
+    act: () => callTaskMethod(task, verb, done),
   })
   const mayRedrive = session.mayCall('QueueService/RedriveDeadLetter', namespace)
   const close = (): void => {
@@ -79,10 +85,10 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   ]
 }
 
-async function change(task: Task, verb: string, done: string): Promise<string> {
+async function callTaskMethod(task: Task, verb: string, done: string): Promise<string> {
   const at = `${pathOf(task)}:${verb}`
   const answer = await post<'CancelTaskResponse'>(at, { requestId: newRequestId() })
-  const state = word(answer.task?.state, 'TASK_STATE')
+  const state = formatEnum(answer.task?.state, 'TASK_STATE')
   if (verb === 'cancel' && state !== 'cancelled') return `The task had already ended: ${state}.`
   const attempt = answer.inFlightAttempt?.attemptNumber
   return attempt === undefined ? done : `${done} Attempt ${attempt} was already in flight.`
@@ -113,7 +119,7 @@ function rescheduleForm(task: Task): Omit<FormProps, 'close'> {
     ],
     command: ({ at }) => schedctl('task reschedule', [taskId], { namespace, ...dueOptions(at) }),
     send: async ({ at }, requestId) => {
-      await post(`${pathOf(task)}:reschedule`, { ...dueOf(at), requestId })
+      await post(`${pathOf(task)}:reschedule`, { ...parseDueTime(at), requestId })
       return 'Task rescheduled.'
     },
   }
@@ -152,9 +158,17 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
     command(values) {
       const { url, payload, queue: to } = changesOf(values)
       if (isFailed)
-        return withPayload(payload, 'dlq redrive', [taskId], { namespace, url, toQueue: to })
+        return buildCommandWithPayload(payload, 'dlq redrive', [taskId], {
+          namespace,
+          url,
+          toQueue: to,
+        })
       if (Object.keys(changesOf(values)).length === 0) return ''
-      return withPayload(payload, 'task update', [taskId], { namespace, url, queue: to })
+      return buildCommandWithPayload(payload, 'task update', [taskId], {
+        namespace,
+        url,
+        queue: to,
+      })
     },
     send: (values, requestId) =>
       (isFailed ? redrive : update)(task, changesOf(values), requestId).catch(explainConflict),
@@ -168,7 +182,7 @@ export interface Changes {
   readonly queue?: string | undefined
 }
 
-export function overridesOf({ url, host, payload, queue }: Changes): object | undefined {
+export function buildOverrides({ url, host, payload, queue }: Changes): object | undefined {
   if ((url ?? host ?? payload ?? queue) === undefined) return undefined
   return {
     ...(host !== undefined && { host: host.trim() }),
@@ -180,7 +194,7 @@ export function overridesOf({ url, host, payload, queue }: Changes): object | un
 
 async function redrive(task: Task, changes: Changes, requestId: string): Promise<string> {
   const at = path`/v1/namespaces/${task.namespace ?? ''}/deadLetters/${task.taskId ?? ''}:redrive`
-  await post(at, { overrides: overridesOf(changes), etag: task.etag, requestId })
+  await post(at, { overrides: buildOverrides(changes), etag: task.etag, requestId })
   return 'Retrying the task.'
 }
 
@@ -194,7 +208,7 @@ async function update(task: Task, changes: Changes, requestId: string): Promise<
   const fields = {
     ...(url !== undefined && { target: { webhook: { ...task.target?.webhook, url: url.trim() } } }),
     ...(payload !== undefined && { payload: toBase64(payload) }),
-    ...(payload !== undefined && isDetected && { contentType: contentTypeOf(payload) }),
+    ...(payload !== undefined && isDetected && { contentType: detectContentType(payload) }),
     ...(queue !== undefined && { queue: queue.trim() }),
   }
   const updateMask = Object.keys(fields).join()

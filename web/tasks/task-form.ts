@@ -5,7 +5,7 @@ import type { Field, Values } from '../form.ts'
 import type { Task } from '../messages.ts'
 import * as table from '../resources/setting.ts'
 import { tableSettings } from '../resources/table-settings.ts'
-import { dueHint, dueOf, dueOptions, withPayload } from '../form-input.ts'
+import { dueHint, parseDueTime, dueOptions, buildCommandWithPayload } from '../form-input.ts'
 import { uncopiedParts, withContentType, withTarget } from './work-settings.ts'
 
 const titles = {
@@ -44,29 +44,29 @@ const callbackEvents = {
   onFailure: ['CALLBACK_EVENT_DEAD_LETTER', 'CALLBACK_EVENT_MISSED'],
 }
 
-export function taskOf(typed: Values): object {
+export function buildTask(typed: Values): object {
   const values = withContentType(typed)
   const callbacks = Object.entries(callbackEvents).flatMap(([name, events]) => {
     const url = values[name]?.trim() ?? ''
     return url === '' ? [] : [{ events, target: { webhook: { url } } }]
   })
-  const task = table.messageOf(table.changedOf(settings, {}, values), values)
-  return { ...task, ...dueOf(values['at']), taskId: values['id']?.trim(), callbacks }
+  const task = table.buildMessage(table.findChangedSettings(settings, {}, values), values)
+  return { ...task, ...parseDueTime(values['at']), taskId: values['id']?.trim(), callbacks }
 }
 
 export function createCommand(namespace: string, values: Values): string {
   const { id, payload, onSuccess, onFailure } = values
-  const options = table.optionsOf(table.changedOf(settings, {}, values), values)
+  const options = table.buildSettingOptions(table.findChangedSettings(settings, {}, values), values)
   const all = { namespace, id, ...dueOptions(values['at']), ...options, onSuccess, onFailure }
-  return withPayload(payload || undefined, 'task create', [], all)
+  return buildCommandWithPayload(payload || undefined, 'task create', [], all)
 }
 
 /**
  * Returns the form values for a copy of a task. The id, the time and the dedupe key are left empty,
  * so that the copy becomes a new task.
  */
-export function valuesOf(task: Task): Values {
-  const values = table.valuesOf(settings, task)
+export function taskToFormValues(task: Task): Values {
+  const values = table.toFormValues(settings, task)
   // The API returns 0 for a time limit that is not set. Show it as an empty field.
   const unset = settings
     .filter(({ name, codec }) => codec === table.codecs.duration && values[name] === '0s')
@@ -78,8 +78,8 @@ export function valuesOf(task: Task): Values {
   return { ...values, ...Object.fromEntries([...unset, ...callbacks]), 'dedupe.key': '' }
 }
 
-export function uncopiedOf(task: Task): string[] {
-  const { onSuccess, onFailure } = valuesOf(task)
+export function listUncopiedTaskParts(task: Task): string[] {
+  const { onSuccess, onFailure } = taskToFormValues(task)
   const copiedCount = [onSuccess, onFailure].filter(Boolean).length
   return uncopiedParts(task, {
     'its other callbacks': (task.callbacks?.length ?? 0) > copiedCount,

@@ -2,14 +2,14 @@
 // bar that shows its duration. An attempt can be expanded to show its request and response.
 
 import { type ComponentChildren, h } from 'preact'
-import { codeBlock, details, exactly, pill } from '../controls.ts'
-import { durationMs, payload, span, targetText, word } from '../format.ts'
+import { codeBlock, details, absoluteTime, pill } from '../controls.ts'
+import { durationMs, payload, formatSpan, targetText, formatEnum } from '../format.ts'
 import type { Message, Task } from '../messages.ts'
-import { shownHeaders } from '../secret-headers.ts'
-import { clockTime, dateTime, dayOf } from '../zone.ts'
+import { maskHeaders } from '../secret-headers.ts'
+import { clockTime, dateTime, formatDay } from '../zone.ts'
 import { pairLines } from '../form-input.ts'
 import { attemptLog, type LogLine } from './attempt-log.ts'
-import { hasRun, waitOf } from './family.ts'
+import { hasRun, findActiveWait } from './family.ts'
 import { causeText, sentence } from './words.ts'
 
 type Attempt = Message<'Attempt'>
@@ -26,8 +26,8 @@ interface Step {
   readonly isOpen?: boolean
 }
 
-const msOf = (time: string | undefined): number => Date.parse(time ?? '')
-const startOf = (attempt: Attempt): number => msOf(attempt.startTime ?? attempt.grantTime)
+const parseTimeMs = (time: string | undefined): number => Date.parse(time ?? '')
+const startOf = (attempt: Attempt): number => parseTimeMs(attempt.startTime ?? attempt.grantTime)
 
 /** `attempts` are newest first, as the API lists them. */
 export function timeline(
@@ -36,13 +36,13 @@ export function timeline(
   showsContents: boolean,
   log: readonly LogLine[],
 ): ComponentChildren {
-  const steps = stepsOf(task, attempts.toReversed(), Date.now())
+  const steps = buildSteps(task, attempts.toReversed(), Date.now())
   const fromMs = Math.min(...steps.map((step) => step.fromMs))
   const totalMs = Math.max(1, ...steps.map((step) => step.untilMs - fromMs))
   const last = steps.findLast((step) => step.attempt !== undefined)
   const items = steps.map((step, at) => {
     const { attempt } = step
-    const line = lineOf(step, { fromMs, totalMs })
+    const line = renderStepLine(step, { fromMs, totalMs })
     if (attempt === undefined) return h('li', { key: at }, h('div', { class: 'step' }, line))
     return h(
       'li',
@@ -51,7 +51,7 @@ export function timeline(
         'details',
         { open: step === last },
         h('summary', { class: 'step' }, line),
-        exchange(task, attempt, showsContents, log),
+        renderRequestAndResponse(task, attempt, showsContents, log),
       ),
     )
   })
@@ -62,10 +62,10 @@ export function timeline(
   ]
 }
 
-function stepsOf(task: Task, ended: readonly Attempt[], nowMs: number): Step[] {
+function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[] {
   const { inFlightAttempt, nextAttemptTime, endTime } = task
   const steps: Step[] = []
-  let atMs = msOf(task.createTime)
+  let atMs = parseTimeMs(task.createTime)
   let before: Attempt | undefined
   const wait = (untilMs: number, dueMs: number): void => {
     const name = waitName(before)
@@ -82,21 +82,24 @@ function stepsOf(task: Task, ended: readonly Attempt[], nowMs: number): Step[] {
     const { attemptNumber, endTime: attemptEnd }: Attempt = attempt
     const fromMs = startOf(attempt)
     const dueTime = before === undefined ? task.scheduleTime : before.nextAttemptTime
-    if (before !== undefined || attemptNumber === 1) wait(fromMs, msOf(dueTime) || fromMs)
-    atMs = msOf(attemptEnd) || nowMs
+    if (before !== undefined || attemptNumber === 1) wait(fromMs, parseTimeMs(dueTime) || fromMs)
+    atMs = parseTimeMs(attemptEnd) || nowMs
     steps.push({ title: `Attempt ${attemptNumber}`, fromMs, untilMs: atMs, attempt })
     before = attempt
   }
   // An expired task had already finished waiting for other tasks, so it did not end during that
   // wait.
   const hasEndedWaiting = task.awaited && !before && endTime && task.state !== 'TASK_STATE_EXPIRED'
-  if (waitOf(task) || hasRun(task) || hasEndedWaiting) {
-    const untilMs = msOf(endTime) || nowMs
+  if (findActiveWait(task) || hasRun(task) || hasEndedWaiting) {
+    const untilMs = parseTimeMs(endTime) || nowMs
     steps.push({ title: 'Waiting for other tasks', fromMs: atMs, untilMs, isOpen: !endTime })
   } else if (nextAttemptTime !== undefined) {
-    wait(Math.max(nowMs, msOf(nextAttemptTime)), msOf(nextAttemptTime))
-  } else if (endTime !== undefined && (before === undefined || msOf(endTime) - atMs >= 1_000)) {
-    wait(msOf(endTime), msOf(before?.nextAttemptTime ?? task.scheduleTime))
+    wait(Math.max(nowMs, parseTimeMs(nextAttemptTime)), parseTimeMs(nextAttemptTime))
+  } else if (
+    endTime !== undefined &&
+    (before === undefined || parseTimeMs(endTime) - atMs >= 1_000)
+  ) {
+    wait(parseTimeMs(endTime), parseTimeMs(before?.nextAttemptTime ?? task.scheduleTime))
   }
   return steps
 }
@@ -106,27 +109,28 @@ function waitName(before: Attempt | undefined): string {
   return before.nextAttemptTime === undefined ? 'Until the manual retry' : 'Backoff'
 }
 
-function lineOf(
+function renderStepLine(
   { title, fromMs, untilMs, attempt, isOpen = false }: Step,
   scale: { readonly fromMs: number; readonly totalMs: number },
 ): ComponentChildren {
   const lengthMs = Math.max(0, untilMs - fromMs)
   const percent = (ms: number): string => `${(100 * ms) / scale.totalMs}%`
   const style = { '--from': percent(fromMs - scale.fromMs), width: percent(lengthMs) }
-  const [outcome, tone] = attempt === undefined ? ['', isOpen ? 'open' : ''] : outcomeOf(attempt)
-  const day = dayOf(fromMs) === dayOf(Date.now()) ? '' : `${dayOf(fromMs)} `
+  const [outcome, tone] =
+    attempt === undefined ? ['', isOpen ? 'open' : ''] : describeOutcome(attempt)
+  const day = formatDay(fromMs) === formatDay(Date.now()) ? '' : `${formatDay(fromMs)} `
   const time = { dateTime: new Date(fromMs).toISOString(), title: dateTime(fromMs) }
   return [
     h('time', time, day, clockTime(fromMs, { hasSeconds: true })),
     h('span', { class: 'what' }, title, ' ', pill(outcome, tone)),
     h('span', { class: 'track' }, h('span', { class: `bar ${tone}`, style })),
-    h('span', { class: 'length' }, span(lengthMs)),
+    h('span', { class: 'length' }, formatSpan(lengthMs)),
   ]
 }
 
-function outcomeOf(attempt: Attempt): readonly [text: string, tone: string] {
+function describeOutcome(attempt: Attempt): readonly [text: string, tone: string] {
   const { outcome, error, result, lateSuccessTime } = attempt
-  const name = word(outcome, 'ATTEMPT_OUTCOME')
+  const name = formatEnum(outcome, 'ATTEMPT_OUTCOME')
   if (name === '') return ['running', 'busy']
   if (name === 'succeeded') return [result?.httpStatus ? `HTTP ${result.httpStatus}` : name, 'good']
   if (lateSuccessTime !== undefined) return ['succeeded too late', 'warn']
@@ -134,7 +138,7 @@ function outcomeOf(attempt: Attempt): readonly [text: string, tone: string] {
   return [causeText(error?.kind, error?.httpStatus), name === 'throttled' ? 'warn' : 'bad']
 }
 
-function exchange(
+function renderRequestAndResponse(
   task: Task,
   attempt: Attempt,
   showsContents: boolean,
@@ -152,10 +156,10 @@ function exchange(
     part(
       'Request',
       details([
-        ['Sent', exactly(attempt.startTime ?? attempt.grantTime)],
+        ['Sent', absoluteTime(attempt.startTime ?? attempt.grantTime)],
         ['By', executor?.replace('/', ' ')],
       ]),
-      requestOf(task, showsContents),
+      renderRequest(task, showsContents),
       isChangeable && h('p', { class: 'note' }, 'As the task is now: a retry may have changed it.'),
     ),
     part(
@@ -164,8 +168,8 @@ function exchange(
         ['Status', status],
         ['Error', sentence(error?.message)],
         ['Type', error?.errorType ?? result?.contentType],
-        ['Late success', attempt.lateSuccessTime && exactly(attempt.lateSuccessTime)],
-        ['Asked to wait', retryAfter && span(durationMs(retryAfter))],
+        ['Late success', attempt.lateSuccessTime && absoluteTime(attempt.lateSuccessTime)],
+        ['Asked to wait', retryAfter && formatSpan(durationMs(retryAfter))],
       ]),
       body === '' ? null : codeBlock(body, 'Response body'),
       attempt.endTime === undefined && h('p', { class: 'none' }, 'None yet.'),
@@ -174,13 +178,13 @@ function exchange(
   )
 }
 
-export function requestOf(
+export function renderRequest(
   task: Pick<Task, 'target' | 'payload' | 'contentType'>,
   showsContents: boolean,
 ): ComponentChildren {
   const { webhook, queue } = task.target ?? {}
-  const method = word(webhook?.method, 'HTTP_METHOD').toUpperCase() || 'POST'
-  const headers = shownHeaders((webhook ?? queue)?.headers ?? {})
+  const method = formatEnum(webhook?.method, 'HTTP_METHOD').toUpperCase() || 'POST'
+  const headers = maskHeaders((webhook ?? queue)?.headers ?? {})
   const type = task.contentType === undefined ? [] : [`content-type: ${task.contentType}`]
   const head = [
     webhook === undefined ? targetText(task.target) : `${method} ${webhook.url}`,

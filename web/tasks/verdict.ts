@@ -1,13 +1,13 @@
 // The banner at the top of a task's page, which explains why the task did or did not run.
 
 import { type ComponentChildren, h } from 'preact'
-import { callout, when } from '../controls.ts'
-import { skipText, span, word } from '../format.ts'
+import { callout, relativeTime } from '../controls.ts'
+import { skipText, formatSpan, formatEnum } from '../format.ts'
 import type { Message, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
 import { dateTime } from '../zone.ts'
 import { progressText } from './attempt-log.ts'
-import { hasFailedWaiting, hasRun, waitOf, waitText } from './family.ts'
+import { hasFailedWaiting, hasRun, findActiveWait, waitText } from './family.ts'
 import { sentence } from './words.ts'
 import { plural } from '../wording.ts'
 
@@ -24,13 +24,13 @@ export function verdict(
   task: Task,
   explanations: readonly Explanation[],
 ): ComponentChildren {
-  const { tone, headline, reasons } = verdictOf(task, explanations)
+  const { tone, headline, reasons } = explainTaskState(task, explanations)
   const lateSuccess = explanations.find(({ code }) => code === 'LATE_SUCCESS')?.message ?? ''
   const lines = [...reasons, lateSuccess]
     .filter(Boolean)
     .map((text) => h('p', null, sentence(inDisplayZone(text))))
   const text = h('div', { class: 'verdict' }, h('strong', null, headline), lines)
-  return callout(tone, text, remedyOf(route, task, explanations))
+  return callout(tone, text, renderRemedyLink(route, task, explanations))
 }
 
 /** Converts the UTC times in a message from the server to the display time zone. */
@@ -41,28 +41,32 @@ export function inDisplayZone(message: string): string {
 }
 
 /** Matches the codes of explanations that the page's timeline and details already cover. */
-const toldElsewhere =
+const redundantCodes =
   /^(?:CREATED|ATTEMPT|LATE_SUCCESS|REDRIVEN|NOT_DUE|RETRY_BACKOFF|MAX_AGE|START_DEADLINE)/
 
-function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
-  if (waitOf(task) || hasFailedWaiting(task)) return waitVerdict(task, explanations)
+function explainTaskState(task: Task, explanations: readonly Explanation[]): Verdict {
+  if (findActiveWait(task) || hasFailedWaiting(task)) return explainWait(task, explanations)
   const { attemptCount = 0, nextAttemptTime, endTime } = task
   const error = task.lastError?.message ?? ''
-  const waits = explanations.filter(({ code = '' }) => !toldElsewhere.test(code))
+  const waits = explanations.filter(({ code = '' }) => !redundantCodes.test(code))
   const reasons = waits.map(({ message = '' }) => message)
   const isPaused = waits.some(({ code = '' }) => code.endsWith('_PAUSED'))
-  switch (word(task.state, 'TASK_STATE')) {
+  switch (formatEnum(task.state, 'TASK_STATE')) {
     case 'pending': {
-      const headline = ['Has not run: it is not due yet. It is due ', when(nextAttemptTime), '.']
+      const headline = [
+        'Has not run: it is not due yet. It is due ',
+        relativeTime(nextAttemptTime),
+        '.',
+      ]
       return { tone: isPaused ? 'warn' : 'busy', headline, reasons }
     }
     case 'ready': {
-      const headline = ['Was due ', when(nextAttemptTime), ', and has to wait.']
+      const headline = ['Was due ', relativeTime(nextAttemptTime), ', and has to wait.']
       return { tone: 'warn', headline, reasons: [...reasons, error && `last error: ${error}`] }
     }
     case 'retrying': {
       const what = error === '' ? 'Was put off.' : `Attempt ${attemptCount} failed.`
-      const headline = [what, ' The next attempt is due ', when(nextAttemptTime), '.']
+      const headline = [what, ' The next attempt is due ', relativeTime(nextAttemptTime), '.']
       return { tone: 'warn', headline, reasons: [error, ...reasons] }
     }
     case 'claimed':
@@ -70,47 +74,59 @@ function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
       const { grantTime, deadlineTime } = task.inFlightAttempt ?? {}
       if (explanations.some(({ code }) => code === 'OVERRUN')) {
         const fact = `Attempt ${attemptCount} has timed out, but its handler is still running.`
-        const headline = [fact, ' The task stops waiting for it ', when(deadlineTime), '.']
+        const headline = [fact, ' The task stops waiting for it ', relativeTime(deadlineTime), '.']
         return { tone: 'warn', headline, reasons: [progressText(task.inFlightAttempt ?? {})] }
       }
-      const began = [`Attempt ${attemptCount} is running. It began `, when(grantTime)]
-      const headline = [began, ' and times out ', when(deadlineTime), '.']
+      const began = [`Attempt ${attemptCount} is running. It began `, relativeTime(grantTime)]
+      const headline = [began, ' and times out ', relativeTime(deadlineTime), '.']
       return { tone: 'busy', headline, reasons: [progressText(task.inFlightAttempt ?? {})] }
     }
     case 'completed': {
       const which = attemptCount > 1 ? `, with attempt ${attemptCount}` : ''
-      return { tone: 'good', headline: ['Succeeded ', when(endTime), `${which}.`], reasons: [] }
+      return {
+        tone: 'good',
+        headline: ['Succeeded ', relativeTime(endTime), `${which}.`],
+        reasons: [],
+      }
     }
     default:
-      return endOf(task, reasons.at(-1) ?? '')
+      return explainUnsuccessfulEnd(task, reasons.at(-1) ?? '')
   }
 }
 
 /** Explains a task that is waiting for other tasks, or that has failed because of them. */
-function waitVerdict(task: Task, explanations: readonly Explanation[]): Verdict {
+function explainWait(task: Task, explanations: readonly Explanation[]): Verdict {
   const told = explanations.filter(({ code = '' }) => /^AWAIT|^NOT_SEALED|_PAUSED$/.test(code))
   const reasons = told.map(({ message = '' }) => message)
   const own = hasRun(task) ? 'Its own attempt succeeded' : 'Has not run'
-  const wait = waitOf(task)
+  const wait = findActiveWait(task)
   if (wait === undefined) {
-    const why = endTexts[word(task.endReason, 'END_REASON')]
-    const headline = [`${own}. It failed `, when(task.endTime), `: ${why}.`]
+    const why = endTexts[formatEnum(task.endReason, 'END_REASON')]
+    const headline = [`${own}. It failed `, relativeTime(task.endTime), `: ${why}.`]
     return { tone: 'bad', headline, reasons }
   }
-  const headline = [`${own}. It ${waitText(task)}, and gives up `, when(wait.deadlineTime), '.']
+  const headline = [
+    `${own}. It ${waitText(task)}, and gives up `,
+    relativeTime(wait.deadlineTime),
+    '.',
+  ]
   const isTroubled = told.some(({ code = '' }) => /_FAILED$|_PAUSED$/.test(code))
   return { tone: isTroubled ? 'warn' : 'busy', headline, reasons }
 }
 
 /** Explains a task that has ended without success. */
-function endOf(task: Task, explanation: string): Verdict {
+function explainUnsuccessfulEnd(task: Task, explanation: string): Verdict {
   const { attemptCount = 0, endTime, startDeadline = '0s' } = task
   const error = task.lastError?.message ?? ''
-  const reason = word(task.endReason, 'END_REASON')
+  const reason = formatEnum(task.endReason, 'END_REASON')
   const why = endTexts[reason] ?? reason
-  switch (word(task.state, 'TASK_STATE')) {
+  switch (formatEnum(task.state, 'TASK_STATE')) {
     case 'failed': {
-      const headline = ['Failed ', when(endTime), ` after ${plural(attemptCount, 'attempt')}.`]
+      const headline = [
+        'Failed ',
+        relativeTime(endTime),
+        ` after ${plural(attemptCount, 'attempt')}.`,
+      ]
       return { tone: 'bad', headline, reasons: [error, why] }
     }
     case 'skipped': {
@@ -118,7 +134,7 @@ function endOf(task: Task, explanation: string): Verdict {
       return { tone: 'warn', headline, reasons: [skipText(task.skipReason)] }
     }
     case 'expired': {
-      const limit = span(Number.parseFloat(startDeadline) * 1_000)
+      const limit = formatSpan(Number.parseFloat(startDeadline) * 1_000)
       const headline = `Did not run: it could not start within ${limit} of its time.`
       return { tone: 'warn', headline, reasons: [error] }
     }
@@ -127,7 +143,7 @@ function endOf(task: Task, explanation: string): Verdict {
       const given = /^[^:]*: (.*)/s.exec(explanation)?.[1]
       const what = attemptCount === 0 ? 'Did not run: it was cancelled ' : 'Was cancelled '
       const reasons = [why, given === undefined ? '' : `reason: ${given}`]
-      return { tone: '', headline: [what, when(endTime), '.'], reasons }
+      return { tone: '', headline: [what, relativeTime(endTime), '.'], reasons }
     }
   }
 }
@@ -148,7 +164,11 @@ const endTexts: Readonly<Record<string, string>> = {
 }
 
 /** Renders a link to the page where the user can fix whatever is blocking the task. */
-function remedyOf(route: Route, task: Task, all: readonly Explanation[]): ComponentChildren {
+function renderRemedyLink(
+  route: Route,
+  task: Task,
+  all: readonly Explanation[],
+): ComponentChildren {
   const codes = [...all.map(({ code }) => code), task.endReason].join(' ')
   const link = (label: string, to: Partial<Route>): ComponentChildren =>
     h('a', { class: 'button', href: linkTo(route, to) }, label)

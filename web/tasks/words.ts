@@ -1,6 +1,6 @@
 // Formats failure causes and server messages for display.
 
-import { word } from '../format.ts'
+import { formatEnum } from '../format.ts'
 import { capitalized } from '../wording.ts'
 
 const causes: Readonly<Record<string, string>> = {
@@ -19,7 +19,9 @@ const causes: Readonly<Record<string, string>> = {
 
 /** Returns a short name for a failure's cause, such as `HTTP 500` or `Timeout`. */
 export function causeText(kind: string | undefined, httpStatus = 0): string {
-  return httpStatus > 0 ? `HTTP ${httpStatus}` : (causes[word(kind, 'FAILURE_KIND')] ?? 'Error')
+  return httpStatus > 0
+    ? `HTTP ${httpStatus}`
+    : (causes[formatEnum(kind, 'FAILURE_KIND')] ?? 'Error')
 }
 
 /** Turns a message from the server into a sentence, by capitalizing it and adding a full stop. */

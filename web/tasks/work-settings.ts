@@ -69,10 +69,13 @@ export function withTarget(settings: readonly Setting[], at = ''): Setting[] {
 /** If the content type is empty, fills it in from the payload. */
 export function withContentType(values: Values, at = ''): Values {
   const given = values[`${at}contentType`]?.trim()
-  return { ...values, [`${at}contentType`]: given || contentTypeOf(values[`${at}payload`] ?? '') }
+  return {
+    ...values,
+    [`${at}contentType`]: given || detectContentType(values[`${at}payload`] ?? ''),
+  }
 }
 
-export function contentTypeOf(text: string): string {
+export function detectContentType(text: string): string {
   if (text === '') return ''
   try {
     JSON.parse(text)

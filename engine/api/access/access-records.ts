@@ -22,7 +22,7 @@ const packr = new Packr({ useRecords: false })
 const keyCodec = apiCodec('ApiKey')
 export const subjectCodec = apiCodec('SubjectGrants')
 
-export function hashOf(text: string): Buffer {
+export function hashKeyText(text: string): Buffer {
   return createHash('sha256').update(text).digest()
 }
 
@@ -40,7 +40,7 @@ export function decodeKey(value: Uint8Array): StoredKey {
  * Returns the changes that remove every grant in a namespace, so that a new namespace with the same
  * name does not inherit them.
  */
-export function grantRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
+export function planGrantRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
   const remains = (grant: Grant): boolean => grant.namespace !== namespace
   const changes: ResourceChange[] = []
   for (const { key, version: expected, value } of table.list('apiKey')) {

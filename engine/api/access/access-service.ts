@@ -15,18 +15,18 @@ import { type Handler, type Handlers, type Methods, serve } from '../request/met
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import {
-  change,
+  commitChanges,
   checkEtag,
   etagOf,
   notFound,
-  pageOfMessages,
+  paginateMessages,
   refresh,
 } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { required, validated } from '../service/checks.ts'
-import { type ApiKeyMessage, encodeKey, hashOf, subjectCodec } from './access-records.ts'
+import { required, runValidation } from '../service/checks.ts'
+import { type ApiKeyMessage, encodeKey, hashKeyText, subjectCodec } from './access-records.ts'
 import { anonymous, type Callers } from './callers.ts'
-import { may } from './guard.ts'
+import { callerHasRole } from './guard.ts'
 
 /** The maximum number of grants that one key or subject can have. */
 export const grantsMax = 100
@@ -61,20 +61,22 @@ const methods: Methods<'AccessService', AccessContext> = {
     if (given.apiKeyId !== '') v.add('api_key.api_key_id', 'is made by the server: leave it out')
     checkKey(context, v, given)
     v.check()
-    const caller = callerOf(call)
-    assertMayGive(caller, given.grants)
+    const caller = requireCaller(call)
+    assertMayGrant(caller, given.grants)
     const { actor } = caller
-    const made = callers.make({ actor, requestId }, random)
+    const made = callers.deriveKey({ actor, requestId }, random)
     const derived = { etag: '', createTime: null, lastUsedTime: null }
     const shown = { ...given, ...derived, apiKeyId: made.id, createdBy: actor }
-    const value = encodeKey({ shown, hash: hashOf(made.text), nonce: made.nonce })
-    const { repeated } = await change(context, { call, requestId, method: 'CreateApiKey' }, () => [
-      { kind: 'apiKey', key: made.id, expected: 'absent', value },
-    ])
+    const value = encodeKey({ shown, hash: hashKeyText(made.text), nonce: made.nonce })
+    const { repeated } = await commitChanges(
+      context,
+      { call, requestId, method: 'CreateApiKey' },
+      () => [{ kind: 'apiKey', key: made.id, expected: 'absent', value }],
+    )
     const record = context.store.table.get('apiKey', made.id)
     if (record !== undefined) {
-      const { nonce } = callers.stored(record)
-      const { text } = repeated ? callers.make({ actor, requestId }, random, nonce) : made
+      const { nonce } = callers.decodeCached(record)
+      const { text } = repeated ? callers.deriveKey({ actor, requestId }, random, nonce) : made
       return { apiKey: toWire(context, record), key: text }
     }
     // An earlier try of this request created the key, and it has been deleted since.
@@ -83,20 +85,20 @@ const methods: Methods<'AccessService', AccessContext> = {
 
   async GetApiKey(context, request, call) {
     await refresh(context, call)
-    return { apiKey: toWire(context, read(context, request.apiKeyId, call)) }
+    return { apiKey: toWire(context, readManageableKey(context, request.apiKeyId, call)) }
   },
 
   async ListApiKeys(context, request, call) {
-    const paging = validated((v) => checkPaging(v, request))
+    const paging = runValidation((v) => checkPaging(v, request))
     await refresh(context, call)
     const { namespace } = request
-    const caller = callerOf(call)
+    const caller = requireCaller(call)
     const keys = context.store.table.list('apiKey').filter((record) => {
-      const { grants } = context.callers.stored(record).shown
+      const { grants } = context.callers.decodeCached(record).shown
       const isInScope = namespace === '' || grants.some((grant) => grant.namespace === namespace)
-      return isInScope && mayGive(caller, grants)
+      return isInScope && mayGrant(caller, grants)
     })
-    const page = pageOfMessages(keys, paging, ({ key }) => key, {
+    const page = paginateMessages(keys, paging, ({ key }) => key, {
       message: 'ApiKey',
       toWire: (record) => toWire(context, record),
     })
@@ -109,29 +111,29 @@ const methods: Methods<'AccessService', AccessContext> = {
     const changes = required(v, 'api_key', request.apiKey)
     const mask = request.updateMask?.paths ?? []
     const id = changes.apiKeyId
-    await change(context, { call, requestId, method: 'UpdateApiKey' }, () => {
-      const record = read(context, id, call)
+    await commitChanges(context, { call, requestId, method: 'UpdateApiKey' }, () => {
+      const record = readManageableKey(context, id, call)
       checkEtag(changes.etag, record.version, `API key ${id}`)
-      const stored = context.callers.stored(record)
+      const stored = context.callers.decodeCached(record)
       const current = stored.shown
       const merged = mergeMasked(v, { message: 'ApiKey', current, changes, mask })
       checkKey(context, v, merged)
       v.check()
-      assertMayGive(callerOf(call), merged.grants)
+      assertMayGrant(requireCaller(call), merged.grants)
       const value = encodeKey({ ...stored, shown: merged })
       return [{ kind: 'apiKey', key: id, expected: record.version, value }]
     })
-    return { apiKey: toWire(context, read(context, id, call)) }
+    return { apiKey: toWire(context, readManageableKey(context, id, call)) }
   },
 
   async DeleteApiKey(context, request, call) {
-    const requestId = validated((v) => checkRequestId(v, request.requestId))
+    const requestId = runValidation((v) => checkRequestId(v, request.requestId))
     const { apiKeyId: id, allowMissing } = request
     await refresh(context, call)
     const { table } = context.store
     if (table.get('apiKey', id) === undefined && allowMissing) return {}
-    await change(context, { call, requestId, method: 'DeleteApiKey' }, () => {
-      read(context, id, call)
+    await commitChanges(context, { call, requestId, method: 'DeleteApiKey' }, () => {
+      readManageableKey(context, id, call)
       const removed = (kind: 'apiKey' | 'apiKeyUse') =>
         ({ kind, key: id, expected: 'any', value: undefined }) as const
       const hasUse = table.get('apiKeyUse', id) !== undefined
@@ -147,13 +149,13 @@ const methods: Methods<'AccessService', AccessContext> = {
     if (!subjectForm.test(subject)) v.add('subject', 'must be 1 to 256 visible ASCII characters')
     checkGrants(context, v, 'grants', grants)
     v.check()
-    const caller = callerOf(call)
-    if (grants.length > 0) assertMayGive(caller, grants)
-    await change(context, { call, requestId, method: 'SetSubjectGrants' }, () => {
+    const caller = requireCaller(call)
+    if (grants.length > 0) assertMayGrant(caller, grants)
+    await commitChanges(context, { call, requestId, method: 'SetSubjectGrants' }, () => {
       const record = context.store.table.get('subject', subject)
       const before = record === undefined ? [] : subjectCodec.decode(record.value).grants
       // Other admins' grants stay: a person may belong to several teams.
-      const all = [...before.filter((grant) => !mayGive(caller, [grant])), ...grants]
+      const all = [...before.filter((grant) => !mayGrant(caller, [grant])), ...grants]
       if (all.length > grantsMax) v.add('grants', `are ${all.length} with those of other admins`)
       v.check()
       if (record === undefined && all.length === 0) return []
@@ -164,15 +166,15 @@ const methods: Methods<'AccessService', AccessContext> = {
   },
 
   async ListSubjectGrants(context, request, call) {
-    const paging = validated((v) => checkPaging(v, request))
+    const paging = runValidation((v) => checkPaging(v, request))
     await refresh(context, call)
-    const caller = callerOf(call)
+    const caller = requireCaller(call)
     const all = context.store.table.list('subject').map(({ value }) => subjectCodec.decode(value))
     const own = all.flatMap(({ subject, grants: given }) => {
-      const grants = given.filter((grant) => mayGive(caller, [grant]))
+      const grants = given.filter((grant) => mayGrant(caller, [grant]))
       return grants.length === 0 ? [] : [{ subject, grants }]
     })
-    const page = pageOfMessages(own, paging, ({ subject }) => subject, {
+    const page = paginateMessages(own, paging, ({ subject }) => subject, {
       message: 'SubjectGrants',
       toWire: (one) => one,
     })
@@ -207,24 +209,25 @@ function checkGrants({ view }: AccessContext, v: Violations, field: string, gran
  * Returns the record of an API key. A key that the caller may not manage is reported as missing, so
  * that the caller cannot learn that it exists (ACCESS-3).
  */
-function read(context: AccessContext, id: string, call: CallContext): ResourceRecord {
+function readManageableKey(context: AccessContext, id: string, call: CallContext): ResourceRecord {
   const record = context.store.table.get('apiKey', id)
   const isTheirs =
-    record !== undefined && mayGive(callerOf(call), context.callers.stored(record).shown.grants)
+    record !== undefined &&
+    mayGrant(requireCaller(call), context.callers.decodeCached(record).shown.grants)
   if (isTheirs) return record
   throw notFound('apiKey', id)
 }
 
 function toWire(context: AccessContext, record: ResourceRecord): ApiKeyMessage {
   return {
-    ...context.callers.stored(record).shown,
+    ...context.callers.decodeCached(record).shown,
     etag: etagOf(record.version),
     createTime: toTimestamp(record.createdMs),
-    lastUsedTime: toTimestamp(context.callers.usedMs(record.key)),
+    lastUsedTime: toTimestamp(context.callers.lastUsedMs(record.key)),
   }
 }
 
-function callerOf({ caller }: CallContext): Caller {
+function requireCaller({ caller }: CallContext): Caller {
   if (caller !== undefined) return caller
   throw new SchedulerError('UNAUTHENTICATED', 'send an API key or a client certificate')
 }
@@ -233,15 +236,16 @@ function callerOf({ caller }: CallContext): Caller {
  * An operator may grant any role. An admin may grant any role except operator, in the namespaces
  * that it administers (ACCESS-3).
  */
-function mayGive(caller: Caller, grants: readonly Grant[]): boolean {
-  if (may(caller, 'ROLE_OPERATOR', undefined)) return true
+function mayGrant(caller: Caller, grants: readonly Grant[]): boolean {
+  if (callerHasRole(caller, 'ROLE_OPERATOR', undefined)) return true
   const isOwn = ({ namespace, role }: Grant): boolean =>
-    role !== 'ROLE_OPERATOR' && may(caller, 'ROLE_ADMIN', namespace === '' ? undefined : namespace)
+    role !== 'ROLE_OPERATOR' &&
+    callerHasRole(caller, 'ROLE_ADMIN', namespace === '' ? undefined : namespace)
   return grants.length > 0 && grants.every(isOwn)
 }
 
-function assertMayGive(caller: Caller, grants: readonly Grant[]): void {
-  if (mayGive(caller, grants)) return
+function assertMayGrant(caller: Caller, grants: readonly Grant[]): void {
+  if (mayGrant(caller, grants)) return
   const rule = `${caller.actor} may give roles in namespaces that it is an admin of`
   throw new SchedulerError('PERMISSION_DENIED', `${rule}, but not operator`, {
     metadata: { role: 'admin' },

@@ -10,7 +10,7 @@ import { resourceLimits } from '#engine/catalog/resource-table'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import {
   apiCodec,
   type MessageInputs,
@@ -21,13 +21,13 @@ import {
 import type { Proof } from '../request/context.ts'
 import type { Handler } from '../request/methods.ts'
 import { serviceNames } from '../server.ts'
-import { decodeKey, grantRemovals } from './access-records.ts'
+import { decodeKey, planGrantRemovals } from './access-records.ts'
 import { accessHandlers } from './access-service.ts'
 import { Callers } from './callers.ts'
 import { Guard } from './guard.ts'
 import { Refusals } from './refusals.ts'
-import { namespacesIn, withoutContents } from './request-scope.ts'
-import { ruleOf } from './roles.ts'
+import { findRequestNamespaces, redactContents } from './request-scope.ts'
+import { findMethodRule } from './roles.ts'
 
 const root = 'r'.repeat(32)
 const bearer = (key: string): Proof => ({ authorization: `Bearer ${key}` })
@@ -35,7 +35,7 @@ const bearer = (key: string): Proof => ({ authorization: `Bearer ${key}` })
 /** Puts a real access guard in front of stub methods that only report being called. */
 function open() {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const { range: random } = createPrng(7)
   const callers = new Callers(root, { store, clock })
   const refusals = new Refusals({ clock, warn: () => {} })
@@ -55,7 +55,7 @@ function open() {
     ...Object.fromEntries(others.map((path) => [path, done])),
     ...accessHandlers(context, callers),
   }
-  const guarded = guard.withCallers(guard.withRoles(handlers))
+  const guarded = guard.withAuthentication(guard.withAuthorization(handlers))
   const ask = async <Answer = object>(
     path: string,
     request: object,
@@ -153,10 +153,10 @@ test('viewers do not see payloads and results', async () => {
   const { key } = await keyFor([{ namespace: 'default', role: viewer }])
   const seen = await ask<{ tasks: object[] }>('TaskService/ListTasks', {}, bearer(key))
   assert.deepEqual(seen.tasks, [{ taskId: 'a', payload: new Uint8Array(0), result: null }])
-  assert.deepEqual(withoutContents({ webhook: { url: 'https://a.test/b?token=t&u' } }).webhook, {
+  assert.deepEqual(redactContents({ webhook: { url: 'https://a.test/b?token=t&u' } }).webhook, {
     url: 'https://a.test/b?token=(hidden)&(hidden)',
   })
-  assert.deepEqual(withoutContents({ labels: { payload: 'x' }, n: 1 }).n, 1)
+  assert.deepEqual(redactContents({ labels: { payload: 'x' }, n: 1 }).n, 1)
 })
 
 test('ACCESS-2: a key ends when it is revoked, or its time is over; only its hash is kept', async () => {
@@ -287,8 +287,8 @@ test('a long poll is authorized again before it answers', async () => {
   const { key, apiKey } = await keyFor([{ namespace: 'default', role: editor }])
   const work = await keyFor([{ namespace: 'default', role: worker }])
   const revoke = (id = '') => ask('AccessService/DeleteApiKey', { apiKeyId: id })
-  const waits = guard.withCallers(
-    guard.withRoles({
+  const waits = guard.withAuthentication(
+    guard.withAuthorization({
       'TaskService/WaitTask': async () => {
         await revoke(apiKey?.apiKeyId)
         return { task: {} }
@@ -337,7 +337,7 @@ test('what was given in a namespace goes with it', async () => {
   const grants = [{ namespace: 'default', role: admin }]
   const { apiKey } = await keyFor([...grants, { namespace: '', role: viewer }])
   await context.store.change({
-    changes: grantRemovals(store.table, 'default'),
+    changes: planGrantRemovals(store.table, 'default'),
     requestHash: 0,
     atMs: 0,
   })
@@ -356,7 +356,7 @@ test('a viewer hears of events without results, until its key is revoked', async
     write: (message: object) => told.push(message),
     getPeer: () => '10.0.0.9:4000',
   })
-  const events = guard.stream(
+  const events = guard.protectStream(
     'EventService/WatchEvents',
     async (reader) => {
       reader.write({ result: { data: Buffer.from('x') } })
@@ -389,25 +389,30 @@ test('what is wrong with a key is named', async () => {
 
 test('every namespace that a request names is asked for, and no label is taken for one', () => {
   const batch = { namespace: 'a', tasks: [{ namespace: '' }, { namespace: 'b', labels: {} }] }
-  assert.deepEqual([...namespacesIn('', batch)], ['a', 'b'])
+  assert.deepEqual([...findRequestNamespaces('', batch)], ['a', 'b'])
   assert.deepEqual(
-    [...namespacesIn('', { task: { namespace: '', labels: { namespace: 'x' } } })],
+    [...findRequestNamespaces('', { task: { namespace: '', labels: { namespace: 'x' } } })],
     ['default'],
   )
-  assert.deepEqual([...namespacesIn('', {})], ['default'])
+  assert.deepEqual([...findRequestNamespaces('', {})], ['default'])
   const schedules = { namespace: 'a', schedules: [{ namespace: 'b' }, { namespace: '' }] }
-  assert.deepEqual([...namespacesIn('ScheduleService/BatchCreateSchedules', schedules)], ['a', 'b'])
+  assert.deepEqual(
+    [...findRequestNamespaces('ScheduleService/BatchCreateSchedules', schedules)],
+    ['a', 'b'],
+  )
 })
 
 test('ACCESS-1: every method has a role, but those that everybody needs', () => {
   const free = serviceNames.flatMap((service) => {
     const methods = Object.keys(serviceDefinition(service))
-    return methods.map((m) => `${service}/${m}`).filter((path) => ruleOf(path).role === undefined)
+    return methods
+      .map((m) => `${service}/${m}`)
+      .filter((path) => findMethodRule(path).role === undefined)
   })
   const isOfKeys = (path: string): boolean => path.startsWith('AccessService/')
   assert.deepEqual(
     free.filter((path) => !isOfKeys(path)),
     ['WorkerService/PollTasks', 'ClusterService/GetShardMap', 'ClusterService/WatchShardMap'],
   )
-  assert.deepEqual(ruleOf('NewService/Anything'), { role: 'ROLE_OPERATOR', of: 'cluster' })
+  assert.deepEqual(findMethodRule('NewService/Anything'), { role: 'ROLE_OPERATOR', of: 'cluster' })
 })

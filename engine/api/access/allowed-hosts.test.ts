@@ -7,7 +7,7 @@ import { systemClock } from '#base/clock'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import type { AttemptReport, Executor, StoredWebhookAttempt } from '#engine/delivery/attempt'
 import { apiCodec } from '#proto'
-import { withinAllowedHosts } from './allowed-hosts.ts'
+import { restrictToAllowedHosts } from './allowed-hosts.ts'
 
 const attemptFields = {
   taskId: 'a',
@@ -39,7 +39,7 @@ test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no oth
       return { cut: () => {} }
     },
   }
-  const executor = withinAllowedHosts(all, { resources: () => store, clock: systemClock })
+  const executor = restrictToAllowedHosts(all, { resources: () => store, clock: systemClock })
   const allow = async (allowedHosts: string[]): Promise<void> => {
     const value = apiCodec('Namespace').encode({ namespace: 'shop', allowedHosts })
     const expected = store.table.get('namespace', 'shop')?.version ?? 'absent'

@@ -7,12 +7,12 @@ import type { Clock } from '#base/clock'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
-import { isWithin } from '#engine/delivery/webhook/authentication'
+import { matchesHostPattern } from '#engine/delivery/webhook/authentication'
 
 const noBytes = new Uint8Array(0)
 
 /** Wraps an executor so that it never receives a webhook for a disallowed host. */
-export function withinAllowedHosts(
+export function restrictToAllowedHosts(
   executor: Executor,
   of: {
     /**
@@ -34,9 +34,9 @@ export function withinAllowedHosts(
     },
     start(attempt, done) {
       view ??= new ResourceView(of.resources())
-      const refusal = refusalOf(attempt, view)
+      const refusal = findBlockReason(attempt, view)
       if (refusal === undefined) return executor.start(attempt, done)
-      clock.soon(() => done(blocked(refusal, clock.wallMs())))
+      clock.soon(() => done(buildBlockedReport(refusal, clock.wallMs())))
       return { cut: () => {} }
     },
     configure: (limits) => executor.configure?.(limits),
@@ -44,23 +44,23 @@ export function withinAllowedHosts(
   }
 }
 
-function refusalOf({ namespace, webhook }: Attempt, view: ResourceView): string | undefined {
+function findBlockReason({ namespace, webhook }: Attempt, view: ResourceView): string | undefined {
   if (webhook === undefined) return undefined
   // Most namespaces allow every host. For them, skip parsing the URL, which is the expensive part
   // of this check.
   if (view.namespace(namespace)?.message.allowedHosts.length === 0) return undefined
-  const refusal = disallowedHost(view, namespace, URL.parse(webhook.url)?.hostname ?? '')
+  const refusal = explainDisallowedHost(view, namespace, URL.parse(webhook.url)?.hostname ?? '')
   return refusal && `never sent: ${refusal}`
 }
 
 /** Returns the reason why the namespace may not call the host, or undefined if it may. */
-export function disallowedHost(
+export function explainDisallowedHost(
   view: ResourceView,
   namespace: string,
   host: string,
 ): string | undefined {
   const allowed = view.namespace(namespace)?.message.allowedHosts ?? []
-  if (allowed.length === 0 || allowed.some((one) => isWithin(host, one))) return undefined
+  if (allowed.length === 0 || allowed.some((one) => matchesHostPattern(host, one))) return undefined
   const rule = `webhooks of namespace ${namespace} go to ${allowed.join(', ')} only`
   return `${host} is not allowed: ${rule} (schedctl ns update --allow-host)`
 }
@@ -69,7 +69,7 @@ export function disallowedHost(
  * Builds the report for a blocked attempt. The failure is retryable, so that an operator can add a
  * forgotten host while the task waits for its retry.
  */
-function blocked(error: string, atMs: number): AttemptReport {
+function buildBlockedReport(error: string, atMs: number): AttemptReport {
   return {
     outcome: 'FAILED_RETRYABLE',
     status: 0,

@@ -12,20 +12,20 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { Caller, Grant, Proof, ResourceContext } from '../request/context.ts'
 import { tryChange } from '../service/leader-job.ts'
-import { decodeKey, hashOf, type StoredKey, subjectCodec } from './access-records.ts'
+import { decodeKey, hashKeyText, type StoredKey, subjectCodec } from './access-records.ts'
 import type { Tokens } from './tokens.ts'
 
 /** The identity of every caller when access control is off. */
-export const anonymous: Caller = { actor: 'anonymous', grants: everything() }
+export const anonymous: Caller = { actor: 'anonymous', grants: fullAccessGrants() }
 
 const rootCharsMin = 32
 const tokenForm = /^Bearer +([\w-]+\.[\w-]+\.[\w-]+)$/i
 const keyForm = /^schedd_([a-z2-7]{16})_([A-Za-z0-9_-]{43})$/
 /** The use of a key is recorded at most this often. */
-const useNotedMs = 3_600_000
-const noteTimeoutMs = 5_000
+const useRecordIntervalMs = 3_600_000
+const useRecordTimeoutMs = 5_000
 
-export interface MadeKey {
+export interface DerivedKey {
   readonly id: string
   /** The key as its owner presents it. */
   readonly text: string
@@ -41,11 +41,11 @@ export class Callers {
   readonly #root: Buffer
   readonly #options: CallersContext
   readonly #keys = new WeakMap<ResourceRecord, StoredKey>()
-  readonly #noted = new Map<string, number>()
+  readonly #useRecordedMs = new Map<string, number>()
 
   /** `rootKey` is the content of the root key file. */
   constructor(rootKey: string, context: CallersContext) {
-    this.#root = hashOf(rootKey.trim())
+    this.#root = hashKeyText(rootKey.trim())
     this.#options = context
   }
 
@@ -58,41 +58,41 @@ export class Callers {
    * Verifies the JWT in the credentials, if there is one, and replaces it with its verified
    * subject. Rejects with UNAUTHENTICATED if the JWT is invalid.
    */
-  settle(proof: Proof): Proof | Promise<Proof> {
+  verifyToken(proof: Proof): Proof | Promise<Proof> {
     const [, text] = tokenForm.exec(proof.authorization) ?? []
     if (text === undefined || this.#options.tokens === undefined) return proof
-    return this.#options.tokens.subjectOf(text).then((token) => ({ authorization: '', token }))
+    return this.#options.tokens.verifySubject(text).then((token) => ({ authorization: '', token }))
   }
 
   /**
-   * Identifies the caller from credentials that have passed through `settle`. Throws
+   * Identifies the caller from credentials that have passed through `verifyToken`. Throws
    * UNAUTHENTICATED if the caller is unknown.
    */
-  callerOf({ authorization, certificate, token }: Proof): Caller {
+  authenticate({ authorization, certificate, token }: Proof): Caller {
     if (token !== undefined && token.untilMs <= this.#options.clock.wallMs()) {
       throw unauthenticated('this token has expired')
     }
-    if (token !== undefined) return this.#ofSubject(token.subject)
+    if (token !== undefined) return this.#lookUpSubject(token.subject)
     const [, text] = /^Bearer +(\S+)$/i.exec(authorization) ?? []
-    if (text !== undefined) return this.#ofKey(text)
+    if (text !== undefined) return this.#authenticateKey(text)
     if (authorization !== '')
       throw unauthenticated('authorization must be "Bearer" followed by an API key')
     if (certificate === undefined) throw unauthenticated('send an API key or a client certificate')
-    return this.#ofSubject(certificate)
+    return this.#lookUpSubject(certificate)
   }
 
-  #ofSubject(subject: string): Caller {
+  #lookUpSubject(subject: string): Caller {
     const record = this.#options.store.table.get('subject', subject)
     const grants = record === undefined ? [] : subjectCodec.decode(record.value).grants
     return { actor: `user/${subject}`, grants }
   }
 
-  #ofKey(text: string): Caller {
-    const hash = hashOf(text)
-    if (timingSafeEqual(hash, this.#root)) return { actor: 'key/root', grants: everything() }
+  #authenticateKey(text: string): Caller {
+    const hash = hashKeyText(text)
+    if (timingSafeEqual(hash, this.#root)) return { actor: 'key/root', grants: fullAccessGrants() }
     const [, id = ''] = keyForm.exec(text) ?? []
     const record = this.#options.store.table.get('apiKey', id)
-    const key = record === undefined ? undefined : this.stored(record)
+    const key = record === undefined ? undefined : this.decodeCached(record)
     if (key === undefined || !timingSafeEqual(hash, key.hash)) {
       throw unauthenticated('this API key is not known, or was revoked')
     }
@@ -100,11 +100,11 @@ export class Callers {
     if ((timestampMs(key.shown.expireTime) ?? Infinity) <= nowMs) {
       throw unauthenticated(`API key ${id} has expired`)
     }
-    this.#noteUse(id, nowMs)
+    this.#recordUse(id, nowMs)
     return { actor: `key/${id}`, grants: key.shown.grants }
   }
 
-  stored(record: ResourceRecord): StoredKey {
+  decodeCached(record: ResourceRecord): StoredKey {
     const known = this.#keys.get(record)
     if (known !== undefined) return known
     const stored = decodeKey(record.value)
@@ -117,11 +117,11 @@ export class Callers {
    * the response gets the same key by retrying, and no other caller can. The nonce is deleted with
    * the record, so no retry brings back a revoked key.
    */
-  make(
+  deriveKey(
     request: { readonly actor: string; readonly requestId: string },
     random: RandomInt,
     nonce: Uint8Array = drawBytes(random, 16),
-  ): MadeKey {
+  ): DerivedKey {
     const { actor, requestId } = request
     const draw = (what: string, count: number, salt = ''): Buffer =>
       requestId === ''
@@ -135,24 +135,26 @@ export class Callers {
     return { id, nonce, text: `schedd_${id}_${key}` }
   }
 
-  #noteUse(id: string, nowMs: number): void {
-    const noted = Math.max(this.#noted.get(id) ?? 0, this.usedMs(id))
-    if (nowMs - noted < useNotedMs) return
-    this.#noted.set(id, nowMs)
-    const expected = this.usedMs(id) === 0 ? 'absent' : 'any'
+  #recordUse(id: string, nowMs: number): void {
+    const noted = Math.max(this.#useRecordedMs.get(id) ?? 0, this.lastUsedMs(id))
+    if (nowMs - noted < useRecordIntervalMs) return
+    this.#useRecordedMs.set(id, nowMs)
+    const expected = this.lastUsedMs(id) === 0 ? 'absent' : 'any'
     const change = { kind: 'apiKeyUse', key: id, expected, value: new Uint8Array(0) } as const
     // The write fails if another node was faster or the metadata group has no leader. A later call
     // then tries again.
-    tryChange(this.#options, [change], noteTimeoutMs).catch(() => this.#noted.delete(id))
+    tryChange(this.#options, [change], useRecordTimeoutMs).catch(() =>
+      this.#useRecordedMs.delete(id),
+    )
   }
 
   /** Returns the approximate time of the key's last use, or 0 if it was never used. */
-  usedMs(id: string): number {
+  lastUsedMs(id: string): number {
     return this.#options.store.table.get('apiKeyUse', id)?.updatedMs ?? 0
   }
 }
 
-export function everything(): Grant[] {
+export function fullAccessGrants(): Grant[] {
   return [
     { namespace: '', role: 'ROLE_OPERATOR' },
     { namespace: '', role: 'ROLE_WORKER' },

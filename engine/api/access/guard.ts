@@ -18,14 +18,14 @@ import { notFound } from '../request/resource-calls.ts'
 import type { StreamHandler } from '../request/status.ts'
 import type { Callers } from './callers.ts'
 import type { Refusals } from './refusals.ts'
-import { definesNamespace, namespacesIn, withoutContents } from './request-scope.ts'
-import { isReadOnly, type MethodRule, roleToCancel, ruleOf, suffices } from './roles.ts'
+import { definesNamespace, findRequestNamespaces, redactContents } from './request-scope.ts'
+import { isReadOnly, type MethodRule, roleToCancel, findMethodRule, grantsRole } from './roles.ts'
 
 /** Open streams are authorized again this often. */
 export const recheckMs = 1_000
 
 /** A role that a request needs; an undefined namespace means cluster-wide. */
-interface Need {
+interface RequiredRole {
   readonly role: Role | undefined
   readonly namespace: string | undefined
 }
@@ -43,15 +43,15 @@ export class Guard {
   }
 
   /** Wraps the handlers with authentication. This is the outermost wrapper. */
-  withCallers(handlers: Handlers): Handlers {
+  withAuthentication(handlers: Handlers): Handlers {
     return wrapEach(handlers, (path, handler) => async (request, call) => {
       if (hasReportToken(path, request)) return handler(request, call)
       try {
-        const proof = await this.callers.settle(call.proof ?? { authorization: '' })
-        const caller = this.callers.callerOf(proof)
+        const proof = await this.callers.verifyToken(call.proof ?? { authorization: '' })
+        const caller = this.callers.authenticate(proof)
         return await handler(request, { ...call, proof, actor: caller.actor, caller })
       } catch (error) {
-        this.refusals.note(error, { path, peer: call.peer ?? '', proof: call.proof })
+        this.refusals.record(error, { path, peer: call.peer ?? '', proof: call.proof })
         throw error
       }
     })
@@ -61,17 +61,17 @@ export class Guard {
    * Wraps the handlers with authorization. This is the innermost wrapper, so that the audit log
    * also records denied calls.
    */
-  withRoles(handlers: Handlers): Handlers {
+  withAuthorization(handlers: Handlers): Handlers {
     return wrapEach(handlers, (path, handler) => {
-      const rule = ruleOf(path)
+      const rule = findMethodRule(path)
       return async (request, call) => {
         const { caller } = call
         if (caller === undefined) return handler(request, call)
-        const needs = await this.#needsOf(path, request, call)
-        for (const need of needs) demand(caller, need, path)
+        const needs = await this.#resolveRequiredRoles(path, request, call)
+        for (const need of needs) assertHasRole(caller, need, path)
         const callerNow = (): Caller => {
-          const now = call.proof === undefined ? caller : this.callers.callerOf(call.proof)
-          for (const need of needs) demand(now, need, path)
+          const now = call.proof === undefined ? caller : this.callers.authenticate(call.proof)
+          for (const need of needs) assertHasRole(now, need, path)
           return now
         }
         const answer = await handler(request, { ...call, assertStillMay: () => void callerNow() })
@@ -80,36 +80,36 @@ export class Guard {
         // A read is authorized again, because the caller may have lost its rights while the call
         // was waiting. A write is not, because it has already taken effect.
         const reader = isReadOnly(path) ? callerNow() : caller
-        return seesContents(reader, needs) ? answer : withoutContents(answer)
+        return maySeePayloads(reader, needs) ? answer : redactContents(answer)
       }
     })
   }
 
   /** Authenticates and authorizes a stream for as long as it lasts. */
-  stream(path: string, handler: StreamHandler, presented: Proof): StreamHandler {
-    const authorized = this.#authorized(path, handler, presented)
+  protectStream(path: string, handler: StreamHandler, presented: Proof): StreamHandler {
+    const authorized = this.#authorizeStream(path, handler, presented)
     return async (call, demandRole) => {
       try {
         await authorized(call, demandRole)
       } catch (error) {
-        this.refusals.note(error, { path, peer: call.getPeer(), proof: presented })
+        this.refusals.record(error, { path, peer: call.getPeer(), proof: presented })
         throw error
       }
     }
   }
 
-  #authorized(path: string, handler: StreamHandler, presented: Proof): StreamHandler {
-    const rule = ruleOf(path)
+  #authorizeStream(path: string, handler: StreamHandler, presented: Proof): StreamHandler {
+    const rule = findMethodRule(path)
     return async (call) => {
-      const settled = this.callers.settle(presented)
+      const settled = this.callers.verifyToken(presented)
       // If the client disconnects while its token is being verified, the handler would miss the
       // event. Check for that before starting the handler.
       const proof = settled instanceof Promise ? await settled : settled
       if (call.cancelled) return
-      const needs: Need[] = []
+      const needs: RequiredRole[] = []
       const check = (): void => {
-        const caller = this.callers.callerOf(proof)
-        for (const need of needs) demand(caller, need, path)
+        const caller = this.callers.authenticate(proof)
+        for (const need of needs) assertHasRole(caller, need, path)
       }
       const demandRole: Demand = (role, namespace) => {
         needs.push({ role, namespace })
@@ -117,16 +117,16 @@ export class Guard {
       }
       const { request } = call as { readonly request?: object }
       if (rule.role !== undefined && request !== undefined) {
-        needs.push(...needsOf(path, rule, request))
+        needs.push(...listRequiredRoles(path, rule, request))
         const write = call.write.bind(call) as (message: object) => boolean
         const redactedWrite = (message: object): boolean => {
-          const isWhole = seesContents(this.callers.callerOf(proof), needs)
-          return write(isWhole ? message : withoutContents(message))
+          const isWhole = maySeePayloads(this.callers.authenticate(proof), needs)
+          return write(isWhole ? message : redactContents(message))
         }
         Object.assign(call, { write: redactedWrite })
       }
       check()
-      await this.#whileTrusted(check, call, () => handler(call, demandRole))
+      await this.#runWhileAuthorized(check, call, () => handler(call, demandRole))
     }
   }
 
@@ -134,7 +134,7 @@ export class Guard {
    * Runs a stream's handler and repeats `check` periodically. Once `check` throws, the handler sees
    * a disconnect, and the stream fails with the error from `check`.
    */
-  async #whileTrusted(
+  async #runWhileAuthorized(
     check: () => void,
     call: Parameters<StreamHandler>[0],
     run: () => Promise<void>,
@@ -159,13 +159,17 @@ export class Guard {
     if (refusal !== undefined) throw refusal
   }
 
-  async #needsOf(path: string, request: object, call: CallContext): Promise<readonly Need[]> {
-    const rule = ruleOf(path)
+  async #resolveRequiredRoles(
+    path: string,
+    request: object,
+    call: CallContext,
+  ): Promise<readonly RequiredRole[]> {
+    const rule = findMethodRule(path)
     const { operationId } = request as { readonly operationId?: unknown }
     if (!path.startsWith('OperationService/') || typeof operationId !== 'string') {
-      return needsOf(path, rule, request)
+      return listRequiredRoles(path, rule, request)
     }
-    const { kind, namespace } = await this.#operation(operationId, call)
+    const { kind, namespace } = await this.#readOperation(operationId, call)
     const role = path.endsWith('/CancelOperation') ? roleToCancel(kind) : rule.role
     return [{ role, namespace: namespace === '' ? undefined : namespace }]
   }
@@ -175,7 +179,7 @@ export class Guard {
    * this replica may not have applied it yet, so the store is refreshed before it is reported as
    * missing.
    */
-  async #operation(id: string, call: CallContext): Promise<OperationRequest> {
+  async #readOperation(id: string, call: CallContext): Promise<OperationRequest> {
     const read = () => this.#options.store.table.get('operation', id)
     if (read() === undefined) await this.#options.store.refresh(call.timeoutMs)
     const record = read()
@@ -184,13 +188,16 @@ export class Guard {
   }
 }
 
-function needsOf(path: string, rule: MethodRule, request: object): Need[] {
+function listRequiredRoles(path: string, rule: MethodRule, request: object): RequiredRole[] {
   const { role } = rule
   const { namespace } = request as { readonly namespace?: unknown }
   if (namespace === '-' && rule.filtersAll === true) return []
   const isOfAll = namespace === '-' || (rule.emptyIsAll === true && !namespace)
   if (rule.of === 'cluster' || isOfAll) return [{ role, namespace: undefined }]
-  const needs: Need[] = [...namespacesIn(path, request)].map((each) => ({ role, namespace: each }))
+  const needs: RequiredRole[] = [...findRequestNamespaces(path, request)].map((each) => ({
+    role,
+    namespace: each,
+  }))
   // Changing a namespace's own settings needs an operator, because a tenant's admins must not set
   // their own quotas.
   if (definesNamespace(path, request)) needs.push({ role: 'ROLE_OPERATOR', namespace: undefined })
@@ -211,16 +218,20 @@ export function wrapEach(all: Handlers, wrap: (path: string, one: Handler) => Ha
   return Object.fromEntries(Object.entries(all).map(([path, one]) => [path, wrap(path, one)]))
 }
 
-export function may({ grants }: Caller, role: Role, namespace: string | undefined): boolean {
-  return grants.some((grant) => suffices(grant, role, namespace))
+export function callerHasRole(
+  { grants }: Caller,
+  role: Role,
+  namespace: string | undefined,
+): boolean {
+  return grants.some((grant) => grantsRole(grant, role, namespace))
 }
 
-function seesContents(caller: Caller, needs: readonly Need[]): boolean {
-  return needs.every(({ namespace }) => may(caller, 'ROLE_EDITOR', namespace))
+function maySeePayloads(caller: Caller, needs: readonly RequiredRole[]): boolean {
+  return needs.every(({ namespace }) => callerHasRole(caller, 'ROLE_EDITOR', namespace))
 }
 
-function demand(caller: Caller, { role, namespace }: Need, path: string): void {
-  if (role === undefined || may(caller, role, namespace)) return
+function assertHasRole(caller: Caller, { role, namespace }: RequiredRole, path: string): void {
+  if (role === undefined || callerHasRole(caller, role, namespace)) return
   const name = role.replace('ROLE_', '').toLowerCase()
   const where = namespace === undefined ? 'in all namespaces' : `in namespace ${namespace}`
   throw new SchedulerError(

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { hostOf, OwnNames } from './own-names.ts'
+import { stripPort, OwnNames } from './own-names.ts'
 
 const byPage = { 'accept-language': 'en' }
 const asked: string[] = []
@@ -26,7 +26,7 @@ test('ACCESS-6: a browser is answered under names that are ours, and under no ot
   const own = open()
   const isAnswered = async (host: string, headers: object = byPage): Promise<boolean> => {
     const question = { headers: { host, ...headers }, localAddress: '10.0.0.1' }
-    return (await own.refusalOf(question)) === undefined
+    return (await own.findRefusalReason(question)) === undefined
   }
   const ours = [
     ...['127.0.0.1:7402', '[::1]:7402', '192.168.7.7', 'localhost:7402', 'schedd-1:7402'],
@@ -51,9 +51,9 @@ test('ACCESS-6: a browser is answered under names that are ours, and under no ot
 
 test('a reverse proxy has its name from the configuration, or any', async () => {
   const question = { headers: { host: 'proxy.example', ...byPage }, localAddress: '::1' }
-  const refusal = (await open().refusalOf(question)) ?? ''
+  const refusal = (await open().findRefusalReason(question)) ?? ''
   assert.match(refusal, /does not know itself as proxy\.example: .* admin\.names/)
-  assert.equal(await open('proxy.example').refusalOf(question), undefined)
-  assert.equal(await open('*').refusalOf(question), undefined)
-  assert.deepEqual(['a:1', '[::1]:1', 'a', ''].map(hostOf), ['a', '::1', 'a', ''])
+  assert.equal(await open('proxy.example').findRefusalReason(question), undefined)
+  assert.equal(await open('*').findRefusalReason(question), undefined)
+  assert.deepEqual(['a:1', '[::1]:1', 'a', ''].map(stripPort), ['a', '::1', 'a', ''])
 })

@@ -26,7 +26,7 @@ export interface OwnNamesOptions {
   readonly monotonicMs: () => number
 }
 
-export interface AskedHost {
+export interface HostCheckRequest {
   readonly headers: IncomingHttpHeaders
   /** This node's end of the connection. */
   readonly localAddress: string
@@ -39,14 +39,18 @@ export class OwnNames {
 
   constructor(options: OwnNamesOptions) {
     this.#options = options
-    this.#names = new Set(options.names.map(plainName))
+    this.#names = new Set(options.names.map(normalizeHostName))
   }
 
   /** Returns the reason to refuse the request, or undefined if the request is allowed. */
-  async refusalOf({ headers, localAddress }: AskedHost): Promise<string | undefined> {
-    if (!isOfBrowser(headers)) return undefined
-    const name = plainName(hostOf(headers.host ?? ''))
-    if (this.#isOwn(name) || (await this.#namesOf(localAddress)).includes(name)) return undefined
+  async findRefusalReason({
+    headers,
+    localAddress,
+  }: HostCheckRequest): Promise<string | undefined> {
+    if (!isFromBrowser(headers)) return undefined
+    const name = normalizeHostName(stripPort(headers.host ?? ''))
+    if (this.#isOwn(name) || (await this.#lookUpNames(localAddress)).includes(name))
+      return undefined
     return (
       `this node does not know itself as ${name}: if the name is yours, add it to admin.names in ` +
       'the configuration of the nodes, or use their address (docs/operate/access.md)'
@@ -67,12 +71,12 @@ export class OwnNames {
    * Looks up the names of an address, with a cache. Reverse DNS can be trusted, because only the
    * owner of a network can name its addresses.
    */
-  async #namesOf(address: string): Promise<readonly string[]> {
+  async #lookUpNames(address: string): Promise<readonly string[]> {
     const nowMs = this.#options.monotonicMs()
     const known = this.#reverse.get(address)
     if (known !== undefined && nowMs - known.atMs < reverseCacheMs) return await known.names
     const names = this.#options.reverse(address).then(
-      (found) => found.map(plainName),
+      (found) => found.map(normalizeHostName),
       () => [],
     )
     this.#reverse.set(address, { atMs: nowMs, names })
@@ -85,14 +89,14 @@ export class OwnNames {
  * requests. They always send Accept-Language; so does Node's fetch, which is recognised by sending
  * Sec-Fetch-Mode without Sec-Fetch-Site.
  */
-function isOfBrowser(headers: IncomingHttpHeaders): boolean {
+function isFromBrowser(headers: IncomingHttpHeaders): boolean {
   if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true
   return headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined
 }
 
 /** Removes the port from a host, and the brackets from an IPv6 address. */
-export function hostOf(host: string): string {
+export function stripPort(host: string): string {
   return host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')
 }
 
-const plainName = (name: string): string => name.toLowerCase().replace(/\.$/, '')
+const normalizeHostName = (name: string): string => name.toLowerCase().replace(/\.$/, '')

@@ -33,7 +33,7 @@ export class Refusals {
   }
 
   /** Counts and logs a refused call. Errors that are not about access are ignored. */
-  note(error: unknown, { path, peer, proof }: RefusedCall): void {
+  record(error: unknown, { path, peer, proof }: RefusedCall): void {
     if (!(error instanceof SchedulerError)) return
     if (error.code !== 'UNAUTHENTICATED' && error.code !== 'PERMISSION_DENIED') return
     this.counts[reasons[error.code]] += 1
@@ -45,13 +45,13 @@ export class Refusals {
     const others = this.#suppressed === 0 ? {} : { othersSince: this.#suppressed }
     this.#loggedMs = nowMs
     this.#suppressed = 0
-    const key = keyIdOf(proof)
+    const key = extractKeyId(proof)
     const shown = key === undefined ? {} : { key }
     this.#warn('a caller was refused', { path, peer, ...shown, why: error.message, ...others })
   }
 }
 
 /** Returns the id of the presented API key, which is the part that is not secret. */
-function keyIdOf(proof: Proof | undefined): string | undefined {
+function extractKeyId(proof: Proof | undefined): string | undefined {
   return /^Bearer +schedd_([a-z2-7]{16})_/i.exec(proof?.authorization ?? '')?.[1]
 }

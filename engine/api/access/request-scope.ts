@@ -9,15 +9,21 @@ type Message = Readonly<Record<string, unknown>>
  * The names of map fields. Users choose their keys, so the keys must not be mistaken for field
  * names.
  */
-const maps: ReadonlySet<string> = new Set(['labels', 'setLabels', 'metadata', 'headers', 'options'])
+const mapFields: ReadonlySet<string> = new Set([
+  'labels',
+  'setLabels',
+  'metadata',
+  'headers',
+  'options',
+])
 /** Map fields that may hold secrets. */
-const closedMaps: ReadonlySet<string> = new Set(['metadata', 'headers', 'options'])
+const secretMapFields: ReadonlySet<string> = new Set(['metadata', 'headers', 'options'])
 
 /**
  * Returns the namespaces that a request touches. A nested message with an empty namespace inherits
  * the namespace of the enclosing message.
  */
-export function namespacesIn(path: string, request: object): ReadonlySet<string> {
+export function findRequestNamespaces(path: string, request: object): ReadonlySet<string> {
   const found = new Set<string>()
   if (path === 'TaskService/BatchCreateTasks') {
     // The batch's namespace is only a default for its tasks.
@@ -31,16 +37,16 @@ export function namespacesIn(path: string, request: object): ReadonlySet<string>
   } else if (path === 'TaskService/CreateGroup') {
     // Children are in the namespace of their parent.
     found.add((request as MessageOutputs['CreateGroupRequest']).task?.namespace || defaultNamespace)
-  } else collect(request as Message, defaultNamespace, found)
+  } else collectNamespaces(request as Message, defaultNamespace, found)
   return found.size === 0 ? found.add(defaultNamespace) : found
 }
 
-function collect(message: Message, around: string, found: Set<string>): void {
+function collectNamespaces(message: Message, around: string, found: Set<string>): void {
   const { namespace } = message
   const here = typeof namespace === 'string' ? namespace || around : around
   if (typeof namespace === 'string') found.add(here)
   for (const [name, part] of Object.entries(message)) {
-    if (isMessage(part) && !maps.has(name)) collect(part, here, found)
+    if (isMessage(part) && !mapFields.has(name)) collectNamespaces(part, here, found)
   }
 }
 
@@ -52,16 +58,16 @@ export function definesNamespace(path: string, request: object): boolean {
 }
 
 /** Redacts payloads, results, queries of URLs and maps that may hold secrets. */
-export function withoutContents<T>(answer: T): T {
-  if (Array.isArray(answer)) return answer.map(withoutContents) as T
+export function redactContents<T>(answer: T): T {
+  if (Array.isArray(answer)) return answer.map(redactContents) as T
   if (!isMessage(answer)) return answer
   const parts = Object.entries(answer).map(([name, part]): [string, unknown] => {
     if (part instanceof Uint8Array) return [name, new Uint8Array(0)]
     if (typeof part === 'string' && /^url$|Url$/.test(name)) return [name, withoutQueryValues(part)]
     if (!isMessage(part)) return [name, part]
     if (name === 'result') return [name, null]
-    if (closedMaps.has(name)) return [name, {}]
-    return [name, maps.has(name) ? part : withoutContents(part)]
+    if (secretMapFields.has(name)) return [name, {}]
+    return [name, mapFields.has(name) ? part : redactContents(part)]
   })
   return Object.fromEntries(parts) as T
 }

@@ -5,17 +5,17 @@ import type { MessageOutputs } from '#proto'
 import type { Grant, Role } from '../request/context.ts'
 
 /** The roles in ascending order. Each role includes the permissions of the roles before it. */
-const ladder: readonly Role[] = ['ROLE_VIEWER', 'ROLE_EDITOR', 'ROLE_ADMIN', 'ROLE_OPERATOR']
+const roleHierarchy: readonly Role[] = ['ROLE_VIEWER', 'ROLE_EDITOR', 'ROLE_ADMIN', 'ROLE_OPERATOR']
 
 /**
  * Returns whether a grant gives the needed role in a namespace. An undefined namespace means that
  * the role is needed cluster-wide.
  */
-export function suffices(grant: Grant, needed: Role, namespace: string | undefined): boolean {
+export function grantsRole(grant: Grant, needed: Role, namespace: string | undefined): boolean {
   if (grant.namespace !== '' && grant.namespace !== namespace) return false
   // The worker role neither includes nor is included in any other.
   if (needed === 'ROLE_WORKER') return grant.role === needed
-  return ladder.indexOf(grant.role as Role) >= ladder.indexOf(needed)
+  return roleHierarchy.indexOf(grant.role as Role) >= roleHierarchy.indexOf(needed)
 }
 
 export interface MethodRule {
@@ -38,25 +38,25 @@ interface ServiceRule {
   readonly of: MethodRule['of']
 }
 
-const ofTasks = { reads: 'ROLE_VIEWER', writes: 'ROLE_EDITOR', of: 'namespace' } as const
-const ofResources = { reads: 'ROLE_VIEWER', writes: 'ROLE_ADMIN', of: 'namespace' } as const
-const ofCluster = { reads: 'ROLE_VIEWER', writes: 'ROLE_OPERATOR', of: 'cluster' } as const
+const taskServiceRule = { reads: 'ROLE_VIEWER', writes: 'ROLE_EDITOR', of: 'namespace' } as const
+const resourceServiceRule = { reads: 'ROLE_VIEWER', writes: 'ROLE_ADMIN', of: 'namespace' } as const
+const clusterServiceRule = { reads: 'ROLE_VIEWER', writes: 'ROLE_OPERATOR', of: 'cluster' } as const
 
 const services: Readonly<Record<string, ServiceRule>> = {
-  TaskService: ofTasks,
-  ScheduleService: ofTasks,
-  OperationService: ofTasks,
-  QueueService: ofResources,
-  CalendarService: ofResources,
-  TargetService: ofResources,
-  ConnectionService: ofResources,
-  EventService: ofResources,
-  NotificationService: ofResources,
+  TaskService: taskServiceRule,
+  ScheduleService: taskServiceRule,
+  OperationService: taskServiceRule,
+  QueueService: resourceServiceRule,
+  CalendarService: resourceServiceRule,
+  TargetService: resourceServiceRule,
+  ConnectionService: resourceServiceRule,
+  EventService: resourceServiceRule,
+  NotificationService: resourceServiceRule,
   SecretService: { reads: 'ROLE_ADMIN', writes: 'ROLE_ADMIN', of: 'namespace' },
   ConfigService: { reads: 'ROLE_EDITOR', writes: 'ROLE_ADMIN', of: 'namespace' },
   WorkerService: { reads: 'ROLE_VIEWER', writes: 'ROLE_WORKER', of: 'namespace' },
-  ClusterService: ofCluster,
-  NamespaceService: ofCluster,
+  ClusterService: clusterServiceRule,
+  NamespaceService: clusterServiceRule,
 }
 
 const anybody = { role: undefined, of: 'cluster' } as const
@@ -90,19 +90,19 @@ const methods: Readonly<Record<string, MethodRule>> = {
 
 type OperationKind = MessageOutputs['Operation']['kind']
 
-const ofEditors: ReadonlySet<string> = new Set([
+const editorOperations: ReadonlySet<string> = new Set([
   ...['CANCEL_TASKS', 'DELETE_TASKS', 'RUN_TASKS', 'UPDATE_TASK_LABELS'],
   ...['PAUSE_SCHEDULES', 'RESUME_SCHEDULES', 'DELETE_SCHEDULES', 'BACKFILL'],
 ])
-const ofAdmins: ReadonlySet<string> = new Set([
+const adminOperations: ReadonlySet<string> = new Set([
   ...['REDRIVE', 'PURGE_DEAD_LETTERS', 'PURGE_QUEUE', 'DELETE_QUEUE'],
 ])
 
 /** Cancelling an operation needs the same role as starting it. */
 export function roleToCancel(kind: OperationKind): Role {
   const name = kind.replace('OPERATION_KIND_', '')
-  if (ofEditors.has(name)) return 'ROLE_EDITOR'
-  return ofAdmins.has(name) ? 'ROLE_ADMIN' : 'ROLE_OPERATOR'
+  if (editorOperations.has(name)) return 'ROLE_EDITOR'
+  return adminOperations.has(name) ? 'ROLE_ADMIN' : 'ROLE_OPERATOR'
 }
 
 const readOnlyMethods = /^(?:Get|BatchGet|List|Count|Explain|Wait|Watch)/
@@ -111,7 +111,7 @@ export function isReadOnly(path: string): boolean {
   return readOnlyMethods.test(path.slice(path.indexOf('/') + 1))
 }
 
-export function ruleOf(path: string): MethodRule {
+export function findMethodRule(path: string): MethodRule {
   const known = methods[path]
   if (known !== undefined) return known
   const [service = ''] = path.split('/')

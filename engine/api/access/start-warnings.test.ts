@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { parseConfig } from '#engine/kernel/config'
-import { startWarnings } from './start-warnings.ts'
+import { listStartupWarnings } from './start-warnings.ts'
 
 test('open ports and publicly readable keys cause warnings at startup', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'schedd-start-'))
@@ -18,7 +18,7 @@ test('open ports and publicly readable keys cause warnings at startup', (t) => {
     const own = { id: 1, client: `${host}:1`, peer: `${host}:2`, admin: `${host}:3` }
     const node = { id: 1, dataDirectory: folder }
     const config = parseConfig({ node, cluster: { name: 'a', nodes: [own] }, ...more }, 'a test')
-    return startWarnings(config).map(({ message }) => message)
+    return listStartupWarnings(config).map(({ message }) => message)
   }
   assert.deepEqual(told('127.0.0.1'), [])
   const open = 'whoever reaches a port of this node may do everything'

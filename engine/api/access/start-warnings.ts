@@ -3,7 +3,7 @@
 
 import { statSync } from 'node:fs'
 import type { NodeConfig } from '#engine/kernel/config'
-import { type Exposure, exposuresOf } from '#engine/kernel/exposures'
+import { type Exposure, findExposures } from '#engine/kernel/exposures'
 import { tenantProblem } from '#engine/kernel/oidc-config'
 
 export interface StartWarning {
@@ -27,21 +27,21 @@ const exposed: Readonly<Record<Exposure, StartWarning>> = {
 }
 const remedy = 'change that, or set "insecure: true" if it is intended'
 
-export function startWarnings(config: NodeConfig): StartWarning[] {
+export function listStartupWarnings(config: NodeConfig): StartWarning[] {
   const { access, secrets, tls } = config
-  const warnings = exposuresOf(config).map((one): StartWarning => ({ ...exposed[one], remedy }))
+  const warnings = findExposures(config).map((one): StartWarning => ({ ...exposed[one], remedy }))
   const why = access?.oidc && tenantProblem(access.oidc)
   if (why !== undefined) warnings.push({ message: 'single sign-on refuses everybody', why })
   const files = [access?.rootKeyFile, secrets.keyFile, ...secrets.oldKeyFiles, tls?.keyFile]
   for (const file of [...files, tls?.authorityKeyFile, access?.oidc?.clientSecretFile]) {
-    if (file === undefined || !isReadByAll(file)) continue
+    if (file === undefined || !isWorldReadable(file)) continue
     const command = `chmod o= ${file}`
     warnings.push({ message: 'everybody on this machine can read a key', file, remedy: command })
   }
   return warnings
 }
 
-function isReadByAll(file: string): boolean {
+function isWorldReadable(file: string): boolean {
   const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0
   return (mode & 0o004) !== 0
 }

@@ -11,7 +11,7 @@ import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose'
 import { systemClock } from '#base/clock'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { Callers } from './callers.ts'
 import { Tokens } from './tokens.ts'
 
@@ -19,7 +19,7 @@ const subject = { subjectClaim: 'sub', requireVerifiedEmail: false }
 const rules = { issuer: 'us', audience: 'schedd', keysFile: 'keys', ...subject }
 
 async function provider(more: Partial<typeof rules> = {}) {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const keys: object[] = []
   const newKey = async (kid: string) => {
     const { publicKey, privateKey } = await generateKeyPair('EdDSA')
@@ -40,7 +40,8 @@ async function provider(more: Partial<typeof rules> = {}) {
   const callers = new Callers('r'.repeat(32), { store: new SoloTable(), clock, tokens })
   const who = async (token: string): Promise<string> => {
     try {
-      return callers.callerOf(await callers.settle({ authorization: `Bearer ${token}` })).actor
+      return callers.authenticate(await callers.verifyToken({ authorization: `Bearer ${token}` }))
+        .actor
     } catch (error) {
       assert.ok(error instanceof SchedulerError && error.code === 'UNAUTHENTICATED', String(error))
       return error.message
@@ -137,12 +138,12 @@ test('a provider outage keeps verified tokens valid, and is not blamed on caller
   const tokens = new Tokens(byUrl, { clock, readFile: () => '', warn: () => {} })
   const later = { exp: Math.floor(clock.wall / 1_000) + 86_400 }
   const [known, fresh] = [await sign(later), await sign({ ...later, jti: 'another' })]
-  assert.equal((await tokens.subjectOf(known)).subject, 'alice')
+  assert.equal((await tokens.verifySubject(known)).subject, 'alice')
   store.closeAllConnections()
   await once(store.close(), 'close')
   // Fetched keys are cached for ten minutes.
   t.mock.timers.enable({ apis: ['Date'], now: systemClock.wallMs() + 11 * 60_000 })
   clock.monotonic += 11 * 60_000
-  assert.equal((await tokens.subjectOf(known)).subject, 'alice')
-  await assert.rejects(tokens.subjectOf(fresh), { code: 'CONNECTION_FAILED' })
+  assert.equal((await tokens.verifySubject(known)).subject, 'alice')
+  await assert.rejects(tokens.verifySubject(fresh), { code: 'CONNECTION_FAILED' })
 })

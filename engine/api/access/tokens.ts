@@ -15,7 +15,7 @@ import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { messageOf } from '../service/errors.ts'
 import type { Warn } from '../service/leader-job.ts'
-import { doubtAboutEmail } from './verified-email.ts'
+import { explainUntrustedEmail } from './verified-email.ts'
 
 export type TokenRules = NonNullable<NonNullable<NodeConfig['access']>['tokens']>
 
@@ -25,7 +25,7 @@ export interface TokenSubject {
 }
 
 /** The maximum number of verified tokens in the cache. The oldest is evicted first. */
-export const tokensKnownMax = 10_000
+export const cachedTokensMax = 10_000
 /** Tolerated clock skew between the provider and this cluster. */
 const toleranceSeconds = 30
 /** The key file is read again at most this often. */
@@ -50,14 +50,14 @@ interface TokensContext {
   readonly warn: Warn
 }
 
-interface KnownToken extends TokenSubject {
+interface CachedToken extends TokenSubject {
   readonly checkedMs: number
 }
 
 export class Tokens {
   readonly #rules: TokenRules
   readonly #options: TokensContext
-  readonly #known = new Map<string, KnownToken>()
+  readonly #known = new Map<string, CachedToken>()
   #keys: JWTVerifyGetKey
   /**
    * The times of the last periodic read of the key file, and of the last read that was triggered by
@@ -78,7 +78,7 @@ export class Tokens {
    * Verifies a token and returns its subject. Rejects with UNAUTHENTICATED if the token is invalid,
    * or with CONNECTION_FAILED if the provider is unreachable.
    */
-  async subjectOf(token: string): Promise<TokenSubject> {
+  async verifySubject(token: string): Promise<TokenSubject> {
     const checkedMs = this.#options.clock.monotonicMs()
     const known = this.#known.get(token)
     if (known !== undefined && checkedMs - known.checkedMs < recheckMs) return known
@@ -90,7 +90,7 @@ export class Tokens {
         checkedMs,
       })
     } catch (error) {
-      if (this.#rules.keysUrl === undefined || isOfToken(error)) throw refusal(error)
+      if (this.#rules.keysUrl === undefined || isTokenError(error)) throw toInvalidTokenError(error)
       // An outage of the provider does not lock out callers whose tokens were verified before.
       if (known !== undefined) return this.#remember(token, { ...known, checkedMs })
       const reason = `the identity provider's signing keys cannot be fetched: ${messageOf(error)}`
@@ -126,15 +126,15 @@ export class Tokens {
     if (typeof subject !== 'string' || subject === '') {
       throw new errors.JWTInvalid(`its claim "${subjectClaim}" is empty or not a string`)
     }
-    const doubt = doubtAboutEmail(payload, this.#rules)
+    const doubt = explainUntrustedEmail(payload, this.#rules)
     if (doubt !== undefined) throw new errors.JWTInvalid(doubt)
     return { subject, untilMs: ((payload.exp ?? 0) + toleranceSeconds) * 1_000 }
   }
 
-  #remember(token: string, subject: KnownToken): TokenSubject {
+  #remember(token: string, subject: CachedToken): TokenSubject {
     this.#known.set(token, subject)
     const [oldest] = this.#known.keys()
-    if (this.#known.size > tokensKnownMax && oldest !== undefined) this.#known.delete(oldest)
+    if (this.#known.size > cachedTokensMax && oldest !== undefined) this.#known.delete(oldest)
     return subject
   }
 
@@ -168,13 +168,13 @@ export class Tokens {
 }
 
 /** Whether the token is at fault, rather than the download of the provider's keys. */
-function isOfToken(error: unknown): boolean {
+function isTokenError(error: unknown): boolean {
   if (!(error instanceof errors.JOSEError)) return false
   const downloadErrors = [errors.JOSEError, errors.JWKSTimeout, errors.JWKSInvalid]
   return !downloadErrors.some(({ code }) => code === error.code)
 }
 
-function refusal(cause: unknown): SchedulerError {
+function toInvalidTokenError(cause: unknown): SchedulerError {
   const message = `this token is invalid: ${messageOf(cause)}`
   return new SchedulerError('UNAUTHENTICATED', message, { cause })
 }

@@ -11,12 +11,12 @@ interface EmailRules {
  * Returns the reason why the address cannot be trusted. Returns undefined if it can be trusted, or
  * if users are not identified by email.
  */
-export function doubtAboutEmail(
+export function explainUntrustedEmail(
   claims: Readonly<Record<string, unknown>>,
   { subjectClaim, requireVerifiedEmail = false }: EmailRules,
 ): string | undefined {
   if (subjectClaim !== 'email') return undefined
-  const [address, verdicts] = [String(claims['email']), verdictsOnEmail(claims)]
+  const [address, verdicts] = [String(claims['email']), readEmailVerifiedFlags(claims)]
   if (verdicts.includes(false)) return `the provider has not verified ${address}`
   if (verdicts.length > 0 || !requireVerifiedEmail) return undefined
   return (
@@ -26,7 +26,7 @@ export function doubtAboutEmail(
 }
 
 /** The claims that say whether the address is verified. Entra ID has only the second. */
-const proofs: Readonly<Record<string, RegExp>> = {
+const verificationClaims: Readonly<Record<string, RegExp>> = {
   email_verified: /^true$/i,
   xms_edov: /^(true|1)$/i,
 }
@@ -35,8 +35,8 @@ const proofs: Readonly<Record<string, RegExp>> = {
  * Returns the value of each verification claim that the token contains. Some providers send the
  * flag as a string.
  */
-export function verdictsOnEmail(claims: Readonly<Record<string, unknown>>): boolean[] {
-  return Object.entries(proofs).flatMap(([name, yes]) => {
+export function readEmailVerifiedFlags(claims: Readonly<Record<string, unknown>>): boolean[] {
+  return Object.entries(verificationClaims).flatMap(([name, yes]) => {
     const proof = claims[name] ?? undefined
     if (proof === undefined) return []
     return proof === true || (typeof proof === 'string' && yes.test(proof))

@@ -7,7 +7,7 @@ import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageName } from '#proto'
 import { accessHandlers } from '../access/access-service.ts'
 import { Callers } from '../access/callers.ts'
@@ -15,7 +15,7 @@ import type { Handlers } from '../request/methods.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { withAudit } from './audit-trail.ts'
 
-const clock = new StandingClock()
+const clock = new FrozenClock()
 const { range: random } = createPrng(1)
 
 /** Makes a call, and returns its record. */

@@ -35,7 +35,7 @@ interface Call {
 /** The timeout for reading the old resource. It is short because the update waits for the read. */
 const readTimeoutMs = 1_000
 
-const updated = [
+const updatableResources = [
   'Queue',
   'Schedule',
   'Calendar',
@@ -62,18 +62,18 @@ const maps = /^(?:labels|metadata|headers|options)$/
  * Reads the resource that the call is about to change, and returns a function that compares it with
  * the response. Returns undefined if the call updates nothing or the resource cannot be read.
  */
-export async function differOf(call: Call): Promise<Differ | undefined> {
+export async function prepareDiffer(call: Call): Promise<Differ | undefined> {
   const method = call.path.slice(call.path.indexOf('/') + 1)
-  const name = updated.find((one) => method === `Update${one}`)
+  const name = updatableResources.find((one) => method === `Update${one}`)
   try {
-    return await (name === undefined ? setters[method]?.(call) : ofUpdate(name, call))
+    return await (name === undefined ? setters[method]?.(call) : prepareUpdateDiffer(name, call))
   } catch {
     // The update will run into the same error and report it.
     return undefined
   }
 }
 
-async function read<Method extends string>(call: Call, method: Method, fields: object) {
+async function callReadMethod<Method extends string>(call: Call, method: Method, fields: object) {
   const codec = apiCodec(`${method}Request` as MessageName)
   const handler = call.handlers[call.path.replace(/\w+$/, method)]
   const timeoutMs = Math.min(call.context.timeoutMs, readTimeoutMs)
@@ -82,14 +82,17 @@ async function read<Method extends string>(call: Call, method: Method, fields: o
   return answer as MessageOutputs[`${Method}Response` & MessageName]
 }
 
-async function ofUpdate(name: (typeof updated)[number], call: Call): Promise<Differ> {
+async function prepareUpdateDiffer(
+  name: (typeof updatableResources)[number],
+  call: Call,
+): Promise<Differ> {
   const { updateMask, ...parts } = call.request as { updateMask?: { paths: string[] } | null }
   const [field = '', sent] = Object.entries(parts).find(([, part]) => isMessage(part)) ?? []
   const jsonOf = (holder: unknown): Message =>
     toJson(name, (holder as Message)[field] as never) as Message
   // The Get request identifies a resource by fields that the resource itself has, so the submitted
   // resource can serve as that request.
-  const before = jsonOf(await read(call, `Get${name}`, sent as object))
+  const before = jsonOf(await callReadMethod(call, `Get${name}`, sent as object))
   const masked = (updateMask?.paths ?? []).map((path) => path.split('.')[0])
   const given = masked.length > 0 ? masked : Object.keys(jsonOf(parts)).map(snakeCase)
   // An uploaded iCalendar file is not stored, so compare the calendar fields that it fills.
@@ -105,7 +108,7 @@ const pageSize = apiLimits.pageSizeMax
 const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefined>>> = {
   async SetKeyLimit(call) {
     const { namespace, queueId, key } = call.request
-    const { keys } = await read(call, 'ListKeys', {
+    const { keys } = await callReadMethod(call, 'ListKeys', {
       namespace,
       queueId,
       keyPrefix: key,
@@ -119,7 +122,7 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
   },
   async SetHostLimit(call) {
     const { namespace } = call.request
-    const all = await read(call, 'ListHostLimits', { namespace, pageSize })
+    const all = await callReadMethod(call, 'ListHostLimits', { namespace, pageSize })
     if (all.nextPageToken !== '') return undefined
     return (answer) => {
       const { hostLimit } = answer as MessageOutputs['SetHostLimitResponse']
@@ -132,7 +135,7 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
     }
   },
   async SetSubjectGrants(call) {
-    const all = await read(call, 'ListSubjectGrants', { pageSize })
+    const all = await callReadMethod(call, 'ListSubjectGrants', { pageSize })
     if (all.nextPageToken !== '') return undefined
     const before = all.subjects.find(({ subject }) => subject === call.request['subject'])
     return (answer, scope) => {
@@ -147,12 +150,15 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
     }
   },
   async ApplyResources() {
-    return (answer) => (answer as MessageOutputs['ApplyResourcesResponse']).changes.flatMap(applied)
+    return (answer) =>
+      (answer as MessageOutputs['ApplyResourcesResponse']).changes.flatMap(listAppliedDifferences)
   },
 
   async DeclareApplication() {
     return (answer) =>
-      (answer as MessageOutputs['DeclareApplicationResponse']).changes.flatMap(applied)
+      (answer as MessageOutputs['DeclareApplicationResponse']).changes.flatMap(
+        listAppliedDifferences,
+      )
   },
 }
 
@@ -160,7 +166,7 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
  * Lists the differences that an apply made to one resource. Each path begins with the resource's
  * name, such as `queues/mail`.
  */
-function applied(change: MessageOutputs['ResourceChange']): Difference[] {
+function listAppliedDifferences(change: MessageOutputs['ResourceChange']): Difference[] {
   const { kind, resourceId, action, fields, error } = change
   if (error !== null || action === 'CHANGE_ACTION_NONE') return []
   const name = `${kind.replace('RESOURCE_KIND_', '').toLowerCase()}s/${resourceId}`
@@ -192,7 +198,7 @@ function compare(path: readonly string[], before: unknown, after: unknown): Diff
 }
 
 /** Formats a path as in an update mask, with field names in snake case joined by dots. */
-export function pathText(path: readonly string[]): string {
+export function formatFieldPath(path: readonly string[]): string {
   const isData = (at: number): boolean =>
     maps.test(path[at - 1] ?? '') || path[at]?.includes('/') === true
   return path.map((step, at) => (isData(at) ? step : snakeCase(step))).join('.')

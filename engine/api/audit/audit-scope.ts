@@ -3,11 +3,11 @@
 import { decodeOperation } from '#engine/catalog/operation-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { decodeKey, subjectCodec } from '../access/access-records.ts'
-import { namespacesIn } from '../access/request-scope.ts'
-import { ruleOf } from '../access/roles.ts'
+import { findRequestNamespaces } from '../access/request-scope.ts'
+import { findMethodRule } from '../access/roles.ts'
 import type { Grant } from '../request/context.ts'
 
-interface Named {
+interface RequestIdentifiers {
   readonly operationId?: string
   readonly apiKeyId?: string
   readonly apiKey?: { readonly apiKeyId: string; readonly grants: readonly Grant[] } | null
@@ -19,27 +19,27 @@ interface Named {
  * Returns the namespace that a call concerns. Returns '' if it concerns the cluster or several
  * namespaces, and undefined if this node does not know the resource.
  */
-export function scopeOf(
+export function findAuditScope(
   path: string,
   request: object,
   table: ResourceReader | undefined,
 ): string | undefined {
   const [service = ''] = path.split('/')
-  if (service === 'AccessService') return scopeOfGrants(request, table)
-  const { operationId } = request as Named
+  if (service === 'AccessService') return findGrantsScope(request, table)
+  const { operationId } = request as RequestIdentifiers
   if (service === 'OperationService' && operationId) {
     const record = table?.get('operation', operationId)
     return record === undefined ? undefined : decodeOperation(record.value).request.namespace
   }
-  if (ruleOf(path).of === 'cluster' && service !== 'NamespaceService') return ''
-  return theOne(namespacesIn(path, request))
+  if (findMethodRule(path).of === 'cluster' && service !== 'NamespaceService') return ''
+  return pickSoleNamespace(findRequestNamespaces(path, request))
 }
 
 /**
  * Finds the namespace of a change to a key or subject, from both its new and its previous grants.
  */
-function scopeOfGrants(request: object, table: ResourceReader | undefined): string | undefined {
-  const { apiKey, apiKeyId = apiKey?.apiKeyId, subject, grants } = request as Named
+function findGrantsScope(request: object, table: ResourceReader | undefined): string | undefined {
+  const { apiKey, apiKeyId = apiKey?.apiKeyId, subject, grants } = request as RequestIdentifiers
   const given = apiKey?.grants ?? grants ?? []
   const key = apiKeyId ? table?.get('apiKey', apiKeyId) : undefined
   const before = subject ? table?.get('subject', subject) : undefined
@@ -50,10 +50,10 @@ function scopeOfGrants(request: object, table: ResourceReader | undefined): stri
     ...(before === undefined || given.length > 0 ? [] : subjectCodec.decode(before.value).grants),
   ]
   const all = new Set([...given, ...had].map(({ namespace }) => namespace))
-  return all.size === 0 ? undefined : theOne(all)
+  return all.size === 0 ? undefined : pickSoleNamespace(all)
 }
 
-function theOne(namespaces: ReadonlySet<string>): string {
+function pickSoleNamespace(namespaces: ReadonlySet<string>): string {
   const [first = ''] = namespaces
   return namespaces.size === 1 ? first : ''
 }

@@ -16,7 +16,7 @@ type WireAudit = MessageOutputs['AuditEvent']
  * Truncates a name. Refused calls are recorded too, and their names can have any length. A valid
  * name is never long enough to be cut.
  */
-const shortened = (name: string): string => name.slice(0, apiLimits.urlCharsMax).toWellFormed()
+const truncateName = (name: string): string => name.slice(0, apiLimits.urlCharsMax).toWellFormed()
 
 export class AuditService {
   private readonly metadata: Pick<MetadataReader, 'audits'>
@@ -28,10 +28,10 @@ export class AuditService {
   async list(request: Request, call: CallContext): Promise<Output<'ListAuditEventsResponse'>> {
     const v = new Violations()
     const { pageSize: limit, pageToken } = checkPaging(v, request)
-    const before = readToken(v, pageToken)
+    const before = parsePageToken(v, pageToken)
     v.check()
     const stale = request.consistency === 'READ_CONSISTENCY_STALE'
-    const query = { before, limit, matches: matcherOf(request) }
+    const query = { before, limit, matches: buildRecordFilter(request) }
     let found = await this.metadata.audits(query, stale ? undefined : call.timeoutMs)
     let auditEvents = messagesThatFit('AuditEvent', found.records, toWire)
     // The records do not all fit into one response. Only the audit log can compute the token of a
@@ -45,7 +45,7 @@ export class AuditService {
   }
 }
 
-function matcherOf(request: Request): (record: AuditRecord) => boolean {
+function buildRecordFilter(request: Request): (record: AuditRecord) => boolean {
   const { namespace, actor, method, resource, time } = request
   const fromMs = timestampMs(time?.from) ?? 0
   const untilMs = timestampMs(time?.until) ?? Number.POSITIVE_INFINITY
@@ -59,7 +59,7 @@ function matcherOf(request: Request): (record: AuditRecord) => boolean {
     record.atMs < untilMs
 }
 
-function readToken(v: Violations, text: string): AuditPosition | undefined {
+function parsePageToken(v: Violations, text: string): AuditPosition | undefined {
   if (text === '') return undefined
   const [index = -1, place = -1] = text.split('.').map(Number)
   const isPosition = /^\d+\.\d+$/.test(text) && Number.isSafeInteger(index) && place < 2 ** 32
@@ -74,10 +74,10 @@ function toWire(record: AuditRecord): WireAudit {
     actor: record.actor,
     sourceAddress: record.source,
     method: record.method,
-    namespace: shortened(record.namespace),
-    resource: shortened(record.resource),
+    namespace: truncateName(record.namespace),
+    resource: truncateName(record.resource),
     statusCode: record.status,
-    requestId: shortened(record.requestId),
+    requestId: truncateName(record.requestId),
     change: record.change,
     fields: (record.fields ?? []).map(([path, oldValue, newValue]) => ({
       path,

@@ -11,7 +11,7 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { journalLimits, JournalWriter } from '#engine/cluster/metadata/journal-writer'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageName } from '#proto'
 import { encodeKey } from '../access/access-records.ts'
 import type { Handler } from '../request/methods.ts'
@@ -35,7 +35,7 @@ async function recordsOf(
   const warn = (message: string): void => assert.fail(message)
   // Use the same random function as a node, which throws if the range is too large.
   const context = {
-    clock: new StandingClock(),
+    clock: new FrozenClock(),
     random: randomInt,
     write,
     warn,
@@ -193,7 +193,7 @@ test("the values in a URL's query are not recorded", async () => {
 })
 
 test('concurrent batches leave a record for each schedule, beyond what the journal queues', async () => {
-  const [clock, warn] = [new StandingClock(), (): void => {}]
+  const [clock, warn] = [new FrozenClock(), (): void => {}]
   const resources = new Set<string>()
   const propose = (note: object): Promise<never> => {
     for (const { resource } of (note as { audits: AuditRecord[] }).audits) resources.add(resource)

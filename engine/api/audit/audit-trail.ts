@@ -14,10 +14,10 @@ import { camelCase, type JsonValue, type MessageName, type MessageOutputs, toJso
 import { wrapEach } from '../access/guard.ts'
 import { withoutQueryValues } from '../access/request-scope.ts'
 import type { Handler, Handlers } from '../request/methods.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import type { Warn } from '../service/leader-job.ts'
-import { type Difference, differOf, pathText } from './audit-diff.ts'
-import { scopeOf } from './audit-scope.ts'
+import { type Difference, prepareDiffer, formatFieldPath } from './audit-diff.ts'
+import { findAuditScope } from './audit-scope.ts'
 
 /** The maximum length of a request's JSON in an audit record. */
 const changeCharsMax = 8_192
@@ -82,7 +82,7 @@ export function withAudit(handlers: Handlers, context: AuditContext): Handlers {
   return wrapEach(handlers, (path, handler) => {
     const [service = '', method = ''] = path.split('/')
     const isAudited = !unaudited.has(service) && !readOnlyMethods.test(method)
-    return isAudited ? audited({ service, method, handler, handlers }, context) : handler
+    return isAudited ? wrapWithAudit({ service, method, handler, handlers }, context) : handler
   })
 }
 
@@ -94,28 +94,29 @@ interface AuditedMethod {
 }
 type CommonFields = Partial<{ validateOnly: boolean; dryRun: boolean; requestId: string }>
 
-function audited(of: AuditedMethod, context: AuditContext): Handler {
+function wrapWithAudit(of: AuditedMethod, context: AuditContext): Handler {
   const { service, method } = of
   return async (request, call) => {
     const { validateOnly, dryRun } = request as CommonFields
     if (validateOnly === true || dryRun === true) return await of.handler(request, call)
-    const scopeNow = () => scopeOf(`${service}/${method}`, request, context.table?.())
+    const scopeNow = () => findAuditScope(`${service}/${method}`, request, context.table?.())
     // Find the namespace before the call, because it cannot be looked up after the resource has
     // been deleted.
-    const scope = ifKnown(scopeNow)
+    const scope = tryOrUndefined(scopeNow)
     const path = `${service}/${method}`
     const differ =
-      ifKnown(() => context.keepsFields?.()) === true
-        ? await differOf({ handlers: of.handlers, path, request, context: call })
+      tryOrUndefined(() => context.keepsFields?.()) === true
+        ? await prepareDiffer({ handlers: of.handlers, path, request, context: call })
         : undefined
-    const note = (answer: object, error?: unknown): void => {
+    const writeRecords = (answer: object, error?: unknown): void => {
       try {
         const atMs = context.clock.wallMs()
         const namespace = scope ?? scopeNow() ?? ''
-        const differences = error === undefined ? ifKnown(() => differ?.(answer, namespace)) : []
-        const fields = fieldsOf(differences ?? [])
-        const status = error === undefined ? 0 : richStatusOf(error).code
-        for (const one of recordedCalls({ method, request, answer, status })) {
+        const differences =
+          error === undefined ? tryOrUndefined(() => differ?.(answer, namespace)) : []
+        const fields = toAuditedFields(differences ?? [])
+        const status = error === undefined ? 0 : toRichStatus(error).code
+        for (const one of splitBatchCall({ method, request, answer, status })) {
           context.write({
             id: `${atMs.toString(36)}-${context.random(1, 2 ** 48).toString(36)}`,
             atMs,
@@ -123,10 +124,14 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
             source: call.peer ?? '',
             method: `sched.v1.${service}/${one.method}`,
             namespace,
-            resource: resourceOf(service, one.request) || resourceOf(service, one.answer),
+            resource:
+              formatResourceName(service, one.request) || formatResourceName(service, one.answer),
             status: one.status,
             requestId: one.request.requestId ?? '',
-            change: changeOf(`${one.method}Request` as MessageName, withoutSecrets(one.request)),
+            change: formatRedactedRequest(
+              `${one.method}Request` as MessageName,
+              withoutSecrets(one.request),
+            ),
             ...(fields.length > 0 && { fields }),
           })
         }
@@ -142,10 +147,10 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
       const answer = await of.handler(request, call)
       const backlog = method === batchMethod ? context.backlog : undefined
       for (let wait = backlog?.(); wait !== undefined; wait = backlog?.()) await wait
-      if (!isIdle(method, answer)) note(answer)
+      if (!isUnchangedDeclaration(method, answer)) writeRecords(answer)
       return answer
     } catch (error) {
-      note({}, error)
+      writeRecords({}, error)
       throw error
     }
   }
@@ -162,7 +167,7 @@ interface RecordedCall {
  * Splits a successful batch into one CreateSchedule call per item. The SDK merges calls into
  * batches, and a schedule's audit history must not depend on whether it did.
  */
-function recordedCalls(call: RecordedCall): readonly RecordedCall[] {
+function splitBatchCall(call: RecordedCall): readonly RecordedCall[] {
   if (call.method !== batchMethod || call.status !== 0) return [call]
   const batch = call.request as MessageOutputs['BatchCreateSchedulesRequest']
   const { results } = call.answer as MessageOutputs['BatchCreateSchedulesResponse']
@@ -177,7 +182,7 @@ function recordedCalls(call: RecordedCall): readonly RecordedCall[] {
  * Returns whether the call was a declaration that changed nothing. These are not recorded, because
  * each instance of an application repeats its declaration every minute.
  */
-function isIdle(method: string, answer: object): boolean {
+function isUnchangedDeclaration(method: string, answer: object): boolean {
   if (method !== 'DeclareApplication') return false
   const { changes } = answer as MessageOutputs['DeclareApplicationResponse']
   return changes.every(({ action, error }) => action === 'CHANGE_ACTION_NONE' || error !== null)
@@ -187,7 +192,7 @@ function isIdle(method: string, answer: object): boolean {
  * Returns undefined if `find` throws. A call must still run and be recorded when a detail of its
  * audit record cannot be determined.
  */
-function ifKnown<Detail>(find: () => Detail): Detail | undefined {
+function tryOrUndefined<Detail>(find: () => Detail): Detail | undefined {
   try {
     return find()
   } catch {
@@ -195,15 +200,15 @@ function ifKnown<Detail>(find: () => Detail): Detail | undefined {
   }
 }
 
-function resourceOf(service: string, message: object): string {
+function formatResourceName(service: string, message: object): string {
   if (service === 'NamespaceService') {
-    const namespace = namedIn(message, 'namespace')
+    const namespace = findFieldValue(message, 'namespace')
     return namespace === '' ? '' : `namespaces/${namespace}`
   }
   for (const [field, collection] of resourceFields) {
-    const id = namedIn(message, field)
+    const id = findFieldValue(message, field)
     if (id === '') continue
-    const key = collection === 'queues' ? namedIn(message, 'key') : ''
+    const key = collection === 'queues' ? findFieldValue(message, 'key') : ''
     return `${collection}/${id}${key === '' ? '' : `/keys/${key}`}`
   }
   return ''
@@ -213,7 +218,7 @@ function resourceOf(service: string, message: object): string {
  * Returns the value of a field of the message or of a directly nested message, or '' if none sets
  * it.
  */
-function namedIn(message: object, field: string): string {
+function findFieldValue(message: object, field: string): string {
   const found = [message, ...Object.values(message)].map((part: unknown) =>
     typeof part === 'object' && part !== null ? (part as Record<string, unknown>)[field] : '',
   )
@@ -242,7 +247,7 @@ function withoutSecrets(request: object): object {
   return credential ? { ...request, credential: withoutMaterial(credential) } : request
 }
 
-function changeOf(name: MessageName, request: object): string {
+function formatRedactedRequest(name: MessageName, request: object): string {
   const json = toJson(name, request as never)
   const text = JSON.stringify(json, redact)
   if (text.length <= changeCharsMax) return text
@@ -251,18 +256,18 @@ function changeOf(name: MessageName, request: object): string {
   return JSON.stringify({ truncated: true, fields })
 }
 
-function fieldsOf(differences: readonly Difference[]): AuditedField[] {
+function toAuditedFields(differences: readonly Difference[]): AuditedField[] {
   const fields: AuditedField[] = []
   let charCount = 0
   for (const [at, { path, before, after }] of differences.entries()) {
     // The options of a connection are free text, and may hold a password.
     const isHidden = path.some((step) => hidden.has(camelCase(step)) || step === 'options')
-    const textOf = (value: JsonValue | undefined): string => {
+    const formatValue = (value: JsonValue | undefined): string => {
       if (value === undefined) return ''
       const text = isHidden ? hiddenValue : JSON.stringify(value, redact)
       return text.length <= fieldChars.eachMax ? text : hiddenValue
     }
-    const field = [pathText(path), textOf(before), textOf(after)] as const
+    const field = [formatFieldPath(path), formatValue(before), formatValue(after)] as const
     charCount += field.join('').length
     if (charCount > fieldChars.allMax) {
       return [...fields, [`${differences.length - at} more fields`, '', hiddenValue]]

@@ -5,14 +5,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn, systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
-import { backupScheduleOf, putBackupSchedule } from '#engine/catalog/backup-schedule'
+import { readBackupSchedule, putBackupSchedule } from '#engine/catalog/backup-schedule'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { backupSchema } from '#engine/kernel/backup-config'
 import { createTicker } from '#engine/testing/job-ticker'
-import { change } from '../request/resource-calls.ts'
-import { BackupScheduler, dueTimeOf } from './backup-scheduler.ts'
+import { commitChanges } from '../request/resource-calls.ts'
+import { BackupScheduler, findDueBackupTime } from './backup-scheduler.ts'
 
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
@@ -20,9 +20,9 @@ const daily = { everyMs: 24 * hourMs, offsetMs: 3 * hourMs }
 const done = { doneDueMs: 27 * hourMs, endedMs: 28 * hourMs, consecutiveFailures: 0 }
 
 test('missed times are made up for by one backup (BACKUP-16)', () => {
-  assert.equal(dueTimeOf(done, daily, 51 * hourMs - 1), undefined)
-  assert.equal(dueTimeOf(done, daily, 51 * hourMs), 51 * hourMs)
-  assert.equal(dueTimeOf(done, daily, 110 * hourMs), 99 * hourMs)
+  assert.equal(findDueBackupTime(done, daily, 51 * hourMs - 1), undefined)
+  assert.equal(findDueBackupTime(done, daily, 51 * hourMs), 51 * hourMs)
+  assert.equal(findDueBackupTime(done, daily, 110 * hourMs), 99 * hourMs)
 })
 
 test('a failed backup is tried again after a growing, bounded pause (BACKUP-16)', () => {
@@ -33,14 +33,14 @@ test('a failed backup is tried again after a growing, bounded pause (BACKUP-16)'
     [5_000, 30],
   ] as const) {
     const failed = { ...done, endedMs, consecutiveFailures }
-    assert.equal(dueTimeOf(failed, daily, endedMs + minutes * minuteMs - 1), undefined)
-    assert.equal(dueTimeOf(failed, daily, endedMs + minutes * minuteMs), 51 * hourMs)
+    assert.equal(findDueBackupTime(failed, daily, endedMs + minutes * minuteMs - 1), undefined)
+    assert.equal(findDueBackupTime(failed, daily, endedMs + minutes * minuteMs), 51 * hourMs)
   }
 })
 
 test('a backup under a clock that was years ahead does not suspend the schedule', () => {
   const ahead = { ...done, doneDueMs: 90_000 * hourMs, endedMs: 90_001 * hourMs }
-  assert.equal(dueTimeOf(ahead, daily, 52 * hourMs), 51 * hourMs)
+  assert.equal(findDueBackupTime(ahead, daily, 52 * hourMs), 51 * hourMs)
 })
 
 test('two nodes that both think they lead start one backup (BACKUP-15)', async () => {
@@ -60,7 +60,7 @@ test('two nodes that both think they lead start one backup (BACKUP-15)', async (
   }
   while (warnings.length + store.table.countOf('operation') < 2) await nextTurn(systemClock)
   assert.equal(store.table.countOf('operation'), 1)
-  assert.ok(backupScheduleOf(store.table)?.running)
+  assert.ok(readBackupSchedule(store.table)?.running)
 })
 
 test('an archive whose chain has ended gets a backup before the next due time', async () => {
@@ -71,12 +71,14 @@ test('an archive whose chain has ended gets a backup before the next due time', 
   const history = { endedId: '', endedMs: 0, succeededId: '', succeededMs: 0, failureCount: 0 }
   const schedule = { ...done, ...history, scheduleId: 'abcd', version: 0 }
   const put = putBackupSchedule({ ...schedule, doneDueMs: systemClock.wallMs() })
-  await change(context, { call: { timeoutMs: 5_000 }, requestId: '', method: '' }, () => [put])
+  await commitChanges(context, { call: { timeoutMs: 5_000 }, requestId: '', method: '' }, () => [
+    put,
+  ])
   const backups = { openStore: () => new DirectoryStore('/unused'), isChainEnded: () => true }
   const options = { ...context, ...backups, leads: () => true, warn: () => {} }
   const scheduler = new BackupScheduler(options, () => config)
   createTicker(systemClock, scheduler.backgroundJobs())()
   // The table is in memory, so the round needs only a few turns of the event loop.
   for (let turns = 0; turns < 20; turns += 1) await nextTurn(systemClock)
-  assert.ok(backupScheduleOf(store.table)?.running)
+  assert.ok(readBackupSchedule(store.table)?.running)
 })

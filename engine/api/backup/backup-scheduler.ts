@@ -8,16 +8,16 @@
 import { drawHex } from '#base/prng'
 import {
   type BackupScheduleRecord,
-  backupScheduleOf,
+  readBackupSchedule,
   putBackupSchedule,
 } from '#engine/catalog/backup-schedule'
 import { decodeOperation, hasEnded } from '#engine/catalog/operation-record'
-import { removalsOf } from '#engine/catalog/resource-table'
-import { backupIdOf } from '#engine/cluster/backup/backup-folder'
+import { buildRemovals } from '#engine/catalog/resource-table'
+import { formatBackupId } from '#engine/cluster/backup/backup-folder'
 import type { OpenStore } from '#engine/cluster/backup/open-store'
 import { pruneBackups } from '#engine/cluster/backup/retention'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import { type BackupConfig, configuredMs } from '#engine/kernel/backup-config'
+import { type BackupConfig, parseConfiguredMs } from '#engine/kernel/backup-config'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ResourceContext } from '../request/context.ts'
 import { messageOf } from '../service/errors.ts'
@@ -63,7 +63,7 @@ export interface BackupTimes {
  * Returns the due time for which a backup should start now, if any. Only the latest due time
  * counts, so one backup catches up for all missed ones (BACKUP-16).
  */
-export function dueTimeOf(
+export function findDueBackupTime(
   schedule: Pick<BackupScheduleRecord, 'doneDueMs' | 'endedMs' | 'consecutiveFailures'>,
   { everyMs, offsetMs }: BackupTimes,
   nowMs: number,
@@ -103,7 +103,10 @@ export class BackupScheduler {
   }
 
   private get times(): BackupTimes {
-    return { everyMs: configuredMs(this.config.every), offsetMs: configuredMs(this.config.offset) }
+    return {
+      everyMs: parseConfiguredMs(this.config.every),
+      offsetMs: parseConfiguredMs(this.config.offset),
+    }
   }
 
   backgroundJobs(): BackgroundJob[] {
@@ -113,27 +116,31 @@ export class BackupScheduler {
         everyMs: roundIntervalMs,
         failure: 'the backup schedule was interrupted',
         isEnabled: () => this.config.every !== undefined,
-        run: () => this.round(),
+        run: () => this.runRound(),
       }),
     ]
   }
 
-  private async round(): Promise<void> {
+  private async runRound(): Promise<void> {
     const { location } = this.config
     if (location === undefined) return
     const { store, clock, random } = this.context
-    const schedule = backupScheduleOf(store.table) ?? newSchedule(drawHex(random, 4))
+    const schedule = readBackupSchedule(store.table) ?? newSchedule(drawHex(random, 4))
     if (schedule.running !== undefined) return await this.recordEnd(schedule, schedule.running)
     if (schedule.endedId !== this.prunedAfterId) return await this.prune(schedule, location)
     const nowMs = clock.wallMs()
     const needsBase = this.context.isChainEnded() && nowMs >= schedule.endedMs + retryDelayMsMin
-    const dueMs = dueTimeOf(needsBase ? { ...schedule, doneDueMs: 0 } : schedule, this.times, nowMs)
+    const dueMs = findDueBackupTime(
+      needsBase ? { ...schedule, doneDueMs: 0 } : schedule,
+      this.times,
+      nowMs,
+    )
     if (dueMs === undefined) return
     if (needsBase) {
       const fields = { backupId: schedule.succeededId }
       this.context.warn('the archive does not continue the last backup: a new one begins', fields)
     }
-    await this.begin(schedule, location, dueMs).catch((error: unknown) => {
+    await this.startBackup(schedule, location, dueMs).catch((error: unknown) => {
       if (clock.monotonicMs() < this.nextWarningMs) return
       this.nextWarningMs = clock.monotonicMs() + warningIntervalMs
       this.context.warn('a scheduled backup can not start', { error: messageOf(error) })
@@ -144,12 +151,12 @@ export class BackupScheduler {
    * Starts a backup operation and marks it as running in the schedule's record, in one commit. Two
    * leaders therefore cannot both start a backup for one due time (BACKUP-15).
    */
-  private async begin(schedule: BackupScheduleRecord, location: string, dueMs: number) {
+  private async startBackup(schedule: BackupScheduleRecord, location: string, dueMs: number) {
     const { context } = this
     const { scheduleId } = schedule
     const { bytesPerSecond, encryptTo: recipients } = this.config
     const createdMs = context.clock.wallMs()
-    const backupId = backupIdOf(createdMs, scheduleId)
+    const backupId = formatBackupId(createdMs, scheduleId)
     const details = {
       location,
       backupId,
@@ -163,7 +170,7 @@ export class BackupScheduler {
     const what = `makes scheduled backup ${backupId} at ${location}`
     const alongside = () => [
       putBackupSchedule({ ...schedule, running: { backupId, dueMs } }),
-      ...removalsOf(
+      ...buildRemovals(
         this.scheduledOperations()
           .filter(({ operation }) => hasEnded(operation))
           .slice(operationsKeptMax)
@@ -185,14 +192,14 @@ export class BackupScheduler {
     switch (found?.operation.state) {
       case 'OPERATION_STATE_SUCCEEDED': {
         const success = { succeededId: backupId, succeededMs: endedMs, consecutiveFailures: 0 }
-        return void (await this.put({ ...ended, ...success, doneDueMs: dueMs }))
+        return void (await this.writeSchedule({ ...ended, ...success, doneDueMs: dueMs }))
       }
       case 'OPERATION_STATE_CANCELLED':
-        return void (await this.put({ ...ended, doneDueMs: dueMs }))
+        return void (await this.writeSchedule({ ...ended, doneDueMs: dueMs }))
       default: {
         const consecutiveFailures = schedule.consecutiveFailures + 1
         const failureCount = schedule.failureCount + 1
-        if (!(await this.put({ ...ended, consecutiveFailures, failureCount }))) return
+        if (!(await this.writeSchedule({ ...ended, consecutiveFailures, failureCount }))) return
         const error = found?.operation.error?.message ?? 'its operation is gone'
         this.context.warn('a scheduled backup failed', { backupId, error, consecutiveFailures })
       }
@@ -210,7 +217,7 @@ export class BackupScheduler {
       // If the backup failed too, pruning usually failed for the same reason, and that failure has
       // already been counted.
       if (schedule.consecutiveFailures > 0) return
-      await this.put({ ...schedule, failureCount: schedule.failureCount + 1 })
+      await this.writeSchedule({ ...schedule, failureCount: schedule.failureCount + 1 })
     }
   }
 
@@ -225,7 +232,7 @@ export class BackupScheduler {
   }
 
   /** Writes the schedule's record. Returns false if another leader changed it first. */
-  private async put(schedule: BackupScheduleRecord): Promise<boolean> {
+  private async writeSchedule(schedule: BackupScheduleRecord): Promise<boolean> {
     return (await tryChange(this.context, [putBackupSchedule(schedule)], writeTimeoutMs)).ok
   }
 }

@@ -2,28 +2,28 @@
 
 import { drawHex } from '#base/prng'
 import {
-  backupIdOf,
+  formatBackupId,
   isBackupId,
   listBackups,
-  readBegun,
+  readStartMarker,
 } from '#engine/cluster/backup/backup-folder'
 import { describeBackup } from '#engine/cluster/backup/backup-listing'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { allowsAt } from '#engine/cluster/metadata/feature-levels'
-import { bucketOf, locationProblem } from '#engine/kernel/backup-config'
+import { parseBucketLocation, locationProblem } from '#engine/kernel/backup-config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { wholeMessage } from '#proto'
-import { may } from '../access/guard.ts'
+import { callerHasRole } from '../access/guard.ts'
 import type { ClusterContext } from '../cluster/api-node.ts'
-import { operationOfRequest } from '../operations/operation-service.ts'
+import { findOperationByRequestId } from '../operations/operation-service.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
-import { notFound, pageOf } from '../request/resource-calls.ts'
+import { notFound, paginate } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
@@ -32,12 +32,12 @@ import type { BackupDetails } from './backup-steps.ts'
 /** The maximum number of backups that ListBackups reads at the same time. */
 const concurrentReadsMax = 16
 const kind = 'OPERATION_KIND_BACKUP'
-const restoredOffline =
+const restoreIsOfflineMessage =
   'a backup is restored before the new cluster starts, by "schedctl backup restore" on each ' +
   'of its nodes (docs/operate/backup.md, "Restore"): a running cluster has its own history'
 
 export const backupMethods: Methods<'ClusterService', ClusterContext> = {
-  RestoreBackup: () => Promise.reject(new SchedulerError('BACKUP_FAILED', restoredOffline)),
+  RestoreBackup: () => Promise.reject(new SchedulerError('BACKUP_FAILED', restoreIsOfflineMessage)),
 
   async CreateBackup(context, request, call) {
     const v = new Violations()
@@ -46,15 +46,15 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const bytesPerSecond = Number(request.maxBytesPerSecond)
     if (bytesPerSecond < 0) v.add('max_bytes_per_second', 'must not be negative; 0: no limit')
     v.check()
-    const known = operationOfRequest(context, requestId, call)
+    const known = findOperationByRequestId(context, requestId, call)
     if (known !== undefined) return { operation: known, backup: null }
     const { encryptTo: recipients } = context.node.config.backup
     const encrypted = recipients.length > 0
     // Refuse until all nodes support these features. An older node would write the backup's files
     // unencrypted.
-    if (encrypted || bucketOf(location)) context.store.assertKnown?.('backup_storage')
+    if (encrypted || parseBucketLocation(location)) context.store.assertKnown?.('backup_storage')
     const createdMs = context.clock.wallMs()
-    const backupId = backupIdOf(createdMs, drawHex(context.random, 4))
+    const backupId = formatBackupId(createdMs, drawHex(context.random, 4))
     const details = {
       location,
       backupId,
@@ -79,14 +79,14 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const paging = checkPaging(v, request)
     v.check()
     assertMayList(context, location, call)
-    const ids = await reading(context, location, listBackups)
+    const ids = await readFromStore(context, location, listBackups)
     // Newest first: the page token is a position in that order.
     const ages = ids.map((id, age) => ({ id, age: String(age).padStart(10, '0') }))
-    const { items, nextPageToken } = pageOf(ages, paging, ({ age }) => age)
+    const { items, nextPageToken } = paginate(ages, paging, ({ age }) => age)
     const backups: Output<'Backup'>[] = []
     for (let at = 0; at < items.length; at += concurrentReadsMax) {
       const some = items.slice(at, at + concurrentReadsMax)
-      const described = await reading(context, location, (store) =>
+      const described = await readFromStore(context, location, (store) =>
         Promise.all(some.map(({ id }) => describeBackup(store, id))),
       )
       backups.push(...described.filter((backup) => backup !== undefined))
@@ -101,8 +101,11 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const location = checkLocation(v, context, request.location)
     if (!isBackupId(backupId)) v.add('backup_id', 'is not a backup id; ListBackups lists them')
     v.check()
-    if (bucketOf(location)) context.store.assertKnown?.('backup_storage')
-    if ((await reading(context, location, (store) => readBegun(store, backupId))) === undefined) {
+    if (parseBucketLocation(location)) context.store.assertKnown?.('backup_storage')
+    if (
+      (await readFromStore(context, location, (store) => readStartMarker(store, backupId))) ===
+      undefined
+    ) {
       throw notFound('backup', `${backupId} at ${location}`)
     }
     const details = { location, backupId, bytesPerSecond: 0, createdMs: 0, verifies: true }
@@ -130,9 +133,14 @@ function checkLocation(v: Violations, { node }: ClusterContext, given: string): 
  * access to the buckets of other clusters, which a viewer must not see.
  */
 function assertMayList({ node }: ClusterContext, location: string, { caller }: CallContext): void {
-  const asked = bucketOf(location)
-  if (asked === undefined || caller === undefined || may(caller, 'ROLE_OPERATOR', undefined)) return
-  const own = bucketOf(node.config.backup.location ?? '')
+  const asked = parseBucketLocation(location)
+  if (
+    asked === undefined ||
+    caller === undefined ||
+    callerHasRole(caller, 'ROLE_OPERATOR', undefined)
+  )
+    return
+  const own = parseBucketLocation(node.config.backup.location ?? '')
   if (own?.bucket === asked.bucket && asked.prefix.startsWith(own.prefix)) return
   const problem = 'outside backup.location it needs the role operator'
   throw new SchedulerError(
@@ -144,7 +152,7 @@ function assertMayList({ node }: ClusterContext, location: string, { caller }: C
   )
 }
 
-async function reading<T>(
+async function readFromStore<T>(
   { node }: ClusterContext,
   location: string,
   read: (store: BackupStore) => Promise<T>,

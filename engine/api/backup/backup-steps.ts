@@ -7,11 +7,11 @@
 import type { NodeId } from '#base/brand'
 import { pause } from '#base/clock'
 import {
-  type Begun,
+  type StartMarker,
   beginBackup,
   completeBackup,
   noteVerified,
-  readBegun,
+  readStartMarker,
   readManifest,
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
@@ -72,7 +72,7 @@ export interface BackupStepContext extends ClusterStepContext {
   readonly onCompleted?: (backupId: string, location: string) => void
 }
 
-interface Order extends BackupDetails {
+interface BackupRun extends BackupDetails {
   readonly store: BackupStore
   /**
    * The same store with retries, for a step whose failure would waste the work on all the parts.
@@ -80,7 +80,7 @@ interface Order extends BackupDetails {
   readonly retryingStore: BackupStore
 }
 
-export function backupStep(context: BackupStepContext): OperationStep {
+export function createBackupStep(context: BackupStepContext): OperationStep {
   const open: OpenStore =
     context.openStore ?? ((location) => openBackupStore(location, { addressing: 'path' }))
   return async (request, cursor) => {
@@ -97,20 +97,20 @@ export function backupStep(context: BackupStepContext): OperationStep {
   }
 }
 
-async function backUpNext(context: BackupStepContext, order: Order, text: string) {
+async function backUpNext(context: BackupStepContext, order: BackupRun, text: string) {
   const { clock, topology } = context
   const { store, backupId } = order
   const state = topology()
   const next = (cursor: Cursor, done = 0) => progress(JSON.stringify(cursor), done)
   if (text === '') {
-    await assertShared(context, order)
-    await beginBackup(store, begunOf(order, state))
+    await assertLocationIsShared(context, order)
+    await beginBackup(store, buildBackupHeader(order, state))
     return next({ tries: 0, parts: [] })
   }
   const cursor = JSON.parse(text) as Cursor
   const { parts } = cursor
   if (parts.length > state.shards) {
-    const manifest = { ...begunOf(order, state), completedMs: clock.wallMs(), parts }
+    const manifest = { ...buildBackupHeader(order, state), completedMs: clock.wallMs(), parts }
     await completeBackup(order.retryingStore, manifest)
     context.onCompleted?.(backupId, order.location)
     // Ignore a failed cleanup. Files that a dead writer left behind only take up space, and the
@@ -118,7 +118,7 @@ async function backUpNext(context: BackupStepContext, order: Order, text: string
     await store.discardUnfinished(backupId).catch(() => {})
     return progress(undefined, 0)
   }
-  const nodes = replicasOf(state, parts.length)
+  const nodes = listPartWriters(state, parts.length)
   const { bytes, part, problem } = await askForPart(context, order, cursor, nodes)
   if (part !== undefined) return next({ tries: 0, parts: [...parts, part] }, 1)
   await pause(clock, pollIntervalMs)
@@ -136,7 +136,10 @@ async function backUpNext(context: BackupStepContext, order: Order, text: string
  * Checks with a probe file that the live nodes all see the same storage at the location
  * (BACKUP-19). A node that has just died does not hold up the backup, but a majority must answer.
  */
-async function assertShared(context: ClusterStepContext, { store, location, backupId }: Order) {
+async function assertLocationIsShared(
+  context: ClusterStepContext,
+  { store, location, backupId }: BackupRun,
+) {
   const { cluster, topology, isAlive } = context
   const nodes = topology().nodes.filter(({ id }) => isAlive(id as NodeId))
   const ask = (node: number): Promise<{ readonly problem?: string | undefined } | undefined> =>
@@ -158,7 +161,7 @@ async function assertShared(context: ClusterStepContext, { store, location, back
 
 async function askForPart(
   { cluster, isAlive }: ClusterStepContext,
-  { location, backupId, bytesPerSecond, recipients = [], namesStandIns }: Order,
+  { location, backupId, bytesPerSecond, recipients = [], namesStandIns }: BackupRun,
   { tries, parts }: Cursor,
   nodes: readonly number[],
 ): Promise<PartState> {
@@ -178,14 +181,14 @@ async function askForPart(
   }
 }
 
-function begunOf(order: Order, { clusterName, shards }: Topology): Begun {
+function buildBackupHeader(order: BackupRun, { clusterName, shards }: Topology): StartMarker {
   const { backupId, createdMs, scheduleId, recipients = [] } = order
   const encryption = recipients.length > 0 ? { recipients } : {}
   return { backupId, clusterName, shards, version, createdMs, scheduleId, ...encryption }
 }
 
 /** Returns how long the rate limit pauses the writer after one chunk. */
-function chunkTimeMs({ bytesPerSecond }: Order): number {
+function chunkTimeMs({ bytesPerSecond }: BackupRun): number {
   return bytesPerSecond === 0 ? 0 : (chunkBytesMax * 1_000) / bytesPerSecond
 }
 
@@ -193,16 +196,16 @@ function chunkTimeMs({ bytesPerSecond }: Order): number {
  * Returns the nodes that can write a Raft group's part. For a shard, the least preferred leader
  * comes first, to keep the load off the leader.
  */
-function replicasOf(state: Topology, raftGroup: number): readonly number[] {
+function listPartWriters(state: Topology, raftGroup: number): readonly number[] {
   if (raftGroup === metadataGroupId) return state.nodes.map(({ id }) => id)
   return (state.placement[raftGroup - 1] ?? []).toReversed()
 }
 
-async function verifyNext({ clock }: ClusterStepContext, order: Order, cursor: string) {
+async function verifyNext({ clock }: ClusterStepContext, order: BackupRun, cursor: string) {
   const { store, retryingStore, location, backupId } = order
   const manifest = await readManifest(store, backupId)
   if (manifest === undefined) {
-    const isBegun = (await readBegun(store, backupId)) !== undefined
+    const isBegun = (await readStartMarker(store, backupId)) !== undefined
     const why = isBegun ? 'was never completed' : 'is not there'
     throw new SchedulerError('BACKUP_FAILED', `backup ${backupId} at ${location} ${why}`)
   }

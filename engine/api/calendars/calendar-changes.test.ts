@@ -8,7 +8,7 @@ import { test, type TestContext } from 'node:test'
 import type { RaftGroupId } from '#base/brand'
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { get, make, occurrences, start } from '../testing/schedule-requests.ts'
+import { get, createTestSchedule, occurrences, start } from '../testing/schedule-requests.ts'
 import { calendarChangeLimits, CalendarChanges } from './calendar-changes.ts'
 
 const dayMs = 86_400_000
@@ -48,7 +48,7 @@ class World {
   }
 
   async daily(mode = 'CALENDAR_MODE_EXCLUDE', cron = '0 9 * * *'): Promise<void> {
-    await make(this.fixture, {
+    await createTestSchedule(this.fixture, {
       spec: { cron: [cron], calendars: [{ calendarId, mode }] },
       overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
       catchup: { mode: 'CATCHUP_MODE_ALL' },
@@ -115,7 +115,10 @@ test('a day that is added is shown at once and left out; the last one may come b
   await world.passTo(world.nineOn(2))
   assert.deepEqual(await world.told(), ['1: SKIPPED CALENDAR', '2: READY'])
   const once = { times: [{ seconds: String(world.nineOn(4) / 1_000) }] }
-  await make(world.fixture, { scheduleId: 'once', spec: { ...once, calendars: [{ calendarId }] } })
+  await createTestSchedule(world.fixture, {
+    scheduleId: 'once',
+    spec: { ...once, calendars: [{ calendarId }] },
+  })
   await world.free(4)
   await world.replan()
   const { nextTimes, state } = await get(world.fixture, 'once')

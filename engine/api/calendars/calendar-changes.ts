@@ -13,8 +13,8 @@ import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/backgrou
 import type { ShardCalls } from '#engine/scheduler/local-shard'
 import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/schedule-steps'
 import {
-  calendarsOf,
-  compiledOf,
+  createCalendarLookup,
+  compileScheduleTimes,
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
@@ -71,7 +71,7 @@ interface Scans {
 
 const firstScans: Scans = { left: 2, atMs: 0 }
 
-interface Known {
+interface TrackedCalendar {
   readonly calendar: Calendar
   /**
    * The remaining scans of each shard, kept separately so that only a failing shard is retried. A
@@ -85,7 +85,7 @@ const failure = 'schedules could not be replanned after a calendar changed; retr
 export class CalendarChanges {
   private readonly options: CalendarChangesOptions
   private readonly sources: TimeSources
-  private readonly known = new Map<string, Known>()
+  private readonly known = new Map<string, TrackedCalendar>()
   /** The keys of the deferred schedules, which could not be replanned yet. */
   private readonly waiting = new Set<string>()
   private generation = -1
@@ -93,7 +93,7 @@ export class CalendarChanges {
   constructor(options: CalendarChangesOptions) {
     this.options = options
     // Replanning starts no run, so it needs no random numbers.
-    this.sources = { calendars: calendarsOf(() => options.view), random: (from) => from }
+    this.sources = { calendars: createCalendarLookup(() => options.view), random: (from) => from }
   }
 
   backgroundJobs(): BackgroundJob[] {
@@ -112,7 +112,7 @@ export class CalendarChanges {
    * no leader, does not hold up the others.
    */
   async round(): Promise<void> {
-    this.noteChanges()
+    this.detectChanges()
     const shardCount = this.options.shardCount()
     const keys = [...this.waiting].slice(0, calendarChangeLimits.waitingMax)
     const waiting = Map.groupBy(keys, (key) => shardOf(namespaceOf(key), idOf(key), shardCount))
@@ -133,7 +133,7 @@ export class CalendarChanges {
    * versions, because each download of a subscribed calendar creates a new version but seldom
    * changes a day.
    */
-  private noteChanges(): void {
+  private detectChanges(): void {
     const { view } = this.options
     if (view.generation === this.generation) return
     this.generation = view.generation
@@ -143,7 +143,8 @@ export class CalendarChanges {
     for (const calendar of calendars) {
       const known = this.known.get(keyOf(calendar))
       if (known?.calendar === calendar) continue
-      const isSame = known !== undefined && daysOf(known.calendar) === daysOf(calendar)
+      const isSame =
+        known !== undefined && serializeDays(known.calendar) === serializeDays(calendar)
       const scans = isSame ? known.scans : new Map<RaftGroupId, Scans>()
       this.known.set(keyOf(calendar), { calendar, scans })
     }
@@ -151,7 +152,7 @@ export class CalendarChanges {
 
   private async scanChanged(shard: RaftGroupId): Promise<void> {
     const nowMs = this.options.clock.monotonicMs()
-    const scansOf = ({ scans }: Known): Scans => scans.get(shard) ?? firstScans
+    const scansOf = ({ scans }: TrackedCalendar): Scans => scans.get(shard) ?? firstScans
     const due = [...this.known.values()].filter((known) => {
       const { left, atMs } = scansOf(known)
       return left > 0 && atMs <= nowMs
@@ -200,16 +201,16 @@ export class CalendarChanges {
     const { stepsMax } = calendarChangeLimits
     for (let from = 0; from < schedules.length; from += stepsMax) {
       await this.options.background.nextSlice()
-      const steps = this.stepsFor(schedules.slice(from, from + stepsMax))
+      const steps = this.planSteps(schedules.slice(from, from + stepsMax))
       if (steps.length > 0) await this.write(shard, steps)
     }
   }
 
-  private stepsFor(schedules: readonly ScheduleRecord[]): KeyedStep[] {
+  private planSteps(schedules: readonly ScheduleRecord[]): KeyedStep[] {
     const nowMs = this.options.clock.wallMs()
     return schedules.flatMap((schedule) => {
       const { key, paused } = schedule
-      const { step } = this.planned(schedule, nowMs) ?? {}
+      const { step } = this.tryReplan(schedule, nowMs) ?? {}
       if (step === undefined) return []
       // Defer a schedule that is paused or has not been planned up to the present. A later round
       // plans it with the current calendars.
@@ -238,10 +239,10 @@ export class CalendarChanges {
    * Returns the step that replans a schedule, or undefined if none is needed. Also returns
    * undefined if the spec cannot be evaluated, which the shard's leader reports.
    */
-  private planned(schedule: ScheduleRecord, nowMs: number): PlannedStep | undefined {
+  private tryReplan(schedule: ScheduleRecord, nowMs: number): PlannedStep | undefined {
     const { looksMax } = calendarChangeLimits
     try {
-      const times = compiledOf(schedule.key, decodeSchedule(schedule.spec), this.sources)
+      const times = compileScheduleTimes(schedule.key, decodeSchedule(schedule.spec), this.sources)
       return planAgain(schedule, times, { nowMs, looksMax })
     } catch {
       return undefined
@@ -255,7 +256,7 @@ export class CalendarChanges {
 
 const keyOf = ({ namespace, calendarId }: Calendar): string => joinKey(namespace, calendarId)
 
-function daysOf({ days, annualDays, weekdays }: Calendar): string {
+function serializeDays({ days, annualDays, weekdays }: Calendar): string {
   return JSON.stringify([days.map(({ date }) => date), annualDays, weekdays])
 }
 

@@ -8,15 +8,15 @@ import { nextTurn } from '#base/clock'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { closedPort, httpServer, until } from '#engine/delivery/testing/test-servers'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, apiLimits, type MessageInputs, type MessageOutputs } from '#proto'
 import { bindMethods, type BoundMethods } from '../testing/bound-methods.ts'
-import { CalendarFollower, calendarFollowerLimits } from './calendar-follower.ts'
+import { CalendarRefresher, calendarRefreshLimits } from './calendar-follower.ts'
 import { calendarMethods } from './calendar-service.ts'
 import { IcalDownloads } from './ical-download.ts'
 
 const call = { timeoutMs: 5_000 }
-const { intervalMs, retryMsMin } = calendarFollowerLimits
+const { intervalMs, retryMsMin } = calendarRefreshLimits
 
 /** An all-day event for each date, `YYYYMMDD`. */
 function file(...dates: readonly string[]): string {
@@ -28,7 +28,7 @@ function file(...dates: readonly string[]): string {
 type Serve = (request: IncomingMessage, response: ServerResponse) => unknown
 
 class Fixture {
-  readonly clock = new StandingClock()
+  readonly clock = new FrozenClock()
   readonly store = new SoloTable()
   readonly view = new ResourceView(this.store)
   readonly warnings: string[] = []
@@ -37,7 +37,7 @@ class Fixture {
   readonly url: string
   serve: Serve = (_, response) => response.end(file('20270101'))
   private readonly t: TestContext
-  private leader: CalendarFollower
+  private leader: CalendarRefresher
   private readonly service: BoundMethods
 
   static async start(t: TestContext): Promise<Fixture> {
@@ -66,13 +66,13 @@ class Fixture {
     this.leader = this.newLeader()
   }
 
-  private newLeader(): CalendarFollower {
+  private newLeader(): CalendarRefresher {
     const { clock, store, view, warnings } = this
     const downloads = new IcalDownloads({ clock, view, allowNetworks: () => ['127.0.0.1/32'] })
     const warn = (_: string, { error }: { readonly error?: unknown }): void => {
       warnings.push(String(error))
     }
-    const leader = new CalendarFollower({ clock, store, view, downloads, warn, leads: () => true })
+    const leader = new CalendarRefresher({ clock, store, view, downloads, warn, leads: () => true })
     this.t.after(() => downloads.stop())
     return leader
   }

@@ -5,7 +5,7 @@
 //   ICAL-2. A download applies only to the calendar version that it was started for. If the
 //       calendar has changed meanwhile, the file is downloaded again.
 
-import { type Calendar, calendarChange, ownDays } from '#engine/catalog/calendar-record'
+import { type Calendar, buildCalendarChange, ownDays } from '#engine/catalog/calendar-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceOutcome } from '#engine/catalog/resource-table'
 import type { Resource } from '#engine/catalog/resource-view'
@@ -13,13 +13,13 @@ import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { joinKey } from '#machine'
 import { apiLimits } from '#proto'
 import { type LeaderJobContext, tryChange } from '../service/leader-job.ts'
-import { daysOfIcal } from './ical-days.ts'
+import { parseIcalDays } from './ical-days.ts'
 import type { CacheValidators, Download, IcalDownloads } from './ical-download.ts'
 import { IcalError } from './ical-events.ts'
 
 const dayMs = 86_400_000
 
-export const calendarFollowerLimits = {
+export const calendarRefreshLimits = {
   /** The interval between successful downloads of a file. */
   intervalMs: dayMs,
   /** The delay after the first failure. It doubles with each further failure. */
@@ -35,12 +35,12 @@ export const calendarFollowerLimits = {
   changeTimeoutMs: 5_000,
 } as const
 
-export interface CalendarFollowerOptions extends LeaderJobContext {
+export interface CalendarRefresherOptions extends LeaderJobContext {
   readonly store: ResourceStore
   readonly downloads: Pick<IcalDownloads, 'read'>
 }
 
-interface Known {
+interface DownloadState {
   /** The calendar's version after this node's last write. */
   readonly version: number
   readonly failures: number
@@ -49,14 +49,14 @@ interface Known {
   readonly file?: { readonly validators: CacheValidators; readonly readMs: number } | undefined
 }
 
-export class CalendarFollower {
-  private readonly options: CalendarFollowerOptions
-  private readonly known = new Map<string, Known>()
+export class CalendarRefresher {
+  private readonly options: CalendarRefresherOptions
+  private readonly known = new Map<string, DownloadState>()
   private readonly underWay = new Map<string, Promise<void>>()
   private following: readonly Resource<Calendar>[] = []
   private generation = -1
 
-  constructor(options: CalendarFollowerOptions) {
+  constructor(options: CalendarRefresherOptions) {
     this.options = options
   }
 
@@ -66,11 +66,11 @@ export class CalendarFollower {
    */
   startDownloads(): void {
     if (!this.options.leads()) return
-    for (const calendar of this.followed()) {
-      if (this.underWay.size >= calendarFollowerLimits.readingsMax) return
+    for (const calendar of this.listSubscribed()) {
+      if (this.underWay.size >= calendarRefreshLimits.readingsMax) return
       const key = keyOf(calendar.message)
       if (this.underWay.has(key) || !this.isDue(key, calendar)) continue
-      const reading = this.follow(key, calendar).finally(() => this.underWay.delete(key))
+      const reading = this.refreshCalendar(key, calendar).finally(() => this.underWay.delete(key))
       this.underWay.set(key, reading)
     }
   }
@@ -80,7 +80,7 @@ export class CalendarFollower {
     await Promise.all(this.underWay.values())
   }
 
-  private followed(): readonly Resource<Calendar>[] {
+  private listSubscribed(): readonly Resource<Calendar>[] {
     const { view } = this.options
     if (view.generation === this.generation) return this.following
     this.generation = view.generation
@@ -93,23 +93,23 @@ export class CalendarFollower {
   private isDue(key: string, calendar: Resource<Calendar>): boolean {
     const { clock } = this.options
     const { lastError, lastReadTime, readPending } = calendar.message
-    const known = this.knownAs(key, calendar)
+    const known = this.findDownloadState(key, calendar)
     if (known !== undefined && known.failures > 0) return clock.monotonicMs() >= known.retryMs
     if (lastError !== '' || readPending) return true
-    return clock.wallMs() - (timestampMs(lastReadTime) ?? 0) >= calendarFollowerLimits.intervalMs
+    return clock.wallMs() - (timestampMs(lastReadTime) ?? 0) >= calendarRefreshLimits.intervalMs
   }
 
-  private async follow(key: string, calendar: Resource<Calendar>): Promise<void> {
+  private async refreshCalendar(key: string, calendar: Resource<Calendar>): Promise<void> {
     const { downloads, clock } = this.options
     const { message } = calendar
-    const known = this.knownAs(key, calendar)
+    const known = this.findDownloadState(key, calendar)
     const isFresh =
-      clock.monotonicMs() - (known?.file?.readMs ?? 0) < calendarFollowerLimits.cacheAgeMsMax
+      clock.monotonicMs() - (known?.file?.readMs ?? 0) < calendarRefreshLimits.cacheAgeMsMax
     const file = isFresh ? known?.file : undefined
     const at = { namespace: message.namespace, url: message.icsUrl, known: file?.validators }
     const download = await downloads.read(at)
     try {
-      const read = daysAfter(message, download, clock.wallMs())
+      const read = applyDownload(message, download, clock.wallMs())
       if (typeof read === 'string') return await this.recordFailure(key, calendar, read)
       const readMs = clock.monotonicMs()
       const kept = download.type === 'changed' ? { validators: download.validators, readMs } : file
@@ -150,8 +150,8 @@ export class CalendarFollower {
   }
 
   private retryLater(key: string, calendar: Resource<Calendar>): void {
-    const { retryMsMin, retryMsMax } = calendarFollowerLimits
-    const known = this.knownAs(key, calendar)
+    const { retryMsMin, retryMsMax } = calendarRefreshLimits
+    const known = this.findDownloadState(key, calendar)
     const failures = (known?.failures ?? 0) + 1
     const delayMs = Math.min(retryMsMax, retryMsMin * 2 ** (failures - 1))
     const retryMs = this.options.clock.monotonicMs() + delayMs
@@ -163,7 +163,10 @@ export class CalendarFollower {
    * Returns this node's download state for the calendar, or undefined if a client or another leader
    * has changed the calendar since that state was recorded.
    */
-  private knownAs(key: string, { record }: Resource<Calendar>): Known | undefined {
+  private findDownloadState(
+    key: string,
+    { record }: Resource<Calendar>,
+  ): DownloadState | undefined {
     const known = this.known.get(key)
     return known?.version === record?.version ? known : undefined
   }
@@ -175,8 +178,8 @@ export class CalendarFollower {
   private write({ record }: Resource<Calendar>, calendar: Calendar): Promise<ResourceOutcome> {
     const { namespace, calendarId: id } = calendar
     const next = { ...calendar, readPending: false }
-    const change = calendarChange({ namespace, id }, record?.version ?? 0, next)
-    return tryChange(this.options, [change], calendarFollowerLimits.changeTimeoutMs)
+    const change = buildCalendarChange({ namespace, id }, record?.version ?? 0, next)
+    return tryChange(this.options, [change], calendarRefreshLimits.changeTimeoutMs)
   }
 }
 
@@ -186,14 +189,14 @@ const keyOf = ({ namespace, calendarId }: Calendar): string => joinKey(namespace
  * Returns the calendar with the days that the user entered plus the days of the file, or an error
  * message.
  */
-function daysAfter(calendar: Calendar, download: Download, nowMs: number): Calendar | string {
+function applyDownload(calendar: Calendar, download: Download, nowMs: number): Calendar | string {
   if (download.type === 'failed') return download.error
   if (download.type === 'unchanged') return calendar
   try {
     const own = ownDays(calendar)
     const daysMax = apiLimits.calendarDayCountMax - own.length
     const { icsOnly: only, icsExcept: except } = calendar
-    const file = daysOfIcal(download.text, nowMs, { only, except, daysMax, isSubscribed: true })
+    const file = parseIcalDays(download.text, nowMs, { only, except, daysMax, isSubscribed: true })
     const days = [...own, ...file.days.map((day) => ({ ...day, fromIcsUrl: true }))]
     return { ...calendar, days, readWarnings: [...file.warnings] }
   } catch (error) {

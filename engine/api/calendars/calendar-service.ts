@@ -2,14 +2,19 @@
 // restricted to.
 
 import { type Clock, pause } from '#base/clock'
-import { asGiven, type Calendar, calendarChange, noFilter } from '#engine/catalog/calendar-record'
+import {
+  mergeCalendarDefinition,
+  type Calendar,
+  buildCalendarChange,
+  noFilter,
+} from '#engine/catalog/calendar-record'
 import { invalid, Violations } from '#engine/kernel/violations'
 import type { QualifiedName, ScheduleRecord } from '#machine'
 import { apiLimits } from '#proto'
 import type { CallContext, ResourceContext, ShardContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
-import { schedulesThat } from '../request/schedule-users.ts'
+import { findMatchingSchedules } from '../request/schedule-users.ts'
 import { tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import {
@@ -23,9 +28,9 @@ import {
   updateResource,
   withRecordFields,
 } from '../service/crud.ts'
-import { busy } from '../service/errors.ts'
+import { busyError } from '../service/errors.ts'
 import { calendarIdsOf } from './calendar-changes.ts'
-import { daysOfIcal, noFutureDays } from './ical-days.ts'
+import { parseIcalDays, warnIfNoFutureDays } from './ical-days.ts'
 import { IcalError, isDate } from './ical-events.ts'
 
 const annualDaysMax = 366
@@ -47,7 +52,7 @@ export interface CalendarContext extends ResourceContext {
     isAll: boolean,
     call: CallContext,
   ) => Promise<readonly string[]>
-  /** Whether a CalendarFollower serves this store, so that waiting for a download makes sense. */
+  /** Whether a CalendarRefresher serves this store, so that waiting for a download makes sense. */
   readonly awaitsFiles?: boolean
 }
 
@@ -56,10 +61,10 @@ const calendars: EditableType<Calendar, CalendarContext> = {
   message: 'Calendar',
   find: ({ view }, { namespace, id }) => view.calendar(namespace, id),
   toWire: withRecordFields,
-  parse: (v, given) => ({ ...given, icsUrl: icsUrlOf(v, given) }),
-  complete: (next, update) => asGiven(next, update?.current),
+  parse: (v, given) => ({ ...given, icsUrl: parseIcsUrl(v, given) }),
+  complete: (next, update) => mergeCalendarDefinition(next, update?.current),
   check: checkCalendar,
-  encode: (name, next) => calendarChange(name, 'any', next).value,
+  encode: (name, next) => buildCalendarChange(name, 'any', next).value,
 
   /**
    * Refuses subscriptions and filters until all nodes support them. An older node would treat
@@ -80,7 +85,7 @@ const calendars: EditableType<Calendar, CalendarContext> = {
     if (users.length === 0) return
     const named = `schedule${users.length === 1 ? '' : 's'} ${users.join(', ')}`
     const message = `calendar ${name.key} is used by ${named}; change or delete them first`
-    throw busy('calendar', name.key, message)
+    throw busyError('calendar', name.key, message)
   },
 }
 
@@ -90,35 +95,35 @@ export const calendarMethods: Methods<'CalendarService', CalendarContext> = {
 
   async CreateCalendar(context, request, call) {
     const { calendar: given, ics } = request
-    const file = withFile(given && { ...given, ics: given.ics || ics }, context.clock)
+    const file = importUploadedFile(given && { ...given, ics: given.ics || ics }, context.clock)
     const creation = { ...request, calendar: file.calendar }
     const { resource } = await createResource(calendars, context, creation, call)
     const calendar = request.validateOnly ? resource : await awaitFile(context, resource, call)
-    return { calendar, warnings: withOwnWarnings(file.warnings, calendar, context.clock) }
+    return { calendar, warnings: addCalendarWarnings(file.warnings, calendar, context.clock) }
   },
 
   async GetCalendar(context, request, call) {
     const calendar = await getResource(calendars, context, request, call)
     const users = await context.users(nameOf(calendar), true, call)
-    const warnings = withOwnWarnings([], calendar, context.clock)
+    const warnings = addCalendarWarnings([], calendar, context.clock)
     return { calendar: { ...calendar, scheduleCount: users.length }, warnings }
   },
 
   async UpdateCalendar(context, request, call) {
-    const paths = storedPaths(request.updateMask?.paths ?? [], request.calendar)
-    const file = withFile(request.calendar, context.clock)
+    const paths = toStoredPaths(request.updateMask?.paths ?? [], request.calendar)
+    const file = importUploadedFile(request.calendar, context.clock)
     const update = { ...request, calendar: file.calendar, updateMask: { paths } }
     const written = await updateResource(calendars, context, update, call)
     if (request.validateOnly) return { calendar: written, warnings: file.warnings }
     const calendar = await awaitFile(context, written, call)
-    return { calendar, warnings: withOwnWarnings(file.warnings, calendar, context.clock) }
+    return { calendar, warnings: addCalendarWarnings(file.warnings, calendar, context.clock) }
   },
 }
 
-export function calendarUsers(context: ShardContext): CalendarContext['users'] {
+export function createCalendarUsageFinder(context: ShardContext): CalendarContext['users'] {
   return ({ namespace, id }, isAll, call) => {
     const isUser = (schedule: ScheduleRecord): boolean => calendarIdsOf(schedule).includes(id)
-    return schedulesThat(context, { namespace, isUser, isAll }, call)
+    return findMatchingSchedules(context, { namespace, isUser, isAll }, call)
   }
 }
 
@@ -128,11 +133,12 @@ const nameOf = ({ namespace, calendarId }: Calendar) => resourceName(namespace, 
  * Returns whether the filters `ics_only` and `ics_except` apply only to an uploaded file and are
  * not stored. With a subscription (`ics_url`) they are stored.
  */
-const selectsUpload = ({ ics, icsUrl }: Calendar): boolean => ics !== '' && icsUrl === ''
+const filtersOnlyUpload = ({ ics, icsUrl }: Calendar): boolean => ics !== '' && icsUrl === ''
 
 /** Translates the paths of an update mask into the fields of the stored calendar. */
-function storedPaths(paths: readonly string[], calendar: Calendar | null): string[] {
-  const unstored = calendar !== null && selectsUpload(calendar) ? ['ics_only', 'ics_except'] : []
+function toStoredPaths(paths: readonly string[], calendar: Calendar | null): string[] {
+  const unstored =
+    calendar !== null && filtersOnlyUpload(calendar) ? ['ics_only', 'ics_except'] : []
   return paths
     .filter((path) => !unstored.includes(path))
     .flatMap((path) => (path === 'ics' ? ['days', 'annual_days'] : path))
@@ -142,17 +148,17 @@ function storedPaths(paths: readonly string[], calendar: Calendar | null): strin
  * Adds the days of an uploaded iCalendar file to the calendar's other days. Throws a validation
  * error if the file cannot be used.
  */
-function withFile(calendar: Calendar | null, clock: Clock) {
+function importUploadedFile(calendar: Calendar | null, clock: Clock) {
   if (calendar !== null) checkFile(calendar)
   if (calendar === null || calendar.ics === '') return { calendar, warnings: [] }
   const { ics, icsOnly: only, icsExcept: except, days, annualDays } = calendar
   try {
-    const file = daysOfIcal(ics, clock.wallMs(), { only, except })
+    const file = parseIcalDays(ics, clock.wallMs(), { only, except })
     const given = new Set(days.map(({ date }) => date))
     const read = file.days.filter(({ date }) => !given.has(date))
     const added = read.map((day) => ({ ...day, fromIcsUrl: false }))
     const yearly = new Set([...annualDays, ...file.annualDays])
-    const stored = { ...calendar, ics: '', ...(selectsUpload(calendar) && noFilter) }
+    const stored = { ...calendar, ics: '', ...(filtersOnlyUpload(calendar) && noFilter) }
     const joined = { ...stored, days: [...days, ...added], annualDays: [...yearly] }
     return { calendar: joined, warnings: file.warnings }
   } catch (error) {
@@ -181,9 +187,13 @@ function checkFile({ ics, icsOnly, icsExcept }: Calendar): void {
  * Adds the warnings of the last download to those of the upload, and one more if all of the
  * calendar's dates are in the past.
  */
-function withOwnWarnings(ofFile: readonly Warning[], calendar: Calendar, clock: Clock): Warning[] {
+function addCalendarWarnings(
+  ofFile: readonly Warning[],
+  calendar: Calendar,
+  clock: Clock,
+): Warning[] {
   const known = [...ofFile, ...calendar.readWarnings]
-  const ended = calendar.days.length === 0 ? [] : noFutureDays(calendar, clock.wallMs())
+  const ended = calendar.days.length === 0 ? [] : warnIfNoFutureDays(calendar, clock.wallMs())
   const added = ended.filter(({ code }) => !known.some((one) => one.code === code))
   return [...known, ...added.map((remark) => ({ ...remark, field: 'calendar.days' }))]
 }
@@ -233,7 +243,7 @@ function checkCalendar(v: Violations, calendar: Calendar): void {
 /**
  * Validates and normalizes `ics_url`. It treats `webcal:` as `https:`, as calendar applications do.
  */
-function icsUrlOf(v: Violations, { icsUrl }: Calendar): string {
+function parseIcsUrl(v: Violations, { icsUrl }: Calendar): string {
   const text = icsUrl.trim().replace(/^webcals?:/i, 'https:')
   const refuse = (why: string): string => {
     v.add('calendar.ics_url', why)

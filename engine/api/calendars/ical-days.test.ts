@@ -5,11 +5,11 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs, type MessageOutputs } from '#proto'
 import { bindMethods } from '../testing/bound-methods.ts'
 import { calendarMethods } from './calendar-service.ts'
-import { daysOfIcal, icalLimits } from './ical-days.ts'
+import { parseIcalDays, icalLimits } from './ical-days.ts'
 import { IcalError } from './ical-events.ts'
 
 const nowMs = Date.UTC(2026, 11, 23)
@@ -21,7 +21,7 @@ function file(...events: readonly string[]): string {
 }
 
 const datesOf = (...events: readonly string[]): readonly string[] =>
-  daysOfIcal(file(...events), nowMs).days.map(({ date }) => date)
+  parseIcalDays(file(...events), nowMs).days.map(({ date }) => date)
 
 describe('days of an iCalendar file', () => {
   test('one day, several days, a duration, midnight to midnight', () => {
@@ -37,7 +37,7 @@ describe('days of an iCalendar file', () => {
   test('CR line endings and trailing spaces change nothing; a space before a fold stays', () => {
     const clean = file('DTSTART;VALUE=DATE:20270101\nSUMMARY:New \n Year')
     for (const text of [clean.replaceAll('\n', ''), clean.replaceAll(/\r\n(?! )/g, ' \t\r\n')]) {
-      assert.partialDeepStrictEqual(daysOfIcal(text, nowMs).days, [
+      assert.partialDeepStrictEqual(parseIcalDays(text, nowMs).days, [
         { date: '2027-01-01', name: 'New Year' },
       ])
     }
@@ -45,7 +45,7 @@ describe('days of an iCalendar file', () => {
 
   test('yearly days need no end; movable ones are computed ahead', () => {
     const christmas = 'DTSTART;VALUE=DATE:20201225\nDTEND;VALUE=DATE:20201227\nRRULE:FREQ=YEARLY'
-    const { days, annualDays } = daysOfIcal(file(christmas), nowMs)
+    const { days, annualDays } = parseIcalDays(file(christmas), nowMs)
     assert.deepEqual([days, annualDays], [[], ['12-25', '12-26']])
     const thanksgiving = 'DTSTART;VALUE=DATE:20261126\nRRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=4TH'
     const found = datesOf(thanksgiving)
@@ -60,14 +60,14 @@ describe('days of an iCalendar file', () => {
     const master = 'DTSTART;VALUE=DATE:20270104\nRRULE:FREQ=WEEKLY;COUNT=2'
     const moved = 'RECURRENCE-ID;VALUE=DATE:20270111\nDTSTART;VALUE=DATE:20270112'
     const text = file(master, moved).replace('UID:1@a', 'UID:0@a')
-    const dates = daysOfIcal(text, nowMs).days.map(({ date }) => date)
+    const dates = parseIcalDays(text, nowMs).days.map(({ date }) => date)
     assert.deepEqual(dates, ['2027-01-04', '2027-01-12'])
   })
 
   test('folded lines and other ends of lines are one text', () => {
     const long = `DTSTART;VALUE=DATE:20270101\nSUMMARY:Neu\n jahr\\, Z\u00fcrich`
     for (const text of [file(long), file(long).replaceAll('\r\n', '\n'), `\uFEFF${file(long)}`]) {
-      assert.deepEqual(daysOfIcal(text, nowMs).days, [
+      assert.deepEqual(parseIcalDays(text, nowMs).days, [
         { date: '2027-01-01', name: 'Neujahr, Z\u00fcrich' },
       ])
     }
@@ -75,13 +75,13 @@ describe('days of an iCalendar file', () => {
 
   test('days that events share are counted each time: a small file is no long work', () => {
     const year = 'DTSTART;VALUE=DATE:20270101\nDURATION:P366D\nRRULE:FREQ=WEEKLY'
-    assert.throws(() => daysOfIcal(file(year), nowMs), /has more than 3660 days/)
+    assert.throws(() => parseIcalDays(file(year), nowMs), /has more than 3660 days/)
   })
 
   test('what has no days is refused with the reason', () => {
     const refused = (text: string, message: RegExp): void => {
       assert.throws(
-        () => daysOfIcal(text, nowMs),
+        () => parseIcalDays(text, nowMs),
         (error) => {
           assert.ok(error instanceof IcalError)
           return message.test(error.message)
@@ -101,7 +101,7 @@ describe('days of an iCalendar file', () => {
 describe('ICAL-4: files as they are published', () => {
   const newYear = 'DTSTART;VALUE=DATE:20270101\nSUMMARY:New Year'
   const warningsOf = (text: string, options = {}): string[] =>
-    daysOfIcal(text, nowMs, options).warnings.map(({ code, message }) => `${code} ${message}`)
+    parseIcalDays(text, nowMs, options).warnings.map(({ code, message }) => `${code} ${message}`)
   const series = (...events: readonly string[]): string =>
     file(...events).replaceAll(/UID:\d+@a/g, 'UID:same')
 
@@ -140,7 +140,7 @@ describe('ICAL-4: files as they are published', () => {
       assert.deepEqual(datesOf(event), ['2033-12-26'])
     assert.match(warningsOf(file(berlin)).join(), /^EVENTS_REINTERPRETED .*"Yule" \(2033-12-26\)$/)
     const added = `${file(newYear)}BEGIN:VEVENT\nDTSTART:20330502\nEND:VEVENT\n`
-    assert.equal(daysOfIcal(added, nowMs).days.at(-1)?.date, '2033-05-02')
+    assert.equal(parseIcalDays(added, nowMs).days.at(-1)?.date, '2033-05-02')
   })
 
   test('events that give no day are named, by reason', () => {
@@ -150,7 +150,7 @@ describe('ICAL-4: files as they are published', () => {
       'DTSTART:20270109\nX-APPLE-SPECIAL-DAY:ALTERNATE-WORKDAY\nSUMMARY:Make-up',
       'SUMMARY:Some day',
     )
-    assert.deepEqual(daysOfIcal(text, nowMs).days, [{ date: '2027-01-01', name: 'New Year' }])
+    assert.deepEqual(parseIcalDays(text, nowMs).days, [{ date: '2027-01-01', name: 'New Year' }])
     assert.deepEqual(warningsOf(text), [
       'EVENTS_LEFT_OUT leaves out events that have no start: "Some day"',
       'EVENTS_LEFT_OUT leaves out events that have a time of day: "Party" (2027-01-02)',
@@ -170,12 +170,12 @@ describe('ICAL-4: files as they are published', () => {
       { only: ['NEW year'] },
       { except: ['observance'] },
     ]) {
-      const { days, warnings } = daysOfIcal(text, nowMs, options)
+      const { days, warnings } = parseIcalDays(text, nowMs, options)
       assert.deepEqual([days.map(({ name }) => name), warnings], [['New Year'], []])
     }
     const misspelt = { only: ['legal', 'fedral'] }
     assert.deepEqual(warningsOf(text, misspelt), ['FILTER_UNUSED has no event with "fedral"'])
-    assert.throws(() => daysOfIcal(text, nowMs, { only: ['fedral'] }), /leave none: "New Year"/)
+    assert.throws(() => parseIcalDays(text, nowMs, { only: ['fedral'] }), /leave none: "New Year"/)
   })
 
   test('an instance is moved or cancelled, also of a yearly day', () => {
@@ -184,7 +184,7 @@ describe('ICAL-4: files as they are published', () => {
       'RECURRENCE-ID:20270615\nDTSTART:20270617',
       'RECURRENCE-ID:20280615\nDTSTART:20280615\nSTATUS:CANCELLED',
     )
-    const { days, annualDays } = daysOfIcal(text, nowMs)
+    const { days, annualDays } = parseIcalDays(text, nowMs)
     const first = days.slice(0, 3).map(({ date }) => date)
     assert.deepEqual([first, annualDays], [['2026-06-15', '2027-06-17', '2029-06-15'], []])
   })
@@ -201,7 +201,7 @@ describe('ICAL-4: files as they are published', () => {
 
   test('past days give way to coming ones, and having only past days is said', () => {
     const weekends = file('DTSTART:20000101\nRRULE:FREQ=WEEKLY;BYDAY=SA,SU')
-    const { days, warnings } = daysOfIcal(weekends, nowMs)
+    const { days, warnings } = parseIcalDays(weekends, nowMs)
     assert.deepEqual([days[0]?.date, days.at(-1)?.date], ['2025-01-04', '2036-12-21'])
     assert.partialDeepStrictEqual(warnings, [{ code: 'PAST_DAYS_LEFT_OUT' }])
     assert.deepEqual(warningsOf(file('DTSTART:20191225')), [
@@ -220,7 +220,7 @@ describe('ICAL-4: files as they are published', () => {
 
 test('a calendar is made and replaced from a file', async () => {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const random = (): number => 1
   const context = { store, view: new ResourceView(store), clock, random, users: async () => [] }
   const calendars = bindMethods(calendarMethods, context)

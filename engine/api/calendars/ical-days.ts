@@ -4,8 +4,16 @@
 
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { Warning } from '../request/warnings.ts'
-import { dateOf, dayMs, dayOf, eventsOf, IcalError, type IcalEvent, isDate } from './ical-events.ts'
-import { isPlainYearly, searchedDays, startsOf } from './ical-rules.ts'
+import {
+  formatIsoDate,
+  dayMs,
+  findEventDay,
+  parseIcalEvents,
+  IcalError,
+  type IcalEvent,
+  isDate,
+} from './ical-events.ts'
+import { isPlainYearly, estimateSearchedDays, expandSeries } from './ical-rules.ts'
 
 type CalendarDay = Pick<MessageOutputs['CalendarDay'], 'date' | 'name'>
 
@@ -81,10 +89,10 @@ interface Expansion {
  * Returns the days of the file's all-day events. Rules without an end are expanded up to the latest
  * time that can be scheduled.
  */
-export function daysOfIcal(text: string, nowMs: number, options: IcalOptions = {}): DaysOfFile {
+export function parseIcalDays(text: string, nowMs: number, options: IcalOptions = {}): DaysOfFile {
   const { daysMax = apiLimits.calendarDayCountMax, isSubscribed = false } = options
-  const events = eventsOf(text)
-  const { taken, remarks } = select(events, options)
+  const events = parseIcalEvents(text)
+  const { taken, remarks } = selectEvents(events, options)
   const replacing = events.filter(({ uid, replaces }) => uid !== '' && replaces !== undefined)
   const overrides = Map.groupBy(replacing, ({ uid }) => uid)
   const expansion = {
@@ -103,7 +111,7 @@ export function daysOfIcal(text: string, nowMs: number, options: IcalOptions = {
     throw new IcalError(`has more than ${daysMax} days: leave out events, or use weekdays and cron`)
   }
   if (whole === undefined) {
-    const message = `has more days than fit: those before ${dateOf(recentMs)} are left out`
+    const message = `has more days than fit: those before ${formatIsoDate(recentMs)} are left out`
     remarks.push({ code: 'PAST_DAYS_LEFT_OUT', message })
   }
   const days = [...found.days]
@@ -111,21 +119,24 @@ export function daysOfIcal(text: string, nowMs: number, options: IcalOptions = {
     .map(([date, name]) => ({ date, name }))
   const annualDays = [...found.annual].sort()
   const field = isSubscribed ? 'calendar.ics_url' : 'calendar.ics'
-  const all = [...remarks, ...noFutureDays({ days, annualDays }, nowMs)]
+  const all = [...remarks, ...warnIfNoFutureDays({ days, annualDays }, nowMs)]
   return { days, annualDays, warnings: all.map((remark) => ({ ...remark, field })) }
 }
 
 /** Returns one warning if all of the calendar's dates have passed, and otherwise an empty list. */
-export function noFutureDays(calendar: Omit<DaysOfFile, 'warnings'>, nowMs: number): Remark[] {
+export function warnIfNoFutureDays(
+  calendar: Omit<DaysOfFile, 'warnings'>,
+  nowMs: number,
+): Remark[] {
   const last = calendar.days.reduce((latest, { date }) => (date > latest ? date : latest), '')
   // Allow one extra day, because in some time zones it is still yesterday.
-  if (calendar.annualDays.length > 0 || last >= dateOf(nowMs - dayMs)) return []
+  if (calendar.annualDays.length > 0 || last >= formatIsoDate(nowMs - dayMs)) return []
   const message = `has no date in the future${last === '' ? '' : `: the last is ${last}`}`
   return [{ code: 'NO_FUTURE_DAYS', message }]
 }
 
 /** The reasons for leaving an event out. The first one that applies is reported. */
-const reasons: readonly (readonly [why: string, applies: (event: IcalEvent) => boolean])[] = [
+const skipReasons: readonly (readonly [why: string, applies: (event: IcalEvent) => boolean])[] = [
   ['are cancelled', ({ isCancelled }) => isCancelled],
   ['have no start', ({ startMs }) => startMs === undefined],
   ['have a time of day', ({ dayCount }) => dayCount === 0],
@@ -133,13 +144,13 @@ const reasons: readonly (readonly [why: string, applies: (event: IcalEvent) => b
 ]
 
 /** The cases in which an event is used, but perhaps not as its author intended. */
-const doubts: typeof reasons = [
+const reinterpretations: typeof skipReasons = [
   ['are marked all-day but have UTC times, on the nearest date', ({ isShifted }) => isShifted],
   ['end before they start, as one day', ({ endsBeforeStart }) => endsBeforeStart],
   ['have an EXRULE, without its exclusions', ({ hasExclusionRule }) => hasExclusionRule],
 ]
 
-function select(events: readonly IcalEvent[], { only = [], except = [] }: IcalOptions) {
+function selectEvents(events: readonly IcalEvent[], { only = [], except = [] }: IcalOptions) {
   const matching = (texts: readonly string[]): IcalEvent[][] =>
     texts.map((one) => events.filter(({ text }) => text.includes(one.toLowerCase())))
   const [wanted, unwanted] = [matching(only), matching(except)]
@@ -148,17 +159,17 @@ function select(events: readonly IcalEvent[], { only = [], except = [] }: IcalOp
     new Set(unwanted.flat()),
   ]
   const chosen = events.filter((event) => isIn.has(event) && !isOut.has(event))
-  const byReason = Map.groupBy(chosen, (event) => reasons.find(([, is]) => is(event))?.[0])
+  const byReason = Map.groupBy(chosen, (event) => skipReasons.find(([, is]) => is(event))?.[0])
   const taken = (byReason.get(undefined) ?? []) as AllDay[]
-  if (taken.length === 0) throw new IcalError(whyEmpty(events, chosen))
+  if (taken.length === 0) throw new IcalError(explainEmptySelection(events, chosen))
   const remarks: Remark[] = []
   const remark = (code: string, what: string, named: readonly IcalEvent[] = []): void => {
-    if (named.length > 0) remarks.push({ code, message: `${what}: ${namesOf(named)}` })
+    if (named.length > 0) remarks.push({ code, message: `${what}: ${formatEventNames(named)}` })
   }
-  for (const [why] of reasons) {
+  for (const [why] of skipReasons) {
     remark('EVENTS_LEFT_OUT', `leaves out events that ${why}`, byReason.get(why))
   }
-  for (const [how, applies] of doubts) {
+  for (const [how, applies] of reinterpretations) {
     remark('EVENTS_REINTERPRETED', `takes events that ${how}`, taken.filter(applies))
   }
   const observances = only.length > 0 ? [] : taken.filter(({ isObservance }) => isObservance)
@@ -170,18 +181,21 @@ function select(events: readonly IcalEvent[], { only = [], except = [] }: IcalOp
   return { taken, remarks }
 }
 
-function whyEmpty(events: readonly IcalEvent[], chosen: readonly IcalEvent[]): string {
+function explainEmptySelection(events: readonly IcalEvent[], chosen: readonly IcalEvent[]): string {
   if (events.length > 0 && chosen.length === 0) {
-    return `has ${events.length} events, and ics_only and ics_except leave none: ${namesOf(events)}`
+    return `has ${events.length} events, and ics_only and ics_except leave none: ${formatEventNames(events)}`
   }
   const what = events.length === 0 ? 'no events' : `${chosen.length} events, none of whole days off`
   return `has ${what}: a calendar is made of all-day events (DTSTART;VALUE=DATE)`
 }
 
-function namesOf(events: readonly IcalEvent[]): string {
+function formatEventNames(events: readonly IcalEvent[]): string {
   const named = events
     .slice(0, namedMax)
-    .map(({ name, startMs }) => `"${name}"${startMs === undefined ? '' : ` (${dateOf(startMs)})`}`)
+    .map(
+      ({ name, startMs }) =>
+        `"${name}"${startMs === undefined ? '' : ` (${formatIsoDate(startMs)})`}`,
+    )
   const more = events.length - named.length
   return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }
@@ -200,19 +214,23 @@ function tryExpand(events: readonly AllDay[], expansion: Expansion) {
   let left = datesComputedMax
   for (const event of searched) {
     const { name, dayCount } = event
-    const starts = instancesOf(event, expansion).filter((ms) => ms + dayCount * dayMs > fromMs)
+    const starts = listInstanceStarts(event, expansion).filter(
+      (ms) => ms + dayCount * dayMs > fromMs,
+    )
     left -= starts.length * dayCount
     if (left < 0) return undefined
-    for (const date of starts.flatMap((ms) => datesFrom(ms, dayCount))) days.set(date, name)
+    for (const date of starts.flatMap((ms) => listConsecutiveDates(ms, dayCount)))
+      days.set(date, name)
     if (days.size > daysMax) return undefined
   }
   for (const { name, startMs, dayCount } of yearly) {
     left -= dayCount
     if (left < 0) return undefined
-    for (const date of datesFrom(startMs, dayCount)) annual.set(date.slice('YYYY-'.length), name)
+    for (const date of listConsecutiveDates(startMs, dayCount))
+      annual.set(date.slice('YYYY-'.length), name)
   }
   if (!isSubscribed) return { days, annual: [...annual.keys()] }
-  const dated = new Map([...datesOfYears(annual, expansion.nowMs), ...days])
+  const dated = new Map([...expandAnnualDays(annual, expansion.nowMs), ...days])
   return dated.size > daysMax ? undefined : { days: dated, annual: [] }
 }
 
@@ -241,13 +259,16 @@ function comesEveryYear(event: AllDay, { nowMs, overrides }: Expansion): boolean
 }
 
 /** Returns the first day of each instance of the event. */
-function instancesOf(event: AllDay, { nowMs, fromMs, overrides, search }: Expansion): number[] {
+function listInstanceStarts(
+  event: AllDay,
+  { nowMs, fromMs, overrides, search }: Expansion,
+): number[] {
   const { startMs, dayCount, rules, uid } = event
   const range = { fromMs: fromMs - dayCount * dayMs, untilMs: nowMs + apiLimits.horizonMs }
-  const starts = new Set([startMs, ...event.added.map((time) => dayOf(event, time))])
+  const starts = new Set([startMs, ...event.added.map((time) => findEventDay(event, time))])
   for (const rule of rules) {
-    const found = startsOf({ ...event, rule }, range)
-    search.daysLeft -= searchedDays({ ...event, rule }, found, range.untilMs)
+    const found = expandSeries({ ...event, rule }, range)
+    search.daysLeft -= estimateSearchedDays({ ...event, rule }, found, range.untilMs)
     if (search.daysLeft < 0) {
       const remedy = 'let them start later, end them with UNTIL, or leave out events'
       throw new IcalError(
@@ -261,18 +282,18 @@ function instancesOf(event: AllDay, { nowMs, fromMs, overrides, search }: Expans
   // its RECURRENCE-ID names.
   const others = event.replaces === undefined ? (overrides.get(uid) ?? []) : []
   const gone = [...event.excluded, ...others.flatMap(({ replaces }) => replaces ?? [])]
-  for (const time of gone) starts.delete(dayOf(event, time))
+  for (const time of gone) starts.delete(findEventDay(event, time))
   return [...starts]
 }
 
-function datesFrom(startMs: number, count: number): string[] {
-  return Array.from({ length: count }, (_, at) => dateOf(startMs + at * dayMs))
+function listConsecutiveDates(startMs: number, count: number): string[] {
+  return Array.from({ length: count }, (_, at) => formatIsoDate(startMs + at * dayMs))
 }
 
 /**
  * Yields the dates of the annual days, from last year up to the last year that can be scheduled.
  */
-function* datesOfYears(annual: ReadonlyMap<string, string>, nowMs: number) {
+function* expandAnnualDays(annual: ReadonlyMap<string, string>, nowMs: number) {
   const last = new Date(nowMs + apiLimits.horizonMs).getUTCFullYear()
   for (let year = new Date(nowMs).getUTCFullYear() - 1; year <= last; year += 1) {
     for (const [day, name] of annual) {

@@ -5,13 +5,13 @@
 import { Client } from 'undici'
 import type { Clock } from '#base/clock'
 import type { ResourceView } from '#engine/catalog/resource-view'
-import { followingGuard } from '#engine/delivery/address-guard'
-import { unreachable } from '#engine/delivery/failures'
+import { createReloadingGuard } from '#engine/delivery/address-guard'
+import { describeConnectFailure } from '#engine/delivery/failures'
 import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
 import { type Connector, createConnector, type Route } from '#engine/delivery/webhook/connector'
 import { version } from '#engine/kernel/version'
 import { apiLimits, readIcalText } from '#proto'
-import { disallowedHost } from '../access/allowed-hosts.ts'
+import { explainDisallowedHost } from '../access/allowed-hosts.ts'
 
 export const downloadLimits = {
   /** The timeout of the whole download, including redirects. */
@@ -25,7 +25,7 @@ export interface CacheValidators {
   readonly lastModified: string
 }
 
-export interface FileAt {
+export interface DownloadRequest {
   readonly namespace: string
   readonly url: string
   /**
@@ -58,14 +58,14 @@ export class IcalDownloads {
     const { clock, allowNetworks, view } = options
     this.view = view
     this.connector = createConnector({
-      guard: followingGuard(allowNetworks),
+      guard: createReloadingGuard(allowNetworks),
       resolve: createResolver({ clock, resolve: resolveBySystem }),
       route: options.route,
     })
   }
 
   /** Downloads a file. It never rejects, and returns errors as a `failed` result. */
-  async read(file: FileAt): Promise<Download> {
+  async read(file: DownloadRequest): Promise<Download> {
     const deadline = AbortSignal.timeout(downloadLimits.timeoutMs)
     const signal = AbortSignal.any([deadline, this.end.signal])
     let { url } = file
@@ -82,22 +82,27 @@ export class IcalDownloads {
     this.connector.stop()
   }
 
-  private async get(file: FileAt, signal: AbortSignal): Promise<Answer> {
+  private async get(file: DownloadRequest, signal: AbortSignal): Promise<Answer> {
     const url = URL.parse(file.url)
     if (url === null || !/^https?:$/.test(url.protocol)) {
       return failed(`${file.url} is not an http: or https: URL`)
     }
-    const refusal = disallowedHost(this.view, file.namespace, url.hostname)
+    const refusal = explainDisallowedHost(this.view, file.namespace, url.hostname)
     if (refusal !== undefined) return failed(refusal)
     const http = new Client(url.origin, { connect: this.connector.connect, allowH2: false })
     try {
       const path = url.pathname + url.search
-      const answer = await http.request({ method: 'GET', path, headers: headersOf(file), signal })
-      return await answerOf(answer, url)
+      const answer = await http.request({
+        method: 'GET',
+        path,
+        headers: buildRequestHeaders(file),
+        signal,
+      })
+      return await readResponse(answer, url)
     } catch (error) {
       if (signal.aborted) return failed(`${url.host} did not send it in time`)
       // OpenSSL's messages contain newlines.
-      const why = unreachable(error as Error, url.host).trim()
+      const why = describeConnectFailure(error as Error, url.host).trim()
       return failed(why.replaceAll(/\s+/g, ' '))
     } finally {
       http.destroy(null, () => {})
@@ -105,7 +110,7 @@ export class IcalDownloads {
   }
 }
 
-function headersOf({ known }: FileAt): Record<string, string> {
+function buildRequestHeaders({ known }: DownloadRequest): Record<string, string> {
   return {
     accept: 'text/calendar, */*;q=0.5',
     'accept-encoding': 'identity',
@@ -115,7 +120,7 @@ function headersOf({ known }: FileAt): Record<string, string> {
   }
 }
 
-async function answerOf(
+async function readResponse(
   { statusCode, headers, body }: Awaited<ReturnType<Client['request']>>,
   url: URL,
 ): Promise<Answer> {
@@ -123,7 +128,7 @@ async function answerOf(
   body.on('error', () => {})
   if (statusCode === 304) return { type: 'unchanged' }
   if (redirects.includes(statusCode)) {
-    const next = URL.parse(textOf(headers['location']), url.href)
+    const next = URL.parse(toHeaderString(headers['location']), url.href)
     return next === null
       ? failed(`${url.host} redirects to an invalid URL`)
       : { type: 'elsewhere', url: next.href }
@@ -142,13 +147,13 @@ async function answerOf(
   const read = readIcalText(Buffer.concat(chunks))
   if (!read.ok) return failed(read.wrong)
   const validators = {
-    etag: textOf(headers['etag']),
-    lastModified: textOf(headers['last-modified']),
+    etag: toHeaderString(headers['etag']),
+    lastModified: toHeaderString(headers['last-modified']),
   }
   return { type: 'changed', text: read.value, validators }
 }
 
-const textOf = (value: string | string[] | undefined): string =>
+const toHeaderString = (value: string | string[] | undefined): string =>
   typeof value === 'string' ? value : ''
 
 const failed = (error: string): Download => ({ type: 'failed', error })

@@ -54,7 +54,7 @@ const nameCharsMax = 128
  */
 const offsetMsMax = (13 * 60 + 45) * minuteMs
 
-export function eventsOf(text: string): IcalEvent[] {
+export function parseIcalEvents(text: string): IcalEvent[] {
   let parsed: unknown[]
   try {
     parsed = ICAL.parse(withRawTimes(cleanLines(text))) as unknown[]
@@ -68,17 +68,17 @@ export function eventsOf(text: string): IcalEvent[] {
   return tops
     .map((top) => new ICAL.Component(top))
     .flatMap((top) => (top.name === 'vevent' ? [top] : top.getAllSubcomponents('vevent')))
-    .map(eventOf)
+    .map(parseEvent)
 }
 
 /** Returns the midnight that starts the day to which one of the event's times belongs. */
-export function dayOf({ isShifted }: Pick<IcalEvent, 'isShifted'>, time: IcalTime): number {
-  return midnightOf(isShifted && time.isUtc ? time.ms + offsetMsMax : time.ms)
+export function findEventDay({ isShifted }: Pick<IcalEvent, 'isShifted'>, time: IcalTime): number {
+  return floorToMidnight(isShifted && time.isUtc ? time.ms + offsetMsMax : time.ms)
 }
 
-export const midnightOf = (ms: number): number => Math.floor(ms / dayMs) * dayMs
+export const floorToMidnight = (ms: number): number => Math.floor(ms / dayMs) * dayMs
 
-export const dateOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10)
+export const formatIsoDate = (ms: number): string => new Date(ms).toISOString().slice(0, 10)
 
 /** Whether the text is an existing date, as `YYYY-MM-DD`. */
 export function isDate(text: string): boolean {
@@ -112,7 +112,7 @@ function withRawTimes(lines: readonly string[]): string {
   return lines.map((line) => (timeProperty.test(line) ? raw(line) : line)).join('\n')
 }
 
-function eventOf(event: ICAL.Component): IcalEvent {
+function parseEvent(event: ICAL.Component): IcalEvent {
   // Read the raw jCal values, because decoding a value by its declared type may throw.
   const all = (property: string): string[] =>
     event.getAllProperties(property).flatMap(({ jCal }) => jCal.slice(3).map(String))
@@ -123,19 +123,19 @@ function eventOf(event: ICAL.Component): IcalEvent {
     all(`x-raw-${property}`)
       .flatMap((list) => list.split(','))
       .filter((text) => text !== '')
-      .map((text) => timeOf(text) ?? refuse(name, property, text))
+      .map((text) => parseTime(text) ?? throwUnreadableValue(name, property, text))
   if (event.getFirstProperty('x-raw-recurrence-id')?.getParameter('range') !== undefined) {
     const remedy = 'end the series there, and begin another'
     throw new IcalError(`"${name}" changes all later instances (RANGE=THISANDFUTURE): ${remedy}`)
   }
   const [start] = times('dtstart')
-  const end = times('dtend')[0] ?? endAfter(start, first('x-raw-duration'), name)
+  const end = times('dtend')[0] ?? addDuration(start, first('x-raw-duration'), name)
   return {
     uid: first('uid'),
     name,
     text: ['summary', 'description', 'categories'].flatMap(all).join('\n').toLowerCase(),
     replaces: times('recurrence-id')[0],
-    ...daysOf(start, end, is('x-microsoft-cdo-alldayevent', 'TRUE')),
+    ...computeDaySpan(start, end, is('x-microsoft-cdo-alldayevent', 'TRUE')),
     isCancelled: is('status', 'CANCELLED'),
     isWorkday: is('x-apple-special-day', 'ALTERNATE-WORKDAY'),
     isObservance: /^observance\b/i.test(first('description')),
@@ -150,7 +150,7 @@ function eventOf(event: ICAL.Component): IcalEvent {
  * Parses a date, a time or the start of a period. Dashes and colons are not standard, but they are
  * unambiguous and are accepted.
  */
-function timeOf(text: string): IcalTime | undefined {
+function parseTime(text: string): IcalTime | undefined {
   const form = /^(\d{4})-?(\d\d)-?(\d\d)(?:T(\d\d):?(\d\d):?(\d\d)?)?(Z?)(?:\/.+)?$/i
   const [, year, month, day, hour, minute = '00', second = '00', zone] =
     form.exec(text.trim()) ?? []
@@ -160,29 +160,29 @@ function timeOf(text: string): IcalTime | undefined {
   return { ms, isDate: hour === undefined, isUtc: hour !== undefined && zone !== '' }
 }
 
-function endAfter(start: IcalTime | undefined, duration: string, name: string) {
+function addDuration(start: IcalTime | undefined, duration: string, name: string) {
   if (start === undefined || duration === '') return undefined
   try {
     return { ...start, ms: start.ms + ICAL.Duration.fromString(duration).toSeconds() * 1_000 }
   } catch {
-    return refuse(name, 'duration', duration)
+    return throwUnreadableValue(name, 'duration', duration)
   }
 }
 
-function refuse(name: string, property: string, value: string): never {
+function throwUnreadableValue(name: string, property: string, value: string): never {
   const example = property === 'duration' ? 'P2D' : '20270131 or 20270131T090000'
   const what = `${property.toUpperCase()} "${value.slice(0, 40)}"`
   throw new IcalError(`"${name}" has ${what}, which cannot be read: write for example ${example}`)
 }
 
-function daysOf(start: IcalTime | undefined, end: IcalTime | undefined, isMarked: boolean) {
+function computeDaySpan(start: IcalTime | undefined, end: IcalTime | undefined, isMarked: boolean) {
   const plain = { isShifted: false, endsBeforeStart: false }
   if (start === undefined) return { ...plain, startMs: undefined, dayCount: 0 }
-  const isAtMidnight = start.ms === midnightOf(start.ms)
+  const isAtMidnight = start.ms === floorToMidnight(start.ms)
   const isShifted = isMarked && start.isUtc && !isAtMidnight
-  const startMs = dayOf({ isShifted }, start)
+  const startMs = findEventDay({ isShifted }, start)
   // Some programs end a whole day at 23:59, others at midnight.
-  const endMs = end && dayOf({ isShifted }, { ...end, ms: end.ms + minuteMs })
+  const endMs = end && findEventDay({ isShifted }, { ...end, ms: end.ms + minuteMs })
   const count = ((endMs ?? startMs) - startMs) / dayMs
   if (start.isDate || isMarked) {
     return { isShifted, endsBeforeStart: count < 0, startMs, dayCount: Math.max(1, count) }

@@ -3,7 +3,7 @@
 
 import { compileSpec, SpecError } from '#engine/schedule/index'
 import { apiLimits } from '#proto'
-import { dayMs, IcalError, midnightOf } from './ical-events.ts'
+import { dayMs, IcalError, floorToMidnight } from './ical-events.ts'
 
 export interface Series {
   readonly name: string
@@ -26,14 +26,14 @@ export function isPlainYearly({ rule, startMs }: Series): boolean {
  * Returns the days in [fromMs, untilMs] on which an instance starts. It stops at one more day than
  * a calendar can hold, so that the caller can detect the overflow.
  */
-export function startsOf(series: Series, range: { fromMs: number; untilMs: number }): number[] {
+export function expandSeries(series: Series, range: { fromMs: number; untilMs: number }): number[] {
   const { name } = series
   const rule = series.rule.replace(/RSCALE=GREGORIAN;|;RSCALE=GREGORIAN$/, '')
   const refusal = (why: string): IcalError =>
     new IcalError(`"${name}" has a rule that is not understood: ${why}`)
   const [scale] = /RSCALE=[^;]{0,40}/.exec(rule) ?? []
   if (scale !== undefined) throw refusal(`${scale} is not the Gregorian calendar; list its dates`)
-  const anchorMs = anchorOf(series)
+  const anchorMs = findEvaluationStart(series)
   if (anchorMs === undefined) throw refusal('it counts from before 1970; let it start later')
   if (anchorMs > range.untilMs) return []
   try {
@@ -54,7 +54,7 @@ export function startsOf(series: Series, range: { fromMs: number; untilMs: numbe
       name,
     )
     const fromMs = Math.max(anchorMs, range.fromMs)
-    return evaluator.preview(fromMs, apiLimits.calendarDayCountMax + 1).map(midnightOf)
+    return evaluator.preview(fromMs, apiLimits.calendarDayCountMax + 1).map(floorToMidnight)
   } catch (error) {
     if (!(error instanceof SpecError)) throw error
     throw refusal(error.violations.map(({ description }) => description).join('; '))
@@ -65,7 +65,11 @@ export function startsOf(series: Series, range: { fromMs: number; untilMs: numbe
  * Estimates how many days the evaluator examined to find `starts`. A rule that seldom matches takes
  * 15 ms, so the rules of a file share a budget.
  */
-export function searchedDays(series: Series, starts: readonly number[], untilMs: number): number {
+export function estimateSearchedDays(
+  series: Series,
+  starts: readonly number[],
+  untilMs: number,
+): number {
   const { rule, startMs } = series
   const count = Number(/COUNT=(\d+)/.exec(rule)?.[1] ?? 0)
   const until = /UNTIL=(\d{4})/.exec(rule)?.[1]
@@ -89,7 +93,7 @@ const stepYearsMax = 48
  * 1970, so an earlier start is moved forward by whole periods of the rule. Returns undefined if
  * that would change the rule's meaning.
  */
-function anchorOf({ rule, startMs }: Series): number | undefined {
+function findEvaluationStart({ rule, startMs }: Series): number | undefined {
   if (startMs >= 0) return startMs
   if (rule.includes('COUNT=')) return undefined
   const interval = Number(/INTERVAL=(\d{1,4})/.exec(rule)?.[1]) || 1

@@ -19,7 +19,7 @@ export interface NodeAccess {
   readonly exposures?: readonly Exposure[] | undefined
 }
 
-const byHand = 'docs/operate/access.md says how to change it'
+const accessAdvice = 'docs/operate/access.md says how to change it'
 const tlsAdvice = 'require TLS (docs/operate/security.md), or set "insecure: true"'
 const withoutTls = [
   ['plainClients', 'keys and payloads can cross the network unencrypted'],
@@ -36,23 +36,23 @@ export function accessWarnings(nodes: readonly NodeAccess[]): string[] {
       exposures?.includes('noAccessControl') ?? addresses.some((one) => !isLoopback(one)),
   )
   if (groups.size > 0 && open.length > 0) {
-    const where = `at ${named(open)}, though not at ${named(guarded)}`
+    const where = `at ${formatNodeList(open)}, though not at ${formatNodeList(guarded)}`
     warnings.push(`everybody may do everything ${where}: set access there, too`)
   } else if (isReached) {
-    warnings.push(`whoever reaches a port of the cluster may do everything: ${byHand}`)
+    warnings.push(`whoever reaches a port of the cluster may do everything: ${accessAdvice}`)
   }
   for (const [exposure, risk] of withoutTls) {
     const exposed = nodes.filter(({ exposures }) => exposures?.includes(exposure))
-    if (exposed.length > 0) warnings.push(`${risk} at ${named(exposed)}: ${tlsAdvice}`)
+    if (exposed.length > 0) warnings.push(`${risk} at ${formatNodeList(exposed)}: ${tlsAdvice}`)
   }
   if (groups.size > 1) {
-    const each = [...groups.values()].sort((a, b) => b.length - a.length).map(named)
+    const each = [...groups.values()].sort((a, b) => b.length - a.length).map(formatNodeList)
     warnings.push(`${each.join(' and ')} have different root keys: give all nodes the same file`)
   }
   return warnings
 }
 
-function named(nodes: readonly NodeAccess[]): string {
+function formatNodeList(nodes: readonly NodeAccess[]): string {
   const sorted = nodes.map(({ id }) => id).sort((a, b) => a - b)
   return `${sorted.length === 1 ? 'node' : 'nodes'} ${sorted.join(', ')}`
 }

@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { activityLimits, stepOf } from '#engine/shard/activity'
+import { activityLimits, toActivityStep } from '#engine/shard/activity'
 import { EntrySummary } from '#engine/shard/entry-summary'
 import { namespaceActivityLimits } from '#engine/shard/namespace-activity'
 import { QueueRateTracker } from '#engine/shard/queue-rates'
-import { activityOf, namespaceActivityOf } from './activity-view.ts'
+import { readClusterActivity, readNamespaceActivity } from './activity-view.ts'
 import type { ApiNode } from './api-node.ts'
 
 const { stepMs, stepsMax } = activityLimits
@@ -73,14 +73,14 @@ test('each shard is counted once, by the replica that has counted longest', asyn
   const old = { leads: false, rates: busyBook(startMs, nowMs) }
   // This leader restarted recently, so it has counted only the last steps.
   const young = { leads: true, rates: busyBook(startMs + 7 * stepMs, nowMs) }
-  const told = (await activityOf(clusterOf([young, old, old], nowMs), 0)) as Told
+  const told = (await readClusterActivity(clusterOf([young, old, old], nowMs), 0)) as Told
   assert.deepEqual(
     startsOf(told),
     Array.from({ length: 10 }, () => 10),
   )
   const { latencyP99 } = told.steps[3] ?? {}
   assert.deepEqual(latencyP99, { seconds: '0', nanos: 45_000_000 })
-  const newest = (await activityOf(clusterOf([young, old], nowMs), nowMs - stepMs)) as Told
+  const newest = (await readClusterActivity(clusterOf([young, old], nowMs), nowMs - stepMs)) as Told
   assert.deepEqual(startsOf(newest), [10, 10])
 })
 
@@ -88,14 +88,17 @@ test('the steps that a late follower lacks come from a leader that started later
   const nowMs = startMs + 5 * stepMs - 1
   const late = { leads: false, rates: busyBook(startMs, startMs + 3 * stepMs) }
   const young = { leads: true, rates: busyBook(startMs + 1.5 * stepMs, nowMs) }
-  const activity = (await activityOf(clusterOf([young, late], nowMs), 0)) as Told
+  const activity = (await readClusterActivity(clusterOf([young, late], nowMs), 0)) as Told
   assert.deepEqual(startsOf(activity), [10, 10, 10, 10, 10])
 })
 
 test('an hour is kept, and what is older is forgotten', async () => {
   const untilMs = startMs + (stepsMax + 50) * stepMs
   const rates = busyBook(startMs, untilMs)
-  const told = (await activityOf(clusterOf([{ leads: true, rates }], untilMs - 1), 0)) as Told
+  const told = (await readClusterActivity(
+    clusterOf([{ leads: true, rates }], untilMs - 1),
+    0,
+  )) as Told
   assert.deepEqual(
     startsOf(told),
     Array.from({ length: stepsMax }, () => 10),
@@ -103,7 +106,7 @@ test('an hour is kept, and what is older is forgotten', async () => {
   const sums = new Map<number, Uint32Array>()
   rates.activity.addTo(sums, 0)
   assert.equal(sums.size, stepsMax)
-  assert.equal(Math.min(...sums.keys()), stepOf(startMs) + 50)
+  assert.equal(Math.min(...sums.keys()), toActivityStep(startMs) + 50)
 })
 
 function start(rates: QueueRateTracker, namespace: string, atMs: number): void {
@@ -112,7 +115,7 @@ function start(rates: QueueRateTracker, namespace: string, atMs: number): void {
 }
 
 const ofNamespace = (cluster: ApiNode, namespace: string) =>
-  namespaceActivityOf(cluster, namespace, 0) as Promise<Told>
+  readNamespaceActivity(cluster, namespace, 0) as Promise<Told>
 
 test('a namespace has its own counts, also where a clock went back', async () => {
   const nowMs = startMs + 3 * stepMs - 1

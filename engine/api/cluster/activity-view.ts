@@ -15,14 +15,14 @@ import {
   activityLimits,
   addCounts,
   emptyCounts,
-  stepOf,
+  toActivityStep,
 } from '#engine/shard/activity'
 import { quantileMs } from '#engine/shard/dispatch-delay'
 import type { Duration__Output } from '#proto'
 import type { ApiNode } from './api-node.ts'
 import { collectReports } from './cluster-view.ts'
 
-export async function activityOf(
+export async function readClusterActivity(
   node: ApiNode,
   sinceMs: number,
 ): Promise<Output<'GetActivityResponse'>> {
@@ -33,10 +33,10 @@ export async function activityOf(
   const { answers } = await readSteps(replicas, (id, raftGroups) =>
     node.cluster.tryCall(id, 'activity', { groups: raftGroups, from }),
   )
-  return summed(answers, { from, now })
+  return sumActivity(answers, { from, now })
 }
 
-export async function namespaceActivityOf(
+export async function readNamespaceActivity(
   node: ApiNode,
   namespace: string,
   sinceMs: number,
@@ -50,7 +50,7 @@ export async function namespaceActivityOf(
     node.cluster.tryCall(id, 'namespaceActivity', { groups: raftGroups, from, namespace }),
   )
   const missingShardCount = node.topology.shards - answeredCount
-  return { ...summed(answers, { from, now }), missingShardCount }
+  return { ...sumActivity(answers, { from, now }), missingShardCount }
 }
 
 interface Replica {
@@ -70,15 +70,15 @@ async function chooseReplicas(
   sinceMs: number,
   start: 'countsSinceMs' | 'namespaceCountsSinceMs',
 ): Promise<{ readonly now: number; readonly replicas: readonly Replica[] }> {
-  const now = stepOf(node.clock.wallMs())
-  const earliest = Math.max(stepOf(sinceMs), now - activityLimits.stepsMax + 1)
+  const now = toActivityStep(node.clock.wallMs())
+  const earliest = Math.max(toActivityStep(sinceMs), now - activityLimits.stepsMax + 1)
   const best = new Map<number, Replica>()
   const leaders = new Map<number, Replica>()
   for (const [id, { groups }] of await collectReports(node)) {
     for (const { group, leads, tasks } of groups) {
       const startMs = tasks?.[start]
       if (startMs === undefined) continue
-      const firstStep = Math.max(earliest, stepOf(startMs))
+      const firstStep = Math.max(earliest, toActivityStep(startMs))
       const known = best.get(group)?.firstStep ?? Number.POSITIVE_INFINITY
       const isBetter = firstStep < known || (firstStep === known && leads)
       if (leads) leaders.set(group, { id, group, firstStep })
@@ -118,7 +118,7 @@ async function readSteps(
   return { answers, answeredCount: answered.size }
 }
 
-function summed(
+function sumActivity(
   answers: readonly ActivityAnswer[],
   { from, now }: { readonly from: number; readonly now: number },
 ): Output<'GetActivityResponse'> {

@@ -8,7 +8,7 @@ import { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import type { MetadataCommand, MetadataOutcome } from '#engine/cluster/metadata/metadata-machine'
 import type { IsFit } from '#engine/cluster/metadata/rebalance'
-import { isFitIn } from '#engine/cluster/metadata/replacer'
+import { createFitnessCheck } from '#engine/cluster/metadata/replacer'
 import type { ClusterNode, Topology } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
 import { PeerRegistry } from '#engine/cluster/peer-registry'
@@ -77,6 +77,8 @@ export function findNode({ topology }: ApiNode, id: number): ClusterNode {
  * Returns a predicate that says whether a node is fit to take replicas: it is alive, has joined and
  * is not drained.
  */
-export const fitnessOf = (node: ApiNode): IsFit => isFitIn(node.topology, (id) => node.isAlive(id))
+export const buildFitnessCheck = (node: ApiNode): IsFit =>
+  createFitnessCheck(node.topology, (id) => node.isAlive(id))
 
-export const unfit = (why: string): SchedulerError => new SchedulerError('REPLICA_UNFIT', why)
+export const replicaUnfitError = (why: string): SchedulerError =>
+  new SchedulerError('REPLICA_UNFIT', why)

@@ -3,11 +3,11 @@
 // replicas could be given some.
 
 import type { NodeId } from '#base/brand'
-import { type IsFit, nextMove, replacementFor } from '#engine/cluster/metadata/rebalance'
-import { isFitIn } from '#engine/cluster/metadata/replacer'
+import { type IsFit, nextMove, chooseReplacement } from '#engine/cluster/metadata/rebalance'
+import { createFitnessCheck } from '#engine/cluster/metadata/replacer'
 import type { Topology } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import { activeOperation, startOperation } from '../operations/operation-service.ts'
+import { findActiveOperation, startOperation } from '../operations/operation-service.ts'
 import type { ResourceContext } from '../request/context.ts'
 import { createLeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 
@@ -38,8 +38,8 @@ export function createRebalanceJob(context: Context): BackgroundJob {
 
 async function rebalanceIfNeeded(context: Context): Promise<void> {
   const state = context.topology()
-  if (!hasRoomToGrow(state, isFitIn(state, context.isAlive))) return
-  if (activeOperation(context, kind, () => true) !== undefined) return
+  if (!hasRoomToGrow(state, createFitnessCheck(state, context.isAlive))) return
+  if (findActiveOperation(context, kind, () => true) !== undefined) return
   const what = 'gives replicas to nodes that have joined'
   const started = { kind, namespace: '', details: { maxParallel }, what } as const
   await startOperation(context, started, null, { timeoutMs: writeTimeoutMs })
@@ -53,7 +53,7 @@ export function hasRoomToGrow(state: Topology, isFit: IsFit): boolean {
   const canFill = state.placement.some(
     ({ length }, position) =>
       length < state.replicationFactor &&
-      replacementFor(state, { group: position + 1, from: 0 }, isFit) !== undefined,
+      chooseReplacement(state, { group: position + 1, from: 0 }, isFit) !== undefined,
   )
   const used = new Set(state.placement.flat())
   const isEmpty: IsFit = (node) => isFit(node) && !used.has(node)

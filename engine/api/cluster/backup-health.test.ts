@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeReport } from '#engine/cluster/metadata/node-status'
-import { backupHealth } from './backup-health.ts'
+import { listBackupWarnings } from './backup-health.ts'
 
 const nowMs = 3_600_000
 const good = { consecutiveFailures: 0, succeededMs: 1 }
@@ -13,7 +13,7 @@ const behind = (ms: number) => ({ ...on, archivedMs: nowMs - ms })
 
 function said(schedule: typeof good | undefined, ...nodes: NodeReport['backup'][]): string {
   const reports = new Map(nodes.map((backup, at) => [at + 1, { backup }]))
-  const warnings = backupHealth(reports, schedule, nowMs)
+  const warnings = listBackupWarnings(reports, schedule, nowMs)
   return warnings.map((warning) => warning.split(':')[0]).join('; ')
 }
 

@@ -10,7 +10,7 @@ import type { NodeReport } from '#engine/cluster/metadata/node-status'
  */
 const archiveAgeMsMax = 60_000
 
-export function backupHealth(
+export function listBackupWarnings(
   reports: ReadonlyMap<number, Pick<NodeReport, 'backup'>>,
   schedule: Pick<BackupSchedule, 'consecutiveFailures' | 'succeededMs'> | undefined,
   nowMs: number,

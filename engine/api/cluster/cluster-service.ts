@@ -2,24 +2,30 @@
 // and drain nodes.
 
 import { type RaftGroupId, nodeOf } from '#base/brand'
-import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
+import { clusterPauseInForce, formatPauseWarning } from '#engine/catalog/cluster-pause'
 import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { apiLimits } from '#proto'
-import { activeOperation, operationOfRequest } from '../operations/operation-service.ts'
+import { findActiveOperation, findOperationByRequestId } from '../operations/operation-service.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
-import { pageOf } from '../request/resource-calls.ts'
+import { paginate } from '../request/resource-calls.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
-import { validated } from '../service/checks.ts'
-import { activityOf, namespaceActivityOf } from './activity-view.ts'
-import { type ApiNode, changeTopology, type ClusterContext, findNode, unfit } from './api-node.ts'
+import { runValidation } from '../service/checks.ts'
+import { readClusterActivity, readNamespaceActivity } from './activity-view.ts'
+import {
+  type ApiNode,
+  changeTopology,
+  type ClusterContext,
+  findNode,
+  replicaUnfitError,
+} from './api-node.ts'
 import { raftGroupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
 import { compareStateHashes } from './compare-state-hashes.ts'
 import { placementWarnings } from './machine-rule.ts'
@@ -40,7 +46,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       answeringNodeId: node.self,
       answerTime: toTimestamp(node.clock.wallMs()),
       health: node.isReady ? health : 'CLUSTER_HEALTH_UNAVAILABLE',
-      warnings: pause === null ? warnings : [pauseWarning(pause), ...warnings],
+      warnings: pause === null ? warnings : [formatPauseWarning(pause), ...warnings],
       accessWarnings,
       backupWarnings,
       placementWarnings: placementWarnings(state),
@@ -54,20 +60,22 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     }
   },
 
-  GetActivity: ({ node }, { since }) => activityOf(node, timestampMs(since) ?? 0),
+  GetActivity: ({ node }, { since }) => readClusterActivity(node, timestampMs(since) ?? 0),
 
   GetNamespaceActivity({ node, view }, request) {
-    const namespace = validated((v) => checkNamespace(v, 'namespace', request.namespace))
+    const namespace = runValidation((v) => checkNamespace(v, 'namespace', request.namespace))
     // Hide activity from before the namespace was created. It belongs to a deleted namespace with
     // the same name, and so to another tenant.
     const createdAtMs = view.namespace(namespace)?.record?.createdMs ?? 0
     const sinceMs = Math.max(createdAtMs, timestampMs(request.since) ?? 0)
-    return namespaceActivityOf(node, namespace, sinceMs)
+    return readNamespaceActivity(node, namespace, sinceMs)
   },
 
   async ListNodes({ node }, request) {
-    const paging = validated((v) => checkPaging(v, request))
-    const page = pageOf((await viewCluster(node)).nodes, paging, ({ nodeId }) => sortable(nodeId))
+    const paging = runValidation((v) => checkPaging(v, request))
+    const page = paginate((await viewCluster(node)).nodes, paging, ({ nodeId }) =>
+      toSortKey(nodeId),
+    )
     return { nodes: page.items, nextPageToken: page.nextPageToken }
   },
 
@@ -81,13 +89,13 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
   },
 
   async ListShards({ node }, request) {
-    const paging = validated((v) => checkPaging(v, request))
+    const paging = runValidation((v) => checkPaging(v, request))
     const { nodeId, onlyUnhealthy } = request
     if (nodeId !== 0) checkNodeId(node, nodeId)
     const found = (await viewCluster(node)).groups
       .filter(({ replicas }) => nodeId === 0 || replicas.some((one) => one.nodeId === nodeId))
       .filter((shard) => !onlyUnhealthy || isUnhealthy(shard))
-    const page = pageOf(found, paging, ({ shardId }) => sortable(shardId))
+    const page = paginate(found, paging, ({ shardId }) => toSortKey(shardId))
     return { shards: page.items, nextPageToken: page.nextPageToken }
   },
 
@@ -101,11 +109,11 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
   },
 
   async TransferLeader({ node }, { shardId, targetNodeId, requestId }, call) {
-    validated((v) => checkRequestId(v, requestId))
+    runValidation((v) => checkRequestId(v, requestId))
     const shard = await viewShard(node, shardId)
     if (targetNodeId !== 0) checkNodeId(node, targetNodeId)
-    const target = targetNodeId || bestTarget(node, shard)
-    if (target !== shard.leaderNodeId) await transfer(node, shard, target, call)
+    const target = targetNodeId || chooseTransferTarget(node, shard)
+    if (target !== shard.leaderNodeId) await transferLeadership(node, shard, target, call)
     return { shard: await viewShard(node, shardId) }
   },
 
@@ -117,14 +125,16 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     v.check()
     checkNodeId(node, nodeId)
     if (node.topology.nodes.length === 1) {
-      throw unfit(`node ${nodeId} is the only one, so none can take its leaderships: just stop it`)
+      throw replicaUnfitError(
+        `node ${nodeId} is the only one, so none can take its leaderships: just stop it`,
+      )
     }
-    const known = operationOfRequest(context, requestId, call)
+    const known = findOperationByRequestId(context, requestId, call)
     if (known !== undefined) return { operation: known }
     const drain = { node: nodeId, reason, sinceMs: node.clock.wallMs() }
     await changeTopology(node, { type: 'SetDrain', node: nodeId, drain }, call)
     const kind = 'OPERATION_KIND_DRAIN_NODE'
-    const active = activeOperation(context, kind, ({ details }) => details['node'] === nodeId)
+    const active = findActiveOperation(context, kind, ({ details }) => details['node'] === nodeId)
     if (active !== undefined) return { operation: active }
     const details = { node: nodeId }
     const what = `moves the leaderships of node ${nodeId} to others`
@@ -132,19 +142,24 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
   },
 
   async UndrainNode({ node }, { nodeId, requestId }, call) {
-    validated((v) => checkRequestId(v, requestId))
+    runValidation((v) => checkRequestId(v, requestId))
     checkNodeId(node, nodeId)
     await changeTopology(node, { type: 'SetDrain', node: nodeId, drain: undefined }, call)
     return { node: await viewNode(node, nodeId) }
   },
 }
 
-async function transfer(node: ApiNode, shard: ShardView, target: number, call: CallContext) {
+async function transferLeadership(
+  node: ApiNode,
+  shard: ShardView,
+  target: number,
+  call: CallContext,
+) {
   const { shardId, leaderNodeId: leader, replicas } = shard
   const name = raftGroupName(shardId)
   if (leader === 0) throw new SchedulerError('NO_LEADER', `${name} has no leader at the moment`)
   const replica = replicas.find(({ nodeId }) => nodeId === target)
-  const refusal = (why: string) => unfit(`node ${target} can not lead ${name}: ${why}`)
+  const refusal = (why: string) => replicaUnfitError(`node ${target} can not lead ${name}: ${why}`)
   if (replica === undefined) throw refusal('it has no replica of it')
   if (replica.role !== 'REPLICA_ROLE_FOLLOWER') throw refusal('its replica does not vote yet')
   if (!replica.alive) throw refusal('it does not answer')
@@ -166,7 +181,10 @@ async function transfer(node: ApiNode, shard: ShardView, target: number, call: C
 /**
  * Returns the shard's preferred leader if it can lead, and otherwise the most up-to-date follower.
  */
-function bestTarget(node: ApiNode, { shardId, leaderNodeId, replicas }: ShardView): number {
+function chooseTransferTarget(
+  node: ApiNode,
+  { shardId, leaderNodeId, replicas }: ShardView,
+): number {
   const isFit = (id: number) => node.isAlive(id) && drainOf(node.topology, id) === undefined
   const preferred = node.topology.placement[shardId - 1]?.[0]
   if (preferred !== undefined && isFit(preferred)) return preferred
@@ -181,7 +199,7 @@ function checkNodeId(node: ApiNode, id: number): void {
   findNode(node, id)
 }
 
-const sortable = (id: number): string => String(id).padStart(idDigits, '0')
+const toSortKey = (id: number): string => String(id).padStart(idDigits, '0')
 
 function isUnhealthy({ available, wellPlaced, replicas }: ShardView): boolean {
   return !available || !wellPlaced || replicas.some(({ alive }) => !alive)

@@ -3,7 +3,7 @@
 // the rest.
 
 import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
-import { backupScheduleOf } from '#engine/catalog/backup-schedule'
+import { readBackupSchedule } from '#engine/catalog/backup-schedule'
 import { isStillChanging } from '#engine/cluster/metadata/raft-group-status'
 import {
   clockLagMs,
@@ -18,9 +18,9 @@ import {
   machineCount,
   metadataGroupId,
   nodesOfShard,
-  numberIn,
+  getMemberNumber,
   type Topology,
-  wantedIn,
+  getWantedMembers,
 } from '#engine/cluster/metadata/topology'
 import { version } from '#engine/kernel/version'
 import { invalid } from '#engine/kernel/violations'
@@ -29,7 +29,7 @@ import type { Output } from '#engine/kernel/wire-types'
 import type { Duration__Output } from '#proto'
 import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
-import { backupHealth } from './backup-health.ts'
+import { listBackupWarnings } from './backup-health.ts'
 import { placementWarnings } from './machine-rule.ts'
 
 /**
@@ -58,8 +58,8 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   const state = node.topology
   const reports = await collectReports(node)
   const ids = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as RaftGroupId)]
-  const raftGroups = ids.map((raftGroup) => shardView(node, reports, raftGroup))
-  const nodes = state.nodes.map((one) => nodeView(node, one, reports.get(one.id), raftGroups))
+  const raftGroups = ids.map((raftGroup) => buildShardView(node, reports, raftGroup))
+  const nodes = state.nodes.map((one) => buildNodeView(node, one, reports.get(one.id), raftGroups))
   const ofAccess = accessWarnings(
     state.nodes.map(({ id, client, admin }) => {
       const { rootKeyId, exposures } = reports.get(id) ?? {}
@@ -67,14 +67,14 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
     }),
   )
   const warnings = [
-    ...warningsOf(node, reports, raftGroups),
+    ...collectWarnings(node, reports, raftGroups),
     ...placementWarnings(state),
     ...ofAccess,
   ]
-  const schedule = backupScheduleOf(node.resources.table)
-  const backupWarnings = backupHealth(reports, schedule, node.quorumBoundedClock.wallMs())
+  const schedule = readBackupSchedule(node.resources.table)
+  const backupWarnings = listBackupWarnings(reports, schedule, node.quorumBoundedClock.wallMs())
   warnings.push(...backupWarnings)
-  const health = healthOf(node, raftGroups)
+  const health = computeHealth(node, raftGroups)
   return { nodes, groups: raftGroups, health, warnings, accessWarnings: ofAccess, backupWarnings }
 }
 
@@ -84,7 +84,8 @@ export async function viewNode(node: ApiNode, id: number): Promise<NodeView | nu
 
 export async function viewShard(node: ApiNode, id: number): Promise<ShardView> {
   const { shards } = node.topology
-  if (id >= 0 && id <= shards) return shardView(node, await collectReports(node), id as RaftGroupId)
+  if (id >= 0 && id <= shards)
+    return buildShardView(node, await collectReports(node), id as RaftGroupId)
   throw invalid('shard_id', `must be 0 (the metadata group) to ${shards}`)
 }
 
@@ -104,7 +105,7 @@ export const isVoter = ({ role }: ReplicaView): boolean => role !== 'REPLICA_ROL
 
 // ----------------------------------------------------------------------------------------- nodes
 
-function nodeView(
+function buildNodeView(
   node: ApiNode,
   { id, zone, name, host, labels, client, peer: peerAddress, admin }: ClusterNode,
   report: NodeReport | undefined,
@@ -129,7 +130,7 @@ function nodeView(
     version: own ? version : (peers.failureOf(id as NodeId)?.version ?? peer?.version ?? ''),
     alive: node.isAlive(id),
     state: nodeState(state, id, led.length > 0),
-    clockOffset: sample === undefined ? null : signedDuration(sample.offsetMs),
+    clockOffset: sample === undefined ? null : toSignedDuration(sample.offsetMs),
     clockError: sample === undefined ? null : toDuration(Math.ceil(sample.errorMs)),
     lastSeenTime: heardMs === undefined ? null : toTimestamp(Math.round(heardMs)),
     startTime: toTimestamp(report?.startedMs ?? 0),
@@ -138,8 +139,8 @@ function nodeView(
     diskUsedBytes: String(report?.diskUsedBytes ?? 0),
     diskFreeBytes: String(report?.diskFreeBytes ?? 0),
     memoryBytes: String(report?.memoryBytes ?? 0),
-    fsyncP99: fineDuration(report?.writeP99Ms),
-    roundTrip: fineDuration(sample?.roundTripMs),
+    fsyncP99: toPreciseDuration(report?.writeP99Ms),
+    roundTrip: toPreciseDuration(sample?.roundTripMs),
     tzdataVersion: report?.tzdataVersion ?? '',
     warnings: report?.warnings ?? [],
     attemptCount: report?.attempts?.running ?? 0,
@@ -162,7 +163,7 @@ function nodeState(state: Topology, node: number, leads: boolean): NodeView['sta
  * Describes a Raft group from its leader's report. If there is no leader, the replica with the
  * highest term is used.
  */
-function shardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGroupId): ShardView {
+function buildShardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGroupId): ShardView {
   const state = node.topology
   const ofRaftGroup = [...reports].flatMap(([id, { groups }]) =>
     groups.filter((each) => each.group === raftGroup).map((each) => ({ ...each, id })),
@@ -170,7 +171,7 @@ function shardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGroupId):
   ofRaftGroup.sort((a, b) => b.term - a.term || Number(b.leads) - Number(a.leads))
   const best = ofRaftGroup.find(({ leads }) => leads) ?? ofRaftGroup[0]
   const leader = best?.leads ? best.id : 0
-  const replicas = replicaViews(node, reports, raftGroup, best)
+  const replicas = buildReplicaViews(node, reports, raftGroup, best)
   const voting = replicas.filter(isVoter)
   const living = voting.filter(({ alive }) => alive)
   const tasks = best?.tasks
@@ -198,7 +199,7 @@ function shardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGroupId):
 }
 
 /** Lists the desired and the actual members of a Raft group, with one entry per node. */
-function replicaViews(
+function buildReplicaViews(
   node: ApiNode,
   reports: NodeReports,
   raftGroup: RaftGroupId,
@@ -207,14 +208,14 @@ function replicaViews(
   const leader = best?.leads ? best.id : 0
   const heard = new Map(reports.get(leader)?.heard)
   const state = node.topology
-  const wanted = wantedIn(state, raftGroup)
+  const wanted = getWantedMembers(state, raftGroup)
   const members = new Map<number, MemberReport>()
   for (const member of best?.members ?? []) {
-    const isCurrent = member.number === numberIn(state, raftGroup, member.node)
+    const isCurrent = member.number === getMemberNumber(state, raftGroup, member.node)
     if (isCurrent || !members.has(member.node)) members.set(member.node, member)
   }
   const isWanted = (id: number): boolean => {
-    const member = memberId(id as NodeId, numberIn(state, raftGroup, id))
+    const member = memberId(id as NodeId, getMemberNumber(state, raftGroup, id))
     return wanted.voters.includes(member) || wanted.learners.includes(member)
   }
   const ids = state.nodes.map(({ id }) => id).filter((id) => members.has(id) || isWanted(id))
@@ -264,18 +265,18 @@ function isWellPlaced(state: Topology, raftGroup: RaftGroupId): boolean {
 
 // ---------------------------------------------------------------------------------------- health
 
-function healthOf(node: ApiNode, shards: readonly ShardView[]): ClusterView['health'] {
+function computeHealth(node: ApiNode, shards: readonly ShardView[]): ClusterView['health'] {
   if (shards.some(({ available }) => !available)) return 'CLUSTER_HEALTH_UNAVAILABLE'
   const areAlive = node.topology.nodes.every(({ id }) => node.isAlive(id))
   const isWhole = shards.every(
-    (shard) => missingVoters(node, shard) === 0 && unplacedCount(node, shard) === 0,
+    (shard) => countMissingVoters(node, shard) === 0 && countUnplacedReplicas(node, shard) === 0,
   )
   return areAlive && isWhole ? 'CLUSTER_HEALTH_OK' : 'CLUSTER_HEALTH_DEGRADED'
 }
 
 /** Counts the replicas that should vote, but are not voters yet or do not answer. */
-function missingVoters(node: ApiNode, { shardId, replicas }: ShardView): number {
-  const wanted = wantedIn(node.topology, shardId as RaftGroupId).voters.length
+function countMissingVoters(node: ApiNode, { shardId, replicas }: ShardView): number {
+  const wanted = getWantedMembers(node.topology, shardId as RaftGroupId).voters.length
   const voting = replicas.filter((replica) => isVoter(replica) && replica.alive)
   return Math.max(0, wanted - voting.length)
 }
@@ -284,13 +285,17 @@ function missingVoters(node: ApiNode, { shardId, replicas }: ShardView): number 
  * Counts the replicas that the replication factor calls for but that are assigned to no node. It is
  * always 0 in a single-node cluster.
  */
-function unplacedCount({ topology: state }: ApiNode, { shardId }: ShardView): number {
+function countUnplacedReplicas({ topology: state }: ApiNode, { shardId }: ShardView): number {
   const placed = state.placement[shardId - 1]
   if (placed === undefined || state.nodes.length === 1) return 0
   return Math.max(0, state.replicationFactor - placed.length)
 }
 
-function warningsOf(node: ApiNode, reports: NodeReports, shards: readonly ShardView[]): string[] {
+function collectWarnings(
+  node: ApiNode,
+  reports: NodeReports,
+  shards: readonly ShardView[],
+): string[] {
   const warnings: string[] = []
   for (const { id, zone } of node.topology.nodes) {
     const where = zone === '' ? `node ${id}` : `node ${id} (${zone})`
@@ -313,9 +318,9 @@ function warningsOf(node: ApiNode, reports: NodeReports, shards: readonly ShardV
     const name = raftGroupName(shard.shardId)
     if (!shard.available) warnings.push(`${name} has no leader with a majority`)
     else {
-      const missing = missingVoters(node, shard)
+      const missing = countMissingVoters(node, shard)
       if (missing > 0) warnings.push(`${name} lacks ${missing} of its voting replicas`)
-      const unplaced = unplacedCount(node, shard)
+      const unplaced = countUnplacedReplicas(node, shard)
       if (unplaced > 0) {
         const remedy = 'with enough machines "schedctl cluster rebalance" adds them'
         warnings.push(`${name} has ${unplaced} replica(s) less than it should: ${remedy}`)
@@ -341,7 +346,7 @@ function replacementNotice({ config, topology: state }: ApiNode, node: number): 
  * Converts to a duration with microsecond precision, because fast disks and networks take less than
  * a millisecond.
  */
-function fineDuration(ms: number | undefined): Duration__Output | null {
+function toPreciseDuration(ms: number | undefined): Duration__Output | null {
   return ms === undefined ? null : toDuration(Math.ceil(ms * 1_000) / 1_000)
 }
 
@@ -349,7 +354,7 @@ function fineDuration(ms: number | undefined): Duration__Output | null {
  * Converts to a duration that may be negative. Protobuf requires the seconds and the nanos to have
  * the same sign.
  */
-function signedDuration(ms: number): Duration__Output {
+function toSignedDuration(ms: number): Duration__Output {
   const whole = Math.round(ms)
   const seconds = Math.trunc(whole / 1_000)
   return { seconds: String(seconds), nanos: (whole - seconds * 1_000) * 1_000_000 }

@@ -12,7 +12,7 @@ import {
 } from '#engine/shard/state-hash-ring'
 import { wholeMessage } from '#proto'
 import type { ReplicaView } from './cluster-view.ts'
-import { commonIndex, compareStateHashes } from './compare-state-hashes.ts'
+import { findCommonIndex, compareStateHashes } from './compare-state-hashes.ts'
 
 const raftGroup = 1 as RaftGroupId
 
@@ -34,9 +34,9 @@ function compare(answers: ReadonlyMap<number, StateHashAnswer>): Promise<object>
 }
 
 test('replicas are compared at the newest entry that all of them remember', async () => {
-  assert.equal(commonIndex([told(1, 9), told(4, 7), told(5, 12)]), 7)
-  assert.equal(commonIndex([told(1, 3), told(4, 7)]), 0)
-  assert.equal(commonIndex([]), 0)
+  assert.equal(findCommonIndex([told(1, 9), told(4, 7), told(5, 12)]), 7)
+  assert.equal(findCommonIndex([told(1, 3), told(4, 7)]), 0)
+  assert.equal(findCommonIndex([]), 0)
   const same = await compare(
     new Map([
       [1, told(1, 9)],

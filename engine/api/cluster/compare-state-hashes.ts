@@ -4,7 +4,7 @@
 
 import type { StateHashAnswer } from '#engine/cluster/node-calls'
 import type { Output } from '#engine/kernel/wire-types'
-import { type ApiNode, unfit } from './api-node.ts'
+import { type ApiNode, replicaUnfitError } from './api-node.ts'
 import { formatStateHash, type ReplicaView } from './cluster-view.ts'
 
 export async function compareStateHashes(
@@ -18,9 +18,9 @@ export async function compareStateHashes(
     ),
   )
   const answered = answers.flatMap((answer) => (answer?.digests.length ? [answer] : []))
-  const index = commonIndex(answered)
+  const index = findCommonIndex(answered)
   if (answered.length < 2 || index === 0) {
-    throw unfit(
+    throw replicaUnfitError(
       `shard ${raftGroup}: fewer than two replicas have a recent entry in common; ` +
         'those that were ' +
         'away for long, or that have just started, can be compared after the next entries',
@@ -44,7 +44,7 @@ export async function compareStateHashes(
  * Returns the highest log index for which every replica still has a state hash, or 0 if there is
  * none.
  */
-export function commonIndex(all: readonly StateHashAnswer[]): number {
+export function findCommonIndex(all: readonly StateHashAnswer[]): number {
   const [first, ...others] = all
   if (first === undefined) return 0
   const remembered = others.map(({ digests }) => new Set(digests.map(({ index }) => index)))

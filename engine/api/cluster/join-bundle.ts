@@ -33,11 +33,12 @@ export const keyFileNames = {
 
 export const oldSecretsKeyForm = /^secrets-old-\d+\.key$/
 
-const copied: readonly string[] = ['timing', 'raft', 'tasks', 'webhook', 'metrics', 'log']
+const copiedSections: readonly string[] = ['timing', 'raft', 'tasks', 'webhook', 'metrics', 'log']
 /** Matches the settings that the joining machine writes itself. */
-const written = /^(node|cluster|secrets)\.|^tls\.(authority|names)|^access\.rootKeyFile/
+const locallyWrittenSettings =
+  /^(node|cluster|secrets)\.|^tls\.(authority|names)|^access\.rootKeyFile/
 
-export function bundleOf({ config, topology, environment }: ApiNode): JoinBundle {
+export function buildJoinBundle({ config, topology, environment }: ApiNode): JoinBundle {
   const { tls, access, secrets } = config
   const paths = [
     [keyFileNames.authority, tls?.authorityFile],
@@ -49,7 +50,7 @@ export function bundleOf({ config, topology, environment }: ApiNode): JoinBundle
   const files = paths.flatMap(([name, path]) =>
     path === undefined ? [] : [[name, environment.readKeyFile(path)] as const],
   )
-  const changed = changedSettings(config)
+  const changed = findNonDefaultSettings(config)
   // `addressesFrom` is not copied, because it is set only while a cluster moves to new addresses.
   const { addressesFrom: _, ...shared } = changed.get('cluster') ?? {}
   const { clusterName: name, shards, replicationFactor, nodes } = topology
@@ -57,15 +58,17 @@ export function bundleOf({ config, topology, environment }: ApiNode): JoinBundle
     cluster: { ...shared, name, shards, replicationFactor },
     endpoints: nodes.map(({ client }) => client),
     files: Object.fromEntries(files),
-    settings: Object.fromEntries([...changed].filter(([section]) => copied.includes(section))),
+    settings: Object.fromEntries(
+      [...changed].filter(([section]) => copiedSections.includes(section)),
+    ),
     notCopied: [...changed]
-      .filter(([section]) => !copied.includes(section))
+      .filter(([section]) => !copiedSections.includes(section))
       .flatMap(([section, values]) => Object.keys(values).map((key) => `${section}.${key}`))
-      .filter((path) => !written.test(path)),
+      .filter((path) => !locallyWrittenSettings.test(path)),
   }
 }
 
-function changedSettings(config: NodeConfig): Map<string, Section> {
+function findNonDefaultSettings(config: NodeConfig): Map<string, Section> {
   const { node, cluster, tls, access } = config
   const defaults: Section = configSchema.parse({
     node,

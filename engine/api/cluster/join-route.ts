@@ -9,17 +9,17 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
-import { removalsOf } from '#engine/catalog/resource-table'
+import { buildRemovals } from '#engine/catalog/resource-table'
 import { type JoinToken, verifyJoinToken } from '#engine/cluster/tls/join-token'
 import { dayMs } from '#engine/cluster/tls/x509'
 import { SchedulerError } from '#engine/kernel/errors'
 import { readRootKey } from '../access/callers.ts'
 import type { Refusals } from '../access/refusals.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import { errorAnswer } from '../rest/rest-error.ts'
 import { tryChange } from '../service/leader-job.ts'
 import type { ApiNode } from './api-node.ts'
-import { bundleOf, type JoinBundle } from './join-bundle.ts'
+import { buildJoinBundle, type JoinBundle } from './join-bundle.ts'
 
 export const joinPath = '/join'
 export const claimHeader = 'schedd-claim'
@@ -27,7 +27,7 @@ export const claimHeader = 'schedd-claim'
 export const joinTokenMsMax: number = dayMs
 const claimCharsMin = 32
 const timeoutMs = 10_000
-const another = '"schedd join-token" on a machine of the cluster makes another'
+const newTokenAdvice = '"schedd join-token" on a machine of the cluster makes another'
 
 export async function serveJoin(
   node: ApiNode,
@@ -36,14 +36,14 @@ export async function serveJoin(
 ): Promise<{ readonly status: number; readonly body: string }> {
   const peer = `${request.socket.remoteAddress}:${request.socket.remotePort}`
   try {
-    return { status: 200, body: JSON.stringify(await answer(node, request, peer)) }
+    return { status: 200, body: JSON.stringify(await handleJoinRequest(node, request, peer)) }
   } catch (error) {
-    refusals?.note(error, { path: joinPath, peer, proof: undefined })
-    return errorAnswer(richStatusOf(error))
+    refusals?.record(error, { path: joinPath, peer, proof: undefined })
+    return errorAnswer(toRichStatus(error))
   }
 }
 
-async function answer(
+async function handleJoinRequest(
   node: ApiNode,
   request: IncomingMessage,
   peer: string,
@@ -60,38 +60,45 @@ async function answer(
   const rootKey = readRootKey(access.rootKeyFile, read)
   const token = verifyJoinToken(authorization.replace(/^Bearer /, ''), rootKey)
   if (token === undefined || claim.length < claimCharsMin) {
-    throw refusal(`the token is not one of this cluster, or its root key has changed; ${another}`)
+    throw refusal(
+      `the token is not one of this cluster, or its root key has changed; ${newTokenAdvice}`,
+    )
   }
-  await spend(node, token, createHash('sha256').update(String(claim)).digest())
-  audit(node, peer)
-  return bundleOf(node)
+  await redeemToken(node, token, createHash('sha256').update(String(claim)).digest())
+  auditJoin(node, peer)
+  return buildJoinBundle(node)
 }
 
 /**
  * Records in the metadata group that the token belongs to this claim, so that only one machine can
  * use it (TLS-4). Throws if the token has expired or belongs to another claim.
  */
-async function spend(node: ApiNode, { id, untilMs }: JoinToken, claim: Buffer): Promise<void> {
+async function redeemToken(
+  node: ApiNode,
+  { id, untilMs }: JoinToken,
+  claim: Buffer,
+): Promise<void> {
   const { resources: store, quorumBoundedClock: clock } = node
   const nowMs = clock.wallMs()
-  if (nowMs >= untilMs) throw refusal(`the token has expired; ${another}`)
+  if (nowMs >= untilMs) throw refusal(`the token has expired; ${newTokenAdvice}`)
   await store.refresh(timeoutMs)
   // Delete the record of a used token only long after the token has expired. Otherwise a clock that
   // is set back would make the token usable again.
   const outdated = store.table
     .list('joinToken')
     .filter(({ key, createdMs }) => key !== id && nowMs - createdMs > 7 * joinTokenMsMax)
-  if (outdated.length > 0) await tryChange({ store, clock }, removalsOf(outdated), timeoutMs)
+  if (outdated.length > 0) await tryChange({ store, clock }, buildRemovals(outdated), timeoutMs)
   const use = { kind: 'joinToken', key: id, expected: 'absent', value: claim } as const
   await tryChange({ store, clock }, [use], timeoutMs)
   const recorded = store.table.get('joinToken', id)
   if (recorded === undefined) {
     throw new SchedulerError('RESOURCE_BUSY', 'too many tokens were used in the last week')
   }
-  if (!claim.equals(recorded.value)) throw refusal(`another machine has used the token; ${another}`)
+  if (!claim.equals(recorded.value))
+    throw refusal(`another machine has used the token; ${newTokenAdvice}`)
 }
 
-function audit({ metadata, quorumBoundedClock, environment }: ApiNode, source: string): void {
+function auditJoin({ metadata, quorumBoundedClock, environment }: ApiNode, source: string): void {
   const atMs = quorumBoundedClock.wallMs()
   metadata.journal.audit({
     id: `${atMs.toString(36)}-${environment.random(1, 2 ** 48).toString(36)}`,

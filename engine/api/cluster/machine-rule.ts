@@ -11,7 +11,7 @@ import {
   safeMachinesMin,
   type Topology,
 } from '#engine/cluster/metadata/topology'
-import { unfit } from './api-node.ts'
+import { replicaUnfitError } from './api-node.ts'
 
 /**
  * Throws if the move would put two replicas of the shard on one machine. `from` is 0 if a replica
@@ -23,7 +23,7 @@ export function assertMayHold(
 ): void {
   const node = state.nodes.find(({ id }) => id === to)
   if (node === undefined || mayHold(node, nodesOfShard(state, group), from)) return
-  throw unfit(
+  throw replicaUnfitError(
     `node ${to} is on the machine ${hostOf(node)}, which has a replica of shard ${group} ` +
       'already: choose a node of another machine',
   )

@@ -3,19 +3,19 @@
 import { drawHex } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { operationOfRequest } from '../operations/operation-service.ts'
+import { findOperationByRequestId } from '../operations/operation-service.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
-import { type ApiNode, type ClusterContext, unfit } from './api-node.ts'
+import { type ApiNode, type ClusterContext, replicaUnfitError } from './api-node.ts'
 import { viewShard } from './cluster-view.ts'
 import type { ScrubDetails } from './scrub-step.ts'
 
 export const maintenanceMethods: Methods<'ClusterService', ClusterContext> = {
   /** Compaction is idempotent, so the request id is not recorded. */
   async CompactShard({ node }, request) {
-    const nodes = await nodesOf(node, request)
+    const nodes = await resolveTargetNodes(node, request)
     const compact = (id: number) => node.cluster.call(id, 'compact', { group: request.shardId })
     const ends = await Promise.allSettled(nodes.map(compact))
     const failed = ends.flatMap((end, i) =>
@@ -31,9 +31,9 @@ export const maintenanceMethods: Methods<'ClusterService', ClusterContext> = {
 
   /** The shards of a node share their files, so each node is scrubbed as a whole. */
   async ScrubShard(context, request, call) {
-    const known = operationOfRequest(context, request.requestId, call)
+    const known = findOperationByRequestId(context, request.requestId, call)
     if (known !== undefined) return { operation: known }
-    const nodes = await nodesOf(context.node, request)
+    const nodes = await resolveTargetNodes(context.node, request)
     const details = { nodes, job: drawHex(context.random, 9) } satisfies ScrubDetails
     const what = `reads what shard ${request.shardId} has on disk, on node ${nodes.join(', ')}`
     const kind = 'OPERATION_KIND_SCRUB'
@@ -45,7 +45,10 @@ export const maintenanceMethods: Methods<'ClusterService', ClusterContext> = {
  * Validates the request and returns the node that it names, or else all nodes with a replica of the
  * shard.
  */
-async function nodesOf(node: ApiNode, request: RequestOf<'CompactShard'>): Promise<number[]> {
+async function resolveTargetNodes(
+  node: ApiNode,
+  request: RequestOf<'CompactShard'>,
+): Promise<number[]> {
   const { shardId, nodeId } = request
   const v = new Violations()
   checkRequestId(v, request.requestId)
@@ -55,5 +58,5 @@ async function nodesOf(node: ApiNode, request: RequestOf<'CompactShard'>): Promi
   if (nodeId === 0 && nodes.length > 0) return nodes
   if (nodes.includes(nodeId)) return [nodeId]
   const where = nodeId === 0 ? 'no node that answers has a' : `node ${nodeId} has no`
-  throw unfit(`${where} replica of shard ${shardId}`)
+  throw replicaUnfitError(`${where} replica of shard ${shardId}`)
 }

@@ -4,18 +4,21 @@
 // carry out the membership changes (cluster/membership/membership-driver.ts).
 
 import type { NodeId } from '#base/brand'
-import { isAsWanted, reportedRaftGroupStatus } from '#engine/cluster/metadata/raft-group-status'
 import {
-  moved,
+  hasWantedVoters,
+  reportedRaftGroupStatus,
+} from '#engine/cluster/metadata/raft-group-status'
+import {
+  placementAfterMove,
   nextCorrection,
   nextMove,
-  nextPreference,
-  replacementFor,
+  findLeaderChange,
+  chooseReplacement,
 } from '#engine/cluster/metadata/rebalance'
-import { isFitIn } from '#engine/cluster/metadata/replacer'
+import { createFitnessCheck } from '#engine/cluster/metadata/replacer'
 import {
   drainOf,
-  hasTraceOf,
+  isRemovalPending,
   invitationOf,
   isLeaving,
   type Topology,
@@ -23,7 +26,7 @@ import {
 import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
 import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'
-import { unfit } from './api-node.ts'
+import { replicaUnfitError } from './api-node.ts'
 import { assertMayHold } from './machine-rule.ts'
 
 const proposeTimeoutMs = 5_000
@@ -33,7 +36,7 @@ const idle = 'idle '
 
 const ended = progress(undefined)
 
-function proceed({ clock }: ClusterStepContext, succeeded = 0): Promise<PageResult> {
+function continueAfterPause({ clock }: ClusterStepContext, succeeded = 0): Promise<PageResult> {
   return pollAgain(clock, 'under way', succeeded)
 }
 
@@ -56,22 +59,25 @@ async function moveOne(
   if ((from === 0 || before.includes(from)) && !before.includes(to)) {
     // Check again, because another replica may have moved since the request was validated.
     assertMayHold(state, move)
-    const nodes = moved(state, { ...move, reason: '' })
+    const nodes = placementAfterMove(state, { ...move, reason: '' })
     await context.propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
-    return await proceed(context)
+    return await continueAfterPause(context)
   }
-  const busy = await unsettled(context, state)
-  if (busy.includes(group)) return await proceed(context)
+  const busy = await findUnsettledShards(context, state)
+  if (busy.includes(group)) return await continueAfterPause(context)
   return cursor === '' ? { ...ended, unchanged: 1 } : { ...ended, succeeded: 1 }
 }
 
 /** Returns the shards whose leaders do not report the desired membership yet. */
-async function unsettled(context: ClusterStepContext, state: Topology): Promise<readonly number[]> {
+async function findUnsettledShards(
+  context: ClusterStepContext,
+  state: Topology,
+): Promise<readonly number[]> {
   const { cluster, isAlive } = context
   const living = state.nodes.map(({ id }) => id).filter((id) => isAlive(id as NodeId))
   const reported = await reportedRaftGroupStatus(cluster, living)
   const raftGroups = state.placement.map((_, position) => position + 1)
-  return raftGroups.filter((raftGroup) => !isAsWanted(state, raftGroup, reported))
+  return raftGroups.filter((raftGroup) => !hasWantedVoters(state, raftGroup, reported))
 }
 
 async function rebalance(
@@ -80,9 +86,9 @@ async function rebalance(
   cursor: string,
 ): Promise<PageResult> {
   const state = context.topology()
-  const isFit = isFitIn(state, context.isAlive)
+  const isFit = createFitnessCheck(state, context.isAlive)
   if (details['leadersOnly'] !== true) {
-    const busy = await unsettled(context, state)
+    const busy = await findUnsettledShards(context, state)
     const hasRoom = busy.length < Math.max(1, Number(details['maxParallel'] ?? 1))
     const next = details['onlyCount'] === true ? nextCorrection : nextMove
     const move = hasRoom ? next(state, isFit, (raftGroup) => busy.includes(raftGroup)) : undefined
@@ -90,14 +96,14 @@ async function rebalance(
       const { group } = move
       const before = state.placement[group - 1] ?? []
       await context.propose(
-        { type: 'PlaceShard', group, before, nodes: moved(state, move) },
+        { type: 'PlaceShard', group, before, nodes: placementAfterMove(state, move) },
         proposeTimeoutMs,
       )
-      return await proceed(context, 1)
+      return await continueAfterPause(context, 1)
     }
-    if (busy.length > 0) return await proceed(context)
+    if (busy.length > 0) return await continueAfterPause(context)
   }
-  const preference = nextPreference(state, isFit)
+  const preference = findLeaderChange(state, isFit)
   if (preference === undefined) {
     // Poll a few more times before finishing. The metadata group's leader may not have had a
     // heartbeat yet from a node that has just joined.
@@ -106,7 +112,7 @@ async function rebalance(
     return await pollAgain(context.clock, `${idle}${polls + 1}`)
   }
   await context.propose({ type: 'PreferLeader', ...preference }, proposeTimeoutMs)
-  return await proceed(context, 1)
+  return await continueAfterPause(context, 1)
 }
 
 export function removeNodeStep(context: ClusterStepContext): OperationStep {
@@ -126,17 +132,21 @@ export function removeNodeStep(context: ClusterStepContext): OperationStep {
     // Move one replica at a time, because each move costs the other nodes disk and network
     // bandwidth.
     const isMoving = state.leaving?.some(({ group }) => isLeaving(state, { group, node })) === true
-    if (isMoving) return await proceed(context)
+    if (isMoving) return await continueAfterPause(context)
     const raftGroup = state.placement.findIndex((nodes) => nodes.includes(node)) + 1
     if (raftGroup === 0) {
       await context.propose({ type: 'DismissNode', node }, proposeTimeoutMs)
-      return await proceed(context)
+      return await continueAfterPause(context)
     }
-    const nodes = without(context, { group: raftGroup, node }, details['force'] === true)
-    if (nodes === undefined) return await proceed(context)
+    const nodes = planPlacementWithout(
+      context,
+      { group: raftGroup, node },
+      details['force'] === true,
+    )
+    if (nodes === undefined) return await continueAfterPause(context)
     const before = state.placement[raftGroup - 1] ?? []
     await context.propose({ type: 'PlaceShard', group: raftGroup, before, nodes }, proposeTimeoutMs)
-    return await proceed(context, 1)
+    return await continueAfterPause(context, 1)
   }
 }
 
@@ -144,19 +154,21 @@ export function removeNodeStep(context: ClusterStepContext): OperationStep {
  * Returns the shard's placement without the leaving node, and with a replacement if there is one.
  * Returns undefined while a candidate still has to delete an earlier replica of the shard.
  */
-function without(
+function planPlacementWithout(
   { topology, isAlive }: ClusterStepContext,
   { group, node }: { readonly group: number; readonly node: number },
   force: boolean,
 ): readonly number[] | undefined {
   const state = topology()
-  const isFit = isFitIn(state, isAlive)
-  const to = replacementFor(state, { group, from: node }, isFit)
-  if (to !== undefined) return moved(state, { group, from: node, to, reason: '' })
-  if (state.nodes.some(({ id }) => isFit(id) && hasTraceOf(state, { group, node: id })))
+  const isFit = createFitnessCheck(state, isAlive)
+  const to = chooseReplacement(state, { group, from: node }, isFit)
+  if (to !== undefined) return placementAfterMove(state, { group, from: node, to, reason: '' })
+  if (state.nodes.some(({ id }) => isFit(id) && isRemovalPending(state, { group, node: id })))
     return undefined
   const staying = (state.placement[group - 1] ?? []).filter((other) => other !== node)
   const isEnough = staying.length >= state.replicationFactor
   if ((isEnough || force) && staying.length > 0) return staying
-  throw unfit(`no other node can take the replica of shard ${group}: add a node, or undrain one`)
+  throw replicaUnfitError(
+    `no other node can take the replica of shard ${group}: add a node, or undrain one`,
+  )
 }

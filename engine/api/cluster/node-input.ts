@@ -54,7 +54,7 @@ const updatable = {
 } as const
 
 /** Applies an update to a node. An empty mask means every field that is set. */
-export function merged(
+export function mergeNodeUpdate(
   v: Violations,
   current: ClusterNode,
   request: RequestOf<'UpdateNode'>,

@@ -1,28 +1,28 @@
 // The membership methods of ClusterService: add, update and remove nodes.
 
 import { drawHex } from '#base/prng'
-import { hashOfToken } from '#engine/cluster/membership/admission-handler'
+import { hashJoinToken } from '#engine/cluster/membership/admission-handler'
 import { isKnown } from '#engine/cluster/metadata/feature-levels'
 import { sharesAddress } from '#engine/cluster/metadata/moves'
-import { replacementFor } from '#engine/cluster/metadata/rebalance'
+import { chooseReplacement } from '#engine/cluster/metadata/rebalance'
 import { type ClusterNode, invitationOf, type Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { activeOperation, operationOfRequest } from '../operations/operation-service.ts'
+import { findActiveOperation, findOperationByRequestId } from '../operations/operation-service.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
-import { validated } from '../service/checks.ts'
+import { runValidation } from '../service/checks.ts'
 import {
   type ApiNode,
   changeTopology,
   type ClusterContext,
   findNode,
-  fitnessOf,
-  unfit,
+  buildFitnessCheck,
+  replicaUnfitError,
 } from './api-node.ts'
 import { raftGroupName, isVoter, viewCluster, viewNode } from './cluster-view.ts'
-import { checkNode, merged } from './node-input.ts'
+import { checkNode, mergeNodeUpdate } from './node-input.ts'
 
 /** A node that was added with AddNode has to start and join within this time. */
 export const invitationMs = 3_600_000
@@ -42,11 +42,11 @@ export const nodeMethods: Methods<'ClusterService', ClusterContext> = {
     for (;;) {
       const added = checkNode(v, request.node, wanted || nextId(node.topology))
       v.check()
-      const invitation = { node: added.id, secretHash: hashOfToken(joinToken), untilMs }
+      const invitation = { node: added.id, secretHash: hashJoinToken(joinToken), untilMs }
       const command = { type: 'AddNode', node: added, invitation } as const
       const outcome = await changeTopology(node, isNewId ? { ...command, isNewId } : command, call)
       if (outcome !== 'refused') return { node: await viewNode(node, added.id), joinToken }
-      assertOwnAddresses(node.topology, added)
+      assertUniqueAddresses(node.topology, added)
       // If a node with this id and these addresses exists, an earlier try of this request added it.
       const isRepeated = node.topology.nodes.some((other) => sharesAddress(other, added))
       if (wanted === 0 && !isRepeated && nextId(node.topology) > added.id) continue
@@ -61,22 +61,22 @@ export const nodeMethods: Methods<'ClusterService', ClusterContext> = {
     checkRequestId(v, request.requestId)
     await node.resources.refresh(call.timeoutMs)
     const current = findNode(node, request.node?.nodeId ?? 0)
-    const updated = checkNode(v, merged(v, current, request), current.id)
+    const updated = checkNode(v, mergeNodeUpdate(v, current, request), current.id)
     v.check()
-    assertOwnAddresses(node.topology, updated)
+    assertUniqueAddresses(node.topology, updated)
     await changeTopology(node, { type: 'PutNode', node: updated }, call)
     return { node: await viewNode(node, current.id) }
   },
 
   async RemoveNode(context, { nodeId, force, requestId }, call) {
     const { node, clock } = context
-    validated((v) => checkRequestId(v, requestId))
-    const known = operationOfRequest(context, requestId, call)
+    runValidation((v) => checkRequestId(v, requestId))
+    const known = findOperationByRequestId(context, requestId, call)
     if (known !== undefined) return { operation: known }
     await node.resources.refresh(call.timeoutMs)
     const { id } = findNode(node, nodeId)
     const kind = 'OPERATION_KIND_REMOVE_NODE'
-    const active = activeOperation(context, kind, ({ details }) => details['node'] === id)
+    const active = findActiveOperation(context, kind, ({ details }) => details['node'] === id)
     if (active !== undefined) return { operation: active }
     await assertRemovable(node, id, force)
     if (invitationOf(node.topology, id) === undefined) {
@@ -93,11 +93,11 @@ export const nodeMethods: Methods<'ClusterService', ClusterContext> = {
 /** Refuses a removal that could not finish, before any replica moves. */
 async function assertRemovable(node: ApiNode, id: number, force: boolean): Promise<void> {
   const state = node.topology
-  const others = state.nodes.filter((other) => other.id !== id && fitnessOf(node)(other.id))
+  const others = state.nodes.filter((other) => other.id !== id && buildFitnessCheck(node)(other.id))
   const isEmpty = !state.placement.some((nodes) => nodes.includes(id))
   if (isEmpty && others.length > 0) return
   if (!force && others.length < state.replicationFactor) {
-    throw unfit(
+    throw replicaUnfitError(
       `without node ${id} there are ${others.length} nodes that can take replicas, and each ` +
         `shard needs ${state.replicationFactor}: add a node first, or undrain one`,
     )
@@ -110,7 +110,9 @@ async function assertRemovable(node: ApiNode, id: number, force: boolean): Promi
     // A live node still counts towards the quorum that hands over its replica.
     if (!force && voting.some(({ nodeId, alive }) => nodeId === id && alive)) continue
     const remedy = 'bring others of its nodes back first'
-    throw unfit(`${raftGroupName(shardId)} has no majority without node ${id}: ${remedy}`)
+    throw replicaUnfitError(
+      `${raftGroupName(shardId)} has no majority without node ${id}: ${remedy}`,
+    )
   }
 }
 
@@ -124,8 +126,9 @@ function assertHasSuccessors(node: ApiNode, from: number): void {
   for (const [position, nodes] of state.placement.entries()) {
     const raftGroup = position + 1
     if (!nodes.includes(from) || nodes.length > state.replicationFactor) continue
-    if (replacementFor(state, { group: raftGroup, from }, fitnessOf(node)) !== undefined) continue
-    throw unfit(
+    if (chooseReplacement(state, { group: raftGroup, from }, buildFitnessCheck(node)) !== undefined)
+      continue
+    throw replicaUnfitError(
       `every other machine has a replica of shard ${raftGroup} already: ` +
         `add a node on a new machine or on that of node ${from} first`,
     )
@@ -137,7 +140,7 @@ function nextId({ nodes, formerNodes = [] }: Topology): number {
   return Math.max(0, ...nodes.map(({ id }) => id), ...formerNodes) + 1
 }
 
-function assertOwnAddresses(state: Topology, node: ClusterNode): void {
+function assertUniqueAddresses(state: Topology, node: ClusterNode): void {
   const other = state.nodes.find((each) => each.id !== node.id && sharesAddress(each, node))
   if (other === undefined) return
   const why = `an address of node ${other.id} is used twice; each node needs its own`

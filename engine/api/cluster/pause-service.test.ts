@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
+import { clusterPauseInForce, formatPauseWarning } from '#engine/catalog/cluster-pause'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs } from '#proto'
 import { serve } from '../request/methods.ts'
 import { pauseMethods } from './pause-service.ts'
@@ -20,7 +20,7 @@ const invitations = [{ node: 4, secretHash: '', untilMs: 1 }]
 
 function start() {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const resources = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
   const asked: number[] = []
   const deaf = new Set<number>()
@@ -75,7 +75,7 @@ test('the newest pause counts, a repeated request changes nothing', async () => 
   assert.equal(inForce(), null)
   const until = { seconds: String(clock.wallMs() / 1_000 + 5), nanos: 0 }
   await pause({ until, reason: 'why' })
-  const words = pauseWarning(inForce() as never)
+  const words = formatPauseWarning(inForce() as never)
   assert.match(words, /since 2023-\S+ by key\/ops \(why\): nothing starts until 2023-\S+Z$/)
   clock.pass(5_000)
   assert.equal(inForce(), null)

@@ -5,7 +5,7 @@
 import {
   type ClusterPause,
   clusterPauseInForce,
-  clusterPauseOf,
+  readClusterPause,
   putClusterPause,
 } from '#engine/catalog/cluster-pause'
 import { invitationOf } from '#engine/cluster/metadata/topology'
@@ -14,9 +14,9 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
-import { change, type WriteCall } from '../request/resource-calls.ts'
+import { commitChanges, type WriteCall } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { checkPause, validated } from '../service/checks.ts'
+import { checkPause, runValidation } from '../service/checks.ts'
 import type { ApiNode } from './api-node.ts'
 
 /** The response names the nodes that do not confirm a pause within this time. */
@@ -30,14 +30,17 @@ export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: P
     const pause = { ...checkPause(v, request, context.clock.wallMs()), pausedBy: call.actor ?? '' }
     const requestId = checkRequestId(v, request.requestId)
     v.check()
-    await put(context, { call, requestId, method: 'PauseCluster' }, () => ({ pause, resumedMs: 0 }))
+    await writePause(context, { call, requestId, method: 'PauseCluster' }, () => ({
+      pause,
+      resumedMs: 0,
+    }))
     const timeoutMs = Math.min(barrierTimeoutMs, call.timeoutMs / 4)
-    return { unheardNodeIds: await unconfirmedNodes(context.node, timeoutMs) }
+    return { unheardNodeIds: await confirmPauseOnNodes(context.node, timeoutMs) }
   },
 
   async ResumeCluster(context, { requestId }, call) {
-    validated((v) => checkRequestId(v, requestId))
-    await put(context, { call, requestId, method: 'ResumeCluster' }, () => {
+    runValidation((v) => checkRequestId(v, requestId))
+    await writePause(context, { call, requestId, method: 'ResumeCluster' }, () => {
       const resumedMs = context.clock.wallMs()
       const pause = clusterPauseInForce(context.store.table, resumedMs)
       return pause && { pause, resumedMs }
@@ -47,11 +50,15 @@ export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: P
 }
 
 /** Writes the pause record that `next` returns. `next` returns null if nothing has to change. */
-async function put(context: ResourceContext, write: WriteCall, next: () => ClusterPause | null) {
+async function writePause(
+  context: ResourceContext,
+  write: WriteCall,
+  next: () => ClusterPause | null,
+) {
   try {
-    await change(context, write, () => {
+    await commitChanges(context, write, () => {
       const after = next()
-      return after === null ? [] : [putClusterPause(clusterPauseOf(context.store.table), after)]
+      return after === null ? [] : [putClusterPause(readClusterPause(context.store.table), after)]
     })
   } catch (cause) {
     if (!(cause instanceof SchedulerError) || cause.code !== 'NO_LEADER') throw cause
@@ -67,7 +74,7 @@ async function put(context: ResourceContext, write: WriteCall, next: () => Clust
  * Asks every node to confirm the pause, and returns the nodes that did not. It takes two rounds.
  * After the first no leader grants a lease, and after the second no executor starts an attempt.
  */
-async function unconfirmedNodes(node: PauseNode, timeoutMs: number): Promise<number[]> {
+async function confirmPauseOnNodes(node: PauseNode, timeoutMs: number): Promise<number[]> {
   const state = node.topology
   const ids = state.nodes.map(({ id }) => id).filter((id) => invitationOf(state, id) === undefined)
   const unconfirmed = new Set<number>()

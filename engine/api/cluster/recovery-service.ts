@@ -3,7 +3,7 @@
 // and which to discard. The nodes carry out their orders when they restart (cluster/recovery).
 
 import type { RaftGroupId, NodeId } from '#base/brand'
-import type { GivenUp } from '#engine/cluster/metadata/recovery'
+import type { AbandonedNode } from '#engine/cluster/metadata/recovery'
 import { admissionOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { RecoveryOrder } from '#engine/cluster/recovery/recovery-order'
 import { type PlannedRecovery, planRecovery } from '#engine/cluster/recovery/recovery-plan'
@@ -12,7 +12,7 @@ import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import type { Methods } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { type ApiNode, type ClusterContext, unfit } from './api-node.ts'
+import { type ApiNode, type ClusterContext, replicaUnfitError } from './api-node.ts'
 import { collectReports, type NodeReports } from './cluster-view.ts'
 
 export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
@@ -31,15 +31,15 @@ export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
       )
     }
     v.check()
-    const reports = await survivorReports(node, lostNodeIds)
+    const reports = await collectSurvivorReports(node, lostNodeIds)
     const planned = planRecovery({ state: node.topology, lost: lostNodeIds, reports })
     if (planned.length === 0) {
-      throw unfit(
+      throw replicaUnfitError(
         'every shard has a majority without these nodes, and loses nothing: take them out by ' +
           '"schedctl node remove --force"',
       )
     }
-    if (!dryRun) await order(node, planned, lostNodeIds, reports)
+    if (!dryRun) await sendRecoveryOrders(node, planned, lostNodeIds, reports)
     return { groups: planned.map((one) => toWire(one, lostNodeIds)) }
   },
 }
@@ -48,29 +48,34 @@ export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
  * Collects the status reports of the surviving nodes. Throws if a node that is named as lost
  * answers, or if any other node does not.
  */
-async function survivorReports(node: ApiNode, lost: readonly number[]): Promise<NodeReports> {
+async function collectSurvivorReports(
+  node: ApiNode,
+  lost: readonly number[],
+): Promise<NodeReports> {
   const alive = lost.filter((id) => node.isAlive(id))
   if (alive.length > 0) {
-    throw unfit(`node ${alive.join(', ')} answers, and is not lost: stop it, or leave it out`)
+    throw replicaUnfitError(
+      `node ${alive.join(', ')} answers, and is not lost: stop it, or leave it out`,
+    )
   }
   const ids = node.topology.nodes.map(({ id }) => id)
   const survivors = ids.filter((id) => !lost.includes(id) && !invitationOf(node.topology, id))
   const reports = await collectReports(node, survivors)
   const silent = survivors.filter((id) => !reports.has(id))
   if (silent.length === 0) return reports
-  throw unfit(
+  throw replicaUnfitError(
     `node ${silent.join(', ')} does not answer, and may have the newest data: start it, or ` +
       'name it among the lost ones if it never comes back',
   )
 }
 
-async function order(
+async function sendRecoveryOrders(
   node: ApiNode,
   planned: readonly PlannedRecovery[],
   lostIds: readonly number[],
   reports: NodeReports,
 ): Promise<void> {
-  const lost = lostIds.map((id): GivenUp => {
+  const lost = lostIds.map((id): AbandonedNode => {
     return { node: id, incarnation: admissionOf(node.topology, id)?.incarnation ?? 0 }
   })
   const lasts = [...reports.values()].flatMap(({ groups }) => groups.map(({ last }) => last))
@@ -106,11 +111,11 @@ function toWire(planned: PlannedRecovery, lost: readonly number[]): Output<'Reco
     lastIndex: String(last),
     lastTime: toTimestamp(clockMs),
     rebuiltNodeIds: others,
-    loss: lossOf(planned, lost),
+    loss: describeLoss(planned, lost),
   }
 }
 
-function lossOf({ group, isEmpty, last }: PlannedRecovery, lost: readonly number[]): string {
+function describeLoss({ group, isEmpty, last }: PlannedRecovery, lost: readonly number[]): string {
   const nodes = `node ${lost.join(', ')}`
   if (isEmpty) return 'everything: no replica is left, and it begins empty'
   const what =

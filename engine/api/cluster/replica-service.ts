@@ -2,28 +2,28 @@
 // replication factor. move-steps.ts runs the operations that they start.
 
 import { pause } from '#base/clock'
-import { moved } from '#engine/cluster/metadata/rebalance'
+import { placementAfterMove } from '#engine/cluster/metadata/rebalance'
 import { isLeaving, machineCount } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
-import { operationOfRequest } from '../operations/operation-service.ts'
+import { findOperationByRequestId } from '../operations/operation-service.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
-import { validated } from '../service/checks.ts'
+import { runValidation } from '../service/checks.ts'
 import {
   type ApiNode,
   changeTopology,
   type ClusterContext,
   findNode,
-  fitnessOf,
-  unfit,
+  buildFitnessCheck,
+  replicaUnfitError,
 } from './api-node.ts'
 import { isVoter, viewCluster, viewShard } from './cluster-view.ts'
 import { assertMayHold } from './machine-rule.ts'
-import { plannedMoves } from './planned-moves.ts'
+import { previewMoves } from './planned-moves.ts'
 
 /** The maximum number of shards whose replicas change at the same time. */
 const parallelMax = 16
@@ -54,8 +54,8 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
     findNode(node, from)
     const isPending = (): boolean => isLeaving(node.topology, { group: raftGroup, node: from })
     if (before.includes(from)) {
-      await assertCanLose(node, raftGroup, from)
-      const nodes = moved(node.topology, { group: raftGroup, from, to: 0, reason: '' })
+      await assertCanLoseReplica(node, raftGroup, from)
+      const nodes = placementAfterMove(node.topology, { group: raftGroup, from, to: 0, reason: '' })
       const outcome = await changeTopology(
         node,
         { type: 'PlaceShard', group: raftGroup, before, nodes },
@@ -66,7 +66,8 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
           `another request is moving replicas of shard ${raftGroup}; ` + 'check it and try again'
         throw new SchedulerError('RESOURCE_BUSY', why)
       }
-    } else if (!isPending()) throw unfit(`node ${from} has no replica of shard ${raftGroup}`)
+    } else if (!isPending())
+      throw replicaUnfitError(`node ${from} has no replica of shard ${raftGroup}`)
     while (isPending() && node.clock.monotonicMs() < untilMs) await pause(node.clock, pollMs)
     return { shard: await viewShard(node, raftGroup) }
   },
@@ -74,12 +75,12 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
   async RebalanceCluster(context, request, call) {
     const { node } = context
     const { leadersOnly, dryRun, maxParallel, requestId } = request
-    validated((v) => checkBulkMove(v, requestId, maxParallel))
-    const known = operationOfRequest(context, requestId, call)
+    runValidation((v) => checkBulkMove(v, requestId, maxParallel))
+    const known = findOperationByRequestId(context, requestId, call)
     if (known !== undefined) return { operation: known, moves: [] }
     await node.resources.refresh(call.timeoutMs)
-    const isFit = fitnessOf(node)
-    const moves = plannedMoves(node.topology, { moves: leadersOnly ? 'leaders' : 'all', isFit })
+    const isFit = buildFitnessCheck(node)
+    const moves = previewMoves(node.topology, { moves: leadersOnly ? 'leaders' : 'all', isFit })
     if (dryRun) return { operation: null, moves }
     const details = { leadersOnly, maxParallel }
     const what = `spreads ${leadersOnly ? 'leaders' : 'replicas and leaders'} over the nodes`
@@ -94,12 +95,12 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
     if (!factors.includes(factor)) v.add('replication_factor', 'must be 1, 3 or 5')
     checkBulkMove(v, requestId, maxParallel)
     v.check()
-    const known = operationOfRequest(context, requestId, call)
+    const known = findOperationByRequestId(context, requestId, call)
     if (known !== undefined) return { operation: known, moves: [] }
     await node.resources.refresh(call.timeoutMs)
-    await assertCanHave(node, factor)
+    await assertFactorIsPossible(node, factor)
     const wanted = { ...node.topology, replicationFactor: factor }
-    const moves = plannedMoves(wanted, { moves: 'count', isFit: fitnessOf(node) })
+    const moves = previewMoves(wanted, { moves: 'count', isFit: buildFitnessCheck(node) })
     if (dryRun) return { operation: null, moves }
     await node.resources.propose({ type: 'SetReplicationFactor', factor }, call.timeoutMs)
     const details = { onlyCount: true, maxParallel }
@@ -118,18 +119,21 @@ async function placeReplica(
 ): Promise<Output<'MoveReplicaResponse'>> {
   const { node } = context
   checkShardRequest(node, raftGroup, requestId)
-  const known = operationOfRequest(context, requestId, call)
+  const known = findOperationByRequestId(context, requestId, call)
   if (known !== undefined) return { operation: known }
   await node.resources.refresh(call.timeoutMs)
   if (from !== undefined) findNode(node, from)
   findNode(node, to)
   const replica = `replica of shard ${raftGroup}`
-  if (!fitnessOf(node)(to)) {
-    throw unfit(`node ${to} can not take a ${replica}: it does not answer, is drained or new`)
+  if (!buildFitnessCheck(node)(to)) {
+    throw replicaUnfitError(
+      `node ${to} can not take a ${replica}: it does not answer, is drained or new`,
+    )
   }
   const placed = node.topology.placement[raftGroup - 1] ?? []
-  if (from !== undefined && !placed.includes(from)) throw unfit(`node ${from} has no ${replica}`)
-  if (placed.includes(to)) throw unfit(`node ${to} has a ${replica} already`)
+  if (from !== undefined && !placed.includes(from))
+    throw replicaUnfitError(`node ${from} has no ${replica}`)
+  if (placed.includes(to)) throw replicaUnfitError(`node ${to} has a ${replica} already`)
   const details = { group: raftGroup, from: from ?? 0, to }
   assertMayHold(node.topology, details)
   const what = from
@@ -142,13 +146,13 @@ async function placeReplica(
  * Refuses a removal that would leave the shard without a live majority. The shard's leader would
  * postpone such a removal forever (TOPOLOGY-5).
  */
-async function assertCanLose(node: ApiNode, raftGroup: number, from: number): Promise<void> {
+async function assertCanLoseReplica(node: ApiNode, raftGroup: number, from: number): Promise<void> {
   const { replicas, available } = await viewShard(node, raftGroup)
   const others = replicas.filter(isVoter).filter(({ nodeId }) => nodeId !== from)
   const living = others.filter(({ alive }) => alive)
   if (available && 2 * living.length > others.length) return
   const count = `${living.length} of ${others.length} other replicas`
-  throw unfit(
+  throw replicaUnfitError(
     others.length === 0
       ? `shard ${raftGroup} has no other replica: add one first, or move this one`
       : `without node ${from} shard ${raftGroup} has no majority (${count} answer): ` +
@@ -156,26 +160,30 @@ async function assertCanLose(node: ApiNode, raftGroup: number, from: number): Pr
   )
 }
 
-async function assertCanHave(node: ApiNode, factor: number): Promise<void> {
-  const fit = node.topology.nodes.filter(({ id }) => fitnessOf(node)(id))
+async function assertFactorIsPossible(node: ApiNode, factor: number): Promise<void> {
+  const fit = node.topology.nodes.filter(({ id }) => buildFitnessCheck(node)(id))
   if (fit.length < factor) {
-    throw unfit(
+    throw replicaUnfitError(
       `${factor} replicas need as many nodes, and ${fit.length} can take some: add nodes with ` +
         '"schedctl node add", or bring back or undrain those that are there',
     )
   }
   const machines = machineCount(fit)
   if (machines < factor) {
-    throw unfit(`${factor} replicas need as many machines, and the nodes are on ${machines}`)
+    throw replicaUnfitError(
+      `${factor} replicas need as many machines, and the nodes are on ${machines}`,
+    )
   }
   const [, ...shards] = (await viewCluster(node)).groups
   const lost = shards.filter(({ available }) => !available).map(({ shardId }) => shardId)
   if (lost.length === 0) return
-  throw unfit(`shard ${lost.join(', ')} has no majority now: bring its nodes back first`)
+  throw replicaUnfitError(
+    `shard ${lost.join(', ')} has no majority now: bring its nodes back first`,
+  )
 }
 
 function checkShardRequest({ topology }: ApiNode, raftGroup: number, requestId: string): void {
-  validated((v) => checkRequestId(v, requestId))
+  runValidation((v) => checkRequestId(v, requestId))
   if (raftGroup >= 1 && raftGroup <= topology.shards) return
   throw invalid('shard_id', `must be 1 to ${topology.shards}; the metadata group is on every node`)
 }

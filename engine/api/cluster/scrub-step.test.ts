@@ -5,12 +5,12 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { Clock } from '#base/clock'
 import { ScrubJobs, type ScrubState } from '#engine/cluster/scrub-jobs'
-import { StandingClock, until } from '#engine/testing/solo-raft-group'
+import { FrozenClock, until } from '#engine/testing/solo-raft-group'
 import type { PageResult } from '../operations/operation-runner.ts'
 import { scrubStep } from './scrub-step.ts'
 
 /** A clock whose timers fire in the next turn of the event loop. */
-const clock: Clock = Object.assign(new StandingClock(), {
+const clock: Clock = Object.assign(new FrozenClock(), {
   after: (_: number, act: () => void) => {
     setImmediate(act)
     return { cancel: () => {} }
@@ -43,7 +43,7 @@ test('each node is read, and what is damaged has the name of its node and its fi
         () => void (served += 1),
       ),
   )
-  const ran = await run(async (node, job) => (jobsByNode[node - 1] as ScrubJobs).order(job))
+  const ran = await run(async (node, job) => (jobsByNode[node - 1] as ScrubJobs).startOrPoll(job))
   assert.deepEqual(ran, { unchanged: 2, failures: ['node 2: state/000005.ldb: a bit'] })
   assert.equal(served, 1)
 })
@@ -72,10 +72,10 @@ test('what could not be read is read again, one reading after the other', async 
     },
     () => {},
   )
-  jobs.order('a')
-  jobs.order('b')
-  await until(() => jobs.order('b').isDone)
-  assert.match(jobs.order('a').problem ?? '', /too many files/)
-  await until(() => jobs.order('a').isDone)
+  jobs.startOrPoll('a')
+  jobs.startOrPoll('b')
+  await until(() => jobs.startOrPoll('b').isDone)
+  assert.match(jobs.startOrPoll('a').problem ?? '', /too many files/)
+  await until(() => jobs.startOrPoll('a').isDone)
   assert.equal(reads, 3)
 })

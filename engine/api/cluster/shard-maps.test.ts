@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
 import test, { type TestContext } from 'node:test'
-import { StandingClock, until } from '#engine/testing/solo-raft-group'
+import { FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { ShardMaps } from './shard-maps.ts'
 
 const noShards = { shardCount: 0, routes: [], nodes: [], clusterId: '' }
@@ -36,7 +36,7 @@ class Reader extends EventEmitter {
 }
 
 function start(t: TestContext) {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const map = { leader: 1 }
   let looks = 0
   const read = () => {

@@ -59,7 +59,7 @@ export class ShardMaps {
   /** The map is unset if nothing has changed since the known version. */
   get({ knownMapVersion }: MessageOutputs['GetShardMapRequest']): Output<'GetShardMapResponse'> {
     this.refresh()
-    return { shardMap: this.newerThan(Number(knownMapVersion))?.shardMap ?? null }
+    return { shardMap: this.getMapIfNewer(Number(knownMapVersion))?.shardMap ?? null }
   }
 
   private refresh(): void {
@@ -74,7 +74,7 @@ export class ShardMaps {
   }
 
   /** Returns the map as of the last refresh, or undefined if it has not changed since `version`. */
-  private newerThan(version: number) {
+  private getMapIfNewer(version: number) {
     const own = this.options.self % nodeSlots
     const time = version % nodeSlots === own ? Math.floor(version / nodeSlots) : 0
     if (time >= this.changedAt && time <= this.latest) return undefined
@@ -108,7 +108,7 @@ export class ShardMaps {
     for (;;) {
       if (isOver) break
       const woken = new Promise<void>((resolve) => (wake = resolve))
-      const update = this.newerThan(version)
+      const update = this.getMapIfNewer(version)
       if (update !== undefined) hasRoom = call.write({ shardMap: update.shardMap })
       version = update?.version ?? version
       await woken

@@ -10,18 +10,18 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { ownVersion, versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { serve } from '../request/methods.ts'
-import { type Running, upgradeMethods } from './upgrade-service.ts'
+import { type RunningVersion, upgradeMethods } from './upgrade-service.ts'
 
-const runs = (version: string, level: number): Running['runs'] => ({ version, level })
+const runs = (version: string, level: number): RunningVersion['runs'] => ({ version, level })
 
-function start(...versions: Running['runs'][]) {
+function start(...versions: RunningVersion['runs'][]) {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const resources = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
   const nodes = [...versions]
-  const running = (): Running[] => nodes.map((each, i) => ({ node: i + 1, runs: each }))
+  const running = (): RunningVersion[] => nodes.map((each, i) => ({ node: i + 1, runs: each }))
   const topology: { foundedBy?: ClusterVersion } = {}
   const inForce = (): ClusterVersion => versionInForce(topology, store.table)
   const handlers = serve('ClusterService', { ...resources, running, inForce }, upgradeMethods)

@@ -10,7 +10,7 @@ import { invalid, Violations } from '#engine/kernel/violations'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
-import { change } from '../request/resource-calls.ts'
+import { commitChanges } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import type { ApiNode } from './api-node.ts'
 
@@ -19,13 +19,13 @@ const versionCharsMax = 64
 const versionForm = /^\d+(?:\.\d+){2}\S*$/
 
 /** The version that a node runs; undefined if the node is unreachable. */
-export interface Running {
+export interface RunningVersion {
   readonly node: number
   readonly runs: ClusterVersion | undefined
 }
 
 interface Versions {
-  readonly running: () => readonly Running[]
+  readonly running: () => readonly RunningVersion[]
   readonly inForce: () => ClusterVersion
 }
 
@@ -40,12 +40,12 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
     }
     checkRequestId(v, requestId)
     v.check()
-    await change(context, { call, requestId, method: 'FinalizeUpgrade' }, () => {
+    await commitChanges(context, { call, requestId, method: 'FinalizeUpgrade' }, () => {
       const before = context.inForce()
       // Compare the feature level too, because a development build has the version number of the
       // previous release.
       if (before.version === requested && before.level >= ownVersion.level) return []
-      const next = agreed(context.running(), requested)
+      const next = findCommonVersion(context.running(), requested)
       const isNewer = before.level < next.level || isOlder(before.version, next.version)
       return isNewer ? [putClusterVersion(context.store.table, next)] : []
     })
@@ -57,7 +57,7 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
  * Returns the version that all nodes support. Throws if a node is unreachable or older than the
  * requested version.
  */
-function agreed(nodes: readonly Running[], requested: string): ClusterVersion {
+function findCommonVersion(nodes: readonly RunningVersion[], requested: string): ClusterVersion {
   const silent = nodes.filter(({ runs }) => runs === undefined).map(({ node }) => node)
   if (silent.length > 0) {
     throw new SchedulerError(
@@ -87,15 +87,15 @@ function agreed(nodes: readonly Running[], requested: string): ClusterVersion {
 
 const sortedVersions = (all: ClusterVersion[]) => all.map(({ version }) => version).sort(byVersion)
 
-export function versionsOf(node: ApiNode): Versions {
+export function createVersionReader(node: ApiNode): Versions {
   return {
-    running: () => runningIn(node),
+    running: () => listRunningVersions(node),
     inForce: () => versionInForce(node.topology, node.resources.table),
   }
 }
 
 /** Returns the last known version of each node that might have to apply a new command. */
-function runningIn(node: ApiNode): Running[] {
+function listRunningVersions(node: ApiNode): RunningVersion[] {
   return node.metadata.members.map((id) => {
     if (id === node.self) return { node: id, runs: ownVersion }
     const peer = node.isAlive(id) ? node.peers.get(id as NodeId) : undefined

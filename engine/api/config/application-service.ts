@@ -12,10 +12,10 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { etagOf } from '#engine/shard/task-output'
+import { formatEtag } from '#engine/shard/task-output'
 import { idOf } from '#machine'
 import { type MessageOutputs, toJson } from '#proto'
-import { may } from '../access/guard.ts'
+import { callerHasRole } from '../access/guard.ts'
 import { isMessage } from '../access/request-scope.ts'
 import type { QueueContext } from '../queues/queue-stats-reader.ts'
 import type { CallContext } from '../request/context.ts'
@@ -25,8 +25,14 @@ import { onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
-import { type ConfigKind, configKinds, type Deletion, labelsOf, textOf } from './config-kinds.ts'
-import { changeOf, deletionOf, givenOf } from './config-service.ts'
+import {
+  type ConfigKind,
+  configKinds,
+  type Deletion,
+  labelsOf,
+  getStringField,
+} from './config-kinds.ts'
+import { describePlan, describeDeletion, parseGivenResources } from './config-service.ts'
 
 type Change = MessageOutputs['ResourceChange']
 type Context = QueueContext & { readonly applier: ConfigApply }
@@ -36,7 +42,7 @@ const revisionLabel = 'schedd/revision'
 /** The label that holds a hash of the declaration from which the resource was last written. */
 const declaredLabel = 'schedd/declared'
 /** The value of `declaredLabel` for a queue that was declared with only an id and no settings. */
-const bare = 'id'
+const idOnlyMarker = 'id'
 const namePattern = /^[A-Za-z0-9_.-]{1,63}$/
 const workersNamedMax = 10
 const schedulesPerRead = 32
@@ -60,10 +66,10 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     const application = { namespace, name: request.application }
-    const declared = declaredOf(v, request, application)
+    const declared = parseDeclaration(v, request, application)
     v.check()
     const [existing, workers] = await Promise.all([
-      existingOf(context, application, call),
+      listExistingResources(context, application, call),
       context.workers(),
     ])
     const here = workers.filter((worker) => worker.namespace === namespace)
@@ -79,21 +85,21 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
     )
     const work = { namespace, call, context }
     if (others.length === 0) {
-      const changes = await carryOut([...missing, ...changed], unused, work)
+      const changes = await applyChanges([...missing, ...changed], unused, work)
       return { changes: [...changes, ...foreign], deferred: [], otherWorkers: [] }
     }
-    const updates = changed.map((one) => changeTo(one, 'CHANGE_ACTION_UPDATE'))
-    const deferred = [...updates, ...undeclared.map(deletionOf)]
+    const updates = changed.map((one) => describeChange(one, 'CHANGE_ACTION_UPDATE'))
+    const deferred = [...updates, ...undeclared.map(describeDeletion)]
     const waitedFor = deferred.length === 0 ? [] : new Set(others.map(({ workerId }) => workerId))
     return {
-      changes: [...(await carryOut(missing, [], work)), ...foreign],
+      changes: [...(await applyChanges(missing, [], work)), ...foreign],
       deferred,
       otherWorkers: [...waitedFor].slice(0, workersNamedMax),
     }
   },
 }
 
-function declaredOf(
+function parseDeclaration(
   v: Violations,
   request: MessageOutputs['DeclareApplicationRequest'],
   { namespace, name }: Application,
@@ -101,7 +107,7 @@ function declaredOf(
   for (const field of ['application', 'revision'] as const) {
     if (!namePattern.test(request[field])) v.add(field, 'must be 1 to 63 of [A-Za-z0-9_.-]')
   }
-  const given = givenOf(v, request.resources, namespace)
+  const given = parseGivenResources(v, request.resources, namespace)
   for (const { kind, id, path, message } of given) {
     if (kind.field !== 'queue' && kind.field !== 'schedule') {
       v.add(path, 'is not for an application to declare; use ApplyResources')
@@ -121,7 +127,7 @@ function declaredOf(
  * Returns all queues of the namespace, and the schedules whose ids begin with the application's
  * name.
  */
-async function existingOf(
+async function listExistingResources(
   context: Context,
   { namespace, name }: Application,
   call: CallContext,
@@ -140,7 +146,7 @@ async function existingOf(
         const { labels } = decodeSchedule(spec).message
         const id = idOf(key)
         if (id.startsWith(prefix))
-          found.push({ kind: kinds.schedule, id, etag: etagOf(version), labels })
+          found.push({ kind: kinds.schedule, id, etag: formatEtag(version), labels })
       }
       if (nextAfterId === undefined || !nextAfterId.startsWith(prefix)) return found
       afterId = nextAfterId
@@ -148,7 +154,7 @@ async function existingOf(
   })
   await refresh(context, call)
   const queues = context.view.queues(namespace).map(({ message, record }): Existing => {
-    const etag = record === undefined ? '' : etagOf(record.version)
+    const etag = record === undefined ? '' : formatEtag(record.version)
     return { kind: kinds.queue, id: message.queueId, etag, labels: message.labels }
   })
   // Schedules come first, because they must be deleted before their queues.
@@ -170,7 +176,7 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
     const isNamed = Object.keys(json).every((field) => ['queueId', 'namespace'].includes(field))
     const isBare = isNamed && given.keys.length === 0
     const digest = isBare
-      ? bare
+      ? idOnlyMarker
       : hash53(JSON.stringify([json, given.keys], sortedKeys)).toString(36)
     const labels = { ...labelsOf(given.message), [applicationLabel]: name, [declaredLabel]: digest }
     const stamped = { ...given, message: { ...given.message, labels }, seenEtag: found?.etag ?? '' }
@@ -181,8 +187,8 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
     else if (owner === name || isBare) continue
     // Take over a queue that another application declared without settings. Otherwise a shared
     // queue's settings would depend on which application started first.
-    else if (found.labels[declaredLabel] === bare) changed.push(stamped)
-    else foreign.push(ofAnother(given, name, owner))
+    else if (found.labels[declaredLabel] === idOnlyMarker) changed.push(stamped)
+    else foreign.push(reportForeignResource(given, name, owner))
   }
   const undeclared = [...left.values()].filter(
     ({ labels, id }) =>
@@ -200,18 +206,22 @@ function sortedKeys(_key: string, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareText(a, b)))
 }
 
-function ofAnother(given: GivenResource, name: string, owner: string | undefined): Change {
+function reportForeignResource(
+  given: GivenResource,
+  name: string,
+  owner: string | undefined,
+): Change {
   const whose = owner === undefined ? 'was not made by' : `belongs to ${owner}, not to`
   const remedy = `to hand it over, give it the label ${applicationLabel}=${name}`
   const warning = `${whose} the application ${name}, and stays as it is; ${remedy}`
-  return { ...changeTo(given, 'CHANGE_ACTION_NONE'), warnings: [warning] }
+  return { ...describeChange(given, 'CHANGE_ACTION_NONE'), warnings: [warning] }
 }
 
-function changeTo({ kind, id }: GivenResource, action: Change['action']): Change {
+function describeChange({ kind, id }: GivenResource, action: Change['action']): Change {
   return { kind: kind.name, resourceId: id, action, fields: [], error: null, warnings: [] }
 }
 
-async function carryOut(
+async function applyChanges(
   given: Write[],
   deletions: readonly Deletion[],
   { context, namespace, call }: { context: Context; namespace: string; call: CallContext },
@@ -219,7 +229,11 @@ async function carryOut(
   if (given.length + deletions.length === 0) return []
   const queue = [...given, ...deletions].find(({ kind }) => kind.field === 'queue')
   const { caller } = call
-  if (queue !== undefined && caller !== undefined && !may(caller, 'ROLE_ADMIN', namespace)) {
+  if (
+    queue !== undefined &&
+    caller !== undefined &&
+    !callerHasRole(caller, 'ROLE_ADMIN', namespace)
+  ) {
     throw new SchedulerError(
       'PERMISSION_DENIED',
       `${caller.actor} may not write the queue ${queue.id}: that needs the role admin in ` +
@@ -231,10 +245,10 @@ async function carryOut(
   const seen = new Map(given.map(({ path, seenEtag }) => [path, seenEtag]))
   // Skip resources that have changed since the comparison, because they may now belong to someone
   // else. The next call compares them again.
-  const plans = (await applier.check(given, namespace, call)).filter(
-    ({ given: { path }, before }) => textOf(before, 'etag') === seen.get(path),
+  const plans = (await applier.planAll(given, namespace, call)).filter(
+    ({ given: { path }, before }) => getStringField(before, 'etag') === seen.get(path),
   )
-  const errors = await applier.carryOut({ plans, deletions, namespace, requestId: '' }, call)
-  const changes = [...plans.map(changeOf), ...deletions.map(deletionOf)]
+  const errors = await applier.applyPlans({ plans, deletions, namespace, requestId: '' }, call)
+  const changes = [...plans.map(describePlan), ...deletions.map(describeDeletion)]
   return changes.map((change, at) => ({ ...change, error: errors[at] ?? null }))
 }

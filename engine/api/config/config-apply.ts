@@ -12,17 +12,24 @@ import { Violations } from '#engine/kernel/violations'
 import type { MessageOutputs } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Handlers } from '../request/methods.ts'
-import { richStatusOf } from '../request/status.ts'
-import { applySteps, type GivenResource, invoke, isMissing, isOf, upsert } from './config-calls.ts'
+import { toRichStatus } from '../request/status.ts'
+import {
+  applySteps,
+  type GivenResource,
+  invoke,
+  isMissing,
+  hasAnyErrorCode,
+  upsert,
+} from './config-calls.ts'
 import {
   type ConfigKind,
   creationOrder,
   type Deletion,
   type Message,
-  textOf,
+  getStringField,
 } from './config-kinds.ts'
-import { type Plan, planOf } from './config-plan.ts'
-import { heldKeysOf, stepsTo } from './config-states.ts'
+import { type Plan, planResource } from './config-plan.ts'
+import { listConfiguredKeys, planStateSteps } from './config-states.ts'
 
 type Status = NonNullable<MessageOutputs['ResourceChange']['error']>
 
@@ -47,7 +54,7 @@ export class ConfigApply {
    * Lists one page of resources. The default queue and namespace have no etag while they exist only
    * implicitly.
    */
-  async page(
+  async listPage(
     kind: ConfigKind,
     paging: { readonly namespace: string; readonly pageSize: number; readonly pageToken: string },
     call: CallContext,
@@ -56,7 +63,7 @@ export class ConfigApply {
     const request = { ...paging, view: 'VIEW_FULL' }
     const answer = await invoke({ handlers: this.real, call }, kind, { method, request })
     const found = answer[`${kind.field}s`] as readonly Message[]
-    const next = textOf(answer, 'nextPageToken')
+    const next = getStringField(answer, 'nextPageToken')
     return { found, next }
   }
 
@@ -64,13 +71,13 @@ export class ConfigApply {
    * Runs the first pass and returns the plans. Throws INVALID_ARGUMENT with the violations of all
    * resources.
    */
-  async check(given: GivenResource[], namespace: string, call: CallContext): Promise<Plan[]> {
-    const copy = { ...(await this.copy(call)), namespace, call }
+  async planAll(given: GivenResource[], namespace: string, call: CallContext): Promise<Plan[]> {
+    const copy = { ...(await this.createScratchCopy(call)), namespace, call }
     const plans = new Map<GivenResource, Plan>()
     const wrong = new Map<GivenResource, SchedulerError>()
-    await eachByKind(given, async (one) => {
+    await forEachInCreationOrder(given, async (one) => {
       try {
-        plans.set(one, await planOf(copy, one))
+        plans.set(one, await planResource(copy, one))
       } catch (error) {
         if (!(error instanceof SchedulerError) || error.tryAgain !== 'no') throw error
         if (error.code === 'VERSION_MISMATCH') throw error
@@ -80,7 +87,7 @@ export class ConfigApply {
     const v = new Violations()
     for (const one of given) {
       const error = wrong.get(one)
-      for (const { field, description } of error ? violationsOf(error, one) : [])
+      for (const { field, description } of error ? toRequestViolations(error, one) : [])
         v.add(field, description)
     }
     v.check()
@@ -88,7 +95,7 @@ export class ConfigApply {
   }
 
   /** Runs the second pass. Returns the error, if any, of each plan and then of each deletion. */
-  async carryOut(
+  async applyPlans(
     what: {
       readonly plans: readonly Plan[]
       readonly deletions: readonly Deletion[]
@@ -100,14 +107,14 @@ export class ConfigApply {
     const { plans, deletions, namespace, requestId } = what
     const errors = new Map<Plan | Deletion, Status>()
     const planned = new Map(plans.map((plan) => [plan.given, plan]))
-    await eachByKind([...planned.keys()], async (given) => {
+    await forEachInCreationOrder([...planned.keys()], async (given) => {
       const one = planned.get(given)
       if (one === undefined || one.action === 'NONE') return
-      const as = { namespace, requestId: partOf(requestId, given) }
-      await this.carryOutOne(one, as, call).catch(async (error: unknown) => {
+      const as = { namespace, requestId: deriveRequestId(requestId, given) }
+      await this.applyPlan(one, as, call).catch(async (error: unknown) => {
         const isAsDesired =
-          isOf(error, raceLost) && (await this.isAsDesired(given, namespace, call))
-        if (!isAsDesired) errors.set(one, statusOf(error))
+          hasAnyErrorCode(error, raceLost) && (await this.isAsDesired(given, namespace, call))
+        if (!isAsDesired) errors.set(one, toStatus(error))
       })
     })
     const isWhole = errors.size === 0
@@ -115,20 +122,25 @@ export class ConfigApply {
       // Delete nothing after a failed write, because the resource that failed may be the
       // replacement for this one.
       if (!isWhole) {
-        errors.set(one, statusOf(stays))
+        errors.set(one, toStatus(deletionSkippedError))
         continue
       }
       const { kind, id, etag } = one
-      const request = { namespace, [kind.idField]: id, etag, requestId: partOf(requestId, one) }
+      const request = {
+        namespace,
+        [kind.idField]: id,
+        etag,
+        requestId: deriveRequestId(requestId, one),
+      }
       const deletion = { method: `Delete${kind.message}`, request }
       await invoke({ handlers: this.real, call }, kind, deletion).catch((error: unknown) => {
-        if (!isMissing(error)) errors.set(one, statusOf(error))
+        if (!isMissing(error)) errors.set(one, toStatus(error))
       })
     }
     return [...plans, ...deletions].map((one) => errors.get(one))
   }
 
-  private async carryOutOne(
+  private async applyPlan(
     { given, action, before, redefines, isOver }: Plan,
     { namespace, requestId }: { readonly namespace: string; readonly requestId: string },
     call: CallContext,
@@ -136,18 +148,18 @@ export class ConfigApply {
     const { store, clock } = this.context
     const nowMs = clock.wallMs()
     const scope = { handlers: this.real, namespace, call, nowMs }
-    const etag = textOf(before, 'etag')
+    const etag = getStringField(before, 'etag')
     const write = { given, isNew: action === 'CREATE', etag, requestId, isOver }
     const now = before === undefined || redefines ? (await upsert(scope, write)).made : before
     const { kind, id } = given
     const isQueue = kind.field === 'queue'
-    const keys = isQueue ? heldKeysOf(store.table, { namespace, queueId: id }, nowMs) : []
-    const steps = stepsTo(kind, given, { message: now, keys }, nowMs)
-    await applySteps(scope, given, { steps, etag: textOf(now, 'etag'), requestId })
+    const keys = isQueue ? listConfiguredKeys(store.table, { namespace, queueId: id }, nowMs) : []
+    const steps = planStateSteps(kind, given, { message: now, keys }, nowMs)
+    await applySteps(scope, given, { steps, etag: getStringField(now, 'etag'), requestId })
   }
 
   /** Makes a scratch copy of the current resources. Changes to it never reach the cluster. */
-  private async copy(call: CallContext) {
+  private async createScratchCopy(call: CallContext) {
     const { store, clock } = this.context
     await store.refresh(call.timeoutMs)
     const records = resourceKinds.flatMap((kind) => store.table.list(kind))
@@ -168,7 +180,10 @@ export class ConfigApply {
     call: CallContext,
   ): Promise<boolean> {
     try {
-      const { action } = await planOf({ ...(await this.copy(call)), namespace, call }, given)
+      const { action } = await planResource(
+        { ...(await this.createScratchCopy(call)), namespace, call },
+        given,
+      )
       return action === 'NONE'
     } catch (error) {
       // The caller gets the error of the lost race, not that of this check.
@@ -185,7 +200,7 @@ const atOnceMax = 32
  * Runs `act` on each resource. One kind is finished before the next begins, because later kinds
  * refer to earlier ones.
  */
-async function eachByKind(
+async function forEachInCreationOrder(
   given: readonly GivenResource[],
   act: (one: GivenResource) => Promise<void>,
 ): Promise<void> {
@@ -199,7 +214,7 @@ async function eachByKind(
 }
 
 /** Converts one resource's error into violations whose field paths refer to the whole request. */
-function violationsOf(error: SchedulerError, { kind, path }: GivenResource) {
+function toRequestViolations(error: SchedulerError, { kind, path }: GivenResource) {
   const at = `${kind.field}.`
   if (error.violations.length === 0) return [{ field: path, description: error.message }]
   return error.violations.map(({ field, description }) => ({
@@ -209,16 +224,16 @@ function violationsOf(error: SchedulerError, { kind, path }: GivenResource) {
 }
 
 /** Derives a request id per resource, so that each change of a retried call is idempotent. */
-function partOf(requestId: string, { kind, id }: GivenResource | Deletion): string {
+function deriveRequestId(requestId: string, { kind, id }: GivenResource | Deletion): string {
   return requestId && `apply-${hash53(`${requestId}\n${kind.field}\n${id}`).toString(36)}`
 }
 
-const stays = new SchedulerError(
+const deletionSkippedError = new SchedulerError(
   'RESOURCE_BUSY',
   'it was not deleted, because another resource could not be applied',
 )
 
-function statusOf(error: unknown): Status {
-  const { code, message } = richStatusOf(error)
+function toStatus(error: unknown): Status {
+  const { code, message } = toRichStatus(error)
   return { code, message, details: [] }
 }

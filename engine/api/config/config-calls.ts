@@ -7,9 +7,9 @@ import { apiCodec, type MessageName, snakeCase } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { changeableFields } from '../request/field-mask.ts'
 import type { Handlers } from '../request/methods.ts'
-import { warningsOf, warningText } from '../request/warnings.ts'
-import { type ConfigKind, type Message, textOf } from './config-kinds.ts'
-import { type StateStep, wantedPause } from './config-states.ts'
+import { warningsOf, formatWarning } from '../request/warnings.ts'
+import { type ConfigKind, type Message, getStringField } from './config-kinds.ts'
+import { type StateStep, findDesiredPause } from './config-states.ts'
 
 export interface GivenResource {
   readonly kind: ConfigKind
@@ -29,9 +29,9 @@ export interface ApplyScope {
 }
 
 export const isMissing = (error: unknown): boolean =>
-  isOf(error, ['RESOURCE_NOT_FOUND', 'SCHEDULE_NOT_FOUND'])
+  hasAnyErrorCode(error, ['RESOURCE_NOT_FOUND', 'SCHEDULE_NOT_FOUND'])
 
-export const isOf = (error: unknown, codes: readonly string[]): boolean =>
+export const hasAnyErrorCode = (error: unknown, codes: readonly string[]): boolean =>
   error instanceof SchedulerError && codes.includes(error.code)
 
 /**
@@ -50,7 +50,7 @@ export async function invoke(
   return (await handler(invocation, { ...call, isApplied: true })) as Message
 }
 
-export async function read(
+export async function readExisting(
   scope: ApplyScope,
   { kind, id }: GivenResource,
 ): Promise<Message | undefined> {
@@ -85,22 +85,22 @@ export async function upsert(
   const { kind, id } = given
   const { namespace } = scope
   const named = { ...given.message, namespace, [kind.idField]: id, etag }
-  const message = kind.field === 'schedule' ? asMade(named, isOver, scope.nowMs) : named
+  const message = kind.field === 'schedule' ? withInitialState(named, isOver, scope.nowMs) : named
   const request = { [kind.field]: message, requestId, validateOnly }
   const updateMask = { paths: changeableFields(kind.message).map(snakeCase) }
   const invocation = isNew
     ? { method: `Create${kind.message}`, request }
     : { method: `Update${kind.message}`, request: { ...request, updateMask } }
   const answer = await invoke(scope, kind, invocation)
-  return { made: answer[kind.field] as Message, warnings: warningsOf(answer).map(warningText) }
+  return { made: answer[kind.field] as Message, warnings: warningsOf(answer).map(formatWarning) }
 }
 
 /**
  * Sets a schedule's initial state. A schedule that should be paused is created paused, so that no
  * run can start between its creation and the pause.
  */
-function asMade(message: Message, isOver: boolean, nowMs: number): Message {
-  const pause = wantedPause(message, nowMs)
+function withInitialState(message: Message, isOver: boolean, nowMs: number): Message {
+  const pause = findDesiredPause(message, nowMs)
   const reason = pause === undefined ? message['initialPauseReason'] : pause.reason || 'paused'
   const state = isOver ? 'SCHEDULE_STATE_COMPLETED' : 'SCHEDULE_STATE_UNSPECIFIED'
   return { ...message, state, initialPauseReason: isOver ? '' : reason }
@@ -120,6 +120,6 @@ export async function applySteps(
     const named = { namespace: scope.namespace, [kind.idField]: id, requestId }
     const request = { ...fields, ...named, ...(takesEtag ? { etag } : {}) }
     const answer = await invoke(scope, kind, { method, request })
-    if (takesEtag) etag = textOf(answer[kind.field] as Message, 'etag')
+    if (takesEtag) etag = getStringField(answer[kind.field] as Message, 'etag')
   }
 }

@@ -1,7 +1,7 @@
 // The field-by-field diff of two definitions of a resource, compared as JSON.
 
 import { type JsonValue, type MessageOutputs, snakeCase, toJson } from '#proto'
-import { type ConfigKind, definitionOf, mapFields, type Message } from './config-kinds.ts'
+import { type ConfigKind, extractDefinition, mapFields, type Message } from './config-kinds.ts'
 import { withoutSecrets } from './config-secrets.ts'
 
 type FieldChange = MessageOutputs['FieldChange']
@@ -10,18 +10,21 @@ type FieldChange = MessageOutputs['FieldChange']
  * Returns the fields that differ. `before` is undefined for a new resource. Maps are compared as a
  * whole.
  */
-export function differences(
+export function diffDefinitions(
   kind: ConfigKind,
   before: Message | undefined,
   after: Message,
 ): FieldChange[] {
   const found: FieldChange[] = []
-  compare(found, '', [before === undefined ? {} : jsonOf(kind, before), jsonOf(kind, after)])
+  compare(found, '', [
+    before === undefined ? {} : toDefinitionJson(kind, before),
+    toDefinitionJson(kind, after),
+  ])
   return found
 }
 
-function jsonOf(kind: ConfigKind, message: Message): JsonValue {
-  return toJson(kind.message, definitionOf(kind, message) as never)
+function toDefinitionJson(kind: ConfigKind, message: Message): JsonValue {
+  return toJson(kind.message, extractDefinition(kind, message) as never)
 }
 
 function compare(
@@ -37,10 +40,10 @@ function compare(
     }
     return
   }
-  if (textOf(before) === textOf(after)) return
+  if (toCanonicalJson(before) === toCanonicalJson(after)) return
   // Redact secrets, because the diff is printed and ends up in deployment logs.
   const [oldValue, newValue] = [before, after].map((value) =>
-    textOf(withoutSecrets({ [name]: value })[name]),
+    toCanonicalJson(withoutSecrets({ [name]: value })[name]),
   ) as [string, string]
   found.push({ path, oldValue, newValue })
 }
@@ -50,13 +53,13 @@ function isObject(value: JsonValue | undefined): value is { readonly [key: strin
 }
 
 /** Canonical JSON: keys are sorted, so equal values give equal texts. */
-function textOf(value: JsonValue | undefined): string {
-  return value === undefined ? '' : JSON.stringify(ordered(value))
+function toCanonicalJson(value: JsonValue | undefined): string {
+  return value === undefined ? '' : JSON.stringify(sortKeysDeep(value))
 }
 
-function ordered(value: JsonValue): JsonValue {
-  if (Array.isArray(value)) return value.map((item: JsonValue) => ordered(item))
+function sortKeysDeep(value: JsonValue): JsonValue {
+  if (Array.isArray(value)) return value.map((item: JsonValue) => sortKeysDeep(item))
   if (!isObject(value)) return value
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return Object.fromEntries(entries.map(([name, of]) => [name, ordered(of)]))
+  return Object.fromEntries(entries.map(([name, of]) => [name, sortKeysDeep(of)]))
 }

@@ -18,13 +18,13 @@ import type { ConfigApply } from './config-apply.ts'
 import {
   type ConfigKind,
   configKinds,
-  definitionOf,
+  extractDefinition,
   labelsOf,
   type Message,
-  textOf,
+  getStringField,
 } from './config-kinds.ts'
 import { withoutSecrets } from './config-secrets.ts'
-import { heldKeysOf, heldStateOf } from './config-states.ts'
+import { listConfiguredKeys, extractRuntimeState } from './config-states.ts'
 
 type Context = ResourceContext & { readonly applier: ConfigApply }
 type Request = MessageOutputs['ExportResourcesRequest']
@@ -53,11 +53,11 @@ export async function exportResources(
   // An exported queue includes its keys, so a listed page may no longer fit into a response. Each
   // iteration then asks for fewer resources.
   for (;;) {
-    const page = await context.applier.page(kind, paging, call)
-    const found = page.found.filter(isWanted).flatMap((one) => exported(context, kind, one))
+    const page = await context.applier.listPage(kind, paging, call)
+    const found = page.found.filter(isWanted).flatMap((one) => toExported(context, kind, one))
     const resources = messagesThatFit('Resource', found, (one) => one)
     const [first] = resources
-    const slice = first && keySliceOf(first, afterKey)
+    const slice = first && sliceQueueKeys(first, afterKey)
     const fitting = slice?.cursor === undefined ? resources.length : 1
     if (fitting < found.length || (slice?.cursor !== undefined && paging.pageSize > 1)) {
       paging.pageSize = fitting
@@ -111,13 +111,16 @@ function checkRequest(request: Request) {
  * Returns the resource in its exported form. An implicit default resource is left out, unless it is
  * a queue whose keys have settings.
  */
-function exported(context: Context, kind: ConfigKind, message: Message): Exported[] {
-  const isStored = textOf(message, 'etag') !== ''
-  const held = heldStateOf(kind, message)
-  const definition = { ...withoutSecrets(definitionOf(kind, message)), ...held }
+function toExported(context: Context, kind: ConfigKind, message: Message): Exported[] {
+  const isStored = getStringField(message, 'etag') !== ''
+  const held = extractRuntimeState(kind, message)
+  const definition = { ...withoutSecrets(extractDefinition(kind, message)), ...held }
   if (kind.field !== 'queue') return isStored ? [{ [kind.field]: definition }] : []
-  const queue = { namespace: textOf(message, 'namespace'), queueId: textOf(message, 'queueId') }
-  const keys = heldKeysOf(context.store.table, queue, context.clock.wallMs())
+  const queue = {
+    namespace: getStringField(message, 'namespace'),
+    queueId: getStringField(message, 'queueId'),
+  }
+  const keys = listConfiguredKeys(context.store.table, queue, context.clock.wallMs())
   return isStored || keys.length > 0 ? [{ queue: definition, keys }] : []
 }
 
@@ -125,9 +128,12 @@ function exported(context: Context, kind: ConfigKind, message: Message): Exporte
  * Returns the queue with as many of its keys after the cursor as fit, and a new cursor if keys
  * remain.
  */
-function keySliceOf(resource: Exported, afterKey: string): { resource: Exported; cursor?: string } {
+function sliceQueueKeys(
+  resource: Exported,
+  afterKey: string,
+): { resource: Exported; cursor?: string } {
   if (resource.keys === undefined) return { resource }
-  const queueId = textOf(resource['queue'] as Message, 'queueId')
+  const queueId = getStringField(resource['queue'] as Message, 'queueId')
   const nameOf = (key: string): string => recordKey({ namespace: '', queueId, key })
   // Ignore a cursor that belongs to another queue, which happens if that queue has been deleted.
   const isContinued = afterKey.startsWith(nameOf(''))

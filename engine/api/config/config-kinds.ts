@@ -32,11 +32,11 @@ export interface Deletion {
 
 /** All kinds, in the order in which they are exported. */
 export const configKinds: readonly ConfigKind[] = [
-  kindOf('Queue'),
-  kindOf('Schedule'),
-  kindOf('Calendar'),
-  kindOf('Connection'),
-  { ...kindOf('Namespace'), idField: 'namespace' },
+  defineKind('Queue'),
+  defineKind('Schedule'),
+  defineKind('Calendar'),
+  defineKind('Connection'),
+  { ...defineKind('Namespace'), idField: 'namespace' },
   {
     name: 'RESOURCE_KIND_RULE',
     field: 'rule',
@@ -46,7 +46,7 @@ export const configKinds: readonly ConfigKind[] = [
   },
 ]
 
-function kindOf(message: ConfigKind['message']): ConfigKind {
+function defineKind(message: ConfigKind['message']): ConfigKind {
   const field = message.toLowerCase() as ConfigKind['field']
   const name = `RESOURCE_KIND_${message.toUpperCase()}` as KindName
   return { name, field, message, service: `${message}Service`, idField: `${field}Id` }
@@ -66,7 +66,7 @@ export const creationOrder = [
 export const mapFields: ReadonlySet<string> = new Set(['labels', 'metadata', 'headers', 'options'])
 
 /** Returns the value of a string field, or '' if it is not set. */
-export function textOf(message: Message | undefined, field: string): string {
+export function getStringField(message: Message | undefined, field: string): string {
   const value = message?.[field]
   return typeof value === 'string' ? value : ''
 }
@@ -75,7 +75,7 @@ export function textOf(message: Message | undefined, field: string): string {
  * Returns the user-defined fields of a resource, without its namespace and the fields that the
  * server sets.
  */
-export function definitionOf(kind: ConfigKind, message: Message): Message {
+export function extractDefinition(kind: ConfigKind, message: Message): Message {
   const definition: Record<string, unknown> = { [kind.idField]: message[kind.idField] }
   for (const field of changeableFields(kind.message)) definition[field] = message[field]
   if (kind.field === 'calendar') definition['days'] = ownDays(message as unknown as Calendar)

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { applyResources, SchedulerError as ClientError } from '#sdk'
-import { asking, exported, told } from '../testing/config-fixture.ts'
+import { createSdkCaller, exportAllPages, summarizeChanges } from '../testing/config-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { configKinds, definitionOf } from './config-kinds.ts'
+import { configKinds, extractDefinition } from './config-kinds.ts'
 
 type Asked = Parameters<typeof applyResources>[0]
 type Request = Parameters<typeof applyResources>[1]
@@ -37,16 +37,18 @@ const many = (count: number): Request['resources'][number][] => [
 test('a large apply is checked, then made in parts, and reported in order', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const sizes: number[] = []
-  const ask = asking(fixture, (request) => {
+  const ask = createSdkCaller(fixture, (request) => {
     sizes.push((request as { resources: readonly object[] }).resources.length)
   })
   const resources = many(450)
-  const made = told(await applyResources(ask, { ...nothing, resources }))
+  const made = summarizeChanges(await applyResources(ask, { ...nothing, resources }))
   assert.equal(made.length, resources.length)
   assert.deepEqual(new Set(made.map((each) => each.split(' ')[1])), new Set(['CREATE']))
   assert.deepEqual([made[0], made.at(-1)], ['s0 CREATE', 'holidays CREATE'])
   assert.ok(Math.max(...sizes) < 500, sizes.join())
-  const again = told(await applyResources(ask, { ...nothing, resources: await exported(fixture) }))
+  const again = summarizeChanges(
+    await applyResources(ask, { ...nothing, resources: await exportAllPages(fixture) }),
+  )
   assert.deepEqual(new Set(again.map((each) => each.split(' ')[1])), new Set(['NONE']))
 })
 
@@ -58,7 +60,7 @@ test('nothing is made if one of any part is wrong; its place is that among all',
   ]
   const resources = [...many(250), ...wrong]
   await assert.rejects(
-    applyResources(asking(fixture), { ...nothing, resources }),
+    applyResources(createSdkCaller(fixture), { ...nothing, resources }),
     (error: ClientError) => {
       const fields = error.violations.map(({ field }) => field)
       assert.deepEqual(fields, [
@@ -68,14 +70,17 @@ test('nothing is made if one of any part is wrong; its place is that among all',
       return true
     },
   )
-  assert.deepEqual(await exported(fixture), [])
+  assert.deepEqual(await exportAllPages(fixture), [])
   const twice = { ...nothing, resources: [...many(1), ...many(1)] }
-  await assert.rejects(applyResources(asking(fixture), twice), /resources\[9\]\.schedule.*twice/)
+  await assert.rejects(
+    applyResources(createSdkCaller(fixture), twice),
+    /resources\[9\]\.schedule.*twice/,
+  )
 })
 
 test('what another part holds is not deleted; what none holds is, in bounds', async (t) => {
   const fixture = await ScheduleFixture.start(t)
-  const ask = asking(fixture)
+  const ask = createSdkCaller(fixture)
   const old = [
     { queue: { queueId: 'old', labels } },
     { schedule: { ...many(1)[0]?.schedule, scheduleId: 'old' } },
@@ -86,17 +91,17 @@ test('what another part holds is not deleted; what none holds is, in bounds', as
     applyResources(ask, { ...given, maxDeletions: 1 }),
     /2 resources would be deleted/,
   )
-  const deleted = told(await applyResources(ask, given)).slice(given.resources.length)
+  const deleted = summarizeChanges(await applyResources(ask, given)).slice(given.resources.length)
   assert.deepEqual(deleted, ['old DELETE', 'old DELETE'])
-  assert.equal((await exported(fixture)).length, given.resources.length)
+  assert.equal((await exportAllPages(fixture)).length, given.resources.length)
 })
 
 test('a part that fails later is reported by resource; nothing is deleted', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const old = { queue: { queueId: 'old', labels } }
-  await applyResources(asking(fixture), { ...nothing, resources: [old] })
+  await applyResources(createSdkCaller(fixture), { ...nothing, resources: [old] })
   let calls = 0
-  const ask = asking(fixture, (request) => {
+  const ask = createSdkCaller(fixture, (request) => {
     calls += (request as { dryRun?: boolean }).dryRun === true ? 0 : 1
     // One call lists the queues, and one lists the schedules.
     if (calls === 4) throw new ClientError('UNAVAILABLE', 'the node is gone', { tryAgain: 'yes' })
@@ -105,18 +110,18 @@ test('a part that fails later is reported by resource; nothing is deleted', asyn
   const failed = changes.filter(({ error }) => error !== null)
   assert.ok(failed.length > 100, `${failed.length}`)
   assert.match(failed[0]?.error?.message ?? '', /the node is gone/)
-  const left = await exported(fixture, { kinds: ['RESOURCE_KIND_QUEUE'] })
+  const left = await exportAllPages(fixture, { kinds: ['RESOURCE_KIND_QUEUE'] })
   assert.ok(JSON.stringify(left).includes('"old"'))
 })
 
 test('a retried call reports the changes of its first try', async (t) => {
   const fixture = await ScheduleFixture.start(t)
-  const ask = asking(fixture)
+  const ask = createSdkCaller(fixture)
   const repeating: Asked = async (method, request, options) => {
     await ask(method, request, options)
     return await ask(method, request, options)
   }
-  const made = told(await applyResources(repeating, { ...nothing, resources: many(2) }))
+  const made = summarizeChanges(await applyResources(repeating, { ...nothing, resources: many(2) }))
   assert.deepEqual(new Set(made.map((each) => each.split(' ')[1])), new Set(['CREATE']))
 })
 
@@ -125,7 +130,7 @@ test('downloaded days are not exported as user-defined days', () => {
   const own = { date: '2027-05-01', name: 'ours', fromIcsUrl: false }
   const read = { date: '2027-01-01', name: 'New Year', fromIcsUrl: true }
   const icsUrl = 'https://example.com/days.ics'
-  const definition = definitionOf(kind, { calendarId: 'ch', days: [own, read], icsUrl })
+  const definition = extractDefinition(kind, { calendarId: 'ch', days: [own, read], icsUrl })
   assert.deepEqual([definition['days'], definition['icsUrl']], [[own], icsUrl])
 })
 
@@ -140,11 +145,13 @@ test('a declared kind is pruned to its last resource, in one call and in parts',
       taskTemplate: { target: { worker: {} } },
     },
   }
-  const [made] = await applyResources(asking(fixture), { ...nothing, resources: [last] })
+  const [made] = await applyResources(createSdkCaller(fixture), { ...nothing, resources: [last] })
   assert.match(made?.warnings.join() ?? '', /^spec\.cron\[0\]: has no run in months/)
   const deleted = async (request: Pick<Request, 'resources' | 'declaredKinds'>) => {
     const all = { ...nothing, ...request, prune: 'from=git', dryRun: true }
-    return told(await applyResources(asking(fixture), all)).filter((one) => one.endsWith('DELETE'))
+    return summarizeChanges(await applyResources(createSdkCaller(fixture), all)).filter((one) =>
+      one.endsWith('DELETE'),
+    )
   }
   const declaredKinds = ['RESOURCE_KIND_SCHEDULE'] as const
   assert.deepEqual(await deleted({ resources: queues.slice(0, 1) }), [])

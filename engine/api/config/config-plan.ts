@@ -7,11 +7,17 @@ import { invalid, Violations } from '#engine/kernel/violations'
 import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { isMessage } from '../access/request-scope.ts'
-import { type ApplyScope, applySteps, type GivenResource, read, upsert } from './config-calls.ts'
-import { differences } from './config-diff.ts'
-import { mapFields, type Message, textOf } from './config-kinds.ts'
-import { withSecrets } from './config-secrets.ts'
-import { heldKeysOf, stepsTo } from './config-states.ts'
+import {
+  type ApplyScope,
+  applySteps,
+  type GivenResource,
+  readExisting,
+  upsert,
+} from './config-calls.ts'
+import { diffDefinitions } from './config-diff.ts'
+import { mapFields, type Message, getStringField } from './config-kinds.ts'
+import { restoreSecrets } from './config-secrets.ts'
+import { listConfiguredKeys, planStateSteps } from './config-states.ts'
 
 export interface Plan {
   readonly given: GivenResource
@@ -28,19 +34,19 @@ export interface Plan {
 
 const completed = 'SCHEDULE_STATE_COMPLETED'
 
-export async function planOf(
+export async function planResource(
   copy: ApplyScope & { readonly table: ResourceReader },
   asGiven: GivenResource,
 ): Promise<Plan> {
   const { kind, id } = asGiven
-  const before = await read(copy, asGiven)
+  const before = await readExisting(copy, asGiven)
   const v = new Violations()
-  const message = withSecrets(asGiven.message, before, { v, path: kind.field })
+  const message = restoreSecrets(asGiven.message, before, { v, path: kind.field })
   v.check()
   const given = { ...asGiven, message }
-  const etag = textOf(before, 'etag')
+  const etag = getStringField(before, 'etag')
   checkEtag(given, etag)
-  const isGivenOver = kind.field === 'schedule' && textOf(message, 'state') === completed
+  const isGivenOver = kind.field === 'schedule' && getStringField(message, 'state') === completed
   const action = before === undefined ? 'CREATE' : 'UPDATE'
   const { made, warnings: ofService } = await upsert(copy, {
     given,
@@ -51,20 +57,20 @@ export async function planOf(
     validateOnly: kind.field === 'schedule',
     isOver: kind.field === 'schedule',
   })
-  const isOver = kind.field === 'schedule' && hasNoTime(made)
+  const isOver = kind.field === 'schedule' && hasNoFutureRuns(made)
   const warnings = [
     ...ofService,
-    ...new Set(missingReferences(copy.table, copy.namespace, message)),
+    ...new Set(findMissingReferences(copy.table, copy.namespace, message)),
   ]
   if (kind.field === 'rule') warnings.push(...(made['warnings'] as readonly string[]))
   if (isOver && !isGivenOver && before === undefined) {
     // This is a warning rather than an error, because a file may be applied again long after a
     // one-off time in it has passed.
-    warnings.unshift(hasNoTimes)
+    warnings.unshift(noFutureRunsWarning)
     return { given, action: 'NONE', before, redefines: false, isOver, fields: [], warnings }
   }
-  const wasOver = textOf(before, 'state') === completed
-  const fields = differences(kind, before, made)
+  const wasOver = getStringField(before, 'state') === completed
+  const fields = diffDefinitions(kind, before, made)
   if (isOver && !isGivenOver && !wasOver && fields.length > 0) {
     // Refuse the change, because it would silently stop an active schedule.
     throw invalid(
@@ -72,15 +78,17 @@ export async function planOf(
       'has no time in the future: it runs now, and would never run again',
     )
   }
-  if (isGivenOver && !isOver) warnings.push(hasTimes)
-  if (isGivenOver && !wasOver) fields.push(completionOf(before))
+  if (isGivenOver && !isOver) warnings.push(completedEarlyWarning)
+  if (isGivenOver && !wasOver) fields.push(describeCompletion(before))
   const redefines = fields.length > 0
   const queueId = id
   const { namespace, nowMs } = copy
-  const keys = kind.field === 'queue' ? heldKeysOf(copy.table, { namespace, queueId }, nowMs) : []
+  const keys =
+    kind.field === 'queue' ? listConfiguredKeys(copy.table, { namespace, queueId }, nowMs) : []
   const now = { message: before ?? (isGivenOver ? { state: completed } : made), keys }
-  const steps = isGivenOver ? [] : stepsTo(kind, given, now, nowMs)
-  if (kind.field === 'queue') await applySteps(copy, given, { steps, etag: textOf(made, 'etag') })
+  const steps = isGivenOver ? [] : planStateSteps(kind, given, now, nowMs)
+  if (kind.field === 'queue')
+    await applySteps(copy, given, { steps, etag: getStringField(made, 'etag') })
   for (const { change } of steps) fields.push(change)
   return {
     given,
@@ -94,7 +102,7 @@ export async function planOf(
 }
 
 function checkEtag({ kind, id, message, path }: GivenResource, etag: string): void {
-  const wanted = textOf(message, 'etag')
+  const wanted = getStringField(message, 'etag')
   if (wanted === '' || wanted === etag) return
   throw new SchedulerError(
     'VERSION_MISMATCH',
@@ -107,18 +115,19 @@ function checkEtag({ kind, id, message, path }: GivenResource, etag: string): vo
  * Returns whether the schedule has no future runs. An interval that counts from the previous run's
  * completion always has one, even if its time is not known yet.
  */
-function hasNoTime(draft: Message): boolean {
+function hasNoFutureRuns(draft: Message): boolean {
   const { spec, nextTimes } = draft as unknown as MessageOutputs['Schedule']
   const follows = spec?.intervals.some(({ anchor }) => anchor === 'INTERVAL_ANCHOR_COMPLETION')
   return nextTimes.length === 0 && follows !== true
 }
 
-const hasNoTimes =
+const noFutureRunsWarning =
   'has no future runs, so it is not created; set "state: SCHEDULE_STATE_COMPLETED" to create it'
-const hasTimes = 'is COMPLETED although it has future runs; leave out "state" for it to run'
+const completedEarlyWarning =
+  'is COMPLETED although it has future runs; leave out "state" for it to run'
 
-function completionOf(before: Message | undefined): MessageOutputs['FieldChange'] {
-  const state = textOf(before, 'state')
+function describeCompletion(before: Message | undefined): MessageOutputs['FieldChange'] {
+  const state = getStringField(before, 'state')
   return { path: 'state', oldValue: state && `"${state}"`, newValue: `"${completed}"` }
 }
 
@@ -128,10 +137,10 @@ const references = { credential: 'credential', signingSecret: 'secret' } as cons
  * Returns a warning for each secret or credential that a definition names but that does not exist.
  * Exports never include them, so they have to be created separately.
  */
-function missingReferences(table: ResourceReader, namespace: string, part: Message): string[] {
+function findMissingReferences(table: ResourceReader, namespace: string, part: Message): string[] {
   return Object.entries(part).flatMap(([field, value]) => {
     if (mapFields.has(field)) return []
-    if (isMessage(value)) return missingReferences(table, namespace, value)
+    if (isMessage(value)) return findMissingReferences(table, namespace, value)
     if (typeof value !== 'string' || value === '' || !(field in references)) return []
     const kind = references[field as keyof typeof references]
     if (table.get(kind, joinKey(namespace, value)) !== undefined) return []

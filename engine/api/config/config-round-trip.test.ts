@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { apply, exported, told } from '../testing/config-fixture.ts'
+import { apply, exportAllPages, summarizeChanges } from '../testing/config-fixture.ts'
 import { resourcesArbitrary } from '../testing/random-resources.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
@@ -56,15 +56,15 @@ test('an export round-trips, in the same cluster and in another', async (t) => {
       made.filter(({ error }) => error !== null),
       [],
     )
-    const text = await exported(here, { namespace })
+    const text = await exportAllPages(here, { namespace })
     assert.equal(text.length, resources.length)
-    const again = told(await apply(here, text, { namespace }))
+    const again = summarizeChanges(await apply(here, text, { namespace }))
     assert.deepEqual(
       again.filter((each) => !each.endsWith(' NONE')),
       [],
     )
     await apply(elsewhere, text, { namespace })
-    assert.deepEqual(await exported(elsewhere, { namespace }), text)
+    assert.deepEqual(await exportAllPages(elsewhere, { namespace }), text)
     assert.deepEqual(await contentsOf(elsewhere, namespace), await contentsOf(here, namespace))
   }
   const resources = resourcesArbitrary(fc, here.nowMs)

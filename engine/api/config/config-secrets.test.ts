@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Violations } from '#engine/kernel/violations'
-import { withoutSecrets, withSecrets } from './config-secrets.ts'
+import { withoutSecrets, restoreSecrets } from './config-secrets.ts'
 
 const to = (url: string, authorization: string) => ({
   target: { webhook: { url, headers: { authorization, plain: 'x' } } },
@@ -17,7 +17,7 @@ const [a, b] = [
 /** Returns the result of applying `message` over `before`, or the rejected fields. */
 function applied(message: object, before: object): unknown {
   const v = new Violations()
-  const whole = withSecrets(message as never, before as never, { v, path: 'schedule' })
+  const whole = restoreSecrets(message as never, before as never, { v, path: 'schedule' })
   return v.any ? v.toError().violations.map(({ field }) => field) : whole
 }
 

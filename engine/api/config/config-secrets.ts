@@ -15,7 +15,7 @@ const isSecretName = (name: string): boolean =>
 type Change = (value: string, path: readonly string[]) => string
 
 export function withoutSecrets<Part>(part: Part): Part {
-  return changed(part, [], () => secretPlaceholder)
+  return mapSecretHeaders(part, [], () => secretPlaceholder)
 }
 
 /**
@@ -23,17 +23,21 @@ export function withoutSecrets<Part>(part: Part): Part {
  * if there is none. Values are matched by their receiver (the URL or broker destination), which may
  * have moved within the definition. A secret is never given to a different receiver.
  */
-export function withSecrets(
+export function restoreSecrets(
   message: Message,
   before: Message | undefined,
   { v, path }: { readonly v: Violations; readonly path: string },
 ): Message {
-  const known = carriersIn(before)
-  return changed(message, [], (value, steps) => {
+  const known = findHeaderHolders(before)
+  return mapSecretHeaders(message, [], (value, steps) => {
     if (value !== secretPlaceholder) return value
     const carrier = steps.slice(0, -2)
     const name = steps.at(-1) ?? ''
-    const found = secretOf(known, { name, position: carrier.join('.'), to: at(message, carrier) })
+    const found = findStoredSecret(known, {
+      name,
+      position: carrier.join('.'),
+      to: getAtPath(message, carrier),
+    })
     if (found !== undefined) return found
     const field = steps.map((step, i) => (steps[i - 1] === 'headers' ? step : snakeCase(step)))
     v.add(
@@ -46,31 +50,33 @@ export function withSecrets(
 }
 
 /** A part of a definition that has headers: a webhook request or a broker message. */
-interface Carrier {
+interface HeaderHolder {
   readonly position: string
   readonly part: Message
 }
 
-function carriersIn(part: unknown, path: readonly string[] = []): Carrier[] {
+function findHeaderHolders(part: unknown, path: readonly string[] = []): HeaderHolder[] {
   if (!isMessage(part)) return []
   const own = 'headers' in part ? [{ position: path.join('.'), part }] : []
-  const below = Object.entries(part).flatMap(([name, value]) => carriersIn(value, [...path, name]))
+  const below = Object.entries(part).flatMap(([name, value]) =>
+    findHeaderHolders(value, [...path, name]),
+  )
   return [...own, ...below]
 }
 
-const at = (part: unknown, steps: readonly string[]): unknown =>
+const getAtPath = (part: unknown, steps: readonly string[]): unknown =>
   steps.reduce<unknown>((inner, step) => (inner as Message | undefined)?.[step], part)
 
 /**
  * Finds the stored header value for the same address, or for the same position in the definition if
  * only the URL's path has changed.
  */
-function secretOf(
-  known: readonly Carrier[],
+function findStoredSecret(
+  known: readonly HeaderHolder[],
   wanted: { readonly name: string; readonly position: string; readonly to: unknown },
 ): string | undefined {
   const { name, position, to } = wanted
-  const valueOf = ({ part }: Carrier): unknown => (part['headers'] as Message)[name]
+  const valueOf = ({ part }: HeaderHolder): unknown => (part['headers'] as Message)[name]
   const same = known.filter(({ part }) => addressOf(part) === addressOf(to))
   const values = new Set(same.map(valueOf).filter((value) => typeof value === 'string'))
   const [only] = values
@@ -94,11 +100,11 @@ function originOf(part: unknown): string {
 }
 
 /** Maps the value of every secret header, at any depth. */
-function changed<Part>(part: Part, path: readonly string[], change: Change): Part {
+function mapSecretHeaders<Part>(part: Part, path: readonly string[], change: Change): Part {
   if (!isMessage(part)) return part
   const isHeaders = path.at(-1) === 'headers'
   const entries = Object.entries(part).map(([name, value]): [string, unknown] => {
-    if (!isHeaders) return [name, changed(value, [...path, name], change)]
+    if (!isHeaders) return [name, mapSecretHeaders(value, [...path, name], change)]
     return [name, isSecretName(name) ? change(String(value), [...path, name]) : value]
   })
   if (Array.isArray(part)) return entries.map(([, value]) => value) as Part

@@ -5,7 +5,12 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { type MessageOutputs, toJson } from '#proto'
-import { apply, exported, told, wrongOf } from '../testing/config-fixture.ts'
+import {
+  apply,
+  exportAllPages,
+  summarizeChanges,
+  collectInvalidFields,
+} from '../testing/config-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { configLimits } from './config-service.ts'
 
@@ -32,10 +37,14 @@ const start = (t: TestContext): Promise<ScheduleFixture> => ScheduleFixture.star
 test('apply creates the resources, and is idempotent', async (t) => {
   const fixture = await start(t)
   const dry = await apply(fixture, all, { dryRun: true })
-  assert.deepEqual(told(dry), ['nightly CREATE', 'mail CREATE', 'holidays CREATE'])
-  assert.deepEqual(await exported(fixture), [], 'a dry run makes nothing')
-  assert.deepEqual(told(await apply(fixture, all)), told(dry))
-  assert.deepEqual(told(await apply(fixture, all)), ['nightly NONE', 'mail NONE', 'holidays NONE'])
+  assert.deepEqual(summarizeChanges(dry), ['nightly CREATE', 'mail CREATE', 'holidays CREATE'])
+  assert.deepEqual(await exportAllPages(fixture), [], 'a dry run makes nothing')
+  assert.deepEqual(summarizeChanges(await apply(fixture, all)), summarizeChanges(dry))
+  assert.deepEqual(summarizeChanges(await apply(fixture, all)), [
+    'nightly NONE',
+    'mail NONE',
+    'holidays NONE',
+  ])
   const { schedule } = await fixture.schedules<{ schedule: MessageOutputs['Schedule'] }>(
     'GetSchedule',
     { scheduleId: 'nightly' },
@@ -47,15 +56,19 @@ test('what is exported is what has to be applied elsewhere', async (t) => {
   const fixture = await start(t)
   await fixture.ask('NamespaceService/CreateNamespace', { namespace: { namespace: 'copy' } })
   await apply(fixture, all)
-  const text = await exported(fixture, { pageSize: 1 })
+  const text = await exportAllPages(fixture, { pageSize: 1 })
   assert.deepEqual(
     text.map((resource) => Object.keys(toJson('Resource', resource) ?? {})[0]),
     ['queue', 'schedule', 'calendar'],
   )
-  assert.deepEqual(told(await apply(fixture, text)), ['mail NONE', 'nightly NONE', 'holidays NONE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, text)), [
+    'mail NONE',
+    'nightly NONE',
+    'holidays NONE',
+  ])
   await apply(fixture, text, { namespace: 'copy' })
-  assert.deepEqual(await exported(fixture, { namespace: 'copy' }), text)
-  const labelled = await exported(fixture, { labelSelector: 'from=git' })
+  assert.deepEqual(await exportAllPages(fixture, { namespace: 'copy' }), text)
+  const labelled = await exportAllPages(fixture, { labelSelector: 'from=git' })
   assert.equal(labelled.length, 2, 'a calendar has no labels')
 })
 
@@ -69,7 +82,7 @@ test('a change names its fields with both values; what is left out is cleared', 
     { path: 'max_tasks', oldValue: '"100"', newValue: '' },
     { path: 'rate_limit', oldValue: '', newValue: '{"maxConcurrentDispatches":3}' },
   ])
-  assert.deepEqual(told(await apply(fixture, [changed])), ['mail UPDATE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, [changed])), ['mail UPDATE'])
   const { queue } = await fixture.ask<{ queue: MessageOutputs['Queue'] }>('QueueService/GetQueue', {
     queueId: 'mail',
     view: 'VIEW_BASIC',
@@ -89,17 +102,19 @@ test('nothing happens if one is wrong; all that is wrong is named by its place',
     },
     { calendar: { calendarId: 'c', weekdays: [8] } },
   ]
-  const fields = await wrongOf(apply(fixture, wrong))
+  const fields = await collectInvalidFields(apply(fixture, wrong))
   assert.ok(fields.includes('resources[1].queue.rate_limit.max_burst_size'), fields.join())
   assert.ok(fields.some((field) => field.startsWith('resources[2].schedule.task_template')))
   assert.ok(fields.includes('resources[3].calendar.weekdays[0]'))
-  assert.deepEqual(await exported(fixture), [])
-  assert.deepEqual(await wrongOf(apply(fixture, [mail, mail])), ['resources[1].queue'])
+  assert.deepEqual(await exportAllPages(fixture), [])
+  assert.deepEqual(await collectInvalidFields(apply(fixture, [mail, mail])), ['resources[1].queue'])
   const elsewhere = { queue: { queueId: 'q', namespace: 'other' } }
-  assert.deepEqual(await wrongOf(apply(fixture, [elsewhere])), ['resources[0].queue.namespace'])
-  assert.deepEqual(await wrongOf(apply(fixture, [{}])), ['resources[0]'])
+  assert.deepEqual(await collectInvalidFields(apply(fixture, [elsewhere])), [
+    'resources[0].queue.namespace',
+  ])
+  assert.deepEqual(await collectInvalidFields(apply(fixture, [{}])), ['resources[0]'])
   const many = Array.from({ length: configLimits.resourcesMax + 1 }, () => mail)
-  assert.deepEqual(await wrongOf(apply(fixture, many)), ['resources'])
+  assert.deepEqual(await collectInvalidFields(apply(fixture, many)), ['resources'])
 })
 
 // An etag protects against overwriting a concurrent change (RESOURCE-5).
@@ -116,7 +131,7 @@ test('what is given with an etag is changed only if it is as it was then', async
   }
   const etag = await read()
   const changed = { queue: { ...mail.queue, description: 'new', etag } }
-  assert.deepEqual(told(await apply(fixture, [changed])), ['mail UPDATE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, [changed])), ['mail UPDATE'])
   const late = { queue: { ...mail.queue, description: 'newer', etag } }
   await assert.rejects(apply(fixture, [late]), { code: 'VERSION_MISMATCH' })
 })
@@ -131,7 +146,7 @@ test('each of several concurrent deployments gets its own outcome', async (t) =>
     )
   const to = (maxTasks: string) => [{ queue: { ...mail.queue, maxTasks } }]
   const same = await Promise.all([apply(fixture, to('5')), apply(fixture, to('5'))])
-  assert.deepEqual(same.map(told), [['mail UPDATE'], ['mail UPDATE']])
+  assert.deepEqual(same.map(summarizeChanges), [['mail UPDATE'], ['mail UPDATE']])
   const prune = { pruneLabelSelector: 'from=git' }
   const other = [{ schedule: { ...nightly.schedule, scheduleId: 'other' } }]
   const gone = await Promise.all([apply(fixture, other, prune), apply(fixture, other, prune)])
@@ -156,13 +171,18 @@ test('pruning deletes only unlisted matches of the selector, up to a limit', asy
   // A blank selector is rejected, because it would prune everything.
   await assert.rejects(apply(fixture, [mail], { pruneLabelSelector: ' ' }), /is blank/)
   const dry = await apply(fixture, [mail], { ...prune, dryRun: true })
-  assert.deepEqual(told(dry), ['mail NONE', 'old-0 DELETE', 'old-1 DELETE', 'old-2 DELETE'])
+  assert.deepEqual(summarizeChanges(dry), [
+    'mail NONE',
+    'old-0 DELETE',
+    'old-1 DELETE',
+    'old-2 DELETE',
+  ])
   await assert.rejects(apply(fixture, [mail], { ...prune, maxDeletions: 2 }), /more than max_del/)
   const task = { taskId: 't', queue: 'old-1', target: { webhook: { url } } }
   await fixture.ask('TaskService/CreateTask', { task })
-  const done = told(await apply(fixture, [mail], prune))
+  const done = summarizeChanges(await apply(fixture, [mail], prune))
   assert.match(done[2] ?? '', /^old-1 DELETE .* holds 1 tasks/, 'each tells of its own')
-  const left = await exported(fixture, { kinds: ['RESOURCE_KIND_QUEUE'] })
+  const left = await exportAllPages(fixture, { kinds: ['RESOURCE_KIND_QUEUE'] })
   const ids = left.map((resource) => (resource as typeof mail).queue.queueId)
   assert.deepEqual(ids, ['by-hand', 'mail', 'old-1'])
 })

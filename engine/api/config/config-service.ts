@@ -12,7 +12,13 @@ import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
 import { exportResources } from './config-export.ts'
-import { configKinds, type Deletion, labelsOf, type Message, textOf } from './config-kinds.ts'
+import {
+  configKinds,
+  type Deletion,
+  labelsOf,
+  type Message,
+  getStringField,
+} from './config-kinds.ts'
 import type { Plan } from './config-plan.ts'
 
 type ApplyRequest = MessageOutputs['ApplyResourcesRequest']
@@ -34,7 +40,7 @@ export const configMethods: Methods<'ConfigService', Context> = {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     const requestId = checkRequestId(v, request.requestId)
-    const given = givenOf(v, request.resources, namespace)
+    const given = parseGivenResources(v, request.resources, namespace)
     if (request.resources.length + request.declaredKinds.length === 0) {
       v.add('resources', 'is required: list the resources to apply')
     }
@@ -45,12 +51,12 @@ export const configMethods: Methods<'ConfigService', Context> = {
     }
     if (request.maxDeletions < 0) v.add('max_deletions', 'must not be negative')
     v.check()
-    const plans = await applier.check(given, namespace, call)
+    const plans = await applier.planAll(given, namespace, call)
     const prunes = request.pruneLabelSelector !== ''
     const kinds = new Set([...request.declaredKinds, ...given.map(({ kind }) => kind.name)])
     const scope = { namespace, selector, kinds }
-    const deletions = prunes ? await pruned(applier, given, scope, call) : []
-    const changes = [...plans.map(changeOf), ...deletions.map(deletionOf)]
+    const deletions = prunes ? await findResourcesToPrune(applier, given, scope, call) : []
+    const changes = [...plans.map(describePlan), ...deletions.map(describeDeletion)]
     if (request.dryRun) return { changes }
     const max = request.maxDeletions || configLimits.deletionsDefault
     if (deletions.length > max) {
@@ -58,7 +64,7 @@ export const configMethods: Methods<'ConfigService', Context> = {
       const remedy = 'nothing was changed; narrow the selector or raise the bound'
       throw new SchedulerError('RESOURCE_BUSY', `${problem} (${max}): ${remedy}`)
     }
-    const errors = await applier.carryOut({ plans, deletions, namespace, requestId }, call)
+    const errors = await applier.applyPlans({ plans, deletions, namespace, requestId }, call)
     return { changes: changes.map((change, i) => ({ ...change, error: errors[i] ?? null })) }
   },
 }
@@ -67,7 +73,7 @@ export const configMethods: Methods<'ConfigService', Context> = {
  * Finds the resources to prune. They match the selector and have a kind that the request declares,
  * but are not in the request.
  */
-async function pruned(
+async function findResourcesToPrune(
   applier: ConfigApply,
   given: readonly GivenResource[],
   of: {
@@ -87,14 +93,14 @@ async function pruned(
     let pageToken = ''
     do {
       const paging = { namespace: of.namespace, pageSize: apiLimits.pageSizeMax, pageToken }
-      const page = await applier.page(kind, paging, call)
+      const page = await applier.listPage(kind, paging, call)
       pageToken = page.next
       const meant = page.found
         .filter((message) => labelsMatch(of.selector, labelsOf(message)))
         .map((message) => ({
           kind,
-          id: textOf(message, kind.idField),
-          etag: textOf(message, 'etag'),
+          id: getStringField(message, kind.idField),
+          etag: getStringField(message, 'etag'),
         }))
       found.push(...meant.filter(({ id, etag }) => !stays.has(id) && etag !== ''))
     } while (pageToken !== '')
@@ -102,7 +108,7 @@ async function pruned(
   return found
 }
 
-export function changeOf({ given, action, fields, warnings }: Plan): Change {
+export function describePlan({ given, action, fields, warnings }: Plan): Change {
   return {
     kind: given.kind.name,
     resourceId: given.id,
@@ -113,13 +119,13 @@ export function changeOf({ given, action, fields, warnings }: Plan): Change {
   }
 }
 
-export function deletionOf({ kind, id }: Deletion): Change {
+export function describeDeletion({ kind, id }: Deletion): Change {
   const action = 'CHANGE_ACTION_DELETE'
   return { kind: kind.name, resourceId: id, action, fields: [], error: null, warnings: [] }
 }
 
 /** Finds the kind and id of each resource in the request. */
-export function givenOf(
+export function parseGivenResources(
   v: Violations,
   resources: ApplyRequest['resources'],
   namespace: string,
@@ -140,10 +146,10 @@ export function givenOf(
       continue
     }
     const message = resource[kind.field] as unknown as Message
-    const id = textOf(message, kind.idField)
+    const id = getStringField(message, kind.idField)
     const path = `${at}.${kind.field}`
     if (id === '') v.add(`${path}.${snakeCase(kind.idField)}`, 'is required')
-    const own = textOf(message, 'namespace')
+    const own = getStringField(message, 'namespace')
     if (kind.field !== 'namespace' && own !== '' && own !== namespace) {
       v.add(`${path}.namespace`, `is ${own}, but the request is for namespace ${namespace}`)
     }

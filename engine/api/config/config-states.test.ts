@@ -6,7 +6,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { type MessageOutputs, toJson } from '#proto'
-import { apply, exported, told, wrongOf } from '../testing/config-fixture.ts'
+import {
+  apply,
+  exportAllPages,
+  summarizeChanges,
+  collectInvalidFields,
+} from '../testing/config-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
@@ -28,17 +33,19 @@ test('a schedule that is over keeps no other from being applied', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const past = schedule('past', { times: [toTimestamp(fixture.nowMs - 1_000)] })
   const changes = await apply(fixture, [past, schedule('daily', daily)])
-  assert.deepEqual(told(changes), ['past NONE', 'daily CREATE'])
+  assert.deepEqual(summarizeChanges(changes), ['past NONE', 'daily CREATE'])
   assert.match(changes[0]?.warnings[0] ?? '', /no future runs/)
   const soon = schedule('soon', { times: [toTimestamp(fixture.nowMs + 1_000)] })
-  assert.deepEqual(told(await apply(fixture, [soon])), ['soon CREATE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, [soon])), ['soon CREATE'])
   await fixture.pass(2_000)
   assert.equal(await stateOf(fixture, 'soon'), 'COMPLETED')
-  assert.deepEqual(told(await apply(fixture, [soon])), ['soon NONE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, [soon])), ['soon NONE'])
   const told2 = { schedule: { ...soon.schedule, description: 'was' } }
-  assert.deepEqual(told(await apply(fixture, [told2])), ['soon UPDATE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, [told2])), ['soon UPDATE'])
   const ends = { schedule: { ...past.schedule, scheduleId: 'daily' } }
-  assert.deepEqual(await wrongOf(apply(fixture, [ends])), ['resources[0].schedule.spec'])
+  assert.deepEqual(await collectInvalidFields(apply(fixture, [ends])), [
+    'resources[0].schedule.spec',
+  ])
   assert.equal(await stateOf(fixture, 'daily'), 'ACTIVE')
 })
 
@@ -63,7 +70,7 @@ test('what was held back is so again, also after it was deleted', async (t) => {
   await fixture.schedules('PauseSchedule', { scheduleId: 'paused' })
   await fixture.schedules('PauseSchedule', { scheduleId: 'until', reason: 'later', until })
   await fixture.pass(2_000)
-  const text = await exported(fixture)
+  const text = await exportAllPages(fixture)
   const json = text.map((each) => toJson('Resource', each) ?? {})
   const held = json.filter((each) => 'state' in (Object.values(each)[0] as object))
   assert.equal(held.length, 6, 'all but the one that is free')
@@ -76,16 +83,16 @@ test('what was held back is so again, also after it was deleted', async (t) => {
   }
   await fixture.ask('QueueService/DeleteQueue', queue)
   await fixture.ask('QueueService/DeleteQueue', { queueId: 'drained' })
-  assert.deepEqual(await exported(fixture), [])
+  assert.deepEqual(await exportAllPages(fixture), [])
   const changes = await apply(fixture, text)
   assert.deepEqual(
     changes.filter(({ error }) => error !== null),
     [],
   )
-  assert.deepEqual(await exported(fixture), text)
+  assert.deepEqual(await exportAllPages(fixture), text)
   const elsewhere = await ScheduleFixture.start(t)
   await apply(elsewhere, text)
-  assert.deepEqual(await exported(elsewhere), text)
+  assert.deepEqual(await exportAllPages(elsewhere), text)
 })
 
 // Apply changes a pause only if the file mentions it (RESOURCE-7).
@@ -97,7 +104,7 @@ test('what a file does not say of a pause stays; what it says is brought about',
   await fixture.ask('QueueService/PauseQueue', { ...queue, reason: 'incident' })
   await fixture.ask('QueueService/DrainQueue', { ...queue, reason: 'incident' })
   await fixture.schedules('PauseSchedule', { scheduleId: 'daily', reason: 'incident' })
-  assert.deepEqual(told(await apply(fixture, both)), ['mail NONE', 'daily NONE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, both)), ['mail NONE', 'daily NONE'])
   assert.equal(await stateOf(fixture, 'daily'), 'PAUSED')
   const working = [
     { queue: { ...queue, state: 'QUEUE_STATE_RUNNING' } },
@@ -107,9 +114,9 @@ test('what a file does not say of a pause stays; what it says is brought about',
   const paths = changes.map(({ fields }) => fields.map(({ path }) => path))
   assert.deepEqual(paths, [['pause', 'drain'], ['pause']])
   assert.equal(await stateOf(fixture, 'daily'), 'ACTIVE')
-  assert.deepEqual(told(await apply(fixture, working)), ['mail NONE', 'daily NONE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, working)), ['mail NONE', 'daily NONE'])
   const paused = schedule('daily', daily, { pause: { reason: 'by file' } })
-  assert.deepEqual(told(await apply(fixture, [paused])), ['daily UPDATE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, [paused])), ['daily UPDATE'])
   assert.equal(await stateOf(fixture, 'daily'), 'PAUSED')
 })
 
@@ -134,15 +141,15 @@ test('secret headers are not exported, and stay where they are', async (t) => {
     }
   }
   await apply(fixture, [of('Bearer abc')])
-  const text = await exported(fixture)
+  const text = await exportAllPages(fixture)
   assert.doesNotMatch(JSON.stringify(text), /abc/)
   assert.match(JSON.stringify(text), /x-team/)
-  assert.deepEqual(told(await apply(fixture, text)), ['s NONE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, text)), ['s NONE'])
   const [change] = await apply(fixture, [of('Bearer def')])
   assert.equal(change?.action, 'CHANGE_ACTION_UPDATE')
   assert.doesNotMatch(JSON.stringify(change), /abc|def/)
   const elsewhere = await ScheduleFixture.start(t)
-  assert.deepEqual(await wrongOf(apply(elsewhere, text)), [
+  assert.deepEqual(await collectInvalidFields(apply(elsewhere, text)), [
     'resources[0].schedule.task_template.target.webhook.headers.authorization',
     'resources[0].schedule.task_template.callbacks[0].target.webhook.headers.authorization',
   ])

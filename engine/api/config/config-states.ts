@@ -5,20 +5,20 @@
 
 import {
   type KeyMessage,
-  keyRecordOf,
+  readKeyRecord,
   type KeyScope,
   pauseInForce,
-  recordedKeys,
+  listRecordedKeys,
 } from '#engine/catalog/key-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { type JsonValue, type MessageOutputs, toJson } from '#proto'
-import { type ConfigKind, type Message, textOf } from './config-kinds.ts'
+import { type ConfigKind, type Message, getStringField } from './config-kinds.ts'
 
 type PauseInfo = MessageOutputs['PauseInfo']
 type FieldChange = MessageOutputs['FieldChange']
 
-export interface Held {
+export interface ResourceWithKeys {
   readonly message: Message
   readonly keys: readonly KeyMessage[]
 }
@@ -39,28 +39,32 @@ const blankPause: PauseInfo = { reason: '', pausedBy: '', pauseTime: null, until
 // ------------------------------------------------------------------------------------------ export
 
 /** Returns the state fields that an export adds to a definition. A running resource has none. */
-export function heldStateOf(kind: ConfigKind, message: Message): Message {
+export function extractRuntimeState(kind: ConfigKind, message: Message): Message {
   if (kind.field !== 'queue' && kind.field !== 'schedule') return {}
-  const state = textOf(message, 'state')
+  const state = getStringField(message, 'state')
   if (state === 'SCHEDULE_STATE_COMPLETED') return { state }
-  const drain = infoIn(message, 'drain')
+  const drain = getPauseInfo(message, 'drain')
   const held = pausedState.test(state) || drain !== undefined ? { state } : {}
-  const pause = pausedState.test(state) ? infoIn(message, 'pause') : undefined
+  const pause = pausedState.test(state) ? getPauseInfo(message, 'pause') : undefined
   return {
     ...held,
-    ...(pause && { pause: portable(pause) }),
-    ...(drain && { drain: portable(drain) }),
+    ...(pause && { pause: toExportedPause(pause) }),
+    ...(drain && { drain: toExportedPause(drain) }),
   }
 }
 
 /** Returns the keys of a queue that have a limit, a weight or a pause of their own. */
-export function heldKeysOf(table: ResourceReader, queue: KeyScope, nowMs: number): KeyMessage[] {
-  return recordedKeys(table, queue).flatMap((key) => {
-    const { message } = keyRecordOf(table, { ...queue, key })
+export function listConfiguredKeys(
+  table: ResourceReader,
+  queue: KeyScope,
+  nowMs: number,
+): KeyMessage[] {
+  return listRecordedKeys(table, queue).flatMap((key) => {
+    const { message } = readKeyRecord(table, { ...queue, key })
     const pause = pauseInForce(message, nowMs)
     const { limit, weight } = message
     if (limit === null && weight === 0 && pause === null) return []
-    const own = { namespace: '', queueId: '', key, pause: pause && portable(pause) }
+    const own = { namespace: '', queueId: '', key, pause: pause && toExportedPause(pause) }
     return [{ ...message, ...own }]
   })
 }
@@ -69,7 +73,7 @@ export function heldKeysOf(table: ResourceReader, queue: KeyScope, nowMs: number
  * Removes who paused the resource and when. These describe the cluster's history and are not part
  * of the definition.
  */
-function portable({ reason, until }: PauseInfo): PauseInfo {
+function toExportedPause({ reason, until }: PauseInfo): PauseInfo {
   return { reason, pausedBy: '', pauseTime: null, until }
 }
 
@@ -79,9 +83,9 @@ function portable({ reason, until }: PauseInfo): PauseInfo {
  * Returns the pause that the message asks for, or undefined if it has none or the pause has
  * expired.
  */
-export function wantedPause(message: Message, nowMs: number): PauseInfo | undefined {
-  const state = textOf(message, 'state')
-  const pause = infoIn(message, 'pause')
+export function findDesiredPause(message: Message, nowMs: number): PauseInfo | undefined {
+  const state = getStringField(message, 'state')
+  const pause = getPauseInfo(message, 'pause')
   const isWanted = pausedState.test(state) || (pause !== undefined && !workingState.test(state))
   if (!isWanted || state === 'SCHEDULE_STATE_COMPLETED') return undefined
   return unlessExpired(pause ?? blankPause, nowMs)
@@ -92,35 +96,40 @@ function unlessExpired(pause: PauseInfo | undefined, nowMs: number): PauseInfo |
 }
 
 /** Returns the calls that turn the current state into the given one. */
-export function stepsTo(kind: ConfigKind, given: Held, now: Held, nowMs: number): StateStep[] {
+export function planStateSteps(
+  kind: ConfigKind,
+  given: ResourceWithKeys,
+  now: ResourceWithKeys,
+  nowMs: number,
+): StateStep[] {
   if (kind.field !== 'queue' && kind.field !== 'schedule') return []
   // A completed schedule cannot be paused.
-  if (textOf(now.message, 'state') === 'SCHEDULE_STATE_COMPLETED') return []
-  const steps = pauseSteps(kind.message, given.message, now.message, nowMs)
-  if (kind.field === 'queue') steps.push(...drainSteps(given.message, now.message))
-  return [...steps, ...given.keys.flatMap((key) => keySteps(key, now.keys, nowMs))]
+  if (getStringField(now.message, 'state') === 'SCHEDULE_STATE_COMPLETED') return []
+  const steps = planPauseSteps(kind.message, given.message, now.message, nowMs)
+  if (kind.field === 'queue') steps.push(...planDrainSteps(given.message, now.message))
+  return [...steps, ...given.keys.flatMap((key) => planKeySteps(key, now.keys, nowMs))]
 }
 
-function pauseSteps(name: string, given: Message, now: Message, nowMs: number): StateStep[] {
-  const isPaused = pausedState.test(textOf(now, 'state'))
-  const present = isPaused ? infoIn(now, 'pause') : undefined
-  const wanted = wantedPause(given, nowMs)
-  const change = changeOf('pause', present, wanted)
+function planPauseSteps(name: string, given: Message, now: Message, nowMs: number): StateStep[] {
+  const isPaused = pausedState.test(getStringField(now, 'state'))
+  const present = isPaused ? getPauseInfo(now, 'pause') : undefined
+  const wanted = findDesiredPause(given, nowMs)
+  const change = describePauseChange('pause', present, wanted)
   if (wanted !== undefined) {
     if (isPaused && change.oldValue === change.newValue) return []
     const { reason, until } = wanted
     return [{ method: `Pause${name}`, request: { reason, until }, change, takesEtag: true }]
   }
-  if (!isPaused || !workingState.test(textOf(given, 'state'))) return []
+  if (!isPaused || !workingState.test(getStringField(given, 'state'))) return []
   return [{ method: `Resume${name}`, request: {}, change, takesEtag: true }]
 }
 
-function drainSteps(given: Message, now: Message): StateStep[] {
-  const state = textOf(given, 'state')
-  const present = infoIn(now, 'drain')
+function planDrainSteps(given: Message, now: Message): StateStep[] {
+  const state = getStringField(given, 'state')
+  const present = getPauseInfo(now, 'drain')
   const isDrained = state === 'QUEUE_STATE_DRAINING'
-  const wanted = infoIn(given, 'drain') ?? (isDrained ? (present ?? blankPause) : undefined)
-  const change = changeOf('drain', present, wanted)
+  const wanted = getPauseInfo(given, 'drain') ?? (isDrained ? (present ?? blankPause) : undefined)
+  const change = describePauseChange('drain', present, wanted)
   if (wanted !== undefined) {
     if (present !== undefined && change.oldValue === change.newValue) return []
     const request = { reason: wanted.reason }
@@ -131,12 +140,16 @@ function drainSteps(given: Message, now: Message): StateStep[] {
 }
 
 /** A listed key is replaced as a whole: omitted settings are removed. */
-function keySteps(given: KeyMessage, present: readonly KeyMessage[], nowMs: number): StateStep[] {
+function planKeySteps(
+  given: KeyMessage,
+  present: readonly KeyMessage[],
+  nowMs: number,
+): StateStep[] {
   const { key, limit, weight, pause } = given
   const now = present.find((each) => each.key === key)
   const steps: StateStep[] = []
   const jsonOf = (of: Partial<KeyMessage> | undefined): string =>
-    textOfJson(toJson('Key', { limit: of?.limit ?? null, weight: of?.weight ?? 0 }))
+    stringifyUnlessEmpty(toJson('Key', { limit: of?.limit ?? null, weight: of?.weight ?? 0 }))
   const [oldValue, newValue] = [jsonOf(now), jsonOf(given)]
   const path = `keys[${JSON.stringify(key)}]`
   if (oldValue !== newValue) {
@@ -144,7 +157,7 @@ function keySteps(given: KeyMessage, present: readonly KeyMessage[], nowMs: numb
     steps.push({ method: 'SetKeyLimit', request: { key, limit, weight }, change, takesEtag: false })
   }
   const wanted = unlessExpired(pause ?? undefined, nowMs)
-  const change = changeOf(`${path}.pause`, now?.pause ?? undefined, wanted)
+  const change = describePauseChange(`${path}.pause`, now?.pause ?? undefined, wanted)
   if (change.oldValue === change.newValue) return steps
   const method = wanted === undefined ? 'ResumeKey' : 'PauseKey'
   const request =
@@ -152,19 +165,19 @@ function keySteps(given: KeyMessage, present: readonly KeyMessage[], nowMs: numb
   return [...steps, { method, request, change, takesEtag: false }]
 }
 
-function infoIn(message: Message, field: 'pause' | 'drain'): PauseInfo | undefined {
+function getPauseInfo(message: Message, field: 'pause' | 'drain'): PauseInfo | undefined {
   return (message[field] as PauseInfo | null | undefined) ?? undefined
 }
 
-function changeOf(path: string, before?: PauseInfo, after?: PauseInfo): FieldChange {
-  return { path, oldValue: infoText(before), newValue: infoText(after) }
+function describePauseChange(path: string, before?: PauseInfo, after?: PauseInfo): FieldChange {
+  return { path, oldValue: formatPauseInfo(before), newValue: formatPauseInfo(after) }
 }
 
-function infoText(info: PauseInfo | undefined): string {
-  return info === undefined ? '' : JSON.stringify(toJson('PauseInfo', portable(info)))
+function formatPauseInfo(info: PauseInfo | undefined): string {
+  return info === undefined ? '' : JSON.stringify(toJson('PauseInfo', toExportedPause(info)))
 }
 
-function textOfJson(value: JsonValue): string {
+function stringifyUnlessEmpty(value: JsonValue): string {
   const text = JSON.stringify(value)
   return text === '{}' ? '' : text
 }

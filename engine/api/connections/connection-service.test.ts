@@ -7,7 +7,7 @@ import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
 import { bindMethods } from '../testing/bound-methods.ts'
 import { connectionMethods } from './connection-service.ts'
@@ -21,7 +21,7 @@ function serviceFor() {
   const service = bindMethods(connectionMethods, {
     store,
     view: new ResourceView(store),
-    clock: new StandingClock(),
+    clock: new FrozenClock(),
     random: createPrng(1).range,
     users: async () => users,
     testConnection: async () => {

@@ -3,7 +3,7 @@
 //   RESOURCE-6. A connection is deleted only when no unfinished task and no schedule names it.
 
 import { brokerKinds, parseAddress } from '#engine/catalog/broker-kinds'
-import { kindOf } from '#engine/catalog/connection-record'
+import { toBrokerKind } from '#engine/catalog/connection-record'
 import type { ConnectionMessage as Connection } from '#engine/catalog/resource-view'
 import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -15,9 +15,9 @@ import { apiCodec, apiLimits, namePatterns, statusObject } from '#proto'
 import type { CallContext, ResourceContext, ShardContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
-import { schedulesThat } from '../request/schedule-users.ts'
+import { findMatchingSchedules } from '../request/schedule-users.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import {
   createResource,
   deleteResource,
@@ -29,7 +29,7 @@ import {
   updateResource,
   withRecordFields,
 } from '../service/crud.ts'
-import { busy, messageOf } from '../service/errors.ts'
+import { busyError, messageOf } from '../service/errors.ts'
 
 export interface ConnectionContext extends ResourceContext {
   /** Returns the names of a few of the tasks and schedules that use the connection. */
@@ -61,7 +61,7 @@ const connections: EditableType<Connection, ConnectionContext> = {
     const users = await context.users(name, call)
     if (users.length === 0) return
     const problem = `connection ${name.key} is used by ${users.join(', ')}`
-    throw busy('connection', name.key, `${problem}; change or cancel them first`)
+    throw busyError('connection', name.key, `${problem}; change or cancel them first`)
   },
 }
 
@@ -84,7 +84,7 @@ export const connectionMethods: Methods<'ConnectionService', ConnectionContext> 
       return { error: null, duration: took(), serverVersion }
     } catch (cause) {
       const error = new SchedulerError('CONNECTION_FAILED', messageOf(cause), { cause })
-      return { error: statusObject(richStatusOf(error)), duration: took(), serverVersion: '' }
+      return { error: statusObject(toRichStatus(error)), duration: took(), serverVersion: '' }
     }
   },
 }
@@ -93,7 +93,7 @@ export const connectionMethods: Methods<'ConnectionService', ConnectionContext> 
  * Returns a function that finds the schedules and unfinished tasks that use a connection.
  * Unfinished tasks have their own index, so a large number of finished tasks cannot hide them.
  */
-export function connectionUsers(context: ShardContext): ConnectionContext['users'] {
+export function createConnectionUserFinder(context: ShardContext): ConnectionContext['users'] {
   return async ({ namespace, id }, call) => {
     const isUser = (schedule: ScheduleRecord): boolean => {
       const callbacks = lifeOf(schedule).policy.callbacks.map(({ definition }) => definition)
@@ -102,7 +102,7 @@ export function connectionUsers(context: ShardContext): ConnectionContext['users
     const page = { namespace, afterId: '', scanMax, limit: namedMax, stale: false }
     const list = { ...page, kind: 'task', filter: { connectionInUse: id } } as const
     const [schedules, pages] = await Promise.all([
-      schedulesThat(context, { namespace, isUser }, call),
+      findMatchingSchedules(context, { namespace, isUser }, call),
       onEveryShard(context, call, (shard, endMs) =>
         context.router.call(shard, 'list', list, endMs),
       ),
@@ -114,14 +114,14 @@ export function connectionUsers(context: ShardContext): ConnectionContext['users
 
 function checkConnection(v: Violations, connection: Connection, current?: Connection): void {
   if (current !== undefined && connection.kind !== current.kind) {
-    v.add('connection.kind', `is ${kindOf(current) ?? ''} and can not be changed`)
+    v.add('connection.kind', `is ${toBrokerKind(current) ?? ''} and can not be changed`)
   }
   const { description, addresses, credential, tls, options } = connection
   checkText({ v, field: 'connection.description' }, description, apiLimits.descriptionCharsMax)
   if (credential !== '' && !namePatterns.resourceId.test(credential)) {
     v.add('connection.credential', 'must be the name of a credential: 1 to 100 of [A-Za-z0-9_.-]')
   }
-  const kind = kindOf(connection)
+  const kind = toBrokerKind(connection)
   if (kind === undefined) {
     v.add('connection.kind', `is required: one of ${Object.keys(brokerKinds).join(', ')}`)
     return

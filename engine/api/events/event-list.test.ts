@@ -11,7 +11,7 @@ import { apiCodec, type MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { listEvents } from './event-list.ts'
 import { EventService } from './event-service.ts'
-import { wantedOf } from './event-wire.ts'
+import { compileEventFilter } from './event-wire.ts'
 
 const call = { timeoutMs: 20_000 }
 const shardCount = 2
@@ -118,9 +118,12 @@ test('a filter is applied by the shard, and by the caller if an older shard igno
     await replica.flush()
     await create(...Array.from({ length: 1_000 }, (_, i) => `other-${batch}-${i}`))
   }
-  const ask = async (filter: Partial<Parameters<typeof wantedOf>[0]>, isOlder = false) => {
+  const ask = async (
+    filter: Partial<Parameters<typeof compileEventFilter>[0]>,
+    isOlder = false,
+  ) => {
     const sent: number[] = []
-    const wanted = wantedOf({ namespace: 'default', types: [], filter: {}, ...filter })
+    const wanted = compileEventFilter({ namespace: 'default', types: [], filter: {}, ...filter })
     const { events, next } = await listEvents(
       async (_, { sieve, ...request }) => {
         const asked = isOlder || sieve === undefined ? request : { ...request, sieve }

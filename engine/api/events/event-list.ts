@@ -5,12 +5,17 @@
 //       never sorts by time.
 
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
-import type { EventPosition, EventSieve, ShardEvent } from '#engine/shard/event-log'
+import type { EventPosition, EventPrefilter, ShardEvent } from '#engine/shard/event-log'
 import type { EventsRequest } from '#engine/shard/read-events'
 import { joinKey } from '#machine'
 import { apiLimits } from '#proto'
 import { PageBudget } from '../request/paging.ts'
-import { type Positions, type Wanted, type WireEvent, wireOf } from './event-wire.ts'
+import {
+  type Positions,
+  type CompiledEventFilter,
+  type WireEvent,
+  eventToWireIfMatching,
+} from './event-wire.ts'
 
 export const eventListLimits = {
   /**
@@ -27,15 +32,15 @@ export const eventListLimits = {
 
 export type EventReader = (shard: number, request: EventsRequest) => Promise<EventsAnswer>
 
-interface Found {
+interface MatchedEvent {
   readonly event: ShardEvent
   readonly wire: WireEvent
 }
 
 /** The matching events that were read from one shard for a page. */
-interface Part {
+interface ShardEvents {
   readonly shard: number
-  readonly found: readonly Found[]
+  readonly found: readonly MatchedEvent[]
   /** The shard was scanned up to this position. */
   readonly reached: EventPosition
   /** The time of the last scanned event, or undefined if there is nothing left to scan. */
@@ -51,18 +56,18 @@ export interface EventPage {
 interface EventQuery {
   readonly shards: readonly number[]
   readonly from: Positions
-  readonly wanted: Wanted
+  readonly wanted: CompiledEventFilter
   readonly pageSize: number
 }
 
 export async function listEvents(read: EventReader, query: EventQuery): Promise<EventPage> {
   const { shards, pageSize } = query
-  const parts = await Promise.all(shards.map((shard) => partOf(read, shard, query)))
+  const parts = await Promise.all(shards.map((shard) => readShardEvents(read, shard, query)))
   const taken = new Map<number, number>()
   const events: WireEvent[] = []
   const budget = new PageBudget('Event')
   while (events.length < pageSize) {
-    const newest = newestOf(parts, taken)
+    const newest = findNewestEvent(parts, taken)
     if (newest === undefined) return { events, next: undefined }
     const { part, event } = newest
     // End the page here: this shard's unscanned events may be newer than the events that were read
@@ -72,20 +77,24 @@ export async function listEvents(read: EventReader, query: EventQuery): Promise<
     events.push(event.wire)
     taken.set(part.shard, (taken.get(part.shard) ?? 0) + 1)
   }
-  if (newestOf(parts, taken) === undefined) return { events, next: undefined }
+  if (findNewestEvent(parts, taken) === undefined) return { events, next: undefined }
   const next: Positions = new Map(
     parts.map((part) => [part.shard, resumePosition(part, taken.get(part.shard) ?? 0)]),
   )
   return { events, next }
 }
 
-async function partOf(read: EventReader, shard: number, query: EventQuery): Promise<Part> {
+async function readShardEvents(
+  read: EventReader,
+  shard: number,
+  query: EventQuery,
+): Promise<ShardEvents> {
   const { from, wanted, pageSize } = query
-  const found: Found[] = []
+  const found: MatchedEvent[] = []
   let before = from.get(shard)
   // Source 0 is the metadata group. It has few events and their keys have other formats, so they
   // are not filtered at the source.
-  const sieve = shard === 0 ? {} : { sieve: sieveOf(wanted) }
+  const sieve = shard === 0 ? {} : { sieve: buildShardFilter(wanted) }
   for (let reads = 1; ; reads += 1) {
     // Keep the first read small, because the shard reads a task for each event. If there is no
     // filter, that read is enough to fill the page.
@@ -93,11 +102,11 @@ async function partOf(read: EventReader, shard: number, query: EventQuery): Prom
       reads === 1 ? Math.min(pageSize + 1, apiLimits.pageSizeMax) : apiLimits.pageSizeMax
     const answer = await read(shard, { after: before, backwards: true, limit, waitMs: 0, ...sieve })
     for (const [i, event] of answer.events.entries()) {
-      const wire = wireOf(shard, event, { task: answer.tasks[i], answer, wanted })
+      const wire = eventToWireIfMatching(shard, event, { task: answer.tasks[i], answer, wanted })
       if (wire !== undefined) found.push({ event, wire })
     }
     before = answer.next
-    const openMs = openMsOf(answer, limit, wanted)
+    const openMs = lastScannedMsIfMore(answer, limit, wanted)
     const isEnough = found.length > pageSize || reads >= eventListLimits.readsPerPageMax
     if (openMs === undefined || isEnough) return { shard, found, reached: before, openMs }
   }
@@ -107,7 +116,14 @@ async function partOf(read: EventReader, shard: number, query: EventQuery): Prom
  * Builds a coarse filter for the shard to apply, so that it does not read and send the tasks of
  * events that cannot match.
  */
-function sieveOf({ namespace, taskId, scheduleId, types, fromMs, untilMs }: Wanted): EventSieve {
+function buildShardFilter({
+  namespace,
+  taskId,
+  scheduleId,
+  types,
+  fromMs,
+  untilMs,
+}: CompiledEventFilter): EventPrefilter {
   return {
     // The task id of a schedule's run starts with the schedule's id, so a prefix matches both.
     keyPrefix: namespace === '-' ? '' : joinKey(namespace, taskId || scheduleId || ''),
@@ -117,7 +133,11 @@ function sieveOf({ namespace, taskId, scheduleId, types, fromMs, untilMs }: Want
   }
 }
 
-function openMsOf(answer: EventsAnswer, limit: number, { fromMs }: Wanted): number | undefined {
+function lastScannedMsIfMore(
+  answer: EventsAnswer,
+  limit: number,
+  { fromMs }: CompiledEventFilter,
+): number | undefined {
   // Serialization between nodes may turn undefined into null.
   if (answer.sieved !== undefined) return answer.sieved.openMs ?? undefined
   const lastMs = answer.events.at(-1)?.atMs ?? 0
@@ -129,11 +149,11 @@ function openMsOf(answer: EventsAnswer, limit: number, { fromMs }: Wanted): numb
  * Finds the shard whose next event is the newest. `event` is undefined if that shard's next event
  * has not been scanned yet.
  */
-function newestOf(
-  parts: readonly Part[],
+function findNewestEvent(
+  parts: readonly ShardEvents[],
   taken: ReadonlyMap<number, number>,
-): { readonly part: Part; readonly event: Found | undefined } | undefined {
-  let newest: { part: Part; event: Found | undefined; atMs: number } | undefined
+): { readonly part: ShardEvents; readonly event: MatchedEvent | undefined } | undefined {
+  let newest: { part: ShardEvents; event: MatchedEvent | undefined; atMs: number } | undefined
   for (const part of parts) {
     const event = part.found[taken.get(part.shard) ?? 0]
     const atMs = event?.event.atMs ?? part.openMs
@@ -143,7 +163,7 @@ function newestOf(
   return newest
 }
 
-function resumePosition({ found, reached }: Part, taken: number): EventPosition {
+function resumePosition({ found, reached }: ShardEvents, taken: number): EventPosition {
   const next = found[taken]?.event
   return next === undefined ? reached : { index: next.index, place: next.place + 1 }
 }

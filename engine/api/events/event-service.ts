@@ -9,11 +9,11 @@ import type { CallContext } from '../request/context.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkNamespaceOrAll } from '../service/checks.ts'
 import { tooManyStreams } from '../service/errors.ts'
-import { filterOf } from '../tasks/filter-input.ts'
+import { parseTaskFilter } from '../tasks/filter-input.ts'
 import { listEvents } from './event-list.ts'
 import { type EventContext, eventSources, readEvents } from './event-source.ts'
 import { eventLimits, EventWatch, type WatchCall } from './event-watch.ts'
-import { readToken, wantedOf, writeToken } from './event-wire.ts'
+import { readToken, compileEventFilter, writeToken } from './event-wire.ts'
 
 export class EventService {
   private readonly context: EventContext
@@ -28,7 +28,7 @@ export class EventService {
     const v = new Violations()
     const { request } = call
     const namespace = checkNamespaceOrAll(v, request.namespace)
-    const filter = filterOf({ v, field: 'task_filter' }, request.taskFilter)
+    const filter = parseTaskFilter({ v, field: 'task_filter' }, request.taskFilter)
     if (filter.includesDescendants) {
       v.add('task_filter.include_descendants', 'is not for events; filter by a label of the tasks')
     }
@@ -37,7 +37,7 @@ export class EventService {
     v.check()
     if (this.watchers >= eventLimits.watchersMax) throw tooManyStreams('watchersMax')
     const { types, includeTask } = request
-    const wanted = wantedOf({ namespace, types, filter, includeTask })
+    const wanted = compileEventFilter({ namespace, types, filter, includeTask })
     this.watchers += 1
     try {
       await new EventWatch(this.context, call, wanted).run(positions)
@@ -57,7 +57,7 @@ export class EventService {
     const positions = readToken(v, 'page_token', request.pageToken)
     v.check()
     const { types, taskId, scheduleId, time } = request
-    const wanted = wantedOf({ namespace, types, filter: {}, taskId, scheduleId, time })
+    const wanted = compileEventFilter({ namespace, types, filter: {}, taskId, scheduleId, time })
     const deadlineMs = this.context.clock.monotonicMs() + call.timeoutMs
     const shards = eventSources(this.context)
     const { events, next } = await listEvents(

@@ -12,7 +12,7 @@ import { Violations } from '#engine/kernel/violations'
 import { nextTurn, until } from '#engine/testing/solo-raft-group'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { EventWatch, type WatchCall } from './event-watch.ts'
-import { type Positions, readToken, wantedOf } from './event-wire.ts'
+import { type Positions, readToken, compileEventFilter } from './event-wire.ts'
 
 interface Message {
   readonly events: readonly { readonly shard: number; readonly taskId: string }[]
@@ -72,7 +72,7 @@ async function start(t: TestContext) {
     },
   }
   const context = { router, clock: quiet, shardCount: () => shardCount }
-  const wanted = wantedOf({ namespace: 'default', types: [], filter: {} })
+  const wanted = compileEventFilter({ namespace: 'default', types: [], filter: {} })
   const watch = (reader: Reader, from: Positions = new Map()): Promise<void> => {
     t.after(() => reader.emit('cancelled'))
     return new EventWatch(context, reader as unknown as WatchCall, wanted).run(from)

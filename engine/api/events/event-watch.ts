@@ -10,7 +10,12 @@ import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition } from '#engine/shard/event-log'
 import type { MessageOutputs } from '#proto'
 import { type EventContext, eventSources, readEvents } from './event-source.ts'
-import { type Positions, type Wanted, wireOf, writeToken } from './event-wire.ts'
+import {
+  type Positions,
+  type CompiledEventFilter,
+  eventToWireIfMatching,
+  writeToken,
+} from './event-wire.ts'
 
 export const eventLimits = {
   /** The maximum number of streams that one node serves at the same time. */
@@ -23,7 +28,7 @@ export const eventLimits = {
 const waitMs = 2_000
 const readTimeoutMs = 5_000
 const heartbeatMs = 10_000
-const afterFailureMs = 200
+const retryDelayMs = 200
 
 type WatchRequest = MessageOutputs['WatchEventsRequest']
 type WatchResponse = Output<'WatchEventsResponse'>
@@ -36,7 +41,7 @@ export type WatchCall = Pick<
 export class EventWatch {
   private readonly context: EventContext
   private readonly call: WatchCall
-  private readonly wanted: Wanted
+  private readonly wanted: CompiledEventFilter
   /** The reader's position in each shard: the content of its resume token. */
   private readonly positions: Positions = new Map()
   /** Resolves when the reader disconnects or the stream fails. */
@@ -45,7 +50,7 @@ export class EventWatch {
   private failure: unknown
   private writing: Promise<void> = Promise.resolve()
 
-  constructor(context: EventContext, call: WatchCall, wanted: Wanted) {
+  constructor(context: EventContext, call: WatchCall, wanted: CompiledEventFilter) {
     this.context = context
     this.call = call
     this.wanted = wanted
@@ -56,13 +61,13 @@ export class EventWatch {
 
   async run(from: Positions): Promise<void> {
     for (const shard of eventSources(this.context)) {
-      const position = from.get(shard) ?? (await this.endOf(shard))
+      const position = from.get(shard) ?? (await this.readEndPosition(shard))
       this.positions.set(shard, position)
     }
     // The first message carries a resume token, so a reader that disconnects now misses nothing.
     await this.send([])
     const loops = [...this.positions].map(([shard, position]) => this.follow(shard, position))
-    await Promise.race([this.over.promise, ...loops, this.beat()])
+    await Promise.race([this.over.promise, ...loops, this.sendHeartbeats()])
     this.end()
     if (this.failure !== undefined) throw this.failure
   }
@@ -72,7 +77,7 @@ export class EventWatch {
     this.over.resolve()
   }
 
-  private async beat(): Promise<void> {
+  private async sendHeartbeats(): Promise<void> {
     while (!this.ended) {
       await this.pause(heartbeatMs)
       await this.send([])
@@ -89,7 +94,7 @@ export class EventWatch {
     timer?.cancel()
   }
 
-  private async endOf(shard: number): Promise<EventPosition> {
+  private async readEndPosition(shard: number): Promise<EventPosition> {
     const request = { after: undefined, backwards: false, limit: 1, waitMs: 0 }
     const deadlineMs = this.context.clock.monotonicMs() + readTimeoutMs
     return (await readEvents(this.context, shard, request, deadlineMs)).next
@@ -107,7 +112,7 @@ export class EventWatch {
         answer = await readEvents(this.context, shard, request, deadlineMs)
       } catch {
         // The shard is probably changing its leader. It retains its events, so try again.
-        await this.pause(afterFailureMs)
+        await this.pause(retryDelayMs)
         continue
       }
       if (!answer.reaches) {
@@ -120,7 +125,11 @@ export class EventWatch {
       }
       const events = answer.events
         .map((event, i) =>
-          wireOf(shard, event, { task: answer.tasks[i], answer, wanted: this.wanted }),
+          eventToWireIfMatching(shard, event, {
+            task: answer.tasks[i],
+            answer,
+            wanted: this.wanted,
+          }),
         )
         .filter((event) => event !== undefined)
       after = answer.next

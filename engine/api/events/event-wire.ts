@@ -4,7 +4,7 @@ import type { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
-import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
+import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
 import { attemptToWire, taskToWire, visibleState } from '#engine/shard/task-output'
 import { idOf, splitKey, type TaskRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
@@ -25,29 +25,29 @@ interface EventFilter {
   readonly time?: MessageOutputs['TimeRange'] | null
 }
 
-export interface Wanted extends EventFilter {
-  readonly matches: ReturnType<typeof matcherOf> | undefined
+export interface CompiledEventFilter extends EventFilter {
+  readonly matches: ReturnType<typeof createTaskMatcher> | undefined
   readonly fromMs: number
   readonly untilMs: number
 }
 
-export function wantedOf(request: EventFilter): Wanted {
+export function compileEventFilter(request: EventFilter): CompiledEventFilter {
   return {
     ...request,
-    matches: Object.keys(request.filter).length > 0 ? matcherOf(request.filter) : undefined,
+    matches: Object.keys(request.filter).length > 0 ? createTaskMatcher(request.filter) : undefined,
     fromMs: timestampMs(request.time?.from) ?? 0,
     untilMs: timestampMs(request.time?.until) ?? Number.POSITIVE_INFINITY,
   }
 }
 
 /** Converts an event to its API message. Returns undefined if it does not match the filter. */
-export function wireOf(
+export function eventToWireIfMatching(
   shard: number,
   event: ShardEvent,
   seen: {
     readonly task: TaskRecord | undefined
     readonly answer: EventsAnswer
-    readonly wanted: Wanted
+    readonly wanted: CompiledEventFilter
   },
 ): WireEvent | undefined {
   const { task, answer, wanted } = seen

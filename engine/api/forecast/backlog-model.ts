@@ -50,7 +50,7 @@ export interface Served {
   readonly backlogs: readonly Backlog[]
 }
 
-export function serve(arrivals: Arrivals, server: Server, lateMs: number): Served {
+export function simulateLimit(arrivals: Arrivals, server: Server, lateMs: number): Served {
   const { counts, nowSlot, waitedMs } = arrivals
   const starts = new Float64Array(counts.length)
   const delaysMs = new Float64Array(counts.length)
@@ -74,7 +74,7 @@ export function serve(arrivals: Arrivals, server: Server, lateMs: number): Serve
       const endMs = server.rate === Infinity ? 0 : timeToStart(server, done + waiting)
       const delayMs = Math.max(0, rampMs + endMs - atMs) + earlierMs
       const wasLate = backlog.delayMs > lateMs
-      grow(backlog, { slot, arrived, ofMinute, delayMs, earlierMs })
+      addToBacklog(backlog, { slot, arrived, ofMinute, delayMs, earlierMs })
       if (!wasLate && backlog.delayMs > lateMs) backlogs.push(backlog)
       delaysMs[slot] = delayMs
     }
@@ -87,7 +87,7 @@ export function serve(arrivals: Arrivals, server: Server, lateMs: number): Serve
   return { starts, delaysMs, backlogs }
 }
 
-function grow(
+function addToBacklog(
   backlog: Backlog,
   by: Readonly<Record<'slot' | 'arrived' | 'ofMinute' | 'delayMs' | 'earlierMs', number>>,
 ): void {

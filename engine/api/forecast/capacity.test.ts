@@ -28,9 +28,11 @@ function slowCluster() {
     }
   }
   const rate = (): number => {
-    const parts = meters.map((meter) => ({ queues: meter.ofQueues(0) }) as unknown as ShardForecast)
+    const parts = meters.map(
+      (meter) => ({ queues: meter.getQueueThroughputs(0) }) as unknown as ShardForecast,
+    )
     const capacities = new Capacities(noLimits as unknown as CapacityContext, parts, 0)
-    return Number(capacities.ofQueue('shop/crm').rate.toPrecision(2))
+    return Number(capacities.forQueue('shop/crm').rate.toPrecision(2))
   }
   run(0, { count: 400, rate: 2, delayMs: 60_000, durationMs: 5 })
   assert.equal(rate(), 2)
@@ -73,7 +75,11 @@ test("a host's connections bound its share of a queue, and a new limit discards 
   }
   const forecast = (perNode: number, updatedMs: number) => {
     const hostRates = [['shop/https://slow.example', perNode]]
-    const measured = { ...meter.ofShard(0), queues: meter.ofQueues(0), hostRates }
+    const measured = {
+      ...meter.getShardThroughput(0),
+      queues: meter.getQueueThroughputs(0),
+      hostRates,
+    }
     const parts = [1, 1, 2, 3].map(
       (nodeId) => ({ ...measured, nodeId }) as unknown as ShardForecast,
     )
@@ -81,8 +87,8 @@ test("a host's connections bound its share of a queue, and a new limit discards 
       key === 'shop//https://slow.example' ? { updatedMs } : undefined
     const context = { ...noLimits, store: { table: { get } } } as unknown as CapacityContext
     const capacities = new Capacities(context, parts, 0)
-    const { rate, basis, host } = capacities.ofQueue('shop/crm')
-    return [Number(rate.toPrecision(1)), host ?? basis, capacities.ofCluster().rate]
+    const { rate, basis, host } = capacities.forQueue('shop/crm')
+    return [Number(rate.toPrecision(1)), host ?? basis, capacities.forCluster().rate]
   }
   assert.deepEqual(forecast(500, 0), [4_000, 'https://slow.example', 4_000])
   assert.deepEqual(forecast(1_250, 0), [4_000, 'MEASURED', 4_000])

@@ -11,10 +11,10 @@ import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import {
   type Burst,
   type QueueThroughput,
-  rateOf,
+  computeDrainRate,
   type Throughput,
 } from '#engine/scheduler/forecast/throughput-meter'
-import { type LimitView, type ScopeLimit, scopeOfHost } from '#engine/scheduler/limits/limit-view'
+import { type LimitView, type ScopeLimit, toHostScope } from '#engine/scheduler/limits/limit-view'
 import { idOf, keyPrefix, namespaceOf, splitKey } from '#machine'
 
 export const capacityLimits = {
@@ -98,16 +98,16 @@ export class Capacities {
     this.#busiestShare = Math.max(...byNode.map(({ length }) => length)) / parts.length
   }
 
-  ofQueue(scope: string): Capacity {
+  forQueue(scope: string): Capacity {
     const { namespace, id } = splitKey(scope)
     const { record, message } = this.#context.view.queue(namespace, id) ?? {}
     const measures = this.#byQueue.get(scope) ?? []
-    const limited = configured(this.#context.limits.limitOf(scope), measures)
+    const limited = computeConfiguredRate(this.#context.limits.limitOf(scope), measures)
     // Ignore measurements from before the last change to the queue or to its hosts' limits, because
     // different limits may have applied then.
     const changedMs = Math.max(record?.updatedMs ?? 0, this.#hostsChangedMs(measures))
-    const measured = this.#measured(measures, changedMs)
-    const byHost = this.#byConnections(measures)
+    const measured = this.#computeMeasuredRate(measures, changedMs)
+    const byHost = this.#computeConnectionRate(measures)
     const bound = byHost.rate < limited.rate ? { ...limited, ...byHost, slowStartMs: 0 } : limited
     const isSlower = measured.rate < bound.rate * capacityLimits.measuredShareMax
     const isHeld = message !== undefined && isPaused(message, this.#nowMs)
@@ -119,24 +119,24 @@ export class Capacities {
     }
   }
 
-  ofNamespace(namespace: string): Capacity {
+  forNamespace(namespace: string): Capacity {
     const { view, limits } = this.#context
     const scope = keyPrefix(namespace)
     const limit = limits.limitOf(scope)
     const all = limit === undefined ? [] : [...this.#byQueue.values()].flat()
     const measures = all.filter(({ queue }) => namespaceOf(queue) === namespace)
     const pausedUntilMs = view.namespace(namespace)?.message.paused === true ? Infinity : 0
-    return { ...configured(limit, measures), scope, pausedUntilMs, overdueMs: undefined }
+    return { ...computeConfiguredRate(limit, measures), scope, pausedUntilMs, overdueMs: undefined }
   }
 
-  ofCluster(): Capacity {
+  forCluster(): Capacity {
     // A backlog that waited for a host is no longer a valid measurement once that host's limit has
     // changed.
     const isOutdated = ({ drain, queues }: ShardForecast): boolean =>
       drain !== undefined &&
       this.#hostsChangedMs(queues.filter((one) => one.drain?.fromMs === drain.fromMs)) >
         drain.fromMs
-    const measured = this.#measured(
+    const measured = this.#computeMeasuredRate(
       this.#parts.filter((part) => !isOutdated(part)),
       0,
     )
@@ -152,7 +152,7 @@ export class Capacities {
   }
 
   /** Computes the lowest rate at which a queue would use all connections to one of its hosts. */
-  #byConnections(measures: readonly QueueThroughput[]): Rate {
+  #computeConnectionRate(measures: readonly QueueThroughput[]): Rate {
     const samples = measures.flatMap(({ hosts = [] }) => hosts)
     const total = sum(samples.map(([, count]) => count))
     let lowest = unknown
@@ -175,7 +175,7 @@ export class Capacities {
     return measures
       .flatMap(({ hosts = [] }) => hosts)
       .filter(([host]) => host !== '')
-      .map(([host]) => this.#context.store.table.get('hostLimit', scopeOfHost(host)))
+      .map(([host]) => this.#context.store.table.get('hostLimit', toHostScope(host)))
       .reduce((latestMs, record) => Math.max(latestMs, record?.updatedMs ?? 0), 0)
   }
 
@@ -184,14 +184,14 @@ export class Capacities {
    * later burst if that was faster. Tasks are spread evenly over the shards, so a shard without a
    * measurement is assumed to have the average rate.
    */
-  #measured(all: readonly Throughput[], sinceMs: number): Rate {
+  #computeMeasuredRate(all: readonly Throughput[], sinceMs: number): Rate {
     const drains = all.flatMap(({ drain }) => (drain && drain.fromMs >= sinceMs ? [drain] : []))
     if (sum(drains.map(({ startCount }) => startCount)) < capacityLimits.startsMin) return unknown
-    const rate = (sum(drains.map(rateOf)) / drains.length) * this.#parts.length
+    const rate = (sum(drains.map(computeDrainRate)) / drains.length) * this.#parts.length
     const measuredMs = Math.max(...drains.map(({ fromMs, busyMs }) => fromMs + busyMs))
     const later = all.flatMap(({ bursts = [] }) => bursts).filter((one) => one.fromMs > measuredMs)
     return [...Map.groupBy(later, ({ minute }) => minute).values()]
-      .flatMap(rateOfBurst)
+      .flatMap(computeBurstRate)
       .reduce((a, b) => (b.rate > a.rate ? b : a), { rate, basis: 'MEASURED', measuredMs })
   }
 }
@@ -200,7 +200,7 @@ export class Capacities {
  * Computes the rate of a burst from each shard's part of it. The burst's tasks started on time, so
  * its rate is a lower bound for the capacity.
  */
-function rateOfBurst(parts: readonly Burst[]): Rate[] {
+function computeBurstRate(parts: readonly Burst[]): Rate[] {
   const count = sum(parts.map((part) => part.count))
   if (count < capacityLimits.startsMin) return []
   const untilMs = Math.max(...parts.map((part) => part.untilMs))
@@ -212,7 +212,10 @@ function rateOfBurst(parts: readonly Burst[]): Rate[] {
  * Computes the rate that the configured limits allow. By Little's law, a concurrency limit allows a
  * rate equal to the limit divided by the mean duration of an attempt.
  */
-function configured(limit: ScopeLimit | undefined, measures: readonly QueueThroughput[]) {
+function computeConfiguredRate(
+  limit: ScopeLimit | undefined,
+  measures: readonly QueueThroughput[],
+) {
   const { ratePerSecond = Infinity, concurrentMax = Infinity, slowStartMs = 0 } = limit ?? {}
   const durationsMs = measures.flatMap(({ attemptMs }) => attemptMs ?? [])
   const lacksDuration = concurrentMax < Infinity && durationsMs.length === 0

@@ -10,12 +10,12 @@ import type { ForecastRequest } from './forecast-input.ts'
 import { limitsToWire, stepsToWire } from './forecast-output.ts'
 import { Prediction } from './prediction.ts'
 
-export async function lanesOf(
+export async function computeLanes(
   whole: { readonly parts: readonly ShardForecast[]; readonly prediction: Prediction },
   request: ForecastRequest,
   context: { readonly capacities: Capacities; readonly clock: Clock },
 ): Promise<{ readonly lanes: readonly Output<'ForecastLane'>[]; readonly queueCount: number }> {
-  const queues = rankedQueues(whole.parts, whole.prediction)
+  const queues = rankQueues(whole.parts, whole.prediction)
   const lanes: Output<'ForecastLane'>[] = []
   for (const name of queues.slice(0, request.lanesMax)) {
     const own = whole.parts.map((part) => ({
@@ -23,16 +23,16 @@ export async function lanesOf(
       taskSlots: part.taskSlots.filter(({ queue }) => queue === name),
       runSlots: part.runSlots.filter(({ queue }) => queue === name),
     }))
-    const steps = stepsToWire(await Prediction.of(own, request, context), request.stepMs)
+    const steps = stepsToWire(await Prediction.compute(own, request, context), request.stepMs)
     const { taskCounts, runCounts, waitingCounts, delaySeconds } = steps
-    const [limit = null] = limitsToWire([context.capacities.ofQueue(name)])
+    const [limit = null] = limitsToWire([context.capacities.forQueue(name)])
     lanes.push({ limit, taskCounts, runCounts, waitingCounts, delaySeconds })
   }
   return { lanes, queueCount: queues.length }
 }
 
 /** Lists the queues that will be late, longest delay first, and then the rest, busiest first. */
-function rankedQueues(parts: readonly ShardForecast[], { latePeriods }: Prediction): string[] {
+function rankQueues(parts: readonly ShardForecast[], { latePeriods }: Prediction): string[] {
   const due = new Map<string, number>()
   for (const { queue, counts } of parts.flatMap((part) => [...part.taskSlots, ...part.runSlots])) {
     const count = counts.reduce((sum, one) => sum + one, 0)

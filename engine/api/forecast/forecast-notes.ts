@@ -15,7 +15,7 @@ export function isLowerBound({ untilMs }: Span, parts: readonly ShardForecast[])
   return parts.some(({ countedUntilMs }) => countedUntilMs < untilMs)
 }
 
-export function notesOf(
+export function buildForecastNotes(
   request: ForecastRequest,
   parts: readonly ShardForecast[],
   { limits, overdueCount, latePeriods }: Prediction,
@@ -43,21 +43,21 @@ export function notesOf(
   }
   if (unmeasured.length > 0) {
     notes.push(
-      `The concurrency limit of ${listOf(unmeasured)} is left out until an attempt there has ` +
+      `The concurrency limit of ${formatNames(unmeasured)} is left out until an attempt there has ` +
         'ended and shows how long one takes.',
     )
   }
   const hosts = latePeriods.flatMap((one) => (one.isPaused ? [] : (one.capacity.host ?? [])))
   if (hosts.length > 0) {
     notes.push(
-      `The connections to ${listOf([...new Set(hosts)])} are the limit, if the coming tasks call ` +
+      `The connections to ${formatNames([...new Set(hosts)])} are the limit, if the coming tasks call ` +
         'the same hosts as the recent ones. "schedctl target limit --connections" raises it.',
     )
   }
   const sampled = [...new Set(parts.flatMap((part) => part.sampledQueues ?? []))].sort()
   if (sampled.length > 0) {
     notes.push(
-      `The tasks of the large queues (${listOf(sampled.map(idOf))}) are counted from a sample ` +
+      `The tasks of the large queues (${formatNames(sampled.map(idOf))}) are counted from a sample ` +
         `of 1 in ${countLimits.sampleEvery}. Their sum is exact; a queue's count of 100,000 ` +
         'may be off by 5 %, and a count of 10,000 by 16 %.',
     )
@@ -81,7 +81,7 @@ export function notesOf(
   return notes
 }
 
-function listOf(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : ''
   return `${names.slice(0, namesMax).join(', ')}${more}`
 }

@@ -5,7 +5,7 @@ import type { Output } from '#engine/kernel/wire-types'
 import type { RunSource } from '#engine/scheduler/forecast/run-plan'
 import { slotMs } from '#engine/scheduler/forecast/slot-counts'
 import { splitKey } from '#machine'
-import { spanWords, tryCronWords } from '../service/time-words.ts'
+import { describeDuration, tryDescribeCron } from '../service/time-words.ts'
 import type { Capacity } from './capacity.ts'
 import { forecastLimits } from './forecast-input.ts'
 import type { LatePeriod, Prediction } from './prediction.ts'
@@ -47,11 +47,11 @@ export function periodsToWire(periods: readonly LatePeriod[]): Output<'LatePerio
     const { capacity, isPaused, fromMs, untilMs, delayMs, taskCount, peakMs } = period
     const ends = delayMs < Infinity
     return {
-      ...namesOf(capacity.scope),
+      ...parseScope(capacity.scope),
       cause: `FORECAST_BASIS_${isPaused ? 'PAUSED' : capacity.basis}`,
       startTime: toTimestamp(fromMs),
-      endTime: ends ? toTimestamp(wholeSeconds(untilMs)) : null,
-      maxDelay: ends ? toDuration(wholeSeconds(delayMs)) : null,
+      endTime: ends ? toTimestamp(roundToSeconds(untilMs)) : null,
+      maxDelay: ends ? toDuration(roundToSeconds(delayMs)) : null,
       taskCount: String(Math.round(taskCount)),
       peakTime: toTimestamp(peakMs),
       rate: rateToWire(capacity),
@@ -62,7 +62,7 @@ export function periodsToWire(periods: readonly LatePeriod[]): Output<'LatePerio
 
 export function limitsToWire(limits: readonly Capacity[]): Output<'ForecastLimit'>[] {
   return limits.slice(0, forecastLimits.listedMax).map((capacity) => ({
-    ...namesOf(capacity.scope),
+    ...parseScope(capacity.scope),
     rate: rateToWire(capacity),
     basis: `FORECAST_BASIS_${capacity.basis}`,
     measureTime: toTimestamp(capacity.measuredMs),
@@ -75,9 +75,9 @@ export function sourcesToWire(sources: readonly RunSource[]): Output<'ForecastSo
     .toSorted((a, b) => b.count - a.count || a.firstMs - b.firstMs)
     .slice(0, forecastLimits.listedMax)
     .map(({ queue, times, timeZone, jitterMs, count, scheduleCount, scheduleIds, firstMs }) => ({
-      ...namesOf(queue),
+      ...parseScope(queue),
       times,
-      timesSummary: timesWords(times),
+      timesSummary: describeTimes(times),
       timeZone,
       jitter: jitterMs === 0 ? null : toDuration(jitterMs),
       count: String(count),
@@ -91,16 +91,17 @@ export function sourcesToWire(sources: readonly RunSource[]): Output<'ForecastSo
  * Describes a schedule's intervals and cron expressions in words. Other text is left unchanged. So
  * is an expression with `H`, a hashed value that differs for each schedule.
  */
-function timesWords(times: string): string {
-  const wordsOf = (part: string): string => {
+function describeTimes(times: string): string {
+  const describePart = (part: string): string => {
     const seconds = /^every ([\d.]+)s$/.exec(part)?.[1]
-    if (seconds !== undefined) return `every ${spanWords(Math.round(Number(seconds) * 1_000))}`
-    return tryCronWords(part, '') ?? part
+    if (seconds !== undefined)
+      return `every ${describeDuration(Math.round(Number(seconds) * 1_000))}`
+    return tryDescribeCron(part, '') ?? part
   }
-  return times.split('; ').map(wordsOf).join('; ')
+  return times.split('; ').map(describePart).join('; ')
 }
 
-function namesOf(scope: string): { namespace: string; queue: string } {
+function parseScope(scope: string): { namespace: string; queue: string } {
   const { namespace, id: queue } = splitKey(scope)
   return { namespace, queue }
 }
@@ -118,6 +119,6 @@ export function rateToWire({ rate, basis }: Capacity): number {
  * Rounds to whole seconds, with a cap of 200 years. Without the cap, millions of tasks at the
  * lowest rate would end later than a Timestamp can represent.
  */
-function wholeSeconds(ms: number): number {
+function roundToSeconds(ms: number): number {
   return Math.round(Math.min(ms, 200 * 365 * 86_400_000) / 1_000) * 1_000
 }

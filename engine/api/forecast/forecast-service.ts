@@ -5,7 +5,7 @@
 import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import { mergedSources, type RunSource } from '#engine/scheduler/forecast/run-plan'
+import { mergeSources, type RunSource } from '#engine/scheduler/forecast/run-plan'
 import { changedIdsMax } from '#engine/scheduler/forecast/schedule-groups'
 import type { ForecastQuery, ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import type { Span } from '#engine/kernel/time-span'
@@ -15,31 +15,31 @@ import type { CallContext, ServiceContext, ShardContext } from '../request/conte
 import type { Methods } from '../request/methods.ts'
 import { notFound, refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
-import { validated } from '../service/checks.ts'
+import { runValidation } from '../service/checks.ts'
 import { Capacities, type CapacityContext } from './capacity.ts'
 import { checkForecast, type ForecastRequest, minuteMs } from './forecast-input.ts'
-import { lanesOf } from './forecast-lanes.ts'
-import { isLowerBound, notesOf } from './forecast-notes.ts'
+import { computeLanes } from './forecast-lanes.ts'
+import { isLowerBound, buildForecastNotes } from './forecast-notes.ts'
 import { limitsToWire, periodsToWire, sourcesToWire, stepsToWire } from './forecast-output.ts'
 import { forEachSlot, Prediction, type PredictionQuery } from './prediction.ts'
 
 export const forecastMethods: Methods<'ScheduleService', ServiceContext & CapacityContext> = {
   async GetForecast(context, wire, call) {
-    const request = validated((v) => checkForecast(v, wire, context.clock.wallMs()))
+    const request = runValidation((v) => checkForecast(v, wire, context.clock.wallMs()))
     await checkNames(context, request, call)
     const { parts, prediction, capacities } = await predict(context, request, call)
-    checkNarrowed(request, parts)
+    assertWhatIfSupported(request, parts)
     const forecast = {
       startTime: toTimestamp(request.fromMs),
       step: toDuration(request.stepMs),
       ...stepsToWire(prediction, request.stepMs),
-      ...(await lanesOf({ parts, prediction }, request, { capacities, clock: context.clock })),
+      ...(await computeLanes({ parts, prediction }, request, { capacities, clock: context.clock })),
       overdueCount: String(prediction.overdueCount),
       latePeriods: periodsToWire(prediction.latePeriods),
       limits: limitsToWire(prediction.limits),
-      peak: await peakOf(context, { request, parts, prediction }, call),
+      peak: await describePeak(context, { request, parts, prediction }, call),
       sources: sourcesToWire([...runSources(parts), ...taskSources(parts, request, request)]),
-      notes: notesOf(request, parts, prediction),
+      notes: buildForecastNotes(request, parts, prediction),
       lowerBound: isLowerBound(request, parts),
       changedScheduleIds: parts
         .flatMap((part) => part.changedIds)
@@ -63,7 +63,7 @@ export async function predict(
 ): Promise<Predicted & { readonly capacities: Capacities }> {
   const parts = await askShards(context, query, call)
   const capacities = new Capacities(context, parts, query.nowMs)
-  const prediction = await Prediction.of(parts, query, { capacities, clock: context.clock })
+  const prediction = await Prediction.compute(parts, query, { capacities, clock: context.clock })
   return { parts, prediction, capacities }
 }
 
@@ -77,7 +77,7 @@ function askShards(context: ShardContext, query: ForecastQuery, call: CallContex
  * Rejects a what-if that selects schedules by time zone or jitter unless all shard leaders support
  * that. An older node would ignore the selection and simulate the change on too many schedules.
  */
-function checkNarrowed({ whatIf }: ForecastRequest, parts: readonly ShardForecast[]): void {
+function assertWhatIfSupported({ whatIf }: ForecastRequest, parts: readonly ShardForecast[]): void {
   const isNarrow = whatIf && (whatIf.timeZone !== '' || whatIf.currentJitterMs !== undefined)
   if (isNarrow !== true || parts.every((part) => part.narrowsWhatIf)) return
   const message = 'a what-if by time zone or current jitter needs version 0.6.0 on every node'
@@ -101,12 +101,12 @@ async function checkNames(
   }
 }
 
-async function peakOf(
+async function describePeak(
   context: ShardContext,
   { request, parts, prediction }: Predicted & { readonly request: ForecastRequest },
   call: CallContext,
 ): Promise<Output<'ForecastPeak'> | null> {
-  const peak = peakSpan(request, prediction)
+  const peak = findPeakSpan(request, prediction)
   if (peak === undefined) return null
   const { isWorstDelay, ...focus } = peak
   const focused = await askShards(context, { ...request, focus }, call)
@@ -121,7 +121,7 @@ async function peakOf(
   }
 }
 
-function peakSpan(
+function findPeakSpan(
   request: ForecastRequest,
   prediction: Prediction,
 ): (Span & { readonly isWorstDelay: boolean }) | undefined {
@@ -144,7 +144,7 @@ function peakSpan(
 }
 
 function runSources(parts: readonly ShardForecast[]): RunSource[] {
-  return mergedSources(parts.flatMap(({ sources }) => sources))
+  return mergeSources(parts.flatMap(({ sources }) => sources))
 }
 
 /** Counts the stored tasks that fall due in the span, and returns one source per queue. */
@@ -167,5 +167,5 @@ function taskSources(
       })
       return source
     })
-  return mergedSources(sources.filter(({ count }) => count > 0))
+  return mergeSources(sources.filter(({ count }) => count > 0))
 }

@@ -3,7 +3,7 @@
 //   FORECAST-3. The event is emitted once per queue, and not again until the queue has been
 //       predicted to be on time. A new leader may repeat it.
 
-import { metadataEvent } from '#engine/cluster/metadata/journal'
+import { createMetadataEvent } from '#engine/cluster/metadata/journal'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { SchedulerError } from '#engine/kernel/errors'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
@@ -84,7 +84,12 @@ export class ForecastWatch {
       if (period.isPaused || late.has(scope) || late.size >= forecastLimits.listedMax) continue
       late.set(scope, period)
       if (this.#late.has(scope) || !mayEmit()) continue
-      emit(metadataEvent('FORECAST_LATE', nowMs, { key: scope, message: messageOf(period) }))
+      emit(
+        createMetadataEvent('FORECAST_LATE', nowMs, {
+          key: scope,
+          message: describeLatePeriod(period),
+        }),
+      )
     }
     // While a new shard leader is still counting its tasks, a late queue may appear to be on time.
     // Keep the earlier findings until the counts are complete.
@@ -97,18 +102,18 @@ function ignoreOlderNodes(error: unknown): void {
   if (!(error instanceof SchedulerError && error.code === 'UNIMPLEMENTED')) throw error
 }
 
-function messageOf({ capacity, fromMs, taskCount, delayMs }: LatePeriod): string {
+function describeLatePeriod({ capacity, fromMs, taskCount, delayMs }: LatePeriod): string {
   const { scope, host } = capacity
   const by = host === undefined ? '' : `, which the connections to ${host} allow`
   const ofTenant = scope.endsWith('/') ? `namespace ${scope.slice(0, -1)}` : `queue ${scope}`
   return (
     `from ${new Date(fromMs).toISOString()}, ${Math.round(taskCount)} tasks of ` +
     `${scope === '' ? 'the cluster' : ofTenant} will start up to ${Math.round(delayMs / 1_000)} ` +
-    `s late, at ${rateToWire(capacity)} per second${by}; see "${commandFor(scope)}"`
+    `s late, at ${rateToWire(capacity)} per second${by}; see "${formatForecastCommand(scope)}"`
   )
 }
 
-function commandFor(scope: string): string {
+function formatForecastCommand(scope: string): string {
   const namespace = namespaceOf(scope)
   if (scope === '') return 'schedctl forecast --all-namespaces'
   return `schedctl forecast${namespace === 'default' ? '' : ` --namespace ${namespace}`}`

@@ -6,7 +6,7 @@ import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import type { Span } from '#engine/kernel/time-span'
 import { type QueueSlots, slotMs } from '#engine/scheduler/forecast/slot-counts'
 import { namespaceOf } from '#machine'
-import { type Arrivals, type Backlog, serve } from './backlog-model.ts'
+import { type Arrivals, type Backlog, simulateLimit } from './backlog-model.ts'
 import type { Capacities, Capacity } from './capacity.ts'
 
 /** The delay above which a task counts as late, unless the request or the queue sets another. */
@@ -45,34 +45,34 @@ export class Prediction {
     this.starts = this.#zeros()
   }
 
-  static async of(
+  static async compute(
     parts: readonly ShardForecast[],
     query: PredictionQuery,
     { capacities, clock }: { readonly capacities: Capacities; readonly clock: Clock },
   ): Promise<Prediction> {
     const prediction = new Prediction(query)
-    const tasks = byQueue(parts.flatMap(({ taskSlots }) => taskSlots))
-    const runs = byQueue(parts.flatMap(({ runSlots }) => runSlots))
+    const tasks = groupByQueue(parts.flatMap(({ taskSlots }) => taskSlots))
+    const runs = groupByQueue(parts.flatMap(({ runSlots }) => runSlots))
     const names = new Set([...tasks.keys(), ...runs.keys()].sort())
     const ofCluster = prediction.#zeros()
     for (const [namespace, queues] of Map.groupBy(names, namespaceOf)) {
       const ofNamespace = prediction.#zeros()
       for (const queue of queues) {
         await nextTurn(clock)
-        const arrivals = prediction.#arrivalsOf(tasks.get(queue) ?? [], runs.get(queue) ?? [])
-        addTo(ofNamespace, prediction.#pass(arrivals, capacities.ofQueue(queue)))
+        const arrivals = prediction.#collectArrivals(tasks.get(queue) ?? [], runs.get(queue) ?? [])
+        addTo(ofNamespace, prediction.#applyLimit(arrivals, capacities.forQueue(queue)))
       }
-      const capacity = capacities.ofNamespace(namespace)
-      addTo(ofCluster, prediction.#pass(prediction.#fresh(ofNamespace), capacity))
+      const capacity = capacities.forNamespace(namespace)
+      addTo(ofCluster, prediction.#applyLimit(prediction.#toArrivals(ofNamespace), capacity))
     }
-    const cluster = capacities.ofCluster()
-    prediction.starts = prediction.#pass(prediction.#fresh(ofCluster), cluster)
+    const cluster = capacities.forCluster()
+    prediction.starts = prediction.#applyLimit(prediction.#toArrivals(ofCluster), cluster)
     prediction.limits.unshift(cluster)
     prediction.latePeriods.sort((a, b) => b.delayMs - a.delayMs || a.fromMs - b.fromMs)
     return prediction
   }
 
-  #arrivalsOf(tasks: readonly QueueSlots[], runs: readonly QueueSlots[]): Arrivals {
+  #collectArrivals(tasks: readonly QueueSlots[], runs: readonly QueueSlots[]): Arrivals {
     const nowSlot = this.#nowSlot
     const counts = this.#zeros()
     let [overdue, waitedMs] = [0, 0]
@@ -94,12 +94,16 @@ export class Prediction {
   }
 
   /** Applies one limit, records the resulting delays, and returns the starts in each slot. */
-  #pass(arrivals: Arrivals, capacity: Capacity): Float64Array {
+  #applyLimit(arrivals: Arrivals, capacity: Capacity): Float64Array {
     const { fromMs, lateMs = capacity.overdueMs ?? lateDefaultMs } = this.#query
     const { rate, scope, lacksDuration, pausedUntilMs } = capacity
     if (scope !== '' && (rate < Infinity || lacksDuration)) this.limits.push(capacity)
     if (rate === Infinity && pausedUntilMs === 0) return arrivals.counts
-    const served = serve(arrivals, { ...capacity, resumesMs: pausedUntilMs - fromMs }, lateMs)
+    const served = simulateLimit(
+      arrivals,
+      { ...capacity, resumesMs: pausedUntilMs - fromMs },
+      lateMs,
+    )
     served.delaysMs.forEach((delayMs, slot) => {
       if (delayMs < Infinity) this.delaysMs[slot] = Math.max(this.delaysMs[slot] ?? 0, delayMs)
     })
@@ -116,7 +120,7 @@ export class Prediction {
     return served.starts
   }
 
-  #fresh(counts: Float64Array): Arrivals {
+  #toArrivals(counts: Float64Array): Arrivals {
     return { counts, nowSlot: this.#nowSlot, waitedMs: 0 }
   }
 
@@ -125,7 +129,7 @@ export class Prediction {
   }
 }
 
-function byQueue(all: readonly QueueSlots[]): Map<string, QueueSlots[]> {
+function groupByQueue(all: readonly QueueSlots[]): Map<string, QueueSlots[]> {
   return Map.groupBy(all, ({ queue }) => queue)
 }
 

@@ -7,7 +7,7 @@ import type { HistoryQuery } from '#engine/shard/history/history-sums'
 import { tiers } from '#engine/shard/history/shard-history'
 import { type MessageOutputs, namePatterns } from '#proto'
 import { checkNamespace } from '../request/validate.ts'
-import { spanWords } from '../service/time-words.ts'
+import { describeDuration } from '../service/time-words.ts'
 
 type Request = MessageOutputs['GetHistoryRequest']
 
@@ -20,17 +20,17 @@ export function checkHistory(
   nowMs: number,
 ): Omit<HistoryQuery, 'createdMs'> {
   const namespace = checkNamespace(v, 'namespace', request.namespace)
-  const only = checkOnly(v, request)
+  const only = checkQueueOrReceiver(v, request)
   const oldestMs = nowMs - coarsest.keptMs
   const endMs = Math.min(timestampMs(request.endTime) ?? Infinity, nowMs + 1)
   const startMs = Math.max(timestampMs(request.startTime) ?? endMs - spanMsDefault, oldestMs)
   if (endMs <= oldestMs) {
-    v.add('end_time', `must be within the ${spanWords(coarsest.keptMs)} that are kept`)
+    v.add('end_time', `must be within the ${describeDuration(coarsest.keptMs)} that are kept`)
   } else if (startMs >= endMs) v.add('start_time', 'must be in the past, and before end_time')
   const finest = tiers.find(({ keptMs }) => startMs >= nowMs - keptMs) ?? coarsest
   const stepMs = durationMs(request.step) ?? finest.stepMs
   if (stepMs <= 0 || stepMs > coarsest.keptMs || stepMs % finest.stepMs !== 0) {
-    const [least, most] = [finest.stepMs, coarsest.keptMs].map(spanWords)
+    const [least, most] = [finest.stepMs, coarsest.keptMs].map(describeDuration)
     v.add('step', `must be a multiple of ${least} for a time this far back, and at most ${most}`)
   }
   v.check()
@@ -44,7 +44,7 @@ export function checkHistory(
   return { namespace, only, tier, stepMs, fromMs, untilMs: Math.ceil(endMs / stepMs) * stepMs }
 }
 
-function checkOnly(v: Violations, { queue, receiver }: Request): HistoryQuery['only'] {
+function checkQueueOrReceiver(v: Violations, { queue, receiver }: Request): HistoryQuery['only'] {
   if (queue !== '' && receiver !== '') {
     v.add('receiver', 'cannot be combined with queue: receivers are counted over all queues')
   }

@@ -20,9 +20,9 @@ import type { Duration__Output } from '#proto'
 import type { ClusterContext } from '../cluster/api-node.ts'
 import type { Methods } from '../request/methods.ts'
 import { notFound, refresh } from '../request/resource-calls.ts'
-import { validated } from '../service/checks.ts'
+import { runValidation } from '../service/checks.ts'
 import { checkHistory } from './history-input.ts'
-import { historyOf } from './history-view.ts'
+import { readHistory } from './history-view.ts'
 
 /** The maximum number of queues, and of receivers, that a response lists individually. */
 const listedMax = 100
@@ -31,14 +31,14 @@ export const historyMethods: Methods<'ClusterService', ClusterContext> = {
   async GetHistory(context, request, call) {
     const { node, view } = context
     const nowMs = node.quorumBoundedClock.wallMs()
-    const asked = validated((v) => checkHistory(v, request, nowMs))
+    const asked = runValidation((v) => checkHistory(v, request, nowMs))
     const { namespace, fromMs, stepMs } = asked
     // History from before the namespace was created is hidden. That does not apply to the default
     // namespace, which always exists but gets a record only when it is first changed.
     const record = namespace === defaultNamespace ? undefined : view.namespace(namespace)?.record
     const nodes = node.nodeIds().filter((id) => node.isAlive(id))
     const sources = { calls: node.cluster, nodes, shardCount: node.topology.shards, nowMs }
-    const found = await historyOf(sources, { ...asked, createdMs: record?.createdMs ?? 0 })
+    const found = await readHistory(sources, { ...asked, createdMs: record?.createdMs ?? 0 })
     // Reject an unknown queue, so that a misspelt name does not look like an idle queue. A deleted
     // queue that still has history is accepted.
     const { queue } = request
@@ -68,13 +68,13 @@ export const historyMethods: Methods<'ClusterService', ClusterContext> = {
  */
 function totalsToWire(totals: HistoryPart['queues']): Output<'HistoryTotal'>[] {
   const { failedAttempts, expired, skipped, succeeded, created } = columns
-  const more = (a: Counts, b: Counts, ...those: number[]): number =>
+  const compareColumns = (a: Counts, b: Counts, ...those: number[]): number =>
     those.reduce((sum, column) => sum + (b[column] ?? 0) - (a[column] ?? 0), 0)
   const ranked = totals.toSorted(
     ([nameA, a], [nameB, b]) =>
       Number(nameA === otherName) - Number(nameB === otherName) ||
-      more(a, b, failedAttempts, expired, skipped) ||
-      more(a, b, succeeded, created) ||
+      compareColumns(a, b, failedAttempts, expired, skipped) ||
+      compareColumns(a, b, succeeded, created) ||
       compareText(nameA, nameB),
   )
   const rows: Rows = new Map()

@@ -33,18 +33,18 @@ interface Replica extends ShardCoverage {
  */
 const lagMaxMs = 2_000
 
-export async function historyOf(
+export async function readHistory(
   sources: HistorySources,
   query: HistoryQuery,
 ): Promise<HistoryPart> {
   const { calls, shardCount, nowMs } = sources
-  const byGroup = Map.groupBy(await replicasOf(sources, query.tier), ({ group }) => group)
+  const byGroup = Map.groupBy(await fetchReplicaCoverage(sources, query.tier), ({ group }) => group)
   const steps = tierSteps(query, nowMs)
   const sums = new HistorySums(query)
   const asked = new Map<number, ShardSteps[]>()
   for (let raftGroup = 1; raftGroup <= shardCount; raftGroup += 1) {
-    const replicas = withUnheardTime(byGroup.get(raftGroup) ?? [], nowMs)
-    const chosen = steps.map((step) => ({ ...step, ...choose(replicas, step) }))
+    const replicas = rankAndAddLagGaps(byGroup.get(raftGroup) ?? [], nowMs)
+    const chosen = steps.map((step) => ({ ...step, ...chooseReplica(replicas, step) }))
     for (const { fromMs, missingMs } of chosen) if (missingMs > 0) sums.markIncomplete(fromMs)
     for (const [node, own] of Map.groupBy(chosen, (step) => step.node)) {
       const stepsMs = own.map(({ fromMs }) => fromMs)
@@ -65,7 +65,10 @@ export async function historyOf(
  * Asks each node which periods its replicas cover. Nodes of version 0.5.0 reject the call and are
  * left out.
  */
-async function replicasOf({ calls, nodes }: HistorySources, tier: number): Promise<Replica[]> {
+async function fetchReplicaCoverage(
+  { calls, nodes }: HistorySources,
+  tier: number,
+): Promise<Replica[]> {
   const answers = nodes.map(async (node) => {
     const { shards = [] } = (await calls.tryCall(node, 'historyCoverage', { tier })) ?? {}
     return shards.map((shard) => ({ ...shard, node }))
@@ -77,12 +80,12 @@ async function replicasOf({ calls, nodes }: HistorySources, tier: number): Promi
  * Sorts the replicas, most advanced first, and adds an open-ended gap to those that lag. The time
  * since a replica's last entry is known to be idle only if the leader has no later entry.
  */
-function withUnheardTime(replicas: readonly Replica[], nowMs: number): Replica[] {
+function rankAndAddLagGaps(replicas: readonly Replica[], nowMs: number): Replica[] {
   const leader = replicas
     .filter(({ isCurrent }) => isCurrent)
     .sort((a, b) => b.term - a.term)
     .at(0)
-  const isLevel = ({ term, index, atMs }: Replica): boolean =>
+  const isCaughtUp = ({ term, index, atMs }: Replica): boolean =>
     leader !== undefined &&
     term >= leader.term &&
     (index >= leader.index || atMs >= nowMs - lagMaxMs)
@@ -90,7 +93,9 @@ function withUnheardTime(replicas: readonly Replica[], nowMs: number): Replica[]
     (a, b) => Number(b === leader) - Number(a === leader) || b.term - a.term || b.index - a.index,
   )
   return furthestFirst.map((one) =>
-    isLevel(one) ? one : { ...one, gaps: [...one.gaps, { fromMs: one.atMs, untilMs: Infinity }] },
+    isCaughtUp(one)
+      ? one
+      : { ...one, gaps: [...one.gaps, { fromMs: one.atMs, untilMs: Infinity }] },
   )
 }
 
@@ -103,7 +108,7 @@ function tierSteps({ tier, fromMs, untilMs, createdMs }: HistoryQuery, nowMs: nu
     .map((startMs) => ({ fromMs: startMs, untilMs: startMs + stepMs }))
 }
 
-function choose(replicas: readonly Replica[], step: Span) {
+function chooseReplica(replicas: readonly Replica[], step: Span) {
   const overlapMs = ({ fromMs, untilMs }: Span): number =>
     Math.max(0, Math.min(untilMs, step.untilMs) - Math.max(fromMs, step.fromMs))
   let best: { node: number | undefined; missingMs: number } = {

@@ -18,7 +18,7 @@ import type { Measurement } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { Entry } from '#raft/core'
 import { checkHistory } from './history-input.ts'
-import { historyOf, type HistorySources } from './history-view.ts'
+import { readHistory, type HistorySources } from './history-view.ts'
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000]
 const startMs = 20_000 * dayMs
@@ -52,10 +52,10 @@ class Shard {
       const history = this.nodes[id]?.history
       return name === 'history'
         ? history?.read(query, shards)
-        : { shards: history?.coverageOf(tier) }
+        : { shards: history?.getCoverage(tier) }
     }
     const sources = { calls: { tryCall }, nodes: [...this.nodes.keys()], nowMs: this.nowMs }
-    return historyOf({ ...sources, shardCount: 1 } as HistorySources, { ...whole, ...more })
+    return readHistory({ ...sources, shardCount: 1 } as HistorySources, { ...whole, ...more })
   }
 }
 
@@ -103,7 +103,7 @@ class Node {
   }
 
   async save(): Promise<void> {
-    await this.history?.saved()
+    await this.history?.saveNow()
   }
 
   apply(): void {
@@ -248,7 +248,7 @@ test('without room, or with age, the oldest steps become a gap', () => {
     )
   }
   const keptHours = (): number =>
-    201 - ((history.coverageOf(2).gaps[0]?.untilMs ?? 0) - startMs) / hourMs
+    201 - ((history.getCoverage(2).gaps[0]?.untilMs ?? 0) - startMs) / hourMs
   assert.equal(history.tierAt(2).steps.size, keptHours())
   assert.ok(history.bytes <= 30_000 && keptHours() > 30, `${history.bytes} bytes`)
   history.trim(startMs + 191 * hourMs + 8 * dayMs)

@@ -2,8 +2,8 @@
 // namespace `default` always exists, and a namespace that is not empty cannot be deleted.
 
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
-import { targetRemovals } from '#engine/catalog/disabled-targets'
-import { keyRemovals } from '#engine/catalog/key-record'
+import { buildTargetRemovals } from '#engine/catalog/disabled-targets'
+import { buildKeyRemovals } from '#engine/catalog/key-record'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { secretCount } from '#engine/catalog/secrets/secret-records'
 import { defaultNamespace } from '#engine/kernel/default-names'
@@ -11,15 +11,15 @@ import { invalid, Violations } from '#engine/kernel/violations'
 import { rateLimits } from '#engine/shard/queue-rates'
 import { keyPrefix } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs, snakeCase } from '#proto'
-import { grantRemovals } from '../access/access-records.ts'
+import { planGrantRemovals } from '../access/access-records.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkHosts, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
-import { pageOfMessages, refresh } from '../request/resource-calls.ts'
+import { paginateMessages, refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
-import { validated } from '../service/checks.ts'
+import { runValidation } from '../service/checks.ts'
 import {
   createResource,
   deleteResource,
@@ -29,7 +29,7 @@ import {
   updateResource,
   withRecordFields,
 } from '../service/crud.ts'
-import { busy } from '../service/errors.ts'
+import { busyError } from '../service/errors.ts'
 import { usageReader } from '../tasks/usage-reader.ts'
 
 type Namespace = MessageOutputs['Namespace']
@@ -67,8 +67,8 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
     const notifying =
       table.list('rule', keyPrefix(id)).length + table.list('channel', keyPrefix(id)).length
     assertNone(id, notifying, 'notification rules or channels')
-    const keys = keyRemovals(table, { namespace: id })
-    return [...keys, ...targetRemovals(table, id), ...grantRemovals(table, id)]
+    const keys = buildKeyRemovals(table, { namespace: id })
+    return [...keys, ...buildTargetRemovals(table, id), ...planGrantRemovals(table, id)]
   },
 }
 
@@ -83,9 +83,9 @@ export const namespaceMethods: Methods<'NamespaceService'> = {
   UpdateNamespace: async (...args) => ({ namespace: await updateResource(namespaces, ...args) }),
 
   async ListNamespaces(context, request, call) {
-    const paging = validated((v) => checkPaging(v, request))
+    const paging = runValidation((v) => checkPaging(v, request))
     await refresh(context, call)
-    const page = pageOfMessages(
+    const page = paginateMessages(
       context.view.namespaces(),
       paging,
       ({ message }) => message.namespace,
@@ -125,7 +125,11 @@ function queueCount(view: ResourceView, namespace: string): number {
 
 function assertNone(id: string, count: number, contents: string): void {
   if (count === 0) return
-  throw busy('namespace', id, `namespace ${id} still holds ${count} ${contents}; delete them first`)
+  throw busyError(
+    'namespace',
+    id,
+    `namespace ${id} still holds ${count} ${contents}; delete them first`,
+  )
 }
 
 function checkDefinition(v: Violations, namespace: Namespace): void {

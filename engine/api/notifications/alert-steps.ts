@@ -44,30 +44,30 @@ export function nextAlert(before: Alert | undefined, step: Step): Alert | undefi
   const { policy, found, streak, nowMs } = step
   const isMet = found.subjectCount > 0
   if (before?.status !== 'firing') {
-    return isMet && streak.forMs >= policy.fireAfterMs ? fired(before, step) : before
+    return isMet && streak.forMs >= policy.fireAfterMs ? fireAlert(before, step) : before
   }
-  if (before.queue !== policy.queue) return closed(before, nowMs)
-  const alert = { ...before, deliveries: deliveriesFor(policy.channels, before.deliveries) }
+  if (before.queue !== policy.queue) return closeAlert(before, nowMs)
+  const alert = { ...before, deliveries: reconcileDeliveries(policy.channels, before.deliveries) }
   if (!isMet) {
     const isOver = found.isComplete && streak.forMs >= policy.resolveAfterMs
-    return isOver ? revised({ ...alert, status: 'cleared' }, nowMs) : alert
+    return isOver ? reviseAlert({ ...alert, status: 'cleared' }, nowMs) : alert
   }
   const quietMs = nowMs - alert.revisedMs
   const isUpdate = quietMs >= policy.groupIntervalMs && hasGrown(alert, found)
   const isDue = isUpdate || quietMs >= policy.repeatIntervalMs
-  return isDue ? revised({ ...alert, ...contentOf(step) }, nowMs) : alert
+  return isDue ? reviseAlert({ ...alert, ...buildAlertContent(step) }, nowMs) : alert
 }
 
 /** Closes an alert whose condition is no longer watched by its rule. */
-export function closed(alert: Alert, nowMs: number): Alert {
-  return alert.status === 'firing' ? revised({ ...alert, status: 'closed' }, nowMs) : alert
+export function closeAlert(alert: Alert, nowMs: number): Alert {
+  return alert.status === 'firing' ? reviseAlert({ ...alert, status: 'closed' }, nowMs) : alert
 }
 
 /**
  * Removes the deliveries that need no further message (NOTIFY-2). Returns undefined if the alert
  * has ended and has no delivery left.
  */
-export function pruned(alert: Alert, exists: (channel: string) => boolean): Alert | undefined {
+export function pruneAlert(alert: Alert, exists: (channel: string) => boolean): Alert | undefined {
   const isOpen = alert.status === 'firing'
   const deliveries = alert.deliveries.filter(
     ({ channel, isSent, isRemoved }) => (isOpen && !isRemoved) || (!isSent && exists(channel)),
@@ -75,26 +75,26 @@ export function pruned(alert: Alert, exists: (channel: string) => boolean): Aler
   return isOpen || deliveries.length > 0 ? { ...alert, deliveries } : undefined
 }
 
-function fired(before: Alert | undefined, step: Step): Alert {
+function fireAlert(before: Alert | undefined, step: Step): Alert {
   const { condition, policy, nowMs } = step
   return {
     condition,
     queue: policy.queue,
     status: 'firing',
-    ...contentOf(step),
+    ...buildAlertContent(step),
     startedMs: nowMs,
     revision: (before?.revision ?? 0) + 1,
     revisedMs: nowMs,
-    deliveries: deliveriesFor(policy.channels, before?.deliveries ?? []),
+    deliveries: reconcileDeliveries(policy.channels, before?.deliveries ?? []),
   }
 }
 
-function contentOf({ policy, found: { subjects, subjectCount, weight } }: Step) {
+function buildAlertContent({ policy, found: { subjects, subjectCount, weight } }: Step) {
   return { severity: policy.severity, subjects, subjectCount, weight }
 }
 
-function revised(alert: Alert, nowMs: number): Alert {
-  const deliveries = alert.deliveries.map(unsent)
+function reviseAlert(alert: Alert, nowMs: number): Alert {
+  const deliveries = alert.deliveries.map(markUnsent)
   return { ...alert, revision: alert.revision + 1, revisedMs: nowMs, deliveries }
 }
 
@@ -113,10 +113,10 @@ function hasGrown(alert: Alert, found: Finding): boolean {
  * Updates an alert's deliveries to match the rule's current channels. An added channel will be sent
  * the alert, and a removed channel will be sent a message that closes it.
  */
-function deliveriesFor(channels: readonly string[], before: readonly Delivery[]): Delivery[] {
+function reconcileDeliveries(channels: readonly string[], before: readonly Delivery[]): Delivery[] {
   const known = before.map((delivery) => {
     const isRemoved = !channels.includes(delivery.channel)
-    return isRemoved === delivery.isRemoved ? delivery : { ...unsent(delivery), isRemoved }
+    return isRemoved === delivery.isRemoved ? delivery : { ...markUnsent(delivery), isRemoved }
   })
   const added = channels
     .filter((channel) => !before.some((delivery) => delivery.channel === channel))
@@ -124,6 +124,6 @@ function deliveriesFor(channels: readonly string[], before: readonly Delivery[])
   return [...known, ...added]
 }
 
-function unsent(delivery: Delivery): Delivery {
+function markUnsent(delivery: Delivery): Delivery {
   return delivery.isSent ? { ...delivery, isSent: false, error: '' } : delivery
 }

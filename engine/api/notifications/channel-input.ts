@@ -3,12 +3,12 @@
 import { X509Certificate } from 'node:crypto'
 import type { ChannelMessage } from '#engine/catalog/secrets/channel-record'
 import { pagerDutyUrl } from '#engine/delivery/notifications/http-formats'
-import { createDestinations } from '#engine/delivery/webhook/destination'
+import { createDestinationParser } from '#engine/delivery/webhook/destination'
 import { isAddress } from '#engine/kernel/addresses'
 import type { Violations } from '#engine/kernel/violations'
 import { apiLimits } from '#proto'
 import type { MaskedChange } from '../request/field-mask.ts'
-import { checkText, type FieldPath, within } from '../request/policy-input.ts'
+import { checkText, type FieldPath, subfield } from '../request/policy-input.ts'
 import { checkResourceId } from '../service/checks.ts'
 
 const channelKinds = ['webhook', 'slack', 'email', 'pagerduty'] as const
@@ -31,7 +31,7 @@ const relayForm = /^(?:\[[\da-f:]+\]|[\w.-]{1,253}):\d+$/i
 
 const kindOf = (channel: ChannelMessage) => channelKinds.find((kind) => channel[kind])
 /** Parses a URL with a throwaway cache, so that no secret URL stays in memory. */
-const parseUrl = (url: string) => createDestinations()(url)
+const parseUrl = (url: string) => createDestinationParser()(url)
 
 /** Returns the full URL of an HTTP-based channel. The URL may contain secrets. */
 export function urlOf({ webhook, slack, pagerduty }: ChannelMessage): string {
@@ -122,8 +122,8 @@ function checkEmail(path: FieldPath, email: NonNullable<ChannelMessage['email']>
     refuse('to', `must have 1 to ${recipientsMax} addresses`)
   }
   for (const [position, address] of to.entries()) checkAddress(`to[${position}]`, address)
-  checkText(within(path, 'username'), username, loginCharsMax)
-  checkText(within(path, 'password'), password, loginCharsMax)
+  checkText(subfield(path, 'username'), username, loginCharsMax)
+  checkText(subfield(path, 'password'), password, loginCharsMax)
   if (username === '' && password !== '') refuse('username', 'is required with a password')
   if (username !== '' && password === '') {
     refuse('password', 'is required with a user name, and again whenever the relay or CA changes')
@@ -131,7 +131,7 @@ function checkEmail(path: FieldPath, email: NonNullable<ChannelMessage['email']>
   if (username !== '' && security === 'SMTP_SECURITY_NONE') {
     refuse('security', 'must be STARTTLS or TLS: a password is never sent unencrypted')
   }
-  checkText(within(path, 'ca_pem'), caPem, caCharsMax)
+  checkText(subfield(path, 'ca_pem'), caPem, caCharsMax)
   if (caPem !== '' && !isCertificate(caPem)) refuse('ca_pem', 'is not a certificate in PEM')
 }
 

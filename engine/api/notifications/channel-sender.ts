@@ -6,26 +6,34 @@
 import type { Clock } from '#base/clock'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
-import { type ChannelMessage, channelOf } from '#engine/catalog/secrets/channel-record'
+import { type ChannelMessage, decryptChannel } from '#engine/catalog/secrets/channel-record'
 import { DecryptionError, type Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
-import { followingGuard } from '#engine/delivery/address-guard'
-import { pagerDutyBody, slackBody, webhookBody } from '#engine/delivery/notifications/http-formats'
+import { createReloadingGuard } from '#engine/delivery/address-guard'
+import {
+  buildPagerDutyBody,
+  buildSlackBody,
+  buildWebhookBody,
+} from '#engine/delivery/notifications/http-formats'
 import {
   failed,
   type Notification,
-  oneLine,
-  redacted,
+  toSingleLine,
+  redactSecrets,
   type SendResult,
 } from '#engine/delivery/notifications/notification'
 import { type JsonPost, postJson } from '#engine/delivery/notifications/post-json'
 import { sendMail } from '#engine/delivery/notifications/send-mail'
 import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
-import { credentialHeader, defaultSecret, isWithin } from '#engine/delivery/webhook/authentication'
+import {
+  credentialHeader,
+  defaultSecret,
+  matchesHostPattern,
+} from '#engine/delivery/webhook/authentication'
 import { type Connector, createConnector, type Route } from '#engine/delivery/webhook/connector'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { joinKey } from '#machine'
-import { disallowedHost } from '../access/allowed-hosts.ts'
+import { explainDisallowedHost } from '../access/allowed-hosts.ts'
 import { urlOf } from './channel-input.ts'
 
 /** The maximum length of an error message that is stored and shown. */
@@ -71,7 +79,7 @@ export class ChannelSender {
     this.view = new ResourceView(store)
     this.secrets = new StoredSecrets({ keyring, clock, table: () => store.table })
     const resolve = createResolver({ clock, resolve: resolveBySystem })
-    const guard = followingGuard(() => config().webhook.allowNetworks)
+    const guard = createReloadingGuard(() => config().webhook.allowNetworks)
     this.guarded = createConnector({ guard, resolve, route })
     this.toListedRelay = createConnector({ guard: { refuses: () => false }, resolve, route })
   }
@@ -89,11 +97,11 @@ export class ChannelSender {
     if (record === undefined) return failed(`there is no channel ${channel}`)
     try {
       const result = await this.sendTo(
-        channelOf(this.options.keyring, record),
+        decryptChannel(this.options.keyring, record),
         notification,
         options,
       )
-      return { ...result, error: oneLine(result.error, errorCharsMax) }
+      return { ...result, error: toSingleLine(result.error, errorCharsMax) }
     } catch (error) {
       if (error instanceof DecryptionError) return failed(error.message)
       throw error
@@ -108,7 +116,7 @@ export class ChannelSender {
 
   private async sendTo(channel: ChannelMessage, notification: Notification, options: SendOptions) {
     const host = hostAndPort(channel.destination).host.toLowerCase()
-    const refusal = disallowedHost(this.view, notification.namespace, host)
+    const refusal = explainDisallowedHost(this.view, notification.namespace, host)
     if (refusal !== undefined) return failed(refusal)
     const { email } = channel
     const { smtpRelays, proxy, proxiedHosts } = this.options.config().notifications
@@ -120,7 +128,7 @@ export class ChannelSender {
       const connector = isListed ? this.toListedRelay : this.guarded
       return await sendMail(connector, { channel: email, notification, reached }, signal)
     }
-    const post = this.postOf(channel, notification)
+    const post = this.buildPost(channel, notification)
     if (typeof post === 'string') return failed(post)
     // A proxy resolves host names itself, so the network guard cannot check the address. Only hosts
     // that the operator has listed may therefore use the proxy.
@@ -129,23 +137,23 @@ export class ChannelSender {
   }
 
   /** Builds the HTTP request for a channel, or returns a string that says why it cannot be sent. */
-  private postOf(channel: ChannelMessage, notification: Notification): JsonPost | string {
+  private buildPost(channel: ChannelMessage, notification: Notification): JsonPost | string {
     const { webhook, pagerduty } = channel
     const url = new URL(urlOf(channel))
     if (pagerduty) {
       const { routingKey } = pagerduty
-      const explain = (text: string): string => redacted(text, [routingKey])
-      return { url, body: bytesOf(pagerDutyBody(notification, routingKey)), explain }
+      const explain = (text: string): string => redactSecrets(text, [routingKey])
+      return { url, body: encodeJson(buildPagerDutyBody(notification, routingKey)), explain }
     }
     if (!webhook) {
       // Report the response only if it is a Slack error code such as `no_service`. An error page
       // might quote the secret URL.
       const explain = (text: string): string =>
         /^[a-z_]{1,64}$/.test(text) && !url.href.includes(text) ? text : ''
-      return { url, body: bytesOf(slackBody(notification)), explain }
+      return { url, body: encodeJson(buildSlackBody(notification)), explain }
     }
     const { namespace, id } = notification
-    const body = bytesOf(webhookBody(notification))
+    const body = encodeJson(buildWebhookBody(notification))
     const { signingSecret, credential } = webhook
     const keys = this.secrets.signingKeys(namespace, signingSecret || defaultSecret) ?? []
     if (signingSecret !== '' && keys.length === 0) return `there is no secret ${signingSecret}`
@@ -162,7 +170,7 @@ export class ChannelSender {
     const credential = this.secrets.credential(namespace, name)
     if (credential === undefined) return `there is no credential ${name}`
     const { allowedHosts, material } = credential
-    if (allowedHosts.length > 0 && !allowedHosts.some((one) => isWithin(hostname, one))) {
+    if (allowedHosts.length > 0 && !allowedHosts.some((one) => matchesHostPattern(hostname, one))) {
       return `credential ${name} must not be sent to ${hostname}: see its allowed_hosts`
     }
     const header = credentialHeader(material)
@@ -171,4 +179,4 @@ export class ChannelSender {
   }
 }
 
-const bytesOf = (json: object): Uint8Array => Buffer.from(JSON.stringify(json))
+const encodeJson = (json: object): Uint8Array => Buffer.from(JSON.stringify(json))

@@ -1,13 +1,13 @@
 // Implements the methods of NotificationService that manage channels, the destinations of alerts. A
 // channel's secrets are stored encrypted and are never returned.
 
-import { ruleOf, stateOf } from '#engine/catalog/notification-records'
+import { decodeRule, decodeRuleState } from '#engine/catalog/notification-records'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import {
   type ChannelMessage,
-  channelOf,
+  decryptChannel,
   encodeChannel,
-  shownChannel,
+  decodePublicChannel,
   withoutChannelSecrets,
 } from '#engine/catalog/secrets/channel-record'
 import type { Notification } from '#engine/delivery/notifications/notification'
@@ -16,7 +16,7 @@ import { toDuration } from '#engine/kernel/wire-time'
 import { idOf, keyPrefix } from '#machine'
 import { statusObject } from '#proto'
 import type { Methods } from '../request/methods.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import type { SecretContext } from '../secrets/reencrypt.ts'
 import {
   createResource,
@@ -30,7 +30,7 @@ import {
   updateResource,
   withRecordFields,
 } from '../service/crud.ts'
-import { busy } from '../service/errors.ts'
+import { busyError } from '../service/errors.ts'
 import { checkChannel, completeChannel } from './channel-input.ts'
 import type { ChannelSender } from './channel-sender.ts'
 import { dispatchLimits } from './dispatcher.ts'
@@ -50,9 +50,9 @@ const namedMax = 5
 const channels: EditableType<ChannelMessage, ChannelContext> = {
   kind: 'channel',
   message: 'NotificationChannel',
-  find: findRecord('channel', shownChannel),
+  find: findRecord('channel', decodePublicChannel),
   toWire: (resource) => withoutChannelSecrets(withRecordFields(resource)),
-  decrypt: ({ keyring }, record) => channelOf(keyring, record),
+  decrypt: ({ keyring }, record) => decryptChannel(keyring, record),
   complete: completeChannel,
   check: checkChannel,
   encode: ({ namespace, id: channelId, key }, next, { keyring }) =>
@@ -84,17 +84,17 @@ export const channelMethods: Methods<'NotificationService', ChannelContext> = {
     const budgetMs = Math.min(call.timeoutMs - answerMarginMs, dispatchLimits.sendTimeoutMs)
     const send = (message: Notification) =>
       sender.send(channel.channelId, message, { timeoutMs: budgetMs - tookMs() })
-    const sample = sampleOf(context, channel)
+    const sample = buildSampleNotification(context, channel)
     let { error } = await send(sample)
     // Resolve the sample at once, or it would remain an open incident in PagerDuty.
     if (error === '' && channel.pagerduty)
       ({ error } = await send({ ...sample, status: 'resolved' }))
-    const status = statusObject(richStatusOf(new SchedulerError('CONNECTION_FAILED', error)))
+    const status = statusObject(toRichStatus(new SchedulerError('CONNECTION_FAILED', error)))
     return { error: error === '' ? null : status, duration: toDuration(tookMs()) }
   },
 }
 
-function sampleOf(
+function buildSampleNotification(
   { clock, random, sender }: ChannelContext,
   channel: ChannelMessage,
 ): Notification {
@@ -122,14 +122,20 @@ function sampleOf(
  */
 function assertUnused(table: ResourceReader, { namespace, id, key }: ResourceName): void {
   const rules = table.list('rule', keyPrefix(namespace))
-  const users = rules.filter((record) => ruleOf(record).channels.includes(id)).slice(0, namedMax)
+  const users = rules
+    .filter((record) => decodeRule(record).channels.includes(id))
+    .slice(0, namedMax)
   if (users.length > 0) {
     const names = users.map((record) => idOf(record.key)).join(', ')
-    throw busy('channel', key, `channel ${key} is used by rule ${names}; change or delete it first`)
+    throw busyError(
+      'channel',
+      key,
+      `channel ${key} is used by rule ${names}; change or delete it first`,
+    )
   }
   const isOwed = table
     .list('ruleState', keyPrefix(namespace))
-    .flatMap((record) => stateOf(record).alerts)
+    .flatMap((record) => decodeRuleState(record).alerts)
     .some(({ status, deliveries }) =>
       deliveries.some(({ channel, isSent, error }) => {
         if (channel !== id) return false
@@ -138,5 +144,5 @@ function assertUnused(table: ResourceReader, { namespace, id, key }: ResourceNam
     )
   if (!isOwed) return
   const problem = `channel ${key} has yet to be notified that an alert has ended`
-  throw busy('channel', key, `${problem}; try again in a few seconds`)
+  throw busyError('channel', key, `${problem}; try again in a few seconds`)
 }

@@ -9,7 +9,7 @@ import { createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
 import { SMTPServer } from 'smtp-server'
-import { channelOf } from '#engine/catalog/secrets/channel-record'
+import { decryptChannel } from '#engine/catalog/secrets/channel-record'
 import { Keyring } from '#engine/catalog/secrets/keyring'
 import { makeCa, makeNodeCertificate } from '#engine/cluster/tls/make-certificates'
 import type { Notification } from '#engine/delivery/notifications/notification'
@@ -18,7 +18,7 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { installed, orSkip } from '#test-tools'
 import { withAudit } from '../audit/audit-trail.ts'
 import { reencryptAll } from '../secrets/reencrypt.ts'
-import { wrongOf } from '../testing/config-fixture.ts'
+import { collectInvalidFields } from '../testing/config-fixture.ts'
 import { NotificationFixture, startEndpoint } from '../testing/notification-fixture.ts'
 import { ChannelSender } from './channel-sender.ts'
 
@@ -381,7 +381,7 @@ test('secrets are in no answer, record or audit entry, and survive a key rotatio
     new Keyring({ keyFile: 'new', oldKeyFiles }, read, f.context.random)
   await reencryptAll({ ...f.context, keyring: keyringOf(['old']) }, { timeoutMs: 1_000 })
   const record = table.get('channel', 'default/slack') ?? assert.fail()
-  assert.equal(channelOf(keyringOf([]), record).slack?.url, url)
+  assert.equal(decryptChannel(keyringOf([]), record).slack?.url, url)
   assert.match(await f.test('hook'), /which this node does not have/)
 })
 
@@ -392,14 +392,16 @@ test('a stored secret does not follow its channel to another server', async (t) 
   const update = (channelId: string, changes: object) => {
     const updateMask = { paths: Object.keys(changes).map((field) => `${channelId}.${field}`) }
     const channel = { channelId, [channelId]: changes }
-    return wrongOf(f.ask('UpdateNotificationChannel', { channel, updateMask }))
+    return collectInvalidFields(f.ask('UpdateNotificationChannel', { channel, updateMask }))
   }
   assert.deepEqual(await update('email', { to: ['new@example.com'] }), [])
   assert.deepEqual(await update('email', { relay: '127.0.0.1:10' }), ['channel.email.password'])
   assert.deepEqual(await update('email', { relay: '127.0.0.1:10', password: 'new' }), [])
   assert.deepEqual(await update('pagerduty', { url }), ['channel.pagerduty.routing_key'])
   const channel = { channelId: 'email', slack: { url } }
-  assert.deepEqual(await wrongOf(f.ask('UpdateNotificationChannel', { channel })), ['channel.kind'])
+  assert.deepEqual(await collectInvalidFields(f.ask('UpdateNotificationChannel', { channel })), [
+    'channel.kind',
+  ])
 })
 
 test('an invalid channel is refused by field', async (t) => {
@@ -419,6 +421,8 @@ test('an invalid channel is refused by field', async (t) => {
     [email({ caPem: 'x' }), 'email.ca_pem'],
   ]
   for (const [kind, field] of cases) {
-    assert.deepEqual(await wrongOf(f.addChannel({ channelId: 'c', ...kind })), [`channel.${field}`])
+    assert.deepEqual(await collectInvalidFields(f.addChannel({ channelId: 'c', ...kind })), [
+      `channel.${field}`,
+    ])
   }
 })

@@ -8,9 +8,9 @@
 import {
   type Alert,
   type Delivery,
-  ruleOf,
+  decodeRule,
   type RuleState,
-  stateOf,
+  decodeRuleState,
 } from '#engine/catalog/notification-records'
 import type { Notification, SendResult } from '#engine/delivery/notifications/notification'
 import { hash53 } from '#engine/kernel/hash'
@@ -45,7 +45,7 @@ export interface DispatcherOptions extends StateWriterOptions {
   readonly sender: ChannelSender
 }
 
-interface Owed {
+interface PendingMessage {
   /** The key of the rule that raised the alert. */
   readonly key: string
   readonly alert: Alert
@@ -69,7 +69,7 @@ interface Backoff {
 export class Dispatcher {
   private readonly options: DispatcherOptions
   /** The unsent messages. This map and the next two are indexed by the channel's key. */
-  private owed = new Map<string, Owed[]>()
+  private pendingByChannel = new Map<string, PendingMessage[]>()
   private readonly sending = new Map<string, Sending>()
   private readonly backoffs = new Map<string, Backoff>()
   private readonly waits = new MessageWaits()
@@ -90,10 +90,10 @@ export class Dispatcher {
     // channels for minutes.
     const recent = [...this.sending.values()].filter((one) => nowMs - one.startedMs < sendTimeoutMs)
     let room = sendsMax - recent.length
-    for (const channel of this.owedNow().keys()) {
+    for (const channel of this.loadPendingMessages().keys()) {
       if (room <= 0) return
       if (this.sending.has(channel) || nowMs < (this.backoffOf(channel)?.untilMs ?? 0)) continue
-      if (this.dueAt(channel).length === 0) continue
+      if (this.listDueMessages(channel).length === 0) continue
       const ended = this.sendNext(channel).finally(() => this.sending.delete(channel))
       this.sending.set(channel, { startedMs: nowMs, ended })
       room -= 1
@@ -111,24 +111,29 @@ export class Dispatcher {
     this.options.sender.stop()
   }
 
-  private owedNow(): ReadonlyMap<string, readonly Owed[]> {
+  private loadPendingMessages(): ReadonlyMap<string, readonly PendingMessage[]> {
     const { table } = this.options.store
-    if (this.read?.table === table && this.read.generation === table.generation) return this.owed
+    if (this.read?.table === table && this.read.generation === table.generation)
+      return this.pendingByChannel
     this.read = { table, generation: table.generation }
-    const all = table.list('ruleState').flatMap((record) => owedBy(record.key, stateOf(record)))
+    const all = table
+      .list('ruleState')
+      .flatMap((record) => listPendingMessages(record.key, decodeRuleState(record)))
     // Working channels come first, so that hanging channels cannot take all `sendsMax` slots.
     all.sort((a, b) => a.delivery.failingSinceMs - b.delivery.failingSinceMs)
-    this.owed = Map.groupBy(all, ({ key, delivery }) => siblingKey(key, delivery.channel))
+    this.pendingByChannel = Map.groupBy(all, ({ key, delivery }) =>
+      siblingKey(key, delivery.channel),
+    )
     for (const channel of this.backoffs.keys()) {
-      if (!this.owed.has(channel)) this.backoffs.delete(channel)
+      if (!this.pendingByChannel.has(channel)) this.backoffs.delete(channel)
     }
     this.waits.keepOnly(new Set(all.map(({ name }) => name)))
-    return this.owed
+    return this.pendingByChannel
   }
 
-  private dueAt(channel: string): Owed[] {
+  private listDueMessages(channel: string): PendingMessage[] {
     const [version, nowMs] = [this.versionOf(channel), this.options.clock.monotonicMs()]
-    const owed = this.owedNow().get(channel) ?? []
+    const owed = this.loadPendingMessages().get(channel) ?? []
     return owed.filter(({ name }) => this.waits.isDue({ name, version, nowMs }))
   }
 
@@ -157,7 +162,7 @@ export class Dispatcher {
       // Refresh first, so that a deposed leader does not send a message that its successor has
       // already superseded.
       await store.refresh(sendTimeoutMs)
-      const waiting = this.dueAt(channel)
+      const waiting = this.listDueMessages(channel)
       // Move to the next message after each failure, so that a message that is always refused does
       // not block the others.
       const owed = waiting[failures % waiting.length]
@@ -166,11 +171,11 @@ export class Dispatcher {
       const options = {
         timeoutMs: sendTimeoutMs,
         mailTimeoutMs,
-        reached: this.waits.reachedBy(name),
+        reached: this.waits.recipientsReached(name),
       }
-      const sent = await sender.send(owed.delivery.channel, this.messageOf(owed), options)
+      const sent = await sender.send(owed.delivery.channel, this.buildNotification(owed), options)
       if (this.isStopped) return
-      const result = this.waits.note({ name, version, nowMs: clock.monotonicMs() }, sent)
+      const result = this.waits.recordAttempt({ name, version, nowMs: clock.monotonicMs() }, sent)
       // Do not back off if the relay only deferred some recipients: it works for the others.
       if (result.isDelivered || result.reached !== undefined) this.backoffs.delete(channel)
       else backOff(result.retryAfterMs)
@@ -188,7 +193,7 @@ export class Dispatcher {
     }
   }
 
-  private messageOf({ key, alert, delivery }: Owed): Notification {
+  private buildNotification({ key, alert, delivery }: PendingMessage): Notification {
     const { cluster } = this.options.sender
     const { queue, severity, subjectCount, subjects, startedMs, revision } = alert
     const { raisedBy = cluster } = alert
@@ -209,7 +214,7 @@ export class Dispatcher {
       namespace: namespaceOf(key),
       rule: idOf(key),
       queue,
-      description: record === undefined ? '' : ruleOf(record).description,
+      description: record === undefined ? '' : decodeRule(record).description,
       startTime: new Date(startedMs).toISOString(),
       subjectCount,
       subjects,
@@ -217,7 +222,7 @@ export class Dispatcher {
   }
 }
 
-function owedBy(key: string, { alerts }: RuleState): Owed[] {
+function listPendingMessages(key: string, { alerts }: RuleState): PendingMessage[] {
   return alerts.flatMap((alert) =>
     alert.deliveries
       .filter(({ isSent }) => !isSent)
@@ -233,7 +238,12 @@ function owedBy(key: string, { alerts }: RuleState): Owed[] {
  * Records the result of a send in the rule's state. If the alert was revised during the send, the
  * delivery stays unsent so that the newer message goes out too.
  */
-function withResult(state: RuleState, sent: Owed, result: SendResult, nowMs: number): RuleState {
+function withResult(
+  state: RuleState,
+  sent: PendingMessage,
+  result: SendResult,
+  nowMs: number,
+): RuleState {
   const alerts = state.alerts.map((alert) => {
     if (alert.condition !== sent.alert.condition) return alert
     const isSame =

@@ -14,21 +14,21 @@ test('an alert waits for fire_after and resolve_after, and does not flap', async
   const f = await NotificationFixture.start(t)
   await f.addRule({ deadLetters, fireAfter: null, resolveAfter: null })
   await f.addDeadLetter('brief')
-  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(minuteMs - 1)], [[], []])
+  assert.deepEqual([await f.summariesAfter(0), await f.summariesAfter(minuteMs - 1)], [[], []])
   await f.removeTask('brief')
-  assert.deepEqual(await f.toldAfter(1), [])
+  assert.deepEqual(await f.summariesAfter(1), [])
   await f.addDeadLetter('a')
-  assert.deepEqual(await f.toldAfter(1), [])
-  assert.deepEqual(await f.toldAfter(minuteMs), ['firing default'])
+  assert.deepEqual(await f.summariesAfter(1), [])
+  assert.deepEqual(await f.summariesAfter(minuteMs), ['firing default'])
   for (let flap = 0; flap < 3; flap += 1) {
     await f.removeTask('a')
-    assert.deepEqual([await f.toldAfter(1), await f.toldAfter(4 * minuteMs)], [[], []])
+    assert.deepEqual([await f.summariesAfter(1), await f.summariesAfter(4 * minuteMs)], [[], []])
     await f.addDeadLetter('a')
-    assert.deepEqual(await f.toldAfter(1), [])
+    assert.deepEqual(await f.summariesAfter(1), [])
   }
   await f.removeTask('a')
-  assert.deepEqual(await f.toldAfter(1), [])
-  assert.deepEqual(await f.toldAfter(5 * minuteMs), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(1), [])
+  assert.deepEqual(await f.summariesAfter(5 * minuteMs), ['cleared default'])
   assert.equal(f.context.store.table.countOf('ruleState'), 0)
 })
 
@@ -37,16 +37,16 @@ test('queues are grouped into one alert, which is updated when it grows', async 
   await f.addRule({ deadLetters })
   await f.addDeadLetter('a1', 'a')
   for (const id of ['b1', 'b2']) await f.addDeadLetter(id, 'b')
-  assert.deepEqual(await f.toldAfter(0), ['firing b,a'])
+  assert.deepEqual(await f.summariesAfter(0), ['firing b,a'])
   await f.addDeadLetter('c1', 'c')
-  assert.deepEqual(await f.toldAfter(minuteMs), [])
-  assert.deepEqual(await f.toldAfter(4 * minuteMs), ['firing b,a,c'])
+  assert.deepEqual(await f.summariesAfter(minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(4 * minuteMs), ['firing b,a,c'])
   const { generation } = f.context.store.table
   await f.addDeadLetter('c2', 'c')
-  assert.deepEqual(await f.toldAfter(60 * minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(60 * minuteMs), [])
   assert.equal(f.context.store.table.generation, generation, 'a quiet round writes nothing')
   for (const id of ['c3', 'c4', 'c5']) await f.addDeadLetter(id, 'c')
-  assert.deepEqual(await f.toldAfter(1), ['firing c,b,a'], 'the dead letters have doubled')
+  assert.deepEqual(await f.summariesAfter(1), ['firing c,b,a'], 'the dead letters have doubled')
   for (let at = 0; at < 10; at += 1) await f.addDeadLetter(`x${at}`, `x${at}`)
   const [many] = await f.after(5 * minuteMs)
   assert.equal(many?.title, '[FIRING] dead letters: 13 queues (namespace default, cluster test)')
@@ -63,11 +63,11 @@ test('a rule sees its own queue, namespace and threshold, and reminds if asked',
   await f.addChannel({ namespace, channelId: 'hook', webhook: { url: f.endpoint.url } })
   await f.addRule({ namespace, deadLetters })
   await f.addRule({ ruleId: 'wide', lateTasks: {} })
-  assert.deepEqual(await f.toldAfter(0), [])
+  assert.deepEqual(await f.summariesAfter(0), [])
   await f.addDeadLetter('a2', 'a')
-  assert.deepEqual(await f.toldAfter(0), ['firing a'])
+  assert.deepEqual(await f.summariesAfter(0), ['firing a'])
   assert.deepEqual(
-    [await f.toldAfter(59 * minuteMs), await f.toldAfter(minuteMs)],
+    [await f.summariesAfter(59 * minuteMs), await f.summariesAfter(minuteMs)],
     [[], ['firing a']],
   )
 })
@@ -77,12 +77,15 @@ test('NOTIFY-1: an unread shard resolves nothing, but hides no problem of anothe
   await f.addRule({ deadLetters, lateTasks: {}, pausedSchedules: {} })
   f.isShardDown = true
   await f.addDeadLetter('a')
-  assert.deepEqual(await f.toldAfter(0), ['firing default'])
+  assert.deepEqual(await f.summariesAfter(0), ['firing default'])
   await f.removeTask('a')
-  assert.deepEqual([await f.toldAfter(minuteMs), await f.toldAfter(60 * minuteMs)], [[], []])
+  assert.deepEqual(
+    [await f.summariesAfter(minuteMs), await f.summariesAfter(60 * minuteMs)],
+    [[], []],
+  )
   assert.match((await f.rule()).warnings.join(), /not every shard can be read/)
   f.isShardDown = false
-  assert.deepEqual(await f.toldAfter(0), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(0), ['cleared default'])
   assert.deepEqual((await f.rule()).warnings, [])
 })
 
@@ -92,12 +95,12 @@ test('NOTIFY-1: time without an answer does not count towards resolve_after', as
   await f.addDeadLetter('a')
   await f.after(0)
   await f.removeTask('a')
-  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(minuteMs)], [[], []])
+  assert.deepEqual([await f.summariesAfter(0), await f.summariesAfter(minuteMs)], [[], []])
   f.isShardDown = true
   await f.after(10 * minuteMs)
   f.isShardDown = false
-  assert.deepEqual(await f.toldAfter(10 * minuteMs), [])
-  assert.deepEqual(await f.toldAfter(minuteMs), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(10 * minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(minuteMs), ['cleared default'])
 })
 
 test('NOTIFY-3: a new leader repeats nothing that was sent, and sends what is owed', async (t) => {
@@ -106,7 +109,7 @@ test('NOTIFY-3: a new leader repeats nothing that was sent, and sends what is ow
   await f.addDeadLetter('a')
   const [fired] = await f.after(0)
   f.failOver()
-  assert.deepEqual(await f.toldAfter(minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(minuteMs), [])
   await f.removeTask('a')
   await f.evaluate()
   f.failOver()
@@ -138,10 +141,10 @@ test('NOTIFY-2, NOTIFY-4: a failing channel backs off, shows why, and gets the e
   assert.deepEqual(f.cluster.warnings, ['a notification was not delivered'])
   f.endpoint.answer = { status: 429, headers: { 'retry-after': '120' } }
   await f.removeTask('a')
-  assert.deepEqual(await f.toldAfter(minuteMs), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(minuteMs), ['cleared default'])
   f.endpoint.answer = { status: 200 }
-  assert.deepEqual(await f.toldAfter(2 * minuteMs - 1), [])
-  assert.deepEqual(await f.toldAfter(1), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(2 * minuteMs - 1), [])
+  assert.deepEqual(await f.summariesAfter(1), ['cleared default'])
   assert.deepEqual([(await f.rule()).alerts, healthy.posted.length], [[], 2])
 })
 
@@ -151,16 +154,16 @@ test('a message that is refused for good is tried hourly, but a new one soon', a
   f.endpoint.answer = { status: 404 }
   await f.addDeadLetter('a')
   for (let i = 0; i < 13; i += 1) assert.equal((await f.after(60 * minuteMs)).length, 1)
-  assert.deepEqual(await f.toldAfter(60 * minuteMs - 1), [])
-  assert.deepEqual(await f.toldAfter(1), ['firing default'])
+  assert.deepEqual(await f.summariesAfter(60 * minuteMs - 1), [])
+  assert.deepEqual(await f.summariesAfter(1), ['firing default'])
   await f.ask('UpdateNotificationChannel', { channel: { channelId: 'hook', description: 'new' } })
-  assert.deepEqual(await f.toldAfter(0), ['firing default'])
+  assert.deepEqual(await f.summariesAfter(0), ['firing default'])
   f.endpoint.answer = { status: 429 }
   await f.removeTask('a')
-  assert.deepEqual(await f.toldAfter(1_000), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(1_000), ['cleared default'])
   f.endpoint.answer = { status: 200 }
-  assert.deepEqual(await f.toldAfter(2 * minuteMs - 1), [])
-  assert.deepEqual(await f.toldAfter(1), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(2 * minuteMs - 1), [])
+  assert.deepEqual(await f.summariesAfter(1), ['cleared default'])
 })
 
 test('an alert that ends while its first message is in flight is still resolved', async (t) => {
@@ -175,7 +178,7 @@ test('an alert that ends while its first message is in flight is still resolved'
   await f.evaluate()
   resolve()
   await sending
-  assert.deepEqual(await f.toldAfter(0), ['cleared default'])
+  assert.deepEqual(await f.summariesAfter(0), ['cleared default'])
 })
 
 test('a rule that is changed, disabled or deleted closes its alerts', async (t) => {
@@ -188,7 +191,7 @@ test('a rule that is changed, disabled or deleted closes its alerts', async (t) 
   const toldOf = async (path: string, changes: object): Promise<string[]> => {
     const rule = { ruleId: 'r', ...changes }
     await f.ask('UpdateNotificationRule', { rule, updateMask: { paths: [path] } })
-    return await f.toldAfter(1)
+    return await f.summariesAfter(1)
   }
   assert.deepEqual(await toldOf('description', { description: 'new' }), [])
   assert.deepEqual(await toldOf('channels', { channels: ['other'] }), ['closed default'])
@@ -201,7 +204,7 @@ test('a rule that is changed, disabled or deleted closes its alerts', async (t) 
   await f.ask('DeleteNotificationRule', { ruleId: 'r' })
   await assert.rejects(remove(), /has yet to be notified/)
   f.endpoint.answer = { status: 410 }
-  assert.deepEqual(await f.toldAfter(1), ['closed default'])
+  assert.deepEqual(await f.summariesAfter(1), ['closed default'])
   await remove()
   await f.after(1)
   assert.equal(f.context.store.table.countOf('ruleState'), 0)
@@ -227,11 +230,11 @@ test('a receiver counts as failing until its retries succeed, also after a failo
   await runAll('sick', 'FAILED_RETRYABLE')
   const detail = '5 of 5 attempts failed in the last minute; 5 tasks waiting for a retry'
   assert.deepEqual((await f.after(0))[0]?.subjects, [{ id: 'sick', detail }])
-  assert.deepEqual(await f.toldAfter(10 * minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(10 * minuteMs), [])
   f.failOver()
-  assert.deepEqual(await f.toldAfter(10 * minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(10 * minuteMs), [])
   await f.cluster.run('sick-FAILED_RETRYABLE-a', 'SUCCEEDED')
-  assert.deepEqual(await f.toldAfter(0), ['cleared sick'])
+  assert.deepEqual(await f.summariesAfter(0), ['cleared sick'])
 })
 
 /** More due tasks in the queue `default` than any sample takes. */
@@ -251,12 +254,12 @@ test("a held task is found late behind another queue's backlog", async (t) => {
   // Hold the tasks back, as the leader's scheduler does while the namespace is paused.
   for (const { key } of machine.takeReady(10_000)) machine.holdReady(key, 'default/')
   await f.addRule({ queue: 'small', lateTasks: {} })
-  assert.deepEqual(await f.toldAfter(5 * minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(5 * minuteMs), [])
   const [fired] = await f.after(1_500)
   const detail = 'a task has been due for 5 minutes 1 second'
   assert.deepEqual(fired?.subjects, [{ id: 'small', detail }])
   await f.cluster.run('late', 'SUCCEEDED')
-  assert.deepEqual(await f.toldAfter(0), ['cleared small'])
+  assert.deepEqual(await f.summariesAfter(0), ['cleared small'])
 })
 
 test('NOTIFY-1: a backlog that may hide a late task keeps its alert open', async (t) => {
@@ -266,9 +269,9 @@ test('NOTIFY-1: a backlog that may hide a late task keeps its alert open', async
   await addBacklog(f)
   await f.addTask('hidden', 'small')
   await f.addRule({ queue: 'small', lateTasks: {} })
-  assert.deepEqual(await f.toldAfter(6 * minuteMs), ['firing small'])
+  assert.deepEqual(await f.summariesAfter(6 * minuteMs), ['firing small'])
   await f.cluster.run('first', 'SUCCEEDED')
-  assert.deepEqual(await f.toldAfter(minuteMs), [])
+  assert.deepEqual(await f.summariesAfter(minuteMs), [])
 })
 
 test('paused schedules: automatic pauses by default, on any page of the scan', async (t) => {
@@ -294,9 +297,12 @@ test('paused schedules: automatic pauses by default, on any page of the scan', a
   )
   // A new leader of the shard has to find them again.
   f.cluster.shard.local.leadershipChanged()
-  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [[], []])
+  assert.deepEqual([await f.summariesAfter(0), await f.summariesAfter(0)], [[], []])
   await f.cluster.schedules('ResumeSchedule', { scheduleId: 'sick' })
-  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [['cleared sick'], []])
+  assert.deepEqual([await f.summariesAfter(0), await f.summariesAfter(0)], [['cleared sick'], []])
   await f.cluster.schedules('DeleteSchedule', { scheduleId: 'manual' })
-  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [['cleared sick,manual'], []])
+  assert.deepEqual(
+    [await f.summariesAfter(0), await f.summariesAfter(0)],
+    [['cleared sick,manual'], []],
+  )
 })

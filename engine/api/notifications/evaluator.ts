@@ -6,7 +6,7 @@ import {
   type Condition,
   conditions,
   type RuleMessage,
-  ruleOf,
+  decodeRule,
   type RuleState,
 } from '#engine/catalog/notification-records'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
@@ -16,9 +16,9 @@ import { ProblemList } from '../problems/problem-list.ts'
 import { listCriteria } from '../problems/problem.ts'
 import { Survey, type SurveyContext } from '../problems/survey.ts'
 import { createLeaderJob } from '../service/leader-job.ts'
-import { closed, nextAlert, nextStreak, type Streak } from './alert-steps.ts'
-import { conditionField, findingOf, type Observation } from './findings.ts'
-import { policyOf } from './rule-input.ts'
+import { closeAlert, nextAlert, nextStreak, type Streak } from './alert-steps.ts'
+import { conditionField, evaluateCondition, type Observation } from './findings.ts'
+import { buildAlertPolicy } from './rule-input.ts'
 import type { StateWriter, StateWriterOptions } from './state-writer.ts'
 
 export const evaluatorLimits = {
@@ -40,7 +40,7 @@ export interface EvaluatorOptions extends StateWriterOptions, SurveyContext {
 }
 
 /** What this node has observed of one condition since it became leader. */
-interface Memory {
+interface ConditionHistory {
   readonly streak: Streak
   readonly ids: ReadonlySet<string> | undefined
 }
@@ -48,7 +48,7 @@ interface Memory {
 export class Evaluator {
   private readonly options: EvaluatorOptions
   /** The observations are keyed by the rule's record, so a changed rule starts without any. */
-  private memories = new WeakMap<ResourceRecord, Map<Condition, Memory>>()
+  private memories = new WeakMap<ResourceRecord, Map<Condition, ConditionHistory>>()
   private partialRounds = 0
 
   constructor(options: EvaluatorOptions) {
@@ -82,7 +82,7 @@ export class Evaluator {
     const { store, writer } = this.options
     await store.refresh(evaluatorLimits.timeoutMs)
     const records = new Set(store.table.list('rule'))
-    const observation = await this.observe([...records].map(ruleOf).filter(isEnabled))
+    const observation = await this.observe([...records].map(decodeRule).filter(isEnabled))
     if (!this.options.leads()) return
     this.partialRounds = hasAllShards(observation) ? 0 : this.partialRounds + 1
     const keys = new Set([...records, ...store.table.list('ruleState')].map(({ key }) => key))
@@ -130,13 +130,13 @@ export class Evaluator {
     record: ResourceRecord | undefined,
     observation: Observation,
   ): RuleState {
-    const isWatching = record !== undefined && isEnabled(ruleOf(record))
+    const isWatching = record !== undefined && isEnabled(decodeRule(record))
     const alerts = conditions.flatMap((condition) => {
       const before = state.alerts.find((alert) => alert.condition === condition)
-      if (isWatching && ruleOf(record)[conditionField[condition]]) {
+      if (isWatching && decodeRule(record)[conditionField[condition]]) {
         return this.evaluate(record, condition, before, observation) ?? []
       }
-      return before === undefined ? [] : closed(before, this.options.clock.wallMs())
+      return before === undefined ? [] : closeAlert(before, this.options.clock.wallMs())
     })
     const isLasting = state.isPartial || this.partialRounds >= evaluatorLimits.partialRoundsMin
     return { alerts, isPartial: isWatching && !hasAllShards(observation) && isLasting }
@@ -149,17 +149,17 @@ export class Evaluator {
     observation: Observation,
   ): Alert | undefined {
     const { clock } = this.options
-    const rule = ruleOf(record)
-    const memories = this.memories.get(record) ?? new Map<Condition, Memory>()
+    const rule = decodeRule(record)
+    const memories = this.memories.get(record) ?? new Map<Condition, ConditionHistory>()
     this.memories.set(record, memories)
     const known = memories.get(condition)
     const wasFound = (id: string): boolean => known?.ids?.has(id) ?? mayBeSubject(before, id)
-    const found = findingOf(observation, rule, condition, wasFound)
+    const found = evaluateCondition(observation, rule, condition, wasFound)
     const streak = nextStreak(known?.streak, found, clock.monotonicMs())
     // A round with incomplete data may add queues, but cannot show that a queue has recovered.
     const ids = found.isComplete ? found.ids : known?.ids && new Set([...known.ids, ...found.ids])
     memories.set(condition, { streak, ids })
-    const policy = policyOf(rule)
+    const policy = buildAlertPolicy(rule)
     return nextAlert(before, { condition, policy, found, streak, nowMs: clock.wallMs() })
   }
 }

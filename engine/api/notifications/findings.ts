@@ -5,12 +5,12 @@
 
 import { compareText } from '#base/order'
 import type { Condition, RuleMessage, Subject } from '#engine/catalog/notification-records'
-import { oneLine } from '#engine/delivery/notifications/notification'
+import { toSingleLine } from '#engine/delivery/notifications/notification'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { Criteria, Problem } from '../problems/problem.ts'
-import { deadLetters, failingAttempts, lateTasks } from '../problems/queue-problems.ts'
-import type { Scene } from '../problems/scene.ts'
-import { missedRuns, pausedSchedules } from '../problems/schedule-problems.ts'
+import { findDeadLetters, findFailingAttempts, findLateTasks } from '../problems/queue-problems.ts'
+import type { ProblemInputs } from '../problems/scene.ts'
+import { findMissedRuns, findPausedSchedules } from '../problems/schedule-problems.ts'
 import type { QueueTotals } from '../problems/survey.ts'
 import { ruleLimits } from './rule-input.ts'
 
@@ -42,16 +42,18 @@ export const conditionField = {
   MISSED_RUNS: 'missedRuns',
 } as const satisfies Record<Condition, keyof RuleMessage>
 
-const finders: Readonly<Record<Condition, (queue: QueueTotals, scene: Scene) => Problem[]>> = {
-  DEAD_LETTERS: deadLetters,
-  FAILING_RECEIVERS: failingAttempts,
-  LATE_TASKS: lateTasks,
-  PAUSED_SCHEDULES: pausedSchedules,
-  MISSED_RUNS: missedRuns,
+const finders: Readonly<
+  Record<Condition, (queue: QueueTotals, scene: ProblemInputs) => Problem[]>
+> = {
+  DEAD_LETTERS: findDeadLetters,
+  FAILING_RECEIVERS: findFailingAttempts,
+  LATE_TASKS: findLateTasks,
+  PAUSED_SCHEDULES: findPausedSchedules,
+  MISSED_RUNS: findMissedRuns,
 }
 
 export interface Observation {
-  readonly scene: Scene
+  readonly scene: ProblemInputs
   readonly isAcknowledged: (problem: Problem) => boolean
 }
 
@@ -59,7 +61,7 @@ export interface Observation {
  * Evaluates one condition of a rule. `wasFound` returns whether a queue met the condition in the
  * previous evaluation.
  */
-export function findingOf(
+export function evaluateCondition(
   { scene, isAcknowledged }: Observation,
   rule: RuleMessage,
   condition: Condition,
@@ -67,22 +69,22 @@ export function findingOf(
 ): Finding {
   const all = scene.survey.queuesOf(rule.namespace)
   const queues = rule.queue === '' ? [...all.values()] : [all.get(rule.queue) ?? []].flat()
-  const own = { ...scene, criteria: criteriaOf(rule, wasFound) }
+  const own = { ...scene, criteria: buildCriteria(rule, wasFound) }
   const found = queues.flatMap((queue) => finders[condition](queue, own))
   const open = found.filter((problem) => !isAcknowledged(problem))
   const named = open.filter(({ unnamedCount }) => unnamedCount === undefined)
   // Group by subject, since a schedule may have one problem for expired and one for skipped runs.
   const subjects = [...Map.groupBy(named, (one) => `${one.subjectKind} ${one.subject}`).values()]
   return {
-    subjects: worstOf(subjects, condition),
+    subjects: selectWorstSubjects(subjects, condition),
     subjectCount: open.reduce((sum, { unnamedCount = 0 }) => sum + unnamedCount, subjects.length),
-    weight: weightOf(named),
+    weight: sumWeights(named),
     ids: new Set(condition === 'FAILING_RECEIVERS' ? found.map(({ subject }) => subject) : []),
     isComplete: open.length === found.length && hasSeenAll(own, condition),
   }
 }
 
-function criteriaOf(rule: RuleMessage, wasFailing: (id: string) => boolean): Criteria {
+function buildCriteria(rule: RuleMessage, wasFailing: (id: string) => boolean): Criteria {
   return {
     deadLettersMin: rule.deadLetters?.minCount || 1,
     failuresMin: rule.failingReceivers?.minFailures || ruleLimits.failuresDefault,
@@ -95,22 +97,29 @@ function criteriaOf(rule: RuleMessage, wasFailing: (id: string) => boolean): Cri
   }
 }
 
-function hasSeenAll({ survey, criteria }: Scene, condition: Condition): boolean {
+function hasSeenAll({ survey, criteria }: ProblemInputs, condition: Condition): boolean {
   if (survey.unreadShards.length > 0) return false
   if (condition === 'LATE_TASKS') return survey.unseenLateMs <= (criteria.lateAfterMs ?? 0)
   const isFollowed = condition === 'PAUSED_SCHEDULES' || condition === 'MISSED_RUNS'
   return !isFollowed || survey.unfinishedShards.length === 0
 }
 
-const weightOf = (problems: readonly Problem[]): number =>
+const sumWeights = (problems: readonly Problem[]): number =>
   problems.reduce((sum, { count, weight = count }) => sum + weight, 0)
 
 /**
  * Returns the subjects with the highest weight. It avoids a full sort, because there may be
  * thousands of subjects for each of many rules.
  */
-function worstOf(subjects: readonly (readonly Problem[])[], condition: Condition): Subject[] {
-  const matches = subjects.map((all) => ({ all, id: all[0]?.subject ?? '', weight: weightOf(all) }))
+function selectWorstSubjects(
+  subjects: readonly (readonly Problem[])[],
+  condition: Condition,
+): Subject[] {
+  const matches = subjects.map((all) => ({
+    all,
+    id: all[0]?.subject ?? '',
+    weight: sumWeights(all),
+  }))
   type Match = (typeof matches)[number]
   const order = (a: Match, b: Match): number => b.weight - a.weight || compareText(a.id, b.id)
   const worst: Match[] = []
@@ -121,7 +130,7 @@ function worstOf(subjects: readonly (readonly Problem[])[], condition: Condition
     if (worst.length > subjectsNamedMax) worst.pop()
   }
   return worst.map(({ id, all }) => {
-    const detail = oneLine(all.map(({ words }) => words().brief).join('; '), detailCharsMax)
+    const detail = toSingleLine(all.map(({ words }) => words().brief).join('; '), detailCharsMax)
     if (condition !== 'MISSED_RUNS') return { id, detail }
     return { id, detail, kind: all[0]?.subjectKind === 'queue' ? 'queue' : 'schedule' }
   })

@@ -39,7 +39,7 @@ export class MessageWaits {
   }
 
   /** Returns the recipients who have already received this email. */
-  reachedBy(name: string): readonly string[] {
+  recipientsReached(name: string): readonly string[] {
     return this.waits.get(name)?.reached ?? []
   }
 
@@ -47,7 +47,7 @@ export class MessageWaits {
    * Updates the message's backoff after an attempt, and returns the result to store. An email that
    * has been deferred for too long is returned as delivered, which ends its retries.
    */
-  note({ name, version, nowMs }: MessageTry, result: SendResult): SendResult {
+  recordAttempt({ name, version, nowMs }: MessageTry, result: SendResult): SendResult {
     if (result.isLasting !== true && result.reached === undefined) return result
     const { waitMsMin, waitMsMax, deferralMsMax } = messageWaitLimits
     const earlier = this.waits.get(name)
@@ -57,7 +57,7 @@ export class MessageWaits {
     }
     const tryCount = earlier !== undefined && earlier.version === version ? earlier.tryCount : 0
     const untilMs = nowMs + Math.min(waitMsMin * 2 ** tryCount, waitMsMax)
-    const reached = result.reached ?? this.reachedBy(name)
+    const reached = result.reached ?? this.recipientsReached(name)
     this.waits.set(name, { tryCount: tryCount + 1, sinceMs, untilMs, version, reached })
     return result
   }

@@ -94,7 +94,7 @@ export interface AlertPolicy {
   readonly repeatIntervalMs: number
 }
 
-export function policyOf(rule: RuleMessage): AlertPolicy {
+export function buildAlertPolicy(rule: RuleMessage): AlertPolicy {
   const severity = rule.severity.replace('ALERT_SEVERITY_', '').replace('UNSPECIFIED', 'ERROR')
   return {
     queue: rule.queue,

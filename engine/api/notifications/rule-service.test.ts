@@ -7,8 +7,14 @@ import { assertKnown } from '#engine/cluster/metadata/feature-levels'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { toJson } from '#proto'
 import { applyResources } from '#sdk'
-import { ruleOf } from '../access/roles.ts'
-import { apply, asking, exported, told, wrongOf } from '../testing/config-fixture.ts'
+import { findMethodRule } from '../access/roles.ts'
+import {
+  apply,
+  createSdkCaller,
+  exportAllPages,
+  summarizeChanges,
+  collectInvalidFields,
+} from '../testing/config-fixture.ts'
 import { NotificationFixture } from '../testing/notification-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { ruleLimits } from './rule-input.ts'
@@ -31,7 +37,7 @@ test('an invalid rule is refused by field', async (t) => {
     [{ severity: 9 }, 'rule.severity'],
   ]
   for (const [more, field] of cases) {
-    assert.deepEqual(await wrongOf(f.addRule({ deadLetters, ...more })), [field])
+    assert.deepEqual(await collectInvalidFields(f.addRule({ deadLetters, ...more })), [field])
   }
 })
 
@@ -40,7 +46,7 @@ test('the rules that watch a whole namespace are limited', async (t) => {
   for (let at = 0; at < ruleLimits.namespaceRulesMax; at += 1) {
     await f.addRule({ ruleId: `r${at}`, deadLetters })
   }
-  assert.deepEqual(await wrongOf(f.addRule({ deadLetters })), ['rule.queue'])
+  assert.deepEqual(await collectInvalidFields(f.addRule({ deadLetters })), ['rule.queue'])
   await f.addRule({ deadLetters, queue: 'default' })
   await f.ask('UpdateNotificationRule', { rule: { ruleId: 'r0', disabled: true } })
 })
@@ -50,18 +56,18 @@ test('a rule is exported without its alerts, and applies where its channel is mi
   await f.addRule({ deadLetters, lateTasks: { lateAfter: { seconds: 90 } } })
   await f.addDeadLetter('a')
   await f.after(0)
-  const file = await exported(f.cluster)
+  const file = await exportAllPages(f.cluster)
   assert.doesNotMatch(
     JSON.stringify(file.map((one) => toJson('Resource', one))),
     /alerts|127.0.0.1/,
   )
-  assert.deepEqual(told(await apply(f.cluster, file)), ['r NONE'])
+  assert.deepEqual(summarizeChanges(await apply(f.cluster, file)), ['r NONE'])
   const elsewhere = await ScheduleFixture.start(t)
   const [made] = await apply(elsewhere, file)
   assert.deepEqual(made?.warnings, [
     'there is no channel hook: make it with "schedctl channel create"',
   ])
-  assert.deepEqual(await exported(elsewhere), file)
+  assert.deepEqual(await exportAllPages(elsewhere), file)
   const rule = { ruleId: 'r', channels: ['hook'], fireAfter: {}, resolveAfter: {}, deadLetters }
   const [changed] = await apply(f.cluster, [{ rule }], { dryRun: true })
   assert.deepEqual(changed?.fields, [
@@ -78,7 +84,7 @@ for (const count of [1, 101]) {
       rule: { ruleId: `r${at}`, queue: 'default', channels: ['hook'], deadLetters },
     }))
     const request = { namespace: '', dryRun: false, prune: 'from=git', maxDeletions: 0, resources }
-    const changes = told(await applyResources(asking(f.cluster), request))
+    const changes = summarizeChanges(await applyResources(createSdkCaller(f.cluster), request))
     assert.deepEqual(changes.slice(count), ['old DELETE'])
     assert.equal(f.context.store.table.countOf('rule'), count + 1)
   })
@@ -127,7 +133,7 @@ test('a namespace with a rule or a channel is not deleted', async (t) => {
 
 test("viewers read; only the namespace's admins write or send samples", () => {
   const roles = ['ListNotificationRules', 'CreateNotificationRule', 'TestNotificationChannel']
-    .map((method) => ruleOf(`NotificationService/${method}`))
+    .map((method) => findMethodRule(`NotificationService/${method}`))
     .map(({ role, of }) => `${role} ${of}`)
   assert.deepEqual(roles, ['ROLE_VIEWER namespace', 'ROLE_ADMIN namespace', 'ROLE_ADMIN namespace'])
 })

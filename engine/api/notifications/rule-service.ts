@@ -6,13 +6,13 @@ import {
   readState,
   ruleCodec,
   type RuleMessage,
-  ruleOf,
+  decodeRule,
 } from '#engine/catalog/notification-records'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { keyPrefix } from '#machine'
 import type { MessageOutputs } from '#proto'
-import { brokenChannelsOf, missingOf } from '../problems/rule-problems.ts'
+import { findBrokenChannels, findMissingReferences } from '../problems/rule-problems.ts'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
@@ -34,7 +34,7 @@ const partial = 'not every shard can be read: problems may be missed, and no ale
 const rules: EditableType<RuleMessage> = {
   kind: 'rule',
   message: 'NotificationRule',
-  find: findRecord('rule', ruleOf),
+  find: findRecord('rule', decodeRule),
   check: checkRule,
 
   encode: ({ namespace, id: ruleId }, next) =>
@@ -43,12 +43,12 @@ const rules: EditableType<RuleMessage> = {
   toWire(resource, context) {
     const { alerts, isPartial } = readState(context.store.table, resource.record?.key ?? '')
     const { message } = resource
-    const warnings = missingOf(catalogOf(context), message.namespace, message).map(
+    const warnings = findMissingReferences(catalogOf(context), message.namespace, message).map(
       ({ problem }) => problem,
     )
-    warnings.push(...brokenChannelsOf(context.store.table, message))
+    warnings.push(...findBrokenChannels(context.store.table, message))
     if (isPartial) warnings.push(partial)
-    return { ...withRecordFields(resource), alerts: alerts.map(wireAlert), warnings }
+    return { ...withRecordFields(resource), alerts: alerts.map(alertToWire), warnings }
   },
 
   /**
@@ -60,9 +60,11 @@ const rules: EditableType<RuleMessage> = {
     const { namespace, key } = name
     const record = context.store.table.get('rule', key)
     const before =
-      record === undefined ? [] : missingOf(catalogOf(context), namespace, ruleOf(record))
+      record === undefined
+        ? []
+        : findMissingReferences(catalogOf(context), namespace, decodeRule(record))
     const v = new Violations()
-    for (const { field, problem } of missingOf(catalogOf(context), namespace, next)) {
+    for (const { field, problem } of findMissingReferences(catalogOf(context), namespace, next)) {
       if (!before.some((known) => known.problem === problem)) v.add(field, problem)
     }
     v.check()
@@ -74,16 +76,16 @@ const rules: EditableType<RuleMessage> = {
  * exported files never include channels.
  */
 const appliedRules: EditableType<RuleMessage> = { ...rules, admit: assertStorable }
-const typeFor = (call: CallContext) => (call.isApplied === true ? appliedRules : rules)
+const chooseResourceType = (call: CallContext) => (call.isApplied === true ? appliedRules : rules)
 
 export const ruleMethods: Methods<'NotificationService', ResourceContext> = {
   CreateNotificationRule: async (context, request, call) => ({
-    rule: (await createResource(typeFor(call), context, request, call)).resource,
+    rule: (await createResource(chooseResourceType(call), context, request, call)).resource,
   }),
   GetNotificationRule: async (...args) => ({ rule: await getResource(rules, ...args) }),
   ListNotificationRules: listMethod(rules, 'rules'),
   UpdateNotificationRule: async (context, request, call) => ({
-    rule: await updateResource(typeFor(call), context, request, call),
+    rule: await updateResource(chooseResourceType(call), context, request, call),
   }),
   DeleteNotificationRule: (...args) => deleteResource(rules, ...args),
 }
@@ -94,7 +96,7 @@ function assertStorable({ store }: ResourceContext, name: ResourceName, next: Ru
   const max = ruleLimits.namespaceRulesMax
   const wide = store.table
     .list('rule', keyPrefix(name.namespace))
-    .filter((one) => !ruleOf(one).queue)
+    .filter((one) => !decodeRule(one).queue)
   if (wide.length < max || wide.some(({ key }) => key === name.key)) return
   const problem = `${max} rules watch the whole namespace already, which is the limit`
   throw invalid('rule.queue', `is required: ${problem}; a rule can have several channels`)
@@ -102,7 +104,7 @@ function assertStorable({ store }: ResourceContext, name: ResourceName, next: Ru
 
 const catalogOf = ({ store, view }: ResourceContext) => ({ table: store.table, view })
 
-function wireAlert(alert: Alert): MessageOutputs['Alert'] {
+function alertToWire(alert: Alert): MessageOutputs['Alert'] {
   return {
     condition: `ALERT_CONDITION_${alert.condition}`,
     startTime: toTimestamp(alert.startedMs),

@@ -6,12 +6,12 @@ import {
   type Alert,
   readState,
   type RuleState,
-  stateChanges,
+  buildRuleStateChanges,
 } from '#engine/catalog/notification-records'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { namespaceOf, siblingKey } from '#machine'
 import { type LeaderJobContext, tryChange } from '../service/leader-job.ts'
-import { pruned } from './alert-steps.ts'
+import { pruneAlert } from './alert-steps.ts'
 
 /** The maximum number of rule states in one log entry of the metadata group. */
 const batchMax = 50
@@ -49,9 +49,9 @@ export class StateWriter {
       const { alerts, isPartial } = next(readState(table, key), key)
       const exists = (id: string): boolean =>
         table.get('channel', siblingKey(key, id)) !== undefined
-      const kept: Alert[] = alerts.flatMap((alert) => pruned(alert, exists) ?? [])
+      const kept: Alert[] = alerts.flatMap((alert) => pruneAlert(alert, exists) ?? [])
       const isGone = this.options.view.namespace(namespaceOf(key)) === undefined
-      return stateChanges(table, key, { alerts: isGone ? [] : kept, isPartial })
+      return buildRuleStateChanges(table, key, { alerts: isGone ? [] : kept, isPartial })
     })
     let refusal = ''
     while (changes.length > 0) {

@@ -8,8 +8,8 @@ import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import type { Command } from '#machine'
 import { apiLimits } from '#proto'
 import type { ShardContext } from '../request/context.ts'
-import { groupRefusal } from '../request/group-refusals.ts'
-import { deadlineOf, writeOf } from '../request/shard-calls.ts'
+import { toGroupError } from '../request/group-refusals.ts'
+import { deadlineOf, buildWriteRequest } from '../request/shard-calls.ts'
 import type { OperationStep, PageOptions, PageResult } from './operation-runner.ts'
 
 /** The parameters and outcome counts of one page of records in one shard. */
@@ -69,7 +69,7 @@ export const deletionMemory = { memoryMs: 60_000, creationMemoryMs: apiLimits.cr
 const bulkCommandBytes = 256
 
 /** These errors mean that the record is gone or needs no change, so they are not failures. */
-const harmless: readonly ErrorCode[] = [
+const harmlessCodes: readonly ErrorCode[] = [
   'TASK_ENDED',
   'TASK_NOT_FOUND',
   'TASK_NOT_ENDED',
@@ -90,7 +90,9 @@ export function bulkStep<R extends Versioned>(
     const deadlineMs = deadlineOf(context, options)
     const page = { ...options, request, shard, afterId: cursor.slice(space + 1), deadlineMs, tally }
     const { begun } = options
-    const nextAfterId = await (begun ? finish(kind, page, begun) : visit(context, kind, page))
+    const nextAfterId = await (begun
+      ? finishInterruptedPage(kind, page, begun)
+      : processPage(context, kind, page))
     if (nextAfterId !== null) return { ...tally, cursor: `${shard} ${nextAfterId}` }
     return { ...tally, cursor: shard < context.shardCount() ? `${shard + 1} ` : undefined }
   }
@@ -100,7 +102,7 @@ export function bulkStep<R extends Versioned>(
  * Lists and changes one page. Returns the id after which the next page starts, or null if the shard
  * has no more records.
  */
-async function visit<R extends Versioned>(
+async function processPage<R extends Versioned>(
   { clock }: ShardContext,
   kind: BulkKind<R>,
   page: BulkPage,
@@ -121,7 +123,11 @@ async function visit<R extends Versioned>(
   } catch (error) {
     if (!(error instanceof SchedulerError) || error.code !== 'OUTCOME_UNKNOWN') throw error
     // Use a new deadline, because the page's deadline has usually passed by now.
-    return await finish(kind, { ...page, deadlineMs: clock.monotonicMs() + page.timeoutMs }, begun)
+    return await finishInterruptedPage(
+      kind,
+      { ...page, deadlineMs: clock.monotonicMs() + page.timeoutMs },
+      begun,
+    )
   }
 }
 
@@ -131,22 +137,22 @@ async function visit<R extends Versioned>(
  * match the filter. Successes are counted by reading the records after the second write, because
  * the first write may commit as late as just before the second.
  */
-async function finish<R extends Versioned>(
+async function finishInterruptedPage<R extends Versioned>(
   kind: BulkKind<R>,
   page: BulkPage,
   begun: BegunPage,
 ): Promise<string | null> {
-  const { left } = await progressOf(kind, page, begun)
+  const { left } = await readPageProgress(kind, page, begun)
   const { tally } = page
   tally.failures.length = 0
   await kind.change(page, left)
-  tally.succeeded = (await progressOf(kind, page, begun)).doneCount
+  tally.succeeded = (await readPageProgress(kind, page, begun)).doneCount
   const othersCount = begun.records.length - tally.succeeded - tally.failures.length
   tally.unchanged = begun.unchanged + Math.max(0, othersCount)
   return begun.nextAfterId
 }
 
-async function progressOf<R extends Versioned>(
+async function readPageProgress<R extends Versioned>(
   { read, isDone = hasNewVersion }: BulkKind<R>,
   page: BulkPage,
   { records }: BegunPage,
@@ -178,7 +184,7 @@ export async function changeRecords<R>(
   const commands = records.flatMap((record) => commandFor(record, request, nowMs) ?? [])
   tally.unchanged += records.length - commands.length
   if (commands.length === 0) return []
-  const write = writeOf(commands, commands.length * bulkCommandBytes)
+  const write = buildWriteRequest(commands, commands.length * bulkCommandBytes)
   const { outcomes, isResent } = await router.call(shard, 'write', write, deadlineMs)
   // The outcomes of a resent write do not show what the first write changed.
   if (isResent) throw new SchedulerError('OUTCOME_UNKNOWN', 'the first reply to a page was lost')
@@ -187,17 +193,17 @@ export async function changeRecords<R>(
     const outcome = outcomes[i]
     if (outcome === undefined) throw new SchedulerError('INTERNAL', 'a command has no outcome')
     if (outcome.ok && !outcome.repeated) tally.succeeded += 1
-    else if (outcome.ok || harmless.includes(outcome.code)) tally.unchanged += 1
+    else if (outcome.ok || harmlessCodes.includes(outcome.code)) tally.unchanged += 1
     else if (outcome.code === 'VERSION_MISMATCH') conflicts.push(key)
     else
       tally.failures.push(
-        failureOf(key, groupRefusal(outcome, key)?.message ?? `it was refused: ${outcome.code}`),
+        buildFailure(key, toGroupError(outcome, key)?.message ?? `it was refused: ${outcome.code}`),
       )
   }
   return conflicts
 }
 
-export function failureOf(resourceId: string, message: string): PageResult['failures'][number] {
+export function buildFailure(resourceId: string, message: string): PageResult['failures'][number] {
   return { resourceId, error: { code: 9, message, details: [] } }
 }
 

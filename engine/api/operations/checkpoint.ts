@@ -59,7 +59,8 @@ export class Checkpoint {
     if (stored === undefined) return false
     const found = this.catalog.store.table.get('operation', stored.id)
     if (found?.version === stored.version) return true
-    const isStop = found !== undefined && !this.isStopping && isStopOf(found.value, stored.value)
+    const isStop =
+      found !== undefined && !this.isStopping && differsOnlyByStopRequest(found.value, stored.value)
     this.stored = isStop ? { ...found, id: stored.id } : undefined
     this.isStopping ||= isStop
     return isStop
@@ -89,7 +90,7 @@ export class Checkpoint {
   }
 }
 
-function isStopOf(value: Uint8Array, before: Uint8Array): boolean {
+function differsOnlyByStopRequest(value: Uint8Array, before: Uint8Array): boolean {
   const [now, was] = [decodeOperation(value), decodeOperation(before)]
   const stopping = { ...was.operation, stopping: true }
   return isDeepStrictEqual(

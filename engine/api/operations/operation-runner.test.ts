@@ -13,7 +13,7 @@ import {
 } from '#engine/catalog/operation-record'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock, until } from '#engine/testing/solo-raft-group'
+import { FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { operationLimits, OperationRunner, type OperationStep } from './operation-runner.ts'
 
@@ -82,7 +82,7 @@ const operationOf = (store: SoloTable): OperationMessage =>
   decodeOperation(store.table.get('operation', 'op')?.value ?? new Uint8Array(0)).operation
 
 function runnerOn(store: SoloTable, step: OperationStep, leads: () => boolean = () => true) {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const warn = (): void => {}
   return new OperationRunner({ store, clock, steps: { [kind]: step }, leads, warn })
 }
@@ -190,7 +190,7 @@ test('OPERATION-3: one that was cancelled goes no further; who does not lead run
   accept(store, request({ maxPerSecond: 1_000_000 }))
   runnerOn(store, numbers.step, () => false).startOperations()
   assert.equal(numbers.pages, 0)
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const step: OperationStep = async (...page) => {
     // Each page takes long enough for progress to be written.
     clock.pass(1_000)
@@ -216,7 +216,7 @@ function cancel(store: SoloTable): void {
 }
 
 test('OPERATION-1: an outage, however long, does not end what was accepted; a mistake does', async () => {
-  class SwiftClock extends StandingClock {
+  class SwiftClock extends FrozenClock {
     override after(_: number, act: () => void): Timer {
       return super.after(0, act)
     }

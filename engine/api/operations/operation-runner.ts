@@ -25,7 +25,7 @@ import type { ResourceStore } from '#engine/catalog/resource-store'
 import { memoized } from '#engine/kernel/caches'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import { Checkpoint, putOperation } from './checkpoint.ts'
 
 export const operationLimits = {
@@ -156,16 +156,16 @@ export class OperationRunner {
     while (checkpoint.isOurs() && this.options.leads()) {
       const startedMs = this.options.clock.monotonicMs()
       try {
-        checkpoint.record = await this.page(checkpoint)
+        checkpoint.record = await this.runPage(checkpoint)
         failedPages = 0
       } catch (error) {
         if (error instanceof PageRefused) continue
         if (!isOutage(error)) failedPages += 1
-        if (!isHopeless(error) && failedPages <= operationLimits.pageFailuresMax) {
+        if (!isPermanentError(error) && failedPages <= operationLimits.pageFailuresMax) {
           await pause(this.options.clock, failureDelayMs)
           continue
         }
-        const failed = failedBy(checkpoint.record.operation, error, this.options.clock.wallMs())
+        const failed = markFailed(checkpoint.record.operation, error, this.options.clock.wallMs())
         checkpoint.record = { ...checkpoint.record, operation: failed, begun: undefined }
       }
       const { record } = checkpoint
@@ -177,11 +177,11 @@ export class OperationRunner {
     }
   }
 
-  private async page(checkpoint: Checkpoint): Promise<OperationRecord> {
+  private async runPage(checkpoint: Checkpoint): Promise<OperationRecord> {
     const { record } = checkpoint
     const { request, cursor, begun } = record
     if (checkpoint.isStopping && begun === undefined) {
-      return { ...record, operation: cancelled(record.operation, this.options.clock.wallMs()) }
+      return { ...record, operation: markCancelled(record.operation, this.options.clock.wallMs()) }
     }
     const step = this.options.steps[request.kind]
     if (step === undefined) {
@@ -199,7 +199,7 @@ export class OperationRunner {
       }
     }
     const page = await step(request, cursor, { onlyCounts, limit, timeoutMs, begun, begin })
-    return afterPage({ ...record, begun: undefined }, page, this.options.clock.wallMs())
+    return applyPageResult({ ...record, begun: undefined }, page, this.options.clock.wallMs())
   }
 
   /** Computes the wait that keeps the operation within `max_per_second`. */
@@ -228,7 +228,11 @@ export class OperationRunner {
 class PageRefused extends Error {}
 
 /** Returns the operation's record with a page's result added to its counts and its cursor. */
-function afterPage(record: OperationRecord, page: PageResult, nowMs: number): OperationRecord {
+function applyPageResult(
+  record: OperationRecord,
+  page: PageResult,
+  nowMs: number,
+): OperationRecord {
   const { request, phase } = record
   const plus = (count: string | number, more: number): string => String(Number(count) + more)
   const updateTime = toTimestamp(nowMs)
@@ -238,7 +242,7 @@ function afterPage(record: OperationRecord, page: PageResult, nowMs: number): Op
     const total = plus(totalCount, page.succeeded)
     const operation = { ...running, totalCount: total }
     if (page.cursor !== undefined) return { ...record, operation, cursor: page.cursor }
-    return counted({ ...record, operation }, nowMs)
+    return finishCounting({ ...record, operation }, nowMs)
   }
   const operation: OperationMessage = {
     ...running,
@@ -256,7 +260,7 @@ function afterPage(record: OperationRecord, page: PageResult, nowMs: number): Op
  * damaged data or a bug may affect only one node, which then stops, while another replica still has
  * the data.
  */
-function isHopeless(error: unknown): boolean {
+function isPermanentError(error: unknown): boolean {
   if (!(error instanceof SchedulerError)) return false
   return error.tryAgain === 'no' && error.code !== 'INTERNAL'
 }
@@ -270,7 +274,7 @@ function isOutage(error: unknown): boolean {
  * Ends the counting phase. A dry run succeeds here, an operation that exceeds `max_affected` fails,
  * and any other operation proceeds to make its changes.
  */
-function counted(record: OperationRecord, nowMs: number): OperationRecord {
+function finishCounting(record: OperationRecord, nowMs: number): OperationRecord {
   const { request, operation } = record
   const { totalCount } = operation
   const isExcess = request.maxAffected > 0 && Number(totalCount) > request.maxAffected
@@ -286,7 +290,7 @@ function counted(record: OperationRecord, nowMs: number): OperationRecord {
       `${totalCount} would be changed, more than max_affected (${request.maxAffected}): nothing ` +
         'was changed; narrow the filter or raise the bound',
     )
-    return { ...record, operation: failedBy(operation, error, nowMs) }
+    return { ...record, operation: markFailed(operation, error, nowMs) }
   }
   return { ...record, phase: 'change', cursor: '' }
 }
@@ -296,12 +300,12 @@ function markSucceeded(operation: OperationMessage, nowMs: number): OperationMes
   return { ...operation, state: 'OPERATION_STATE_SUCCEEDED', endTime }
 }
 
-export function cancelled(operation: OperationMessage, nowMs: number): OperationMessage {
+export function markCancelled(operation: OperationMessage, nowMs: number): OperationMessage {
   return { ...operation, state: 'OPERATION_STATE_CANCELLED', endTime: toTimestamp(nowMs) }
 }
 
-function failedBy(operation: OperationMessage, error: unknown, nowMs: number): OperationMessage {
-  const { code, message } = richStatusOf(error)
+function markFailed(operation: OperationMessage, error: unknown, nowMs: number): OperationMessage {
+  const { code, message } = toRichStatus(error)
   const endTime = toTimestamp(nowMs)
   const status = { code, message, details: [] }
   return { ...operation, state: 'OPERATION_STATE_FAILED', endTime, error: status }

@@ -12,7 +12,7 @@ import {
   type OperationMessage,
   type OperationRequest,
 } from '#engine/catalog/operation-record'
-import { undrainedOf } from '#engine/catalog/queue-record'
+import { buildUndrainChanges } from '#engine/catalog/queue-record'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
@@ -24,10 +24,16 @@ import type { CallContext, ResourceContext, ServiceContext } from '../request/co
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
-import { change, notFound, ownId, pageOfMessages, refresh } from '../request/resource-calls.ts'
-import { answerMs } from '../request/status.ts'
+import {
+  commitChanges,
+  notFound,
+  scopeRequestId,
+  paginateMessages,
+  refresh,
+} from '../request/resource-calls.ts'
+import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { cancelled, operationLimits } from './operation-runner.ts'
+import { markCancelled, operationLimits } from './operation-runner.ts'
 
 type BulkOptions = MessageOutputs['BulkOptions'] | null
 
@@ -36,7 +42,7 @@ const waitStepMs = 100
 /** CancelOperation waits this long for the final counts. */
 const stopWaitMs = 2_000
 
-export interface Started {
+export interface NewOperation {
   readonly kind: OperationKind
   readonly namespace: string
   readonly details: Readonly<Record<string, unknown>>
@@ -50,7 +56,7 @@ export interface Started {
 
 export const operationMethods: Methods<'OperationService', ServiceContext> = {
   async GetOperation(context, request, call) {
-    const id = checkedId(request.operationId)
+    const id = checkOperationId(request.operationId)
     await refresh(context, call)
     return { operation: readOperation(context, id) }
   },
@@ -67,7 +73,7 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
       .filter((operation) => namespace === '' || operation.namespace === namespace)
       .filter((operation) => states.length === 0 || states.includes(operation.state))
       .filter((operation) => kinds.length === 0 || kinds.includes(operation.kind))
-    const page = pageOfMessages(found, { ...paging, descending: true }, positionOf, {
+    const page = paginateMessages(found, { ...paging, descending: true }, buildSortKey, {
       message: 'Operation',
       toWire: (one) => one,
     })
@@ -76,12 +82,12 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
 
   /** Responds when the operation ends or the wait times out. The returned state shows which. */
   async WaitOperation(context, request, call) {
-    const id = checkedId(request.operationId)
+    const id = checkOperationId(request.operationId)
     const wantedMs = durationMs(request.timeout) ?? apiLimits.waitMsDefault
-    const withinMs = Math.min(wantedMs, call.timeoutMs - answerMs, apiLimits.waitMsMax)
+    const withinMs = Math.min(wantedMs, call.timeoutMs - responseMarginMs, apiLimits.waitMsMax)
     const untilMs = context.clock.monotonicMs() + withinMs
     await refresh(context, call)
-    return await untilEnded(context, id, untilMs)
+    return await waitUntilEnded(context, id, untilMs)
   },
 
   /**
@@ -92,8 +98,8 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
     v.check()
-    const id = checkedId(request.operationId)
-    await change(context, { call, requestId, method: 'CancelOperation' }, () => {
+    const id = checkOperationId(request.operationId)
+    await commitChanges(context, { call, requestId, method: 'CancelOperation' }, () => {
       const found = context.store.table.get('operation', id)
       if (found === undefined) throw notFound('operation', id)
       const record = decodeOperation(found.value)
@@ -103,23 +109,23 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
       const stopped =
         isUnderWay && context.router.allows('stoppingOperations')
           ? { ...operation, stopping: true }
-          : cancelled(operation, context.clock.wallMs())
+          : markCancelled(operation, context.clock.wallMs())
       const value = encodeOperation({ ...record, operation: stopped })
       const put = { kind: 'operation', key: id, expected: found.version, value } as const
-      return [put, ...undoneBy(context, asked)]
+      return [put, ...changesOnCancel(context, asked)]
     })
     const withinMs = Math.min(stopWaitMs, call.timeoutMs / 2)
-    return await untilEnded(context, id, context.clock.monotonicMs() + withinMs)
+    return await waitUntilEnded(context, id, context.clock.monotonicMs() + withinMs)
   },
 }
 
 /** Builds a key that sorts operations by creation time, which their random ids do not. */
-function positionOf({ createTime, operationId }: OperationMessage): string {
+function buildSortKey({ createTime, operationId }: OperationMessage): string {
   return `${String(timestampMs(createTime) ?? 0).padStart(15, '0')} ${operationId}`
 }
 
 /** Finds the operation that an earlier attempt of this request started, if any. */
-export function operationOfRequest(
+export function findOperationByRequestId(
   context: ResourceContext,
   requestId: string,
   call: CallContext,
@@ -131,7 +137,7 @@ export function operationOfRequest(
 }
 
 /** Finds a matching operation that has neither ended nor been cancelled. */
-export function activeOperation(
+export function findActiveOperation(
   context: ResourceContext,
   kind: OperationKind,
   matches: (request: OperationRequest) => boolean,
@@ -147,7 +153,7 @@ export function activeOperation(
 /** Stores a new operation. Once that is committed, the operation is guaranteed to be run. */
 export async function startOperation(
   context: ResourceContext,
-  started: Started,
+  started: NewOperation,
   options: BulkOptions,
   call: CallContext,
 ): Promise<Output<'GetOperationResponse'>> {
@@ -182,16 +188,20 @@ export async function startOperation(
   const counts = request.dryRun || request.maxAffected > 0
   const phase = counts ? 'count' : 'change'
   const value = encodeOperation({ operation, request, phase, cursor: '' })
-  await change(context, { call, requestId, method: kind }, () => [
+  await commitChanges(context, { call, requestId, method: kind }, () => [
     { kind: 'operation', key: operationId, expected: 'absent', value },
     ...(started.alongside?.() ?? []),
   ])
   if (!request.dryRun) return { operation: readOperation(context, operationId) }
   // Wait for a dry run, so that the response contains its count if it finishes in time.
-  return await untilEnded(context, operationId, context.clock.monotonicMs() + call.timeoutMs / 2)
+  return await waitUntilEnded(
+    context,
+    operationId,
+    context.clock.monotonicMs() + call.timeoutMs / 2,
+  )
 }
 
-async function untilEnded(
+async function waitUntilEnded(
   context: ResourceContext,
   id: string,
   untilMs: number,
@@ -216,10 +226,10 @@ function readOperation(context: ResourceContext, id: string): OperationMessage {
  * Returns the changes to commit with a cancellation. Cancelling a queue's deletion takes the queue
  * out of the DRAINING state.
  */
-function undoneBy(context: ResourceContext, { kind, ...request }: OperationRequest) {
+function changesOnCancel(context: ResourceContext, { kind, ...request }: OperationRequest) {
   if (kind !== 'OPERATION_KIND_DELETE_QUEUE') return []
   const { namespace, details } = request
-  return undrainedOf(context, { namespace, id: String(details['queue']) })
+  return buildUndrainChanges(context, { namespace, id: String(details['queue']) })
 }
 
 /** Checks the fields that all bulk requests have, and returns the namespace. */
@@ -239,7 +249,7 @@ export function checkBulk(
   return namespace
 }
 
-function checkedId(id: string): string {
+function checkOperationId(id: string): string {
   if (namePatterns.resourceId.test(id)) return id
   const field = 'operation_id'
   throw new SchedulerError('INVALID_ARGUMENT', `${field}: is required`, {
@@ -261,5 +271,5 @@ function defaultPace(kind: OperationKind): number {
  */
 function newId({ random }: ResourceContext, requestId: string, call: CallContext): string {
   if (requestId === '') return `op-${drawHex(random, 9)}`
-  return `op-${hash53(`operation ${ownId(requestId, call)}`).toString(36)}`
+  return `op-${hash53(`operation ${scopeRequestId(requestId, call)}`).toString(36)}`
 }

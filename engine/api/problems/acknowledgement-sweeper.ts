@@ -3,10 +3,10 @@
 // occurrence (PROBLEM-3). The job runs even if nobody views the problem list, but only while there
 // are acknowledgements.
 
-import { removalsOf, resourceLimits } from '#engine/catalog/resource-table'
+import { buildRemovals, resourceLimits } from '#engine/catalog/resource-table'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
-import { acknowledgementOf } from './acknowledgements.ts'
+import { decodeAcknowledgement } from './acknowledgements.ts'
 import { problemLimits, ProblemReader, type ReaderContext } from './problem-reader.ts'
 
 const intervalMs = 5_000
@@ -14,7 +14,7 @@ const failure = 'acknowledgements could not be checked; the next round tries aga
 /**
  * Matches the keys of the only problems that depend on the forecast, which is costly to compute.
  */
-const ofForecast = /^[^/]*\/(?:forecast-late|queue-paused)/
+const forecastProblemKey = /^[^/]*\/(?:forecast-late|queue-paused)/
 
 export class AcknowledgementSweeper {
   private readonly options: ReaderContext & LeaderJobContext
@@ -41,16 +41,16 @@ export class AcknowledgementSweeper {
     // List the acknowledgements before reading the problems. An acknowledgement that is added in
     // between may refer to a problem that the read did not see yet, and must not be deleted.
     const records = this.options.store.table.list('acknowledgement')
-    const needsForecast = records.some(({ key }) => ofForecast.test(key))
-    const { list, wholeAtMs } = await this.reader.read({ needsForecast })
+    const needsForecast = records.some(({ key }) => forecastProblemKey.test(key))
+    const { list, completeAtMs: wholeAtMs } = await this.reader.read({ needsForecast })
     const lapsed = records.filter((record) => {
-      const { atMs, untilMs } = acknowledgementOf(record)
+      const { atMs, untilMs } = decodeAcknowledgement(record)
       const isUncovered = atMs <= wholeAtMs && list.acknowledgementOf(record.key) === undefined
       return isUncovered || untilMs <= list.scene.nowMs
     })
     if (lapsed.length === 0 || !this.options.leads()) return
     // The write fails if an acknowledgement was renewed meanwhile. The next round checks again.
-    const changes = removalsOf(lapsed.slice(0, resourceLimits.changesMax))
+    const changes = buildRemovals(lapsed.slice(0, resourceLimits.changesMax))
     await tryChange(this.options, changes, problemLimits.timeoutMs)
   }
 }

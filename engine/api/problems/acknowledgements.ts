@@ -30,7 +30,7 @@ export interface Acknowledgement {
 const packr = new Packr({ useRecords: false })
 const formatVersion = 1
 
-export const acknowledgementOf = memoized(
+export const decodeAcknowledgement = memoized(
   (record: ResourceRecord) => (packr.unpack(record.value) as [number, Acknowledgement])[1],
 )
 
@@ -46,7 +46,7 @@ const pauses: ReadonlySet<ProblemKind> = new Set(['QUEUE_PAUSED', 'NAMESPACE_PAU
  * For these problems, a later `sinceMs` indicates a new occurrence. For other kinds, `sinceMs` also
  * advances during one occurrence.
  */
-const dated: ReadonlySet<ProblemKind> = new Set([
+const kindsWithFixedStart: ReadonlySet<ProblemKind> = new Set([
   'QUEUE_PAUSED',
   'SCHEDULE_PAUSED',
   'DEAD_LETTERS',
@@ -57,7 +57,7 @@ const dated: ReadonlySet<ProblemKind> = new Set([
  * Computes how much worse a problem may get before its acknowledgement ends. As for alerts, the
  * count has to double: one more failure matters after one, but not after hundreds.
  */
-export function boundsFor({
+export function computeAcknowledgementBounds({
   kind,
   severity,
   count,
@@ -69,6 +69,6 @@ export function boundsFor({
 export function covers(given: Acknowledgement, problem: Problem, nowMs: number): boolean {
   const isGraver = severities.indexOf(problem.severity) < severities.indexOf(given.severity)
   const hasGrown = given.endCount > 0 && problem.count >= given.endCount
-  const isAnother = dated.has(problem.kind) && (problem.sinceMs ?? 0) > given.atMs
+  const isAnother = kindsWithFixedStart.has(problem.kind) && (problem.sinceMs ?? 0) > given.atMs
   return nowMs < given.untilMs && !isGraver && !hasGrown && !isAnother
 }

@@ -7,32 +7,32 @@ import { hash53 } from '#engine/kernel/hash'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import {
-  counted,
-  namesOf,
+  formatCount,
+  formatNames,
   type Problem,
   type ProblemSeverity,
-  sentences,
-  type Words,
+  joinSentences,
+  type ProblemText,
 } from './problem.ts'
 import type { Survey } from './survey.ts'
 
-const ofCluster = { namespace: '', subjectKind: 'cluster', subject: '' } as const
+const clusterSubject = { namespace: '', subjectKind: 'cluster', subject: '' } as const
 
-const shardNames = (shards: readonly number[]): string =>
-  shards.length === 1 ? `shard ${shards.join()}` : counted(shards.length, 'shard')
+const describeShards = (shards: readonly number[]): string =>
+  shards.length === 1 ? `shard ${shards.join()}` : formatCount(shards.length, 'shard')
 
-export function unchecked(survey: Survey, isForecastMissing: boolean): Problem[] {
+export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean): Problem[] {
   const { unreadShards, unfinishedShards, olderShards, unseenLateMs } = survey
   const problems: Problem[] = []
   const add = (
     name: string,
     count: number,
-    words: Omit<Words, 'command'>,
+    words: Omit<ProblemText, 'command'>,
     severity: ProblemSeverity = 'WARNING',
   ): void => {
     const whole = { ...words, command: 'cluster health' }
     problems.push({
-      ...ofCluster,
+      ...clusterSubject,
       id: `unchecked/${name}`,
       kind: 'UNCHECKED',
       severity,
@@ -42,7 +42,7 @@ export function unchecked(survey: Survey, isForecastMissing: boolean): Problem[]
   }
   if (unreadShards.length > 0) {
     const verb = unreadShards.length === 1 ? 'does' : 'do'
-    const title = `${shardNames(unreadShards)} ${verb} not answer`
+    const title = `${describeShards(unreadShards)} ${verb} not answer`
     const detail = 'Tasks there may not start, and their problems are not listed.'
     add(
       'shards',
@@ -58,13 +58,13 @@ export function unchecked(survey: Survey, isForecastMissing: boolean): Problem[]
   }
   if (olderShards.length > 0) {
     add('version', olderShards.length, {
-      title: `an older version leads ${shardNames(olderShards)}`,
+      title: `an older version leads ${describeShards(olderShards)}`,
       detail: 'It does not report missed runs, failing schedules, receivers and missing workers.',
       remedy: 'Finish the upgrade.',
     })
   } else if (unfinishedShards.length > 0) {
     add('schedules', unfinishedShards.length, {
-      title: `the schedules of ${shardNames(unfinishedShards)} are still being checked`,
+      title: `the schedules of ${describeShards(unfinishedShards)} are still being checked`,
       remedy: 'Ask again in a moment.',
     })
   }
@@ -79,20 +79,21 @@ export function unchecked(survey: Survey, isForecastMissing: boolean): Problem[]
 }
 
 /** Matches the health warnings that are only consequences of a node being down. */
-const ofAbsence = /^node \d+( \(.*\))? does not answer| has no leader | lacks \d+ of its voting/
+const nodeDownWarning =
+  /^node \d+( \(.*\))? does not answer| has no leader | lacks \d+ of its voting/
 
 /**
  * Converts the cluster's health warnings to problems. A node that is down causes a warning for each
  * of its shards, and all of these become one problem.
  */
-export function degraded({
+export function findNodeProblems({
   nodes,
   groups,
   warnings,
 }: Pick<ClusterView, 'nodes' | 'groups' | 'warnings'>): Problem[] {
-  const common = { ...ofCluster, kind: 'CLUSTER_DEGRADED' } as const
+  const common = { ...clusterSubject, kind: 'CLUSTER_DEGRADED' } as const
   const command = 'cluster health'
-  const others = warnings.filter((warning) => !ofAbsence.test(warning))
+  const others = warnings.filter((warning) => !nodeDownWarning.test(warning))
   // Group the warnings by their text without numbers, except node ids. That merges the same warning
   // from many shards, and keeps a problem's id stable when only its numbers change.
   const byText = Map.groupBy(others, (text) => text.replaceAll(/(?<!node \d*)\d+/g, ''))
@@ -113,18 +114,18 @@ export function degraded({
   const words = () => {
     const shards = stopped.filter((id) => id !== 0)
     const names = [
-      shards.length > 0 && shardNames(shards),
+      shards.length > 0 && describeShards(shards),
       stopped.includes(0) && 'the metadata group',
     ]
     const absent =
       down.length === 1
         ? `node ${down.join()} does not answer`
-        : `nodes ${namesOf(down)} do not answer`
+        : `nodes ${formatNames(down)} do not answer`
     const missing =
       stopped.length > 0 ? 'part of the cluster has no leader' : 'replicas are missing'
     return {
       title: down.length > 0 ? absent : missing,
-      detail: sentences(
+      detail: joinSentences(
         stopped.length > 0
           ? `No leader, so work waits: ${names.filter(Boolean).join(' and ')}.`
           : 'Still working, with fewer replicas.',

@@ -5,19 +5,19 @@ import { clusterPauseInForce, type PauseInfo } from '#engine/catalog/cluster-pau
 import { isPaused } from '#engine/catalog/queue-record'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { joinKey, splitKey } from '#machine'
-import { counted, type Problem, roughSpan, sentences } from './problem.ts'
-import { hasBegun, ofQueue } from './queue-problems.ts'
-import type { Scene } from './scene.ts'
+import { formatCount, type Problem, formatRoughDuration, joinSentences } from './problem.ts'
+import { hasBegun, queueSubject } from './queue-problems.ts'
+import type { ProblemInputs } from './scene.ts'
 
-const reasonOf = (pause: PauseInfo | null): string | false =>
+const formatPauseReason = (pause: PauseInfo | null): string | false =>
   pause !== null && pause.reason !== '' && `Reason: ${pause.reason}`
 
-export function pausedCluster({ table, nowMs }: Scene): Problem[] {
+export function findPausedCluster({ table, nowMs }: ProblemInputs): Problem[] {
   const pause = clusterPauseInForce(table, nowMs)
   if (pause === null) return []
   const words = () => ({
     title: 'the cluster is paused',
-    detail: sentences('No task starts.', reasonOf(pause)),
+    detail: joinSentences('No task starts.', formatPauseReason(pause)),
     remedy: 'Resume it.',
     command: 'cluster resume',
   })
@@ -36,15 +36,15 @@ export function pausedCluster({ table, nowMs }: Scene): Problem[] {
   ]
 }
 
-export function pausedNamespace(namespace: string, { view, survey }: Scene): Problem[] {
+export function findPausedNamespace(namespace: string, { view, survey }: ProblemInputs): Problem[] {
   if (view.namespace(namespace)?.message.paused !== true) return []
   const queues = [...survey.queuesOf(namespace).values()]
   const count = queues.reduce((sum, { dueCount }) => sum + dueCount, 0)
   const words = () => ({
     title: `namespace ${namespace} is paused`,
-    detail: sentences(
+    detail: joinSentences(
       'None of its tasks start.',
-      count > 0 && `${counted(count, 'is', 'are')} due.`,
+      count > 0 && `${formatCount(count, 'is', 'are')} due.`,
     ),
     remedy: 'Resume it.',
     command: `ns update ${namespace} --no-paused`,
@@ -67,7 +67,7 @@ export function pausedNamespace(namespace: string, { view, survey }: Scene): Pro
  * Finds paused queues in all namespaces. A pause is a problem only if tasks are waiting for it or
  * are predicted to.
  */
-export function pausedQueues({ view, survey, forecast, nowMs }: Scene): Problem[] {
+export function findPausedQueues({ view, survey, forecast, nowMs }: ProblemInputs): Problem[] {
   return view.storedQueues().flatMap(({ message }): Problem[] => {
     if (!isPaused(message, nowMs)) return []
     const { namespace, queueId: id, pause } = message
@@ -77,21 +77,21 @@ export function pausedQueues({ view, survey, forecast, nowMs }: Scene): Problem[
     const count = lateMs > 0 ? dueCount : Math.round(ahead?.taskCount ?? 0)
     const words = () => {
       const inMs = Math.max(0, (ahead?.fromMs ?? 0) - nowMs)
-      const when = inMs < 60_000 ? '' : `, starting in ${roughSpan(inMs)}`
+      const when = inMs < 60_000 ? '' : `, starting in ${formatRoughDuration(inMs)}`
       const waiting =
         lateMs > 0
-          ? `${counted(count, 'due task waits', 'due tasks wait')}.`
-          : `${counted(count, 'task')} will wait for it${when}.`
+          ? `${formatCount(count, 'due task waits', 'due tasks wait')}.`
+          : `${formatCount(count, 'task')} will wait for it${when}.`
       return {
         title: `queue ${id} is paused`,
-        detail: sentences(waiting, reasonOf(pause)),
+        detail: joinSentences(waiting, formatPauseReason(pause)),
         remedy: 'Resume it, or acknowledge the pause if it is planned.',
         command: `queue resume ${id}`,
       }
     }
     return [
       {
-        ...ofQueue({ namespace, id }, 'queue-paused'),
+        ...queueSubject({ namespace, id }, 'queue-paused'),
         kind: 'QUEUE_PAUSED',
         severity: lateMs > 0 ? 'ERROR' : 'WARNING',
         count,
@@ -106,7 +106,7 @@ export function pausedQueues({ view, survey, forecast, nowMs }: Scene): Problem[
  * Reports the worst predicted delay of each queue, each namespace and the cluster. Delays that are
  * caused by a pause are left out.
  */
-export function lateForecasts(scene: Scene): Problem[] {
+export function findPredictedDelays(scene: ProblemInputs): Problem[] {
   return [...scene.forecast].flatMap(([scope, periods]): Problem[] => {
     const worst = periods.find((period) => !period.isPaused && period.untilMs > scene.nowMs)
     if (worst === undefined) return []
@@ -118,13 +118,13 @@ export function lateForecasts(scene: Scene): Problem[] {
     const isNow = hasBegun(worst, scene)
     const words = () => {
       const tasks =
-        scope === '' ? 'tasks' : `${counted(count, 'task')} of ${subjectKind} ${subject}`
+        scope === '' ? 'tasks' : `${formatCount(count, 'task')} of ${subjectKind} ${subject}`
       const rate = Number(worst.capacity.rate.toPrecision(3))
       const when = isNow
         ? 'More is due'
-        : `In ${roughSpan(worst.fromMs - scene.nowMs)}, more falls due`
+        : `In ${formatRoughDuration(worst.fromMs - scene.nowMs)}, more falls due`
       return {
-        title: `${tasks} will start up to ${roughSpan(worst.delayMs)} late`,
+        title: `${tasks} will start up to ${formatRoughDuration(worst.delayMs)} late`,
         detail: `${when} than can start on time, at ${rate} a second.`,
         remedy: 'Raise the limit, or spread the work with jitter.',
         command: id === '' ? 'forecast' : `forecast --queue ${id}`,

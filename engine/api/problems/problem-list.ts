@@ -4,34 +4,45 @@
 // thresholds. This file does no I/O.
 
 import { compareText } from '#base/order'
-import { type Acknowledgement, acknowledgementOf, covers } from './acknowledgements.ts'
-import { lateForecasts, pausedCluster, pausedNamespace, pausedQueues } from './pause-problems.ts'
-import { keyOf, type Problem, severities } from './problem.ts'
+import { type Acknowledgement, decodeAcknowledgement, covers } from './acknowledgements.ts'
 import {
-  deadLetters,
-  failingAttempts,
-  lateTasks,
-  missingWorkers,
-  stuckWorkers,
+  findPredictedDelays,
+  findPausedCluster,
+  findPausedNamespace,
+  findPausedQueues,
+} from './pause-problems.ts'
+import { problemKey, type Problem, severities } from './problem.ts'
+import {
+  findDeadLetters,
+  findFailingAttempts,
+  findLateTasks,
+  findMissingWorkers,
+  findStuckWorkers,
 } from './queue-problems.ts'
-import { disabledTargets, receiversDown } from './receiver-problems.ts'
-import { brokenRules } from './rule-problems.ts'
-import type { Scene } from './scene.ts'
-import { failingSchedules, missedRuns, pausedSchedules } from './schedule-problems.ts'
+import { findDisabledTargets, findFailingReceivers } from './receiver-problems.ts'
+import { findBrokenRules } from './rule-problems.ts'
+import type { ProblemInputs } from './scene.ts'
+import { findFailingSchedules, findMissedRuns, findPausedSchedules } from './schedule-problems.ts'
 
-const ofCatalog = [pausedCluster, pausedQueues, lateForecasts, disabledTargets, brokenRules]
-const ofNamespace = [pausedNamespace, receiversDown, stuckWorkers]
-const ofQueue = [
-  deadLetters,
-  failingAttempts,
-  missingWorkers,
-  lateTasks,
-  missedRuns,
-  failingSchedules,
-  pausedSchedules,
+const globalFinders = [
+  findPausedCluster,
+  findPausedQueues,
+  findPredictedDelays,
+  findDisabledTargets,
+  findBrokenRules,
+]
+const namespaceFinders = [findPausedNamespace, findFailingReceivers, findStuckWorkers]
+const queueFinders = [
+  findDeadLetters,
+  findFailingAttempts,
+  findMissingWorkers,
+  findLateTasks,
+  findMissedRuns,
+  findFailingSchedules,
+  findPausedSchedules,
 ]
 
-export interface Listed {
+export interface RankedProblem {
   readonly problem: Problem
   readonly acknowledgement: Acknowledgement | undefined
   /** The sort key: unacknowledged problems come first, then the most severe, then the largest. */
@@ -41,21 +52,21 @@ export interface Listed {
 const countDigits = 15
 
 export class ProblemList {
-  readonly scene: Scene
+  readonly scene: ProblemInputs
   /** All problems by key, including those that are hidden because their cause is listed. */
   private readonly all: ReadonlyMap<string, Problem>
 
   /** `clusterProblems` holds additional cluster-wide problems that the caller has already found. */
-  constructor(scene: Scene, clusterProblems: readonly Problem[] = []) {
+  constructor(scene: ProblemInputs, clusterProblems: readonly Problem[] = []) {
     this.scene = scene
-    const found = [...clusterProblems, ...ofCatalog.flatMap((find) => find(scene))]
+    const found = [...clusterProblems, ...globalFinders.flatMap((find) => find(scene))]
     for (const { message } of scene.view.namespaces()) {
-      for (const find of ofNamespace) found.push(...find(message.namespace, scene))
+      for (const find of namespaceFinders) found.push(...find(message.namespace, scene))
       for (const queue of scene.survey.queuesOf(message.namespace).values()) {
-        for (const find of ofQueue) found.push(...find(queue, scene))
+        for (const find of queueFinders) found.push(...find(queue, scene))
       }
     }
-    this.all = new Map(found.map((problem) => [keyOf(problem), problem]))
+    this.all = new Map(found.map((problem) => [problemKey(problem), problem]))
   }
 
   get(key: string): Problem | undefined {
@@ -63,16 +74,16 @@ export class ProblemList {
   }
 
   /** Returns the problems in order of rank, omitting any problem whose cause is also present. */
-  listed(): Listed[] {
+  listRanked(): RankedProblem[] {
     return [...this.all.values()]
       .filter(({ causes = [] }) => !causes.some((cause) => this.all.has(cause)))
       .map((problem) => {
-        const acknowledgement = this.acknowledgementOf(keyOf(problem))
+        const acknowledgement = this.acknowledgementOf(problemKey(problem))
         const rank = [
           Number(acknowledgement !== undefined),
           severities.indexOf(problem.severity),
           String(10 ** countDigits - 1 - problem.count).padStart(countDigits, '0'),
-          keyOf(problem),
+          problemKey(problem),
         ].join(' ')
         return { problem, acknowledgement, rank }
       })
@@ -84,7 +95,7 @@ export class ProblemList {
     const { table, nowMs } = this.scene
     const [problem, record] = [this.all.get(key), table.get('acknowledgement', key)]
     if (problem === undefined || record === undefined) return undefined
-    const given = acknowledgementOf(record)
+    const given = decodeAcknowledgement(record)
     return covers(given, problem, nowMs) ? given : undefined
   }
 
@@ -93,8 +104,8 @@ export class ProblemList {
    * this list, since a notification rule may have found it with other thresholds.
    */
   isAcknowledged(problem: Problem): boolean {
-    if (this.acknowledgementOf(keyOf(problem)) !== undefined) return true
-    const { causes = [] } = this.all.get(keyOf(problem)) ?? problem
+    if (this.acknowledgementOf(problemKey(problem)) !== undefined) return true
+    const { causes = [] } = this.all.get(problemKey(problem)) ?? problem
     return causes.some((key) => {
       const cause = this.all.get(key)
       return cause !== undefined && this.isAcknowledged(cause)

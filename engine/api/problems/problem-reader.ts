@@ -13,10 +13,10 @@ import { isLowerBound } from '../forecast/forecast-notes.ts'
 import { predict } from '../forecast/forecast-service.ts'
 import type { LatePeriod } from '../forecast/prediction.ts'
 import type { ResourceContext } from '../request/context.ts'
-import { degraded, unchecked } from './cluster-problems.ts'
+import { findNodeProblems, findIncompleteChecks } from './cluster-problems.ts'
 import { ProblemList } from './problem-list.ts'
 import { listCriteria } from './problem.ts'
-import { Survey, type SurveyContext, unanswered } from './survey.ts'
+import { Survey, type SurveyContext, ignoreSchedulerError } from './survey.ts'
 
 export const problemLimits = {
   /** A shard that does not respond within this time is reported as a problem. */
@@ -46,23 +46,23 @@ export interface Reading {
    * The time as of which the list is complete: an older problem that is not listed has ended. It is
    * 0 if some data could not be read.
    */
-  readonly wholeAtMs: number
+  readonly completeAtMs: number
 }
 
 export class ProblemReader {
   private readonly options: ReaderContext
-  private readonly surveys: Reused<readonly [Survey, ClusterView | undefined]>
-  private readonly forecasts: Reused<Forecast | undefined>
+  private readonly surveys: SingleFlightCache<readonly [Survey, ClusterView | undefined]>
+  private readonly forecasts: SingleFlightCache<Forecast | undefined>
 
   constructor(context: ReaderContext) {
     const { surveyAgeMsMax, forecastAgeMsMax } = problemLimits
     const limits = new LimitView({ table: () => context.store.table })
     this.options = context
-    this.surveys = new Reused(context.clock, surveyAgeMsMax, () =>
-      Promise.all([this.survey(), context.viewCluster?.()]),
+    this.surveys = new SingleFlightCache(context.clock, surveyAgeMsMax, () =>
+      Promise.all([this.takeSurvey(), context.viewCluster?.()]),
     )
-    this.forecasts = new Reused(context.clock, forecastAgeMsMax, () =>
-      this.forecast(limits).catch(unanswered),
+    this.forecasts = new SingleFlightCache(context.clock, forecastAgeMsMax, () =>
+      this.computeForecast(limits).catch(ignoreSchedulerError),
     )
   }
 
@@ -83,19 +83,19 @@ export class ProblemReader {
       nowMs: clock.wallMs(),
       forecast: Map.groupBy(forecast?.periods ?? [], ({ capacity }) => capacity.scope),
     }
-    const gaps = unchecked(survey, needsForecast && forecast === undefined)
-    const list = new ProblemList(scene, [...gaps, ...(cluster ? degraded(cluster) : [])])
+    const gaps = findIncompleteChecks(survey, needsForecast && forecast === undefined)
+    const list = new ProblemList(scene, [...gaps, ...(cluster ? findNodeProblems(cluster) : [])])
     const isWhole = gaps.length === 0 && forecast?.isWhole !== false
-    return { list, wholeAtMs: isWhole ? (forecast?.atMs ?? scene.nowMs) : 0 }
+    return { list, completeAtMs: isWhole ? (forecast?.atMs ?? scene.nowMs) : 0 }
   }
 
-  private survey(): Promise<Survey> {
+  private takeSurvey(): Promise<Survey> {
     const scopes = this.options.view.namespaces().map(({ message }) => keyPrefix(message.namespace))
     const query = { scopes, readsDue: true, readsSchedules: true, readsDetails: true }
     return Survey.take(this.options, query, problemLimits.timeoutMs)
   }
 
-  private async forecast(limits: LimitView): Promise<Forecast> {
+  private async computeForecast(limits: LimitView): Promise<Forecast> {
     const nowMs = this.options.clock.wallMs()
     const fromMs = nowMs - (nowMs % minuteMs)
     const span = { nowMs, fromMs, untilMs: fromMs + forecastLimits.horizonMsDefault }
@@ -110,7 +110,7 @@ export class ProblemReader {
 }
 
 /** Shares one load among concurrent callers, and caches it for longer the longer it took. */
-class Reused<Value> {
+class SingleFlightCache<Value> {
   private readonly clock: Clock
   private readonly ageMsMax: number
   private readonly load: () => Promise<Value>

@@ -3,9 +3,9 @@
 //       only if it may view the cluster. A receiver's response body is included only if the caller
 //       may read the responses of that namespace's tasks.
 
-import { stateOf } from '#engine/catalog/notification-records'
-import { removalsOf } from '#engine/catalog/resource-table'
-import { oneLine } from '#engine/delivery/notifications/notification'
+import { decodeRuleState } from '#engine/catalog/notification-records'
+import { buildRemovals } from '#engine/catalog/resource-table'
+import { toSingleLine } from '#engine/delivery/notifications/notification'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
@@ -13,24 +13,24 @@ import type { Output } from '#engine/kernel/wire-types'
 import { sampleLimits } from '#engine/shard/stats/failure-samples'
 import { namespaceOf } from '#machine'
 import { apiLimits } from '#proto'
-import { may } from '../access/guard.ts'
+import { callerHasRole } from '../access/guard.ts'
 import type { CallContext, ResourceContext, Role } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
-import { change, pageOfMessages } from '../request/resource-calls.ts'
+import { commitChanges, paginateMessages } from '../request/resource-calls.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { checkNamespaceOrAll } from '../service/checks.ts'
 import {
   type Acknowledgement,
   acknowledgementLimits,
-  acknowledgementOf,
-  boundsFor,
+  decodeAcknowledgement,
+  computeAcknowledgementBounds,
   encodeAcknowledgement,
 } from './acknowledgements.ts'
-import type { Listed, ProblemList } from './problem-list.ts'
+import type { RankedProblem, ProblemList } from './problem-list.ts'
 import type { ProblemReader } from './problem-reader.ts'
-import { commandOf, keyOf, type Problem } from './problem.ts'
+import { formatCommand, problemKey, type Problem } from './problem.ts'
 
 interface ProblemContext extends ResourceContext {
   readonly reader: ProblemReader
@@ -44,15 +44,15 @@ export const problemMethods: Methods<'NotificationService', ProblemContext> = {
     v.check()
     assertViewsAny(call)
     const { list } = await reader.read()
-    const visible = list.listed().filter(({ problem }) => isVisible(problem, call))
+    const visible = list.listRanked().filter(({ problem }) => isVisible(problem, call))
     const asked = visible.filter(
       ({ problem }) => namespace === '-' || ['', namespace].includes(problem.namespace),
     )
-    const page = pageOfMessages(asked, paging, ({ rank }) => rank, {
+    const page = paginateMessages(asked, paging, ({ rank }) => rank, {
       message: 'Problem',
       toWire: ({ problem, acknowledgement }) => toWire(problem, acknowledgement, call),
     })
-    const summaries = summariesOf(list, visible, call)
+    const summaries = summarizeByNamespace(list, visible, call)
     return { problems: page.items, nextPageToken: page.nextPageToken, summaries }
   },
 
@@ -69,15 +69,15 @@ export const problemMethods: Methods<'NotificationService', ProblemContext> = {
       note: request.note,
       atMs: clock.wallMs(),
       untilMs,
-      ...boundsFor(problem),
+      ...computeAcknowledgementBounds(problem),
     }
-    await change(context, { call, requestId, method: 'AcknowledgeProblem' }, () => {
+    await commitChanges(context, { call, requestId, method: 'AcknowledgeProblem' }, () => {
       const expected = store.table.get('acknowledgement', key)?.version ?? 'absent'
       return [{ kind: 'acknowledgement', key, expected, value: encodeAcknowledgement(given) }]
     })
     // Read the record back, because a retried request keeps the original acknowledgement.
     const record = store.table.get('acknowledgement', key)
-    return { problem: toWire(problem, record && acknowledgementOf(record), call) }
+    return { problem: toWire(problem, record && decodeAcknowledgement(record), call) }
   },
 
   async UnacknowledgeProblem(context, request, call) {
@@ -90,15 +90,15 @@ export const problemMethods: Methods<'NotificationService', ProblemContext> = {
       findProblem((await reader.read()).list, key)
       return {}
     }
-    await change(context, { call, requestId, method: 'UnacknowledgeProblem' }, () =>
-      removalsOf([store.table.get('acknowledgement', key) ?? []].flat()),
+    await commitChanges(context, { call, requestId, method: 'UnacknowledgeProblem' }, () =>
+      buildRemovals([store.table.get('acknowledgement', key) ?? []].flat()),
     )
     return {}
   },
 }
 
 const hasRole = ({ caller }: CallContext, role: Role, namespace: string | undefined): boolean =>
-  caller === undefined || may(caller, role, namespace)
+  caller === undefined || callerHasRole(caller, role, namespace)
 
 /**
  * Rejects a caller that may view no namespace, such as a worker's API key. An empty list would
@@ -107,7 +107,7 @@ const hasRole = ({ caller }: CallContext, role: Role, namespace: string | undefi
 function assertViewsAny({ caller }: CallContext): void {
   if (
     caller === undefined ||
-    caller.grants.some(({ namespace }) => may(caller, 'ROLE_VIEWER', namespace))
+    caller.grants.some(({ namespace }) => callerHasRole(caller, 'ROLE_VIEWER', namespace))
   )
     return
   const message = `${caller.actor} may not list problems: it needs the role viewer in a namespace`
@@ -129,7 +129,7 @@ function checkProblem(
   const id = request.problemId
   if (id === '') v.add('problem_id', 'is required; "schedctl problems" lists the ids')
   checkText({ v, field: 'problem_id' }, id, apiLimits.descriptionCharsMax)
-  return { key: keyOf({ namespace, id }), requestId: checkRequestId(v, request.requestId) }
+  return { key: problemKey({ namespace, id }), requestId: checkRequestId(v, request.requestId) }
 }
 
 function checkEnd(v: Violations, untilMs: number | undefined, nowMs: number): number {
@@ -175,10 +175,10 @@ function toWire(
     count: String(problem.count),
     title: words.title,
     detail: words.detail ?? '',
-    error: oneLine(showsResponse ? `${error}: ${response}` : error, sampleLimits.wordsMax),
+    error: toSingleLine(showsResponse ? `${error}: ${response}` : error, sampleLimits.wordsMax),
     sinceTime: toTimestamp(problem.sinceMs ?? 0),
     remedy: words.remedy,
-    command: commandOf(problem, words),
+    command: formatCommand(problem, words),
     acknowledgement:
       given === undefined
         ? null
@@ -193,16 +193,16 @@ function toWire(
 }
 
 /** Builds one summary per namespace. `visible` is sorted worst first, and so is the result. */
-function summariesOf(
+function summarizeByNamespace(
   { scene }: ProblemList,
-  visible: readonly Listed[],
+  visible: readonly RankedProblem[],
   call: CallContext,
 ): Output<'ProblemSummary'>[] {
   const byNamespace = Map.groupBy(visible, ({ problem }) => problem.namespace)
   const alertCounts = new Map<string, number>()
   for (const record of scene.table.list('ruleState')) {
     const namespace = namespaceOf(record.key)
-    const open = stateOf(record).alerts.filter(({ status }) => status === 'firing')
+    const open = decodeRuleState(record).alerts.filter(({ status }) => status === 'firing')
     if (open.length === 0 || !hasRole(call, 'ROLE_VIEWER', namespace)) continue
     alertCounts.set(namespace, (alertCounts.get(namespace) ?? 0) + open.length)
   }

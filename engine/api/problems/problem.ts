@@ -6,7 +6,7 @@ import { defaultNamespace } from '#engine/kernel/default-names'
 import type { FailureSample } from '#engine/shard/stats/failure-samples'
 import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
-import { spanWords } from '../service/time-words.ts'
+import { describeDuration } from '../service/time-words.ts'
 
 type Unprefixed<Name> = Name extends `PROBLEM_KIND_${infer Kind}` ? Kind : never
 export type ProblemKind = Exclude<Unprefixed<MessageOutputs['Problem']['kind']>, 'UNSPECIFIED'>
@@ -43,10 +43,10 @@ export interface Problem {
   /** If this problem summarizes many schedules, the number that are not reported individually. */
   readonly unnamedCount?: number
   /** Builds the text for users. It is lazy because only a few problems are ever displayed. */
-  readonly words: () => Words
+  readonly words: () => ProblemText
 }
 
-export interface Words {
+export interface ProblemText {
   readonly title: string
   readonly detail?: string
   readonly remedy: string
@@ -91,33 +91,33 @@ export const listCriteria: Criteria = {
   includesManualPauses: false,
 }
 
-export const keyOf = ({ namespace, id }: Pick<Problem, 'namespace' | 'id'>): string =>
+export const problemKey = ({ namespace, id }: Pick<Problem, 'namespace' | 'id'>): string =>
   joinKey(namespace, id)
 
-export function commandOf({ namespace }: Problem, { command }: Words): string {
+export function formatCommand({ namespace }: Problem, { command }: ProblemText): string {
   const isImplied = namespace === '' || namespace === defaultNamespace
   return `schedctl ${isImplied ? '' : `-n ${namespace} `}${command}`
 }
 
-export function counted(count: number, one: string, several = `${one}s`): string {
+export function formatCount(count: number, one: string, several = `${one}s`): string {
   return `${count.toLocaleString('en')} ${count === 1 ? one : several}`
 }
 
 /** Formats a duration, rounded down to two units, such as `2 hours 14 minutes`. */
-export function roughSpan(ms: number): string {
+export function formatRoughDuration(ms: number): string {
   const unitMs = ms >= 86_400_000 ? 3_600_000 : ms >= 3_600_000 ? 60_000 : 1_000
-  return spanWords(ms - (ms % unitMs))
+  return describeDuration(ms - (ms % unitMs))
 }
 
 /** The maximum number of names that a sentence lists. */
 export const namedMax = 3
 
 /** Formats a list of names, such as `a, b, c and 7 more`. */
-export function namesOf(names: readonly string[], count = names.length): string {
+export function formatNames(names: readonly string[], count = names.length): string {
   const named = names.slice(0, namedMax)
   const more = count > named.length ? [`${(count - named.length).toLocaleString('en')} more`] : []
   return new Intl.ListFormat('en-GB').format([...named, ...more])
 }
 
-export const sentences = (...parts: readonly (string | false | undefined)[]): string =>
+export const joinSentences = (...parts: readonly (string | false | undefined)[]): string =>
   parts.filter(Boolean).join(' ')

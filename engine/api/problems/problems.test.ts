@@ -11,7 +11,7 @@ import { waitListKey } from '#machine'
 import { wholeMessage } from '#proto'
 import { target } from '../testing/notification-fixture.ts'
 import { ProblemFixture } from '../testing/problem-fixture.ts'
-import { degraded, unchecked } from './cluster-problems.ts'
+import { findNodeProblems, findIncompleteChecks } from './cluster-problems.ts'
 import { Survey } from './survey.ts'
 
 const [minuteMs, hourMs] = [60_000, 3_600_000]
@@ -252,7 +252,7 @@ test('PROBLEM-2: an answer that is not whole, or of an older version, is not fin
   const old = { queues: [], paused: [], unseenLateMs: 0, hasAllPaused: true }
   const whole = { ...old, missed: [] }
   const idsOf = (...answers: ConstructorParameters<typeof Survey>[0]): string[] =>
-    unchecked(new Survey(answers), false).map(({ id }) => id)
+    findIncompleteChecks(new Survey(answers), false).map(({ id }) => id)
   assert.deepEqual(idsOf(whole, whole), [])
   assert.deepEqual(idsOf(whole, old), ['unchecked/version'])
   assert.deepEqual(idsOf(whole, { ...whole, hasAllPaused: false }), ['unchecked/schedules'])
@@ -278,12 +278,12 @@ test('a dead node is one problem, whatever number of shards it leaves short', ()
     'shard 2 has no leader with a majority',
   ]
   const nodes = [1, 2, 3].map((nodeId) => wholeMessage('Node', { nodeId, alive: nodeId < 3 }))
-  const found = degraded({ nodes, groups, warnings })
+  const found = findNodeProblems({ nodes, groups, warnings })
   assert.deepEqual(
     found.map(({ severity, words }) => `${severity} ${words().title}`),
     ['CRITICAL node 3 does not answer', `WARNING ${warnings[1]}`, `WARNING ${warnings[2]}`],
   )
-  const [later] = degraded({
+  const [later] = findNodeProblems({
     nodes: [],
     groups: [],
     warnings: ['node 1: its clock is off by 9 ms'],

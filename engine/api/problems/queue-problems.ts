@@ -6,23 +6,31 @@ import type { HoldReason } from '#engine/scheduler/backlog/task-hold'
 import { joinKey } from '#machine'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
-import { counted, namesOf, type Problem, roughSpan, sentences } from './problem.ts'
-import type { Scene } from './scene.ts'
+import {
+  formatCount,
+  formatNames,
+  type Problem,
+  formatRoughDuration,
+  joinSentences,
+} from './problem.ts'
+import type { ProblemInputs } from './scene.ts'
 import { type QueueTotals, targetOfHost } from './survey.ts'
-import { spanWords } from '../service/time-words.ts'
+import { describeDuration } from '../service/time-words.ts'
 
 /** A missing worker is reported only after this time, which allows for a restart or a new poll. */
 const workerGraceMs = 5_000
 
-export const ofQueue = ({ namespace, id }: Pick<QueueTotals, 'namespace' | 'id'>, name: string) =>
-  ({ namespace, id: `${name}/${id}`, subjectKind: 'queue', subject: id, queue: id }) as const
+export const queueSubject = (
+  { namespace, id }: Pick<QueueTotals, 'namespace' | 'id'>,
+  name: string,
+) => ({ namespace, id: `${name}/${id}`, subjectKind: 'queue', subject: id, queue: id }) as const
 
-export function deadLetters(queue: QueueTotals, { criteria }: Scene): Problem[] {
+export function findDeadLetters(queue: QueueTotals, { criteria }: ProblemInputs): Problem[] {
   const { id, dead, deadSample: sample } = queue
   if (dead < criteria.deadLettersMin) return []
   const how = sample?.isOfWait ? 'because of tasks that it waited for' : `at ${sample?.target}`
   const words = () => ({
-    title: `${counted(dead, 'dead letter')} in queue ${id}`,
+    title: `${formatCount(dead, 'dead letter')} in queue ${id}`,
     detail: sample === undefined ? '' : `${dead === 1 ? 'It' : 'The latest'} failed ${how}.`,
     remedy: sample?.isOfWait
       ? 'Fix and retry those tasks; "schedctl task explain" names them.'
@@ -31,13 +39,13 @@ export function deadLetters(queue: QueueTotals, { criteria }: Scene): Problem[] 
     brief: `${dead} dead letter${dead === 1 ? '' : 's'}`,
   })
   const sinceMs = queue.firstDeadMs
-  const named = ofQueue(queue, 'dead-letters')
+  const named = queueSubject(queue, 'dead-letters')
   return [
     { ...named, kind: 'DEAD_LETTERS', severity: 'ERROR', count: dead, sinceMs, sample, words },
   ]
 }
 
-export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Problem[] {
+export function findFailingAttempts(queue: QueueTotals, { criteria }: ProblemInputs): Problem[] {
   const { namespace, id, started, failed, retrying, blockedHost } = queue
   const latest = retrying > 0 ? queue.retryingSample : queue.deadSample
   const sample = latest?.isOfWait ? undefined : latest
@@ -57,9 +65,12 @@ export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Proble
     return {
       title:
         retrying > 0
-          ? `${counted(retrying, 'task')} of queue ${id} failed and will be retried`
+          ? `${formatCount(retrying, 'task')} of queue ${id} failed and will be retried`
           : `the attempts of queue ${id} fail`,
-      detail: sentences(lately && `${lately}.`, sample && `The latest failed at ${sample.target}.`),
+      detail: joinSentences(
+        lately && `${lately}.`,
+        sample && `The latest failed at ${sample.target}.`,
+      ),
       remedy: 'Fix the receiver or the handler before the tasks run out of attempts.',
       command: `task list --queue ${id} --state retrying`,
       brief: [
@@ -76,7 +87,7 @@ export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Proble
   if (retrying === 0) causes.push(joinKey(namespace, `dead-letters/${id}`))
   return [
     {
-      ...ofQueue(queue, 'attempts-failing'),
+      ...queueSubject(queue, 'attempts-failing'),
       kind: 'ATTEMPTS_FAILING',
       severity: Math.max(failed, retrying) >= criteria.failuresMin ? 'ERROR' : 'WARNING',
       count: retrying || failed,
@@ -89,10 +100,10 @@ export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Proble
   ]
 }
 
-const workersOf = ({ namespace, id }: QueueTotals, { survey }: Scene): ListedWorker[] =>
+const workersOf = ({ namespace, id }: QueueTotals, { survey }: ProblemInputs): ListedWorker[] =>
   survey.workersOf(namespace).filter(({ queues, draining }) => !draining && queues.includes(id))
 
-export function missingWorkers(queue: QueueTotals, scene: Scene): Problem[] {
+export function findMissingWorkers(queue: QueueTotals, scene: ProblemInputs): Problem[] {
   const { id, lateMs } = queue
   if (queue.handlers.size === 0 || lateMs < workerGraceMs) return []
   const workers = workersOf(queue, scene)
@@ -104,15 +115,15 @@ export function missingWorkers(queue: QueueTotals, scene: Scene): Problem[] {
   const count = missing.reduce((sum, [, waiting]) => sum + waiting, 0)
   const words = () => {
     const names = missing.map(([name]) => name).filter(Boolean)
-    const needed = `${names.length === 1 ? 'handler' : 'handlers'} ${namesOf(names.sort())}`
+    const needed = `${names.length === 1 ? 'handler' : 'handlers'} ${formatNames(names.sort())}`
     const offered = [...new Set(workers.flatMap(({ handlers }) => handlers))].sort()
-    const waiting = counted(count, 'due task waits', 'due tasks wait')
+    const waiting = formatCount(count, 'due task waits', 'due tasks wait')
     const isAbsent = workers.length === 0
     return {
       title: isAbsent ? `queue ${id} has no worker` : `no worker of queue ${id} has the ${needed}`,
       detail: isAbsent
         ? `${waiting}${names.length === 0 ? '' : ` for the ${needed}`}.`
-        : `${waiting}. Its workers have ${namesOf(offered)}.`,
+        : `${waiting}. Its workers have ${formatNames(offered)}.`,
       remedy: isAbsent
         ? 'Start a worker.'
         : 'Start a worker that has it, or correct the name, also in the tasks that wait.',
@@ -120,10 +131,10 @@ export function missingWorkers(queue: QueueTotals, scene: Scene): Problem[] {
     }
   }
   const sinceMs = scene.nowMs - lateMs
-  const causes = pausesOver(queue)
+  const causes = pauseProblemKeys(queue)
   return [
     {
-      ...ofQueue(queue, 'no-worker'),
+      ...queueSubject(queue, 'no-worker'),
       kind: 'NO_WORKER',
       severity: 'ERROR',
       count,
@@ -151,7 +162,7 @@ const holdWords: Readonly<Partial<Record<HoldReason, string>>> = {
   ORDERING: 'earlier tasks with their ordering key',
 }
 
-export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
+export function findLateTasks(queue: QueueTotals, scene: ProblemInputs): Problem[] {
   const { namespace, id, lateMs, dueCount: count } = queue
   if (lateMs === 0) return []
   const lateAfterMs =
@@ -166,28 +177,29 @@ export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
       .get(joinKey(namespace, id))
       ?.find((period) => hasBegun(period, scene))
     return {
-      title: `queue ${id} is ${roughSpan(lateMs)} behind`,
-      detail: sentences(
-        count > 0 && `${counted(count, 'due task waits', 'due tasks wait')}.`,
-        holds.length > 0 && `Held back by ${namesOf(holds)}.`,
-        ahead && `By the forecast, tasks will start up to ${roughSpan(ahead.delayMs)} late.`,
+      title: `queue ${id} is ${formatRoughDuration(lateMs)} behind`,
+      detail: joinSentences(
+        count > 0 && `${formatCount(count, 'due task waits', 'due tasks wait')}.`,
+        holds.length > 0 && `Held back by ${formatNames(holds)}.`,
+        ahead &&
+          `By the forecast, tasks will start up to ${formatRoughDuration(ahead.delayMs)} late.`,
       ),
       remedy: stuck
         ? `Restart worker ${stuck.workerId}: a cancelled handler keeps its slot until it stops.`
         : 'Raise the limit that holds it back, or add capacity.',
       command: `queue stats ${id}`,
-      brief: `a task has been due for ${spanWords(lateMs - (lateMs % 1_000))}`,
+      brief: `a task has been due for ${describeDuration(lateMs - (lateMs % 1_000))}`,
     }
   }
   return [
     {
-      ...ofQueue(queue, 'late'),
+      ...queueSubject(queue, 'late'),
       kind: 'LATE',
       severity: 'WARNING',
       count,
       weight: lateMs,
       sinceMs: scene.nowMs - lateMs,
-      causes: [...pausesOver(queue), ...stoppersOf(queue, scene)],
+      causes: [...pauseProblemKeys(queue), ...blockingProblemKeys(queue, scene)],
       words,
     },
   ]
@@ -195,10 +207,10 @@ export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
 
 export const hasBegun = (
   period: { readonly fromMs: number; readonly isPaused: boolean },
-  { nowMs }: Scene,
+  { nowMs }: ProblemInputs,
 ): boolean => !period.isPaused && period.fromMs <= nowMs
 
-const pausesOver = ({ namespace, id }: QueueTotals): string[] => [
+const pauseProblemKeys = ({ namespace, id }: QueueTotals): string[] => [
   '/cluster-paused',
   joinKey(namespace, 'namespace-paused'),
   joinKey(namespace, `queue-paused/${id}`),
@@ -208,7 +220,7 @@ const pausesOver = ({ namespace, id }: QueueTotals): string[] => [
  * Lists the keys of problems that could fully explain why the queue is late. The list is empty if a
  * limit also holds tasks back, because those tasks would be late anyway.
  */
-function stoppersOf(queue: QueueTotals, scene: Scene): string[] {
+function blockingProblemKeys(queue: QueueTotals, scene: ProblemInputs): string[] {
   const { namespace, id, blockedHost, limitedBy } = queue
   if ([...limitedBy].some((reason) => reason !== 'CIRCUIT_OPEN')) return []
   const stoppers = [joinKey(namespace, `no-worker/${id}`)]
@@ -228,17 +240,17 @@ function stoppersOf(queue: QueueTotals, scene: Scene): string[] {
 const isFullyStuck = ({ overdueCount = 0, capacity }: ListedWorker): boolean =>
   capacity > 0 && overdueCount >= capacity
 
-export function stuckWorkers(namespace: string, { survey }: Scene): Problem[] {
+export function findStuckWorkers(namespace: string, { survey }: ProblemInputs): Problem[] {
   return survey.workersOf(namespace).flatMap((worker): Problem[] => {
     const { workerId, queues, overdueCount: count = 0 } = worker
     if (count === 0) return []
     const words = () => ({
-      title: `worker ${workerId} has ${counted(count, 'stuck handler')}`,
-      detail: sentences(
+      title: `worker ${workerId} has ${formatCount(count, 'stuck handler')}`,
+      detail: joinSentences(
         count === 1
           ? 'It is still running although its attempt is over.'
           : 'They are still running although their attempts are over.',
-        isFullyStuck(worker) && `No slot is left for ${namesOf(queues)}.`,
+        isFullyStuck(worker) && `No slot is left for ${formatNames(queues)}.`,
       ),
       remedy: 'Restart the worker, and let its handlers stop when they are aborted.',
       command: 'worker list',

@@ -5,10 +5,10 @@ import { targetCodec } from '#engine/catalog/disabled-targets'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { receiverLimits } from '#engine/scheduler/limits/receiver-stats'
 import { joinKey, namespaceOf } from '#machine'
-import { stateOf } from '../tasks/receiver-list.ts'
-import { counted, type Problem, roughSpan, sentences } from './problem.ts'
-import type { Scene } from './scene.ts'
-import { earliest, later, targetOfHost } from './survey.ts'
+import { classifyReceiver } from '../tasks/receiver-list.ts'
+import { formatCount, type Problem, formatRoughDuration, joinSentences } from './problem.ts'
+import type { ProblemInputs } from './scene.ts'
+import { earliest, laterSample, targetOfHost } from './survey.ts'
 
 const troubleWords: Readonly<Record<string, string>> = {
   RECEIVER_STATE_CIRCUIT_OPEN: 'does not answer',
@@ -16,12 +16,12 @@ const troubleWords: Readonly<Record<string, string>> = {
   RECEIVER_STATE_THROTTLED: 'is overloaded',
 }
 
-const window = roughSpan(receiverLimits.windowMs)
+const window = formatRoughDuration(receiverLimits.windowMs)
 
-export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
+export function findFailingReceivers(namespace: string, { survey }: ProblemInputs): Problem[] {
   return survey.receiversOf(namespace).flatMap((stats): Problem[] => {
     const { host, attemptCount, failureCount, lastError, lastFailureMs } = stats
-    const state = stateOf(stats, 0)
+    const state = classifyReceiver(stats, 0)
     const trouble = troubleWords[state]
     if (trouble === undefined) return []
     const queues = [...survey.queuesOf(namespace).values()]
@@ -31,14 +31,16 @@ export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
       retrying.reduce((sum, queue) => sum + queue.retrying, 0),
     )
     // Prefer a sample from a stored attempt, because it includes the response body.
-    const stored = retrying.map(({ retryingSample }) => retryingSample).reduce(later, undefined)
+    const stored = retrying
+      .map(({ retryingSample }) => retryingSample)
+      .reduce(laterSample, undefined)
     const seen = { target: host, error: lastError, response: '', atMs: lastFailureMs }
     const words = () => ({
       title: `${host} ${trouble}`,
-      detail: sentences(
-        count > 0 && `${counted(count, 'task waits', 'tasks wait')}.`,
+      detail: joinSentences(
+        count > 0 && `${formatCount(count, 'task waits', 'tasks wait')}.`,
         failureCount > 0 &&
-          `${failureCount} of ${counted(attemptCount, 'attempt')} failed in the last ${window}.`,
+          `${failureCount} of ${formatCount(attemptCount, 'attempt')} failed in the last ${window}.`,
       ),
       remedy: 'Fix the receiver. Its tasks resume automatically.',
       command: 'target receivers',
@@ -67,7 +69,7 @@ export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
 }
 
 /** Finds disabled URLs in all namespaces, and reports one problem per namespace and host. */
-export function disabledTargets({ table }: Scene): Problem[] {
+export function findDisabledTargets({ table }: ProblemInputs): Problem[] {
   if (table.countOf('disabledTarget') === 0) return []
   const targets = table.list('disabledTarget').map(({ key, value }) => {
     const target = targetCodec.decode(value)
@@ -77,8 +79,8 @@ export function disabledTargets({ table }: Scene): Problem[] {
   return [...groups.values()].map((all): Problem => {
     const { namespace = '', host = '', reason = '' } = all[0] ?? {}
     const words = () => ({
-      title: `${host} has ${counted(all.length, 'disabled URL')}`,
-      detail: sentences(
+      title: `${host} has ${formatCount(all.length, 'disabled URL')}`,
+      detail: joinSentences(
         'Their tasks fail without an attempt.',
         reason !== '' && `Reason: ${reason}`,
       ),

@@ -1,10 +1,10 @@
 // Finds notification rules that cannot notify, because a channel is failing or a resource that they
 // need does not exist.
 
-import { readState, type RuleMessage, ruleOf } from '#engine/catalog/notification-records'
+import { readState, type RuleMessage, decodeRule } from '#engine/catalog/notification-records'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
-import { shownChannel } from '#engine/catalog/secrets/channel-record'
+import { decodePublicChannel } from '#engine/catalog/secrets/channel-record'
 import { joinKey, splitKey } from '#machine'
 import type { Problem } from './problem.ts'
 
@@ -14,18 +14,19 @@ interface Catalog {
 }
 
 /** Reports one problem for each broken rule, in all namespaces. */
-export function brokenRules(catalog: Catalog): Problem[] {
+export function findBrokenRules(catalog: Catalog): Problem[] {
   const { table } = catalog
   if (table.countOf('rule') === 0) return []
   return table.list('rule').flatMap((record): Problem[] => {
-    const rule = ruleOf(record)
+    const rule = decodeRule(record)
     const { namespace, id } = splitKey(record.key)
     const failing = readState(table, record.key)
       .alerts.flatMap(({ deliveries }) => deliveries)
       .find(({ error }) => error !== '')
     const detail = failing
       ? `Channel ${failing.channel}: ${failing.error}`
-      : (missingOf(catalog, namespace, rule)[0]?.problem ?? brokenChannelsOf(table, rule)[0])
+      : (findMissingReferences(catalog, namespace, rule)[0]?.problem ??
+        findBrokenChannels(table, rule)[0])
     if (detail === undefined || rule.disabled) return []
     const words = () => ({
       title: `alert rule ${id} cannot notify`,
@@ -49,7 +50,7 @@ export function brokenRules(catalog: Catalog): Problem[] {
   })
 }
 
-export function missingOf(
+export function findMissingReferences(
   { table, view }: Catalog,
   namespace: string,
   rule: RuleMessage,
@@ -71,12 +72,12 @@ export function missingOf(
  * Describes the rule's channels whose secret or credential is missing. Secrets can be deleted while
  * in use, in case they leak, and the affected rules must not fail silently.
  */
-export function brokenChannelsOf(table: ResourceReader, rule: RuleMessage): string[] {
+export function findBrokenChannels(table: ResourceReader, rule: RuleMessage): string[] {
   const find = (kind: 'channel' | 'secret' | 'credential', id: string) =>
     table.get(kind, joinKey(rule.namespace, id))
   return rule.channels.flatMap((id) => {
     const record = find('channel', id)
-    const webhook = record && shownChannel(record).webhook
+    const webhook = record && decodePublicChannel(record).webhook
     const used = [
       ['secret', webhook?.signingSecret ?? ''],
       ['credential', webhook?.credential ?? ''],

@@ -7,7 +7,7 @@ import type { LatePeriod } from '../forecast/prediction.ts'
 import type { Criteria } from './problem.ts'
 import type { Survey } from './survey.ts'
 
-export interface Scene {
+export interface ProblemInputs {
   readonly survey: Survey
   readonly view: ResourceView
   readonly table: ResourceReader

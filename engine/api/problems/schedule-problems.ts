@@ -7,26 +7,26 @@ import type { Missed, MissReason } from '#engine/shard/stats/missed-tally'
 import type { FailureSample } from '#engine/shard/stats/failure-samples'
 import { joinKey } from '#machine'
 import {
-  counted,
+  formatCount,
   namedMax,
-  namesOf,
+  formatNames,
   type Problem,
   type ProblemKind,
-  roughSpan,
-  sentences,
-  type Words,
+  formatRoughDuration,
+  joinSentences,
+  type ProblemText,
 } from './problem.ts'
-import { ofQueue } from './queue-problems.ts'
-import type { Scene } from './scene.ts'
-import { later, type QueueTotals } from './survey.ts'
+import { queueSubject } from './queue-problems.ts'
+import type { ProblemInputs } from './scene.ts'
+import { laterSample, type QueueTotals } from './survey.ts'
 
-const ofSchedule = ({ namespace, id: queue }: QueueTotals, name: string, id: string) =>
+const scheduleSubject = ({ namespace, id: queue }: QueueTotals, name: string, id: string) =>
   ({ namespace, id: `${name}/${id}`, subjectKind: 'schedule', subject: id, queue }) as const
 
-const sumOf = (all: readonly { readonly count: number }[]): number =>
+const sumCounts = (all: readonly { readonly count: number }[]): number =>
   all.reduce((sum, { count }) => sum + count, 0)
 
-export function missedRuns(queue: QueueTotals, scene: Scene): Problem[] {
+export function findMissedRuns(queue: QueueTotals, scene: ProblemInputs): Problem[] {
   const { criteria, nowMs, view } = scene
   if (queue.missed.length === 0 || view.queue(queue.namespace, queue.id) === undefined) return []
   const rows = queue.missed
@@ -41,19 +41,19 @@ export function missedRuns(queue: QueueTotals, scene: Scene): Problem[] {
     const common = (own: readonly Missed[], schedule: string) => ({
       kind,
       severity: kind === 'EXPIRED' ? ('ERROR' as const) : ('WARNING' as const),
-      count: sumOf(own),
+      count: sumCounts(own),
       sinceMs: own.reduce((first, { firstMs }) => Math.min(first, firstMs), Infinity),
-      words: () => missedWords(own, { queue: queue.id, schedule, nowMs }),
+      words: () => describeMissedRuns(own, { queue: queue.id, schedule, nowMs }),
     })
     const bySchedule = Map.groupBy(all, ({ schedule }) => schedule)
-    const ofAll = ofQueue(queue, name)
+    const ofAll = queueSubject(queue, name)
     if (bySchedule.has('') || bySchedule.size > namedMax) return [{ ...ofAll, ...common(all, '') }]
     // A notification rule covers a shorter period than the problem list. It may therefore report
     // single schedules where the list shows a summary. Naming the summary as the cause lets its
     // acknowledgement apply to them.
     const causes = [joinKey(queue.namespace, ofAll.id)]
     return [...bySchedule].map(([id, own]) => ({
-      ...ofSchedule(queue, `${name}-runs`, id),
+      ...scheduleSubject(queue, `${name}-runs`, id),
       ...common(own, id),
       causes,
     }))
@@ -77,19 +77,19 @@ const reasonWords: Readonly<Record<MissReason, readonly [cause: string, remedy: 
 }
 
 /** Describes the missed runs of one schedule, or of the whole queue if `schedule` is ''. */
-function missedWords(
+function describeMissedRuns(
   rows: readonly Missed[],
   of: { readonly queue: string; readonly schedule: string; readonly nowMs: number },
-): Words {
+): ProblemText {
   const { queue, schedule, nowMs } = of
   const reasons = [...Map.groupBy(rows, ({ reason }) => reason)]
-    .map(([reason, own]) => ({ reason, count: sumOf(own) }))
+    .map(([reason, own]) => ({ reason, count: sumCounts(own) }))
     .sort((a, b) => b.count - a.count)
   const { reason: main = 'expired' } = reasons[0] ?? {}
-  const count = sumOf(rows)
+  const count = sumCounts(rows)
   const hasTasks = main === 'expired' && rows.some((row) => row.schedule === '')
   const bound = rows.some((row) => row.isLowerBound) ? 'at least ' : ''
-  const amount = `${bound}${counted(count, hasTasks ? 'task' : 'run')}`
+  const amount = `${bound}${formatCount(count, hasTasks ? 'task' : 'run')}`
   const verb = main === 'expired' ? 'expired' : `${count === 1 ? 'was' : 'were'} skipped`
   const why = reasons
     .map((one) => `${reasonWords[one.reason][0]}${reasons.length > 1 ? ` (${one.count})` : ''}`)
@@ -98,12 +98,12 @@ function missedWords(
   const worst = rows.toSorted((a, b) => b.count - a.count || compareText(a.schedule, b.schedule))
   const names =
     schedule === '' ? [...new Set(worst.map((row) => row.schedule))].filter(Boolean) : []
-  const among = names.length > 0 && `Among them are runs of ${namesOf(names)}.`
+  const among = names.length > 0 && `Among them are runs of ${formatNames(names)}.`
   return {
     title: `${amount} of ${schedule === '' ? `queue ${queue}` : `schedule ${schedule}`} ${verb}`,
-    detail: sentences(
+    detail: joinSentences(
       `Cause: ${why}.`,
-      count > 1 && agoMs >= 60_000 && `The latest was ${roughSpan(agoMs)} ago.`,
+      count > 1 && agoMs >= 60_000 && `The latest was ${formatRoughDuration(agoMs)} ago.`,
       among,
     ),
     remedy: reasonWords[main][1],
@@ -111,35 +111,35 @@ function missedWords(
       schedule === ''
         ? `task list --queue ${queue} --state ${main === 'expired' ? 'expired' : 'skipped'}`
         : `schedule occurrences ${schedule}`,
-    brief: sentences(`${amount} ${verb} in the last day (${why})${among ? '.' : ''}`, among),
+    brief: joinSentences(`${amount} ${verb} in the last day (${why})${among ? '.' : ''}`, among),
   }
 }
 
-const culpritOf = ({ isOfWait, target }: FailureSample): string =>
+const describeFailureSource = ({ isOfWait, target }: FailureSample): string =>
   isOfWait ? 'The children that it started failed, or took too long.' : `It calls ${target}.`
 
-export function failingSchedules(queue: QueueTotals): Problem[] {
+export function findFailingSchedules(queue: QueueTotals): Problem[] {
   const named = queue.failing
     .flatMap((group) => group.named)
     .map(({ id, failuresInRow: count, sinceMs, sample }): Problem => {
       const words = () => ({
-        title: `the last ${count === 1 ? 'run' : counted(count, 'run')} of schedule ${id} failed`,
-        detail: sample === undefined ? '' : culpritOf(sample),
+        title: `the last ${count === 1 ? 'run' : formatCount(count, 'run')} of schedule ${id} failed`,
+        detail: sample === undefined ? '' : describeFailureSource(sample),
         remedy: 'Fix the cause, then retry the run or trigger a new one.',
         command: `schedule occurrences ${id}`,
       })
-      const own = ofSchedule(queue, 'schedule-failing', id)
+      const own = scheduleSubject(queue, 'schedule-failing', id)
       return { ...own, kind: 'SCHEDULE_FAILING', severity: 'ERROR', count, sinceMs, sample, words }
     })
-  const count = sumOf(queue.failing)
-  return summedUp(named, { ...ofQueue(queue, 'schedules-failing'), count }, () => ({
-    title: `the last runs of ${counted(count, 'schedule')} in queue ${queue.id} failed`,
+  const count = sumCounts(queue.failing)
+  return summarizeIfMany(named, { ...queueSubject(queue, 'schedules-failing'), count }, () => ({
+    title: `the last runs of ${formatCount(count, 'schedule')} in queue ${queue.id} failed`,
     remedy: 'Fix the cause, then retry their runs.',
     command: `dlq list --queue ${queue.id}`,
   }))
 }
 
-export function pausedSchedules(queue: QueueTotals, { criteria }: Scene): Problem[] {
+export function findPausedSchedules(queue: QueueTotals, { criteria }: ProblemInputs): Problem[] {
   const groups = queue.paused.filter((group) => group.isAutomatic || criteria.includesManualPauses)
   const named = groups.flatMap(({ named: schedules, isAutomatic }) =>
     schedules.map(({ id, reason, sinceMs, sample }): Problem => {
@@ -152,7 +152,7 @@ export function pausedSchedules(queue: QueueTotals, { criteria }: Scene): Proble
         command: `schedule resume ${id}`,
         brief: reason === '' ? cause : `${cause} (${reason})`,
       })
-      const own = ofSchedule(queue, 'schedule-paused', id)
+      const own = scheduleSubject(queue, 'schedule-paused', id)
       const weight = Number(isAutomatic)
       return {
         ...own,
@@ -166,18 +166,18 @@ export function pausedSchedules(queue: QueueTotals, { criteria }: Scene): Proble
       }
     }),
   )
-  const count = sumOf(groups)
-  return summedUp(named, { ...ofQueue(queue, 'schedules-paused'), count }, () => ({
-    title: `${counted(count, 'schedule')} in queue ${queue.id} paused themselves`,
+  const count = sumCounts(groups)
+  return summarizeIfMany(named, { ...queueSubject(queue, 'schedules-paused'), count }, () => ({
+    title: `${formatCount(count, 'schedule')} in queue ${queue.id} paused themselves`,
     remedy: 'Fix the cause, then resume them.',
     command: 'schedule list --state paused',
   }))
 }
 
-function summedUp(
+function summarizeIfMany(
   named: readonly Problem[],
-  sum: ReturnType<typeof ofQueue> & { readonly count: number },
-  words: () => Words,
+  sum: ReturnType<typeof queueSubject> & { readonly count: number },
+  words: () => ProblemText,
 ): Problem[] {
   const [first] = named
   if (first === undefined || sum.count <= namedMax) return [...named]
@@ -189,10 +189,10 @@ function summedUp(
     unnamedCount: sum.count - named.length,
     sinceMs: Math.min(...named.map(({ sinceMs = 0 }) => sinceMs)),
     sample: named.reduce<FailureSample | undefined>(
-      (last, { sample }) => later(last, sample),
+      (last, { sample }) => laterSample(last, sample),
       undefined,
     ),
-    words: () => ({ ...words(), detail: `They are ${namesOf(names, sum.count)}.` }),
+    words: () => ({ ...words(), detail: `They are ${formatNames(names, sum.count)}.` }),
   }
   const causes = [joinKey(sum.namespace, sum.id)]
   return [ofAll, ...named.map((problem) => ({ ...problem, causes }))]

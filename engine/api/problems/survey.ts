@@ -56,8 +56,8 @@ export class QueueTotals {
     this.dueCount += details.dueCount
     this.firstDeadMs = earliest(this.firstDeadMs, details.firstDeadMs)
     this.firstRetryMs = earliest(this.firstRetryMs, details.firstRetryMs)
-    this.deadSample = later(this.deadSample, details.dead)
-    this.retryingSample = later(this.retryingSample, details.retrying)
+    this.deadSample = laterSample(this.deadSample, details.dead)
+    this.retryingSample = laterSample(this.retryingSample, details.retrying)
     for (const reason of details.limitedBy) this.limitedBy.add(reason)
     for (const [handler, count] of details.handlers) {
       this.handlers.set(handler, (this.handlers.get(handler) ?? 0) + count)
@@ -102,7 +102,7 @@ export class Survey {
   ): Promise<Survey> {
     const [answers, workers] = await Promise.all([
       onEveryShard(context, { timeoutMs }, (shard, deadlineMs) =>
-        context.router.call(shard, 'conditions', query, deadlineMs).catch(unanswered),
+        context.router.call(shard, 'conditions', query, deadlineMs).catch(ignoreSchedulerError),
       ),
       query.readsDetails === true ? context.workers() : [],
     ])
@@ -124,7 +124,7 @@ export class Survey {
 
   private add(answer: ShardConditions): void {
     for (const [key, dead, retrying, started, failed, lateMs, blockedHost] of answer.queues) {
-      const totals = this.totalsOf(key)
+      const totals = this.getOrCreateTotals(key)
       totals.dead += dead
       totals.retrying += retrying
       totals.started += started
@@ -133,17 +133,19 @@ export class Survey {
       this.longestLateMs = Math.max(this.longestLateMs, lateMs)
       totals.blockedHost ||= blockedHost
     }
-    for (const details of answer.details ?? []) this.totalsOf(details.queue).addDetails(details)
-    for (const group of answer.paused) this.totalsOf(group.queue).paused.push(group)
-    for (const group of answer.failing ?? []) this.totalsOf(group.queue).failing.push(group)
-    for (const row of answer.missed ?? []) this.totalsOf(row.queue).missed.push(row)
+    for (const details of answer.details ?? [])
+      this.getOrCreateTotals(details.queue).addDetails(details)
+    for (const group of answer.paused) this.getOrCreateTotals(group.queue).paused.push(group)
+    for (const group of answer.failing ?? [])
+      this.getOrCreateTotals(group.queue).failing.push(group)
+    for (const row of answer.missed ?? []) this.getOrCreateTotals(row.queue).missed.push(row)
     for (const [namespace, stats] of answer.receivers ?? []) {
       const hosts = stats.map((one) => ({ ...one, host: targetOfHost(one.host) }))
       this.receivers.set(namespace, (this.receivers.get(namespace) ?? []).concat(hosts))
     }
   }
 
-  private totalsOf(key: string): QueueTotals {
+  private getOrCreateTotals(key: string): QueueTotals {
     const { namespace, id } = splitKey(key)
     const queues = this.queues.get(namespace) ?? new Map<string, QueueTotals>()
     this.queues.set(namespace, queues)
@@ -160,12 +162,12 @@ export class Survey {
 export const targetOfHost = (host: string): string =>
   URL.parse(host)?.host ?? host.replace('connection ', '')
 
-export function unanswered(error: unknown): undefined {
+export function ignoreSchedulerError(error: unknown): undefined {
   if (error instanceof SchedulerError) return undefined
   throw error
 }
 
-export function later(
+export function laterSample(
   a: FailureSample | undefined,
   b: FailureSample | undefined,
 ): FailureSample | undefined {

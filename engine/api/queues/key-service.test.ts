@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { Holds } from '#engine/catalog/holds'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
@@ -148,7 +148,7 @@ test('a task with a paused key says so; its queue goes with its keys', async (t)
 
 test('what is held: a namespace, a queue, a key of one queue; each until its end', () => {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const holds = new Holds({ table: () => store.table }, clock)
   const nowMs = clock.wallMs()
   const put = (kind: 'queue' | 'key', key: string, value: Uint8Array): void => {

@@ -6,16 +6,16 @@ import {
   keyCodec,
   type KeyMessage,
   type KeyName,
-  keyRecordOf,
+  readKeyRecord,
   pauseInForce,
-  recordedKeys,
+  listRecordedKeys,
   recordKey,
 } from '#engine/catalog/key-record'
 import { afterWrite } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { ShardCalls } from '#engine/scheduler/local-shard'
-import { type KeyCounts, mergedKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
+import { type KeyCounts, mergeQueueKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
 import type {
   CallContext,
   ResourceContext,
@@ -25,7 +25,7 @@ import type {
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkRange, checkRateLimit } from '../request/policy-input.ts'
-import { change, refresh } from '../request/resource-calls.ts'
+import { commitChanges, refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { checkPause } from '../service/checks.ts'
@@ -48,7 +48,7 @@ export const keyMethods: Methods<'QueueService'> = {
     const query = { namespace, queue: queueId, after, prefix, limit }
     const { found, isCut, isIncomplete: incomplete } = await countKeys(context, query, call)
     const counts = new Map(found.map((each) => [each.key, each]))
-    const recorded = recordedKeys(context.store.table, { namespace, queueId })
+    const recorded = listRecordedKeys(context.store.table, { namespace, queueId })
     const matching = recorded.filter((key) => key > after && key.startsWith(prefix))
     const lastKey = isCut ? found.at(-1)?.key : undefined
     const all = [...new Set([...counts.keys(), ...matching])]
@@ -85,9 +85,9 @@ function patchKey<M extends 'SetKeyLimit' | 'PauseKey' | 'ResumeKey'>(
     checkConcurrencyKey(v, 'key', key)
     v.check()
     const name = { namespace: queue.namespace, queueId: queue.id, key }
-    await change(context, { call, requestId, method }, () => {
+    await commitChanges(context, { call, requestId, method }, () => {
       findQueue(context, queue)
-      const { message, version } = keyRecordOf(context.store.table, name)
+      const { message, version } = readKeyRecord(context.store.table, name)
       const { limit, weight, pause } = { ...message, ...patch }
       const hasSettings = limit !== null || weight !== 0 || pause !== null
       if (!hasSettings && version === undefined) return []
@@ -110,11 +110,11 @@ async function countKeys(
   const parts = await onEveryShard(context, call, (shard, deadlineMs) =>
     context.router.call(shard, 'queueKeys', { ...query, stale: false }, deadlineMs),
   )
-  return mergedKeys(parts)
+  return mergeQueueKeys(parts)
 }
 
 function toWire({ store, clock }: ResourceContext, name: KeyName, counts?: KeyCounts): KeyMessage {
-  const { message } = keyRecordOf(store.table, name)
+  const { message } = readKeyRecord(store.table, name)
   return {
     ...message,
     ...name,

@@ -3,14 +3,14 @@
 //   RESOURCE-4. A queue is deleted only when it has no unfinished task and no schedule names it.
 //       A task that was accepted at the same moment still runs.
 
-import { keyRemovals } from '#engine/catalog/key-record'
-import { drainingOf } from '#engine/catalog/queue-record'
+import { buildKeyRemovals } from '#engine/catalog/key-record'
+import { buildDrainChange } from '#engine/catalog/queue-record'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import type { QualifiedName } from '#machine'
-import { activeOperation, operationOfRequest } from '../operations/operation-service.ts'
+import { findActiveOperation, findOperationByRequestId } from '../operations/operation-service.ts'
 import type {
   CallContext,
   ResourceContext,
@@ -18,12 +18,12 @@ import type {
   ShardContext,
 } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
-import { change, checkEtag, refresh } from '../request/resource-calls.ts'
-import { schedulesThat } from '../request/schedule-users.ts'
+import { commitChanges, checkEtag, refresh } from '../request/resource-calls.ts'
+import { findMatchingSchedules } from '../request/schedule-users.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
 import { checkName, type ResourceName } from '../service/crud.ts'
-import { busy } from '../service/errors.ts'
+import { busyError } from '../service/errors.ts'
 import { liveCount, readQueueNumbers } from './queue-stats-reader.ts'
 
 const kind = 'OPERATION_KIND_DELETE_QUEUE'
@@ -41,30 +41,31 @@ export async function deleteQueue(
   if (id === defaultQueue) v.add('queue_id', 'the queue default can not be deleted')
   v.check()
   await refresh(context, call)
-  const known = request.force ? operationOfRequest(context, requestId, call) : undefined
+  const known = request.force ? findOperationByRequestId(context, requestId, call) : undefined
   if (known !== undefined) return { operation: known }
   const found = context.view.queue(namespace, id)
   if (found === undefined && request.allowMissing) return { operation: null }
   if (found !== undefined) {
     checkEtag(request.etag, found.record?.version ?? 0, `queue ${key}`)
-    const users = await schedulesOfQueue(context, name, call)
+    const users = await findSchedulesUsingQueue(context, name, call)
     if (users.length > 0) {
       const problem = `schedules send their tasks to queue ${key}: ${users.join(', ')}`
-      throw busy('queue', key, `${problem}; change or delete them first`)
+      throw busyError('queue', key, `${problem}; change or delete them first`)
     }
     if (request.force) return await startDeletion(context, name, requestId, call)
     const live = liveCount(await readQueueNumbers(context, name, call))
     if (live > 0) {
       const problem = `queue ${key} holds ${live} tasks that have not ended`
-      throw busy('queue', key, `${problem}; cancel them first, or delete it with force`)
+      throw busyError('queue', key, `${problem}; cancel them first, or delete it with force`)
     }
   }
   // Remove the settings of the queue's concurrency keys first, so that a later queue with the same
   // id cannot inherit them.
-  const keys = (): ResourceChange[] => keyRemovals(context.store.table, { namespace, queueId: id })
+  const keys = (): ResourceChange[] =>
+    buildKeyRemovals(context.store.table, { namespace, queueId: id })
   const write = { call, requestId, method: 'DeleteQueue' }
-  while (keys().length > 0) await change(context, { ...write, requestId: '' }, keys)
-  await change(context, write, () => {
+  while (keys().length > 0) await commitChanges(context, { ...write, requestId: '' }, keys)
+  await commitChanges(context, write, () => {
     const expected = context.view.queue(namespace, id)?.record?.version ?? 'any'
     return [{ kind: 'queue', key, expected, value: undefined }]
   })
@@ -78,33 +79,37 @@ async function startDeletion(
   requestId: string,
   call: CallContext,
 ): Promise<Output<'DeleteQueueResponse'>> {
-  const active = activeDeletion(context, name)
+  const active = findActiveDeletion(context, name)
   if (active !== undefined) return { operation: active }
   const { namespace, id, key } = name
   const details = { filter: { queues: [id], states: liveStates }, queue: id }
   const what = `cancels the tasks of queue ${key} and deletes it`
   const alongside = (): ResourceChange[] => {
     const found = context.view.queue(namespace, id)
-    return found === undefined ? [] : [drainingOf(name, found)]
+    return found === undefined ? [] : [buildDrainChange(name, found)]
   }
   const operation = { kind, namespace, details, what, alongside } as const
   return await startAdminOperation(context, operation, { requestId }, call)
 }
 
-export function activeDeletion(
+export function findActiveDeletion(
   context: ResourceContext,
   name: QualifiedName,
 ): Output<'Operation'> | undefined {
-  return activeOperation(context, kind, ({ namespace, details }) => {
+  return findActiveOperation(context, kind, ({ namespace, details }) => {
     return namespace === name.namespace && details['queue'] === name.id
   })
 }
 
 /** Returns the ids of a few schedules that send their tasks to the queue. */
-export function schedulesOfQueue(
+export function findSchedulesUsingQueue(
   context: ShardContext,
   { namespace, id }: QualifiedName,
   call: CallContext,
 ): Promise<readonly string[]> {
-  return schedulesThat(context, { namespace, isUser: (one) => one.template.queue === id }, call)
+  return findMatchingSchedules(
+    context,
+    { namespace, isUser: (one) => one.template.queue === id },
+    call,
+  )
 }

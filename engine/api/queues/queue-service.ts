@@ -2,7 +2,12 @@
 // always exists. This service only writes the queues' records. The shard leaders read them and
 // enforce the limits and pauses.
 
-import { definitionOnly, isPaused, putOf, queueCodec } from '#engine/catalog/queue-record'
+import {
+  clearOutputFields,
+  isPaused,
+  buildQueuePut,
+  queueCodec,
+} from '#engine/catalog/queue-record'
 import type { Resource } from '#engine/catalog/resource-view'
 import { SchedulerError } from '#engine/kernel/errors'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
@@ -15,16 +20,16 @@ import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import {
-  change,
+  commitChanges,
   checkEtag,
   notFound,
-  pageOfMessages,
+  paginateMessages,
   refresh,
   type WriteCall,
 } from '../request/resource-calls.ts'
 import { isStale } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { checkNamespaceOrAll, checkPause, validated } from '../service/checks.ts'
+import { checkNamespaceOrAll, checkPause, runValidation } from '../service/checks.ts'
 import {
   checkName,
   createResource,
@@ -36,9 +41,9 @@ import {
   withRecordFields,
 } from '../service/crud.ts'
 import { checkQueueCount } from '../tasks/task-quotas.ts'
-import { activeDeletion, deleteQueue, schedulesOfQueue } from './queue-deletion.ts'
+import { findActiveDeletion, deleteQueue, findSchedulesUsingQueue } from './queue-deletion.ts'
 import { checkQueue } from './queue-input.ts'
-import { type QueueContext, statsOf, withStats } from './queue-stats-reader.ts'
+import { type QueueContext, readQueueStats, withStats } from './queue-stats-reader.ts'
 import { queueWarnings } from './queue-warnings.ts'
 
 type Queue = MessageOutputs['Queue']
@@ -56,7 +61,7 @@ const queues: EditableType<Queue> = {
   complete: (queue, update) => (update === undefined ? { ...queue, ...initialState } : queue),
   check: checkQueue,
   encode: ({ namespace, id }, queue) =>
-    queueCodec.encode(definitionOnly({ ...queue, namespace, queueId: id })),
+    queueCodec.encode(clearOutputFields({ ...queue, namespace, queueId: id })),
 
   /** Only a new record counts against the quota, so a retried creation still succeeds. */
   admit(context, { namespace, id }) {
@@ -97,7 +102,7 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
 
   async GetQueueStats(context, { namespace, queueId }, call) {
     const queue = await getResource(queues, context, { namespace, queueId }, call)
-    return { stats: await statsOf(context, queue, call) }
+    return { stats: await readQueueStats(context, queue, call) }
   },
 
   async ListQueues(context, request, call) {
@@ -127,7 +132,7 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
     const isFull = request.view === 'VIEW_FULL'
     const pageSize = isFull ? Math.min(paging.pageSize, fullPageMax) : paging.pageSize
     const descending = order.endsWith(' desc')
-    const { items, nextPageToken } = pageOfMessages(
+    const { items, nextPageToken } = paginateMessages(
       found,
       { ...paging, pageSize, descending },
       keyOf,
@@ -138,7 +143,7 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
   },
 
   async PauseQueue(context, request, call) {
-    const pause = validated((v) => checkPause(v, request, context.clock.wallMs()))
+    const pause = runValidation((v) => checkPause(v, request, context.clock.wallMs()))
     const patch = { state: 'QUEUE_STATE_PAUSED', pause } as const
     return await setState(context, request, { call, method: 'PauseQueue' }, patch)
   },
@@ -147,10 +152,10 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
     setState(context, request, { call, method: 'ResumeQueue' }, { state: running, pause: null }),
 
   async DrainQueue(context, request, call) {
-    const drain = validated((v) => checkPause(v, request, context.clock.wallMs()))
+    const drain = runValidation((v) => checkPause(v, request, context.clock.wallMs()))
     const { queue } = await setState(context, request, { call, method: 'DrainQueue' }, { drain })
     const name = { namespace: queue.namespace, id: queue.queueId }
-    return { queue, scheduleIds: await schedulesOfQueue(context, name, call) }
+    return { queue, scheduleIds: await findSchedulesUsingQueue(context, name, call) }
   },
 
   UndrainQueue: (context, request, call) =>
@@ -175,13 +180,13 @@ async function setState(
   const requestId = checkRequestId(v, request.requestId)
   const name = checkName(v, 'queue', request)
   v.check()
-  await change(context, { ...write, requestId }, () => {
+  await commitChanges(context, { ...write, requestId }, () => {
     const found = findQueue(context, name)
     checkEtag(request.etag, found.record?.version ?? 0, `queue ${name.key}`)
-    if (activeDeletion(context, name) !== undefined) {
+    if (findActiveDeletion(context, name) !== undefined) {
       throw new SchedulerError('RESOURCE_BUSY', `queue ${name.key} is being deleted`)
     }
-    return [putOf(name, found, { ...found.message, ...patch })]
+    return [buildQueuePut(name, found, { ...found.message, ...patch })]
   })
   return { queue: readResource(queues, context, name) }
 }

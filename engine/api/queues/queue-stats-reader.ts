@@ -5,7 +5,7 @@ import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { isPaused } from '#engine/catalog/queue-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { combined, type QueueNumbers } from '#engine/scheduler/backlog/queue-stats'
+import { combineQueueStats, type QueueNumbers } from '#engine/scheduler/backlog/queue-stats'
 import { hostReasons } from '#engine/scheduler/backlog/task-hold'
 import { idOf, type QualifiedName } from '#machine'
 import type { MessageOutputs } from '#proto'
@@ -39,7 +39,7 @@ export async function readQueueNumbers(
   const parts = await onEveryShard(context, call, (shard, deadlineMs) =>
     context.router.call(shard, 'queueStats', { namespace, queue: id, stale: false }, deadlineMs),
   )
-  return combined(parts)
+  return combineQueueStats(parts)
 }
 
 /** Counts the tasks that have not ended. */
@@ -64,7 +64,7 @@ export async function withStats(
       const timeoutMs = deadlineMs - context.clock.monotonicMs()
       if (timeoutMs <= 0) return
       try {
-        results[at] = { ...queue, stats: await statsOf(context, queue, { timeoutMs }) }
+        results[at] = { ...queue, stats: await readQueueStats(context, queue, { timeoutMs }) }
       } catch (error) {
         if (!(error instanceof SchedulerError) || error.tryAgain === 'no') throw error
       }
@@ -74,7 +74,7 @@ export async function withStats(
   return results
 }
 
-export async function statsOf(
+export async function readQueueStats(
   context: QueueContext,
   queue: Queue,
   call: CallContext,

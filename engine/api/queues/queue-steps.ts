@@ -2,7 +2,7 @@
 // because only a queue without unfinished tasks may be removed (RESOURCE-4).
 
 import { pause } from '#base/clock'
-import { removalOf } from '#engine/catalog/queue-record'
+import { buildQueueRemoval } from '#engine/catalog/queue-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep } from '../operations/operation-runner.ts'
 import type { ServiceContext } from '../request/context.ts'
@@ -14,16 +14,16 @@ import { liveCount, readQueueNumbers } from './queue-stats-reader.ts'
 /**
  * The cursor value of the last phase, which checks for newly arrived tasks and removes the queue.
  */
-const removes = 'remove'
+const removalCursor = 'remove'
 /** The delay before another cancellation pass, if unfinished tasks remain. */
-const againMs = 200
+const nextPassDelayMs = 200
 
 export function deleteQueueStep(context: ServiceContext): OperationStep {
   const cancel = cancelStep(context)
   return async (request, cursor, options) => {
-    if (cursor !== removes) {
+    if (cursor !== removalCursor) {
       const page = await cancel(request, cursor, options)
-      return { ...page, cursor: page.cursor ?? removes }
+      return { ...page, cursor: page.cursor ?? removalCursor }
     }
     const { namespace } = request
     const queue = String(request.details['queue'])
@@ -31,15 +31,15 @@ export function deleteQueueStep(context: ServiceContext): OperationStep {
     // A task that was validated before the queue became DRAINING may commit only now.
     const live = liveCount(await readQueueNumbers(context, { namespace, id: queue }, { timeoutMs }))
     if (live > 0) {
-      await pause(context.clock, againMs)
+      await pause(context.clock, nextPassDelayMs)
       return progress('')
     }
     await context.store.refresh(timeoutMs)
-    const changes = removalOf(context, namespace, queue)
+    const changes = buildQueueRemoval(context, namespace, queue)
     if (changes.length === 0) return progress(undefined)
     const outcome = await tryChange(context, changes, timeoutMs)
     // A concurrent change caused a conflict. This error makes the operation runner retry the step.
     if (!outcome.ok) throw new SchedulerError('PROPOSAL_DROPPED', `it was ${outcome.code}`)
-    return progress(removes)
+    return progress(removalCursor)
   }
 }

@@ -17,18 +17,18 @@ test('an overdue queue raises one alarm, and another when it is overdue again', 
   }
   await fixture.pass(minuteMs)
   await fixture.watchQueues()
-  assert.deepEqual(fixture.told, [])
+  assert.deepEqual(fixture.emittedEvents, [])
   await fixture.pass(minuteMs / 2)
   await fixture.watchQueues()
   await fixture.watchQueues()
-  assert.deepEqual(fixture.told, ['TASK_OVERDUE'])
+  assert.deepEqual(fixture.emittedEvents, ['TASK_OVERDUE'])
   for (const id of ['a', 'b']) await fixture.run(id, 'SUCCEEDED')
   await fixture.watchQueues()
   const task = { taskId: 'c', queue: 'mail', target }
   await fixture.ask('TaskService/CreateTask', { task })
   await fixture.pass(2 * minuteMs)
   await fixture.watchQueues()
-  assert.deepEqual(fixture.told, ['TASK_OVERDUE', 'TASK_OVERDUE'])
+  assert.deepEqual(fixture.emittedEvents, ['TASK_OVERDUE', 'TASK_OVERDUE'])
 })
 
 test('an expired pause is recorded, which emits QUEUE_RESUMED', async (t) => {

@@ -4,10 +4,10 @@
 //   QUEUE-1. The overdue event is emitted once, and not again until the queue has had no overdue
 //       task. A new leader may emit it again.
 
-import { putOf } from '#engine/catalog/queue-record'
+import { buildQueuePut } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { QueueMessage, Resource } from '#engine/catalog/resource-view'
-import { metadataEvent } from '#engine/cluster/metadata/journal'
+import { createMetadataEvent } from '#engine/cluster/metadata/journal'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { LoggedEvent } from '#engine/shard/event-log'
@@ -58,10 +58,10 @@ export class QueueWatch {
     const { view, clock } = this.options
     if (view.generation !== this.generation) {
       this.generation = view.generation
-      this.watched = view.storedQueues().filter(({ message }) => isOfInterest(message))
+      this.watched = view.storedQueues().filter(({ message }) => needsWatching(message))
     }
     const nowMs = clock.wallMs()
-    const over = this.watched.filter(({ message }) => hasEnded(message, nowMs))
+    const over = this.watched.filter(({ message }) => hasPauseExpired(message, nowMs))
     for (const queue of over.slice(0, queueWatchLimits.endsMax)) await this.resume(queue)
     for (const { message } of this.watched) await this.checkOverdue(message)
   }
@@ -71,7 +71,7 @@ export class QueueWatch {
     const name = resourceName(found.message.namespace, found.message.queueId)
     const resumed = { ...found.message, state: 'QUEUE_STATE_RUNNING', pause: null } as const
     // The write fails if the queue has changed meanwhile. The next round then checks it again.
-    await tryChange(this.options, [putOf(name, found, resumed)], queueWatchLimits.timeoutMs)
+    await tryChange(this.options, [buildQueuePut(name, found, resumed)], queueWatchLimits.timeoutMs)
   }
 
   private async checkOverdue({ namespace, queueId, overdueAfter }: QueueMessage): Promise<void> {
@@ -86,9 +86,9 @@ export class QueueWatch {
     if (waitMs <= boundMs) this.late.delete(key)
     else if (!this.late.has(key)) {
       this.late.add(key)
-      const message = `a task of queue ${key} has been due for ${seconds(waitMs)}; `
-      const bound = `overdue_after is ${seconds(boundMs)}`
-      emit(metadataEvent('TASK_OVERDUE', nowMs, { key, message: message + bound }))
+      const message = `a task of queue ${key} has been due for ${formatSeconds(waitMs)}; `
+      const bound = `overdue_after is ${formatSeconds(boundMs)}`
+      emit(createMetadataEvent('TASK_OVERDUE', nowMs, { key, message: message + bound }))
     }
   }
 }
@@ -97,15 +97,15 @@ export class QueueWatch {
  * Returns whether the queue has `overdue_after` or a timed pause. Most queues have neither, and the
  * rounds skip them.
  */
-function isOfInterest({ pause, overdueAfter }: QueueMessage): boolean {
+function needsWatching({ pause, overdueAfter }: QueueMessage): boolean {
   return overdueAfter !== null || timestampMs(pause?.until) !== undefined
 }
 
-function hasEnded({ state, pause }: QueueMessage, nowMs: number): boolean {
+function hasPauseExpired({ state, pause }: QueueMessage, nowMs: number): boolean {
   const untilMs = timestampMs(pause?.until)
   return state === 'QUEUE_STATE_PAUSED' && untilMs !== undefined && untilMs <= nowMs
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${Math.floor(ms / 1_000)} s`
 }

@@ -10,7 +10,7 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { Router } from '#engine/cluster/router'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { endedRunsMax } from '#engine/shard/ended-runs'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import { apiCodec } from '#proto'
@@ -22,7 +22,7 @@ const webhook = { url: 'http://127.0.0.1:9/hook' }
 
 /** Three shards that know one queue `mail`, which keeps `maxCount` finished tasks. */
 async function startShards(t: TestContext, maxCount: number) {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const store = new SoloTable()
   const view = new ResourceView(store)
   const queue = { namespace: 'default', queueId: 'mail', retention: { maxCount: String(maxCount) } }
@@ -129,7 +129,7 @@ test('dead letters that are too many go, the oldest first; what was redriven sta
   await fixture.ask('QueueService/RedriveDeadLetter', { taskId: 'a' })
   await fixture.trim()
   assert.deepEqual(await letters(), ['d', 'c'])
-  assert.deepEqual(fixture.told, ['DEAD_LETTERS_FULL'])
+  assert.deepEqual(fixture.emittedEvents, ['DEAD_LETTERS_FULL'])
   assert.notEqual(fixture.shard.replica.machine.readTask('default/a'), undefined)
 })
 
@@ -150,7 +150,7 @@ test('full dead letters stop their queue, if it says so, and none goes', async (
   assert.match(queue.pause.reason, /dead letters are full/)
   assert.deepEqual(await letters(), ['d', 'c', 'b', 'a'])
   await fixture.trim()
-  assert.deepEqual(fixture.told, ['DEAD_LETTERS_FULL'])
+  assert.deepEqual(fixture.emittedEvents, ['DEAD_LETTERS_FULL'])
 })
 
 /** A schedule that keeps `maxCount` runs. `runFor` lets it run, and `runs` lists what is left. */

@@ -8,10 +8,10 @@
 //       conditional on the task's version and so happens once.
 
 import type { RaftGroupId } from '#base/brand'
-import { isPaused, putOf } from '#engine/catalog/queue-record'
+import { isPaused, buildQueuePut } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { RetentionCounts, type RetentionScope } from '#engine/catalog/retention-counts'
-import { metadataEvent } from '#engine/cluster/metadata/journal'
+import { createMetadataEvent } from '#engine/cluster/metadata/journal'
 import type { Router } from '#engine/cluster/router'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -89,7 +89,7 @@ export class Trimmer {
       const count = parts.reduce((sum, part) => sum + part.count, 0)
       const max = Math.min(...parts.map((part) => part.max))
       if (count >= max && this.bounds.stopsWhenFull(scope)) return await this.stopQueue(scope, max)
-      const excess = oldestOf(parts, count - max)
+      const excess = selectOldest(parts, count - max)
       if (excess.length === 0) return
       if (step === 0 && scope.type === 'dead')
         this.emitFull(scope, `the oldest dead letters are deleted, to keep at most ${max}`)
@@ -123,7 +123,9 @@ export class Trimmer {
     const reason = `the dead letters are full: there are ${max}; redrive or purge them, then resume`
     const pause = { reason, pausedBy: 'auto', pauseTime, until: null }
     const name = resourceName(namespace, id)
-    const changes = [putOf(name, found, { ...found.message, state: 'QUEUE_STATE_PAUSED', pause })]
+    const changes = [
+      buildQueuePut(name, found, { ...found.message, state: 'QUEUE_STATE_PAUSED', pause }),
+    ]
     // The write fails if the queue has changed meanwhile. The next round then checks it again.
     const outcome = await tryChange(this.options, changes, trimLimits.timeoutMs)
     if (outcome.ok) this.emitFull({ namespace, id }, reason)
@@ -132,7 +134,7 @@ export class Trimmer {
   private emitFull({ namespace, id }: Omit<RetentionScope, 'type'>, message: string): void {
     const key = joinKey(namespace, id)
     this.options.emit(
-      metadataEvent('DEAD_LETTERS_FULL', this.options.clock.wallMs(), { key, message }),
+      createMetadataEvent('DEAD_LETTERS_FULL', this.options.clock.wallMs(), { key, message }),
     )
   }
 
@@ -155,7 +157,7 @@ function shardsOf({ type, namespace, id }: RetentionScope, shardCount: number): 
  * Selects up to `excess` of the oldest tasks across the shards. If a shard's list is truncated,
  * nothing newer than its last entry is selected, since its unlisted tasks may be older (TRIM-1).
  */
-function oldestOf(
+function selectOldest(
   parts: readonly RetainedTasks[],
   excess: number,
 ): { readonly part: number; readonly task: RetainedTask }[] {

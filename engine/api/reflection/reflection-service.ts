@@ -63,7 +63,7 @@ function messageType(name: string): protobuf.Type {
   return messages.lookupType(name)
 }
 
-function encoder(name: string): (message: object) => Buffer {
+function createEncoder(name: string): (message: object) => Buffer {
   return (message) => Buffer.from(messageType(name).encode(message).finish())
 }
 
@@ -75,9 +75,9 @@ export const reflectionDefinition: ServiceDefinition = Object.fromEntries(
       path: `/grpc.reflection.${version}.${reflectionMethod}`,
       requestStream: true,
       responseStream: true,
-      requestSerialize: encoder('Request'),
+      requestSerialize: createEncoder('Request'),
       requestDeserialize: (bytes: Buffer) => messageType('Request').decode(bytes),
-      responseSerialize: encoder('Response'),
+      responseSerialize: createEncoder('Response'),
       responseDeserialize: (bytes: Buffer) => messageType('Response').decode(bytes),
     },
   ]),
@@ -92,7 +92,7 @@ export function reflectionHandler(services: readonly string[]): StreamHandler {
     const reply = (request: Request): void => {
       const echo = { validHost: request.host, originalRequest: request }
       // Apply backpressure: stop reading requests while the caller is not reading responses.
-      if (!call.write({ ...echo, ...answer(request, session) })) call.pause()
+      if (!call.write({ ...echo, ...answerRequest(request, session) })) call.pause()
     }
     call.on('data', reply).on('drain', () => call.resume())
     await new Promise((resolve) => call.once('end', resolve).once('cancelled', resolve))
@@ -107,8 +107,8 @@ interface Session {
   readonly sent: Set<string>
 }
 
-function answer(request: Request, session: Session): Answer {
-  const containing = (symbol: string): ApiFile | undefined =>
+function answerRequest(request: Request, session: Session): Answer {
+  const findFileWithSymbol = (symbol: string): ApiFile | undefined =>
     session.files.find(({ symbols }) => symbols.includes(symbol))
   const withFile = (file: ApiFile | undefined, what: string): Answer =>
     file === undefined ? notFound(what) : { files: { descriptors: withImports(file, session) } }
@@ -116,14 +116,16 @@ function answer(request: Request, session: Session): Answer {
     case 'listServices':
       return { services: { service: session.services.map((name) => ({ name })) } }
     case 'fileByFilename':
-      return withFile(named(request.fileByFilename, session), 'file')
+      return withFile(findFile(request.fileByFilename, session), 'file')
     case 'fileContainingSymbol':
-      return withFile(containing(request.fileContainingSymbol), 'symbol')
+      return withFile(findFileWithSymbol(request.fileContainingSymbol), 'symbol')
     case 'fileContainingExtension':
       return notFound('extension')
     case 'allExtensionNumbersOfType': {
       const baseTypeName = request.allExtensionNumbersOfType
-      return containing(baseTypeName) ? { extensionNumbers: { baseTypeName } } : notFound('type')
+      return findFileWithSymbol(baseTypeName)
+        ? { extensionNumbers: { baseTypeName } }
+        : notFound('type')
     }
     default:
       return { failure: { code: status.INVALID_ARGUMENT, message: 'the request asks for nothing' } }
@@ -134,7 +136,7 @@ function notFound(what: string): Answer {
   return { failure: { code: status.NOT_FOUND, message: `the API has no such ${what}` } }
 }
 
-function named(name: string, session: Session): ApiFile | undefined {
+function findFile(name: string, session: Session): ApiFile | undefined {
   return session.files.find((file) => file.name === name)
 }
 
@@ -145,7 +147,7 @@ function named(name: string, session: Session): ApiFile | undefined {
 function withImports(file: ApiFile, session: Session): Buffer[] {
   session.sent.add(file.name)
   const imported = file.imports.flatMap((name) => {
-    const other = session.sent.has(name) ? undefined : named(name, session)
+    const other = session.sent.has(name) ? undefined : findFile(name, session)
     return other === undefined ? [] : withImports(other, session)
   })
   return [Buffer.from(file.base64, 'base64'), ...imported]

@@ -10,7 +10,7 @@ import type { Handlers, RequestOf } from './methods.ts'
 export const tracedMethod = 'TaskService/CreateTask'
 
 /** Reads the W3C trace headers. Several values of one header are joined by commas, as in HTTP. */
-export function traceOf(
+export function readTraceHeaders(
   header: (name: string) => string | readonly (string | Buffer)[] | undefined,
 ): TraceHeaders | undefined {
   const traceparent = String(header('traceparent') ?? '')

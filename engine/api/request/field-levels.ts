@@ -5,7 +5,7 @@
 import protobuf from 'protobufjs'
 import {
   assertLevel,
-  clusterLevelOf,
+  computeClusterLevel,
   commandLevel,
   type KnownLevels,
 } from '#engine/cluster/metadata/feature-levels'
@@ -42,14 +42,16 @@ export function withFieldLevels(
   const entries = Object.entries(handlers).map(([path, handler]): [string, Handler] => {
     const checked: Handler = async (request, call) => {
       const type = internalRoot().lookupType(`sched.v1.${path.split('/')[1]}Request`)
-      for (const { declared, given } of setFields(type, request, { declared: '', given: '' })) {
+      for (const { declared, given } of walkSetFields(type, request, { declared: '', given: '' })) {
         const level = since.get(declared)
         if (level !== undefined) assertLevel(cluster.levels(), level, given)
       }
       return await handler(request, call)
     }
     const confirmed: Handler = (request, call) =>
-      checked(request, call).catch((error: unknown) => confirm(cluster, error, call.timeoutMs))
+      checked(request, call).catch((error: unknown) =>
+        recheckLevelError(cluster, error, call.timeoutMs),
+      )
     return [path, (request, call) => (cluster.isUpgraded() ? handler : confirmed)(request, call)]
   })
   return Object.fromEntries(entries)
@@ -62,12 +64,16 @@ const levelErrors: ReadonlySet<string> = new Set(['UPGRADE_NOT_FINALIZED', 'NODE
  * retryable error. A node whose metadata is behind assumes an older level, and that must
  * not make a client give up.
  */
-async function confirm(cluster: Cluster, error: unknown, timeoutMs: number): Promise<never> {
+async function recheckLevelError(
+  cluster: Cluster,
+  error: unknown,
+  timeoutMs: number,
+): Promise<never> {
   if (!(error instanceof SchedulerError) || !levelErrors.has(error.code)) throw error
-  const assumed = clusterLevelOf(cluster.levels())
+  const assumed = computeClusterLevel(cluster.levels())
   await cluster.refresh(timeoutMs)
   const levels = cluster.levels()
-  const level = clusterLevelOf(levels)
+  const level = computeClusterLevel(levels)
   const isBootstrapped = levels.state.nodes.length > 0
   // In the middle of an upgrade, too, the level in force may be above the one that was assumed.
   if (isBootstrapped && level < commandLevel && level <= assumed) throw error
@@ -85,7 +91,7 @@ interface Paths {
 }
 
 /** Yields the paths of all fields that are set in the message, including nested fields. */
-function* setFields(type: protobuf.Type, message: Message, at: Paths): Generator<Paths> {
+function* walkSetFields(type: protobuf.Type, message: Message, at: Paths): Generator<Paths> {
   const parent = rootMessages.find((name) => name === type.name) ?? at.declared
   for (const field of type.fieldsArray) {
     if (!isFieldSet(field, message)) continue
@@ -96,7 +102,7 @@ function* setFields(type: protobuf.Type, message: Message, at: Paths): Generator
     if (!(resolvedType instanceof protobuf.Type)) continue
     for (const [position, item] of ([message[name]].flat() as Message[]).entries()) {
       const below = `${given}${repeated ? `[${position}]` : ''}.`
-      yield* setFields(resolvedType, item, { declared, given: below })
+      yield* walkSetFields(resolvedType, item, { declared, given: below })
     }
   }
 }

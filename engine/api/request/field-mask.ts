@@ -56,7 +56,7 @@ export function mergeMasked<M extends object>(v: Violations, change: MaskedChang
       v.add('update_mask.paths', `"${path}" is not a field; ${top} has none of this name`)
     else merged = next
   }
-  for (const path of displacedPaths(paths, changes)) {
+  for (const path of findPathsToClear(paths, changes)) {
     merged = withField(message, path, { into: merged, from: {} }) ?? merged
   }
   return merged as M
@@ -67,12 +67,12 @@ const backoffFields = ['min_backoff', 'max_backoff', 'backoff_multiplier']
  * A retry policy has either a list of waits or exponential backoff. Setting a key of this table
  * clears the fields listed for it, unless the mask names them too.
  */
-const displaced: Readonly<Record<string, readonly string[]>> = {
+const fieldsClearedBy: Readonly<Record<string, readonly string[]>> = {
   waits: [...backoffFields, 'max_attempts', 'max_age', 'jitter'],
   ...Object.fromEntries(backoffFields.map((field) => [field, ['waits']])),
 }
 
-function displacedPaths(paths: readonly string[], changes: Message): string[] {
+function findPathsToClear(paths: readonly string[], changes: Message): string[] {
   return paths.flatMap((path) => {
     const [, policy, field = ''] = /^(.*retry_policy\.)(\w+)$/.exec(path) ?? []
     if (policy === undefined) return []
@@ -81,7 +81,7 @@ function displacedPaths(paths: readonly string[], changes: Message): string[] {
       .slice(0, -1)
       .reduce<unknown>((at, key) => (at as Message)?.[camelCase(key)], changes)
     const isSet = listSetFields('RetryPolicy', given ?? {}).includes(camelCase(field))
-    const others = isSet ? (displaced[field] ?? []) : []
+    const others = isSet ? (fieldsClearedBy[field] ?? []) : []
     return others.map((other) => policy + other).filter((other) => !paths.includes(other))
   })
 }

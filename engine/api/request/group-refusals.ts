@@ -38,7 +38,7 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
 }
 
 /** Builds the error for a refused command, or returns undefined if it is not about groups. */
-export function groupRefusal(
+export function toGroupError(
   { fault, position, heldBy }: Extract<Outcome, { ok: false }>,
   key: string,
 ): SchedulerError | undefined {
@@ -51,7 +51,7 @@ export function groupRefusal(
     const details = { metadata, violations: [{ field, description }] }
     return new SchedulerError('INVALID_ARGUMENT', `${field}: ${description}`, details)
   }
-  const message = `task ${key} ${description}${heldBy === undefined ? '' : neededBy(heldBy, key)}`
+  const message = `task ${key} ${description}${heldBy === undefined ? '' : describeDependent(heldBy, key)}`
   return new SchedulerError('GROUP_REFUSED', message, { metadata })
 }
 
@@ -67,7 +67,7 @@ function adviseOnLeftover(keeper: string | undefined): string {
   )
 }
 
-function neededBy(keeper: string, key: string): string {
+function describeDependent(keeper: string, key: string): string {
   if (keeper === key) return ' by its children; cancel it or them, and wait until they have ended'
   return ` by task ${idOf(keeper)}; it stays until that is completed, cancelled or deleted`
 }

@@ -10,9 +10,15 @@ import { AuditLog, type AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { apiCodec, apiLimits, type MessageName, type MessageOutputs } from '#proto'
 import { AuditService } from '../audit/audit-service.ts'
 import { type EventReader, listEvents } from '../events/event-list.ts'
-import { type Positions, wantedOf } from '../events/event-wire.ts'
-import { make, minuteMs, type Page, start, template } from '../testing/schedule-requests.ts'
-import { pageOfMessages } from './resource-calls.ts'
+import { type Positions, compileEventFilter } from '../events/event-wire.ts'
+import {
+  createTestSchedule,
+  minuteMs,
+  type Page,
+  start,
+  template,
+} from '../testing/schedule-requests.ts'
+import { paginateMessages } from './resource-calls.ts'
 
 const idsOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${1_000 + i}`)
 
@@ -36,7 +42,7 @@ async function pagesOf<Name extends MessageName>(
 test('pages of occurrences end by size, in the full view only', async (t) => {
   const { fixture } = await start(t)
   const taskTemplate = { ...template, payload: Buffer.alloc(256 * 1024) }
-  await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL', taskTemplate })
+  await createTestSchedule(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL', taskTemplate })
   for (let run = 0; run < 17; run += 1) await fixture.pass(minuteMs)
   const basic = await fixture.schedules<Page>('ListOccurrences', { scheduleId: 's' })
   assert.equal(basic.tasks.length, 17)
@@ -80,7 +86,12 @@ test('pages of messages end by size, in either order', async () => {
   const wire = { message: 'Queue', toWire } as const
   for (const descending of [false, true]) {
     const pages = await pagesOf('ListQueuesResponse', (paging) => {
-      const { items, nextPageToken } = pageOfMessages(ids, { ...paging, descending }, String, wire)
+      const { items, nextPageToken } = paginateMessages(
+        ids,
+        { ...paging, descending },
+        String,
+        wire,
+      )
       return Promise.resolve({ queues: items, nextPageToken })
     })
     const listed = pages.flatMap(({ queues }) => queues.map(({ queueId }) => queueId))
@@ -102,7 +113,7 @@ test('EVENTLIST-1: pages of events end by size', async () => {
     const events = all.slice(0, after.index + after.place).toReversed()
     return Promise.resolve({ events, tasks: [], next: { index: 0, place: 0 } } as never)
   }
-  const wanted = wantedOf({ namespace: 'default', types: [], filter: {} })
+  const wanted = compileEventFilter({ namespace: 'default', types: [], filter: {} })
   let from: Positions = new Map()
   const pages = await pagesOf('ListEventsResponse', async ({ pageSize }) => {
     const { events, next } = await listEvents(read, { shards: [1, 2], from, wanted, pageSize })

@@ -12,7 +12,7 @@ export interface FieldPath {
   readonly field: string
 }
 
-export function within({ v, field }: FieldPath, name: string): FieldPath {
+export function subfield({ v, field }: FieldPath, name: string): FieldPath {
   return { v, field: `${field}.${name}` }
 }
 
@@ -61,9 +61,9 @@ export function checkHosts({ v, field }: FieldPath, hosts: readonly string[], ma
 export function checkRateLimit(path: FieldPath, limit: MessageOutputs['RateLimit'] | null): void {
   if (limit === null) return
   const range = { min: 0, max: apiLimits.dispatchesPerSecondMax }
-  checkRange(within(path, 'max_dispatches_per_second'), limit.maxDispatchesPerSecond, range)
-  checkRange(within(path, 'max_burst_size'), limit.maxBurstSize, range)
-  checkRange(within(path, 'max_concurrent_dispatches'), limit.maxConcurrentDispatches, range)
+  checkRange(subfield(path, 'max_dispatches_per_second'), limit.maxDispatchesPerSecond, range)
+  checkRange(subfield(path, 'max_burst_size'), limit.maxBurstSize, range)
+  checkRange(subfield(path, 'max_concurrent_dispatches'), limit.maxConcurrentDispatches, range)
 }
 
 const retryRanges = {
@@ -82,29 +82,29 @@ export function checkRetryPolicy(path: FieldPath, policy: WireRetryPolicy | null
   const { v, field } = path
   const { maxAttempts = 0, backoffMultiplier = 0 } = policy
   const { attemptsUnlimited, attemptsMax } = apiLimits
-  checkRules(policy.rules ?? [], within(path, 'rules'))
-  checkDuration(within(path, 'max_retry_after'), policy.maxRetryAfter, retryRanges.maxRetryAfter)
+  checkRules(policy.rules ?? [], subfield(path, 'rules'))
+  checkDuration(subfield(path, 'max_retry_after'), policy.maxRetryAfter, retryRanges.maxRetryAfter)
   if (!Number.isInteger(maxAttempts) || maxAttempts < -1 || maxAttempts > attemptsMax) {
     const rule = `must be 1 to ${attemptsMax}, or -1 for no bound but max_age`
     v.add(`${field}.max_attempts`, `${rule} (the first try counts)`)
   }
-  checkDuration(within(path, 'max_age'), policy.maxAge, retryRanges.maxAge)
+  checkDuration(subfield(path, 'max_age'), policy.maxAge, retryRanges.maxAge)
   if (maxAttempts === attemptsUnlimited && !policy.maxAge) {
     v.add(`${field}.max_age`, 'is required when max_attempts is -1 (no limit)')
   }
   if (backoffMultiplier !== 0) {
-    checkRange(within(path, 'backoff_multiplier'), backoffMultiplier, retryRanges.multiplier)
+    checkRange(subfield(path, 'backoff_multiplier'), backoffMultiplier, retryRanges.multiplier)
   }
-  checkRange(within(path, 'jitter'), policy.jitter, retryRanges.jitter)
-  checkDuration(within(path, 'min_backoff'), policy.minBackoff, retryRanges.minBackoff)
-  checkDuration(within(path, 'max_backoff'), policy.maxBackoff, retryRanges.maxBackoff)
+  checkRange(subfield(path, 'jitter'), policy.jitter, retryRanges.jitter)
+  checkDuration(subfield(path, 'min_backoff'), policy.minBackoff, retryRanges.minBackoff)
+  checkDuration(subfield(path, 'max_backoff'), policy.maxBackoff, retryRanges.maxBackoff)
   checkWaits(path, policy)
 }
 
 function checkWaits(path: FieldPath, policy: WireRetryPolicy): void {
   const { waits = [] } = policy
   if (waits.length === 0) return
-  const { v, field } = within(path, 'waits')
+  const { v, field } = subfield(path, 'waits')
   const max = apiLimits.retryWaitCountMax
   if (waits.length > max) {
     v.add(
@@ -132,17 +132,17 @@ export function checkRetention(
 ): void {
   if (retention === null) return
   const counts = { min: 0, max: apiLimits.keptCountMax }
-  checkDuration(within(path, 'max_age'), retention.maxAge, ages)
-  checkRange(within(path, 'max_count'), retention.maxCount, counts)
+  checkDuration(subfield(path, 'max_age'), retention.maxAge, ages)
+  checkRange(subfield(path, 'max_count'), retention.maxCount, counts)
   const named = new Set<string>()
   for (const [i, { state, maxAge }] of retention.byState.entries()) {
-    const at = within(path, `by_state[${i}]`)
+    const at = subfield(path, `by_state[${i}]`)
     const field = `${at.field}.state`
     if (!endStates.includes(state)) path.v.add(field, `must be one of ${endStates.join(', ')}`)
     else if (named.has(state)) path.v.add(field, 'is a duplicate; name each state once')
     named.add(state)
     if (maxAge === null) path.v.add(`${at.field}.max_age`, 'is required')
-    checkDuration(within(at, 'max_age'), maxAge, ages)
+    checkDuration(subfield(at, 'max_age'), maxAge, ages)
   }
 }
 const ages = { min: 0, max: apiLimits.retentionMsMax }
@@ -155,9 +155,9 @@ export function checkDeadLetterPolicy(
   policy: MessageOutputs['DeadLetterPolicy'] | null,
 ): void {
   if (policy === null) return
-  checkDuration(within(path, 'retention'), policy.retention, ages)
+  checkDuration(subfield(path, 'retention'), policy.retention, ages)
   const counts = { min: 0, max: apiLimits.deadLetterCountMax }
-  checkRange(within(path, 'max_count'), policy.maxCount, counts)
+  checkRange(subfield(path, 'max_count'), policy.maxCount, counts)
 }
 
 function checkRules(rules: readonly WireRetryRule[], { v, field }: FieldPath): void {

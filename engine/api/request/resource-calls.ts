@@ -30,14 +30,14 @@ export async function refresh({ store }: ResourceContext, call: CallContext): Pr
  * Commits the changes that `plan` computes from the current resources. After a conflict with
  * another write, `plan` is called again.
  */
-export async function change(
+export async function commitChanges(
   context: ResourceContext,
   write: WriteCall,
   plan: () => readonly ResourceChange[],
 ): Promise<Extract<ResourceOutcome, { ok: true }>> {
   const { store, clock } = context
   const { call } = write
-  const requestHash = requestHashOf(write)
+  const requestHash = hashWriteCall(write)
   await store.refresh(call.timeoutMs)
   for (let tries = 1; ; tries += 1) {
     let changes: readonly ResourceChange[]
@@ -61,7 +61,7 @@ export async function change(
       // The resource was created concurrently. Retry if the plan would now update it instead.
       (outcome.code === 'EXISTS' && plan()[outcome.position]?.expected !== 'absent')
     if (isOvertaken && tries < changeTriesMax) continue
-    throw refusalOf(outcome, changes)
+    throw refusalToError(outcome, changes)
   }
 }
 
@@ -89,16 +89,16 @@ function refuseDeleted(
 }
 
 /** Prefixes a request id with the caller's name, so that no caller can replay another's request. */
-export function ownId(requestId: string, { actor }: CallContext): string {
+export function scopeRequestId(requestId: string, { actor }: CallContext): string {
   return actor === undefined ? requestId : `${actor} ${requestId}`
 }
 
 /** Computes the hash by which a retried write is recognised, or 0 if there is no request id. */
-export function requestHashOf({ method, requestId, call }: WriteCall): number {
-  return requestId === '' ? 0 : hash53(`${method} ${ownId(requestId, call)}`)
+export function hashWriteCall({ method, requestId, call }: WriteCall): number {
+  return requestId === '' ? 0 : hash53(`${method} ${scopeRequestId(requestId, call)}`)
 }
 
-function refusalOf(
+function refusalToError(
   outcome: Extract<ResourceOutcome, { ok: false }>,
   changes: readonly ResourceChange[],
 ): SchedulerError {
@@ -155,7 +155,7 @@ export interface Page<T> {
 }
 
 /** Returns one page of the items, sorted by id. The page token is the last id returned. */
-export function pageOf<T>(
+export function paginate<T>(
   all: readonly T[],
   request: Paging & { readonly descending?: boolean },
   idOf: (item: T) => string,
@@ -171,14 +171,14 @@ export function pageOf<T>(
   return { items, nextPageToken: isLast ? '' : idOf(last) }
 }
 
-/** Works like `pageOf`, but returns API messages and also limits the page to `pageBytesMax`. */
-export function pageOfMessages<T, M>(
+/** Works like `paginate`, but returns API messages and also limits the page to `pageBytesMax`. */
+export function paginateMessages<T, M>(
   all: readonly T[],
   request: Paging & { readonly descending?: boolean },
   idOf: (item: T) => string,
   wire: { readonly message: MessageName; readonly toWire: (item: T) => M },
 ): Page<M> {
-  const page = pageOf(all, request, idOf)
+  const page = paginate(all, request, idOf)
   const items = messagesThatFit(wire.message, page.items, wire.toWire)
   const cutAfter = items.length < page.items.length ? page.items[items.length - 1] : undefined
   return { items, nextPageToken: cutAfter === undefined ? page.nextPageToken : idOf(cutAfter) }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
-import { make, minuteMs, start, template } from '../testing/schedule-requests.ts'
+import { createTestSchedule, minuteMs, start, template } from '../testing/schedule-requests.ts'
 
 const hourMs = 60 * minuteMs
 const dayMs = 24 * hourMs
@@ -35,7 +35,7 @@ test('a task that says nothing is tried soon after an outage ends, for days', as
 test('a run that holds up later ones is tried until the next one is due', async (t) => {
   const { fixture } = await start(t)
   const policyOf = async (scheduleId: string, schedule: object) => {
-    await make(fixture, { scheduleId, ...schedule })
+    await createTestSchedule(fixture, { scheduleId, ...schedule })
     return fixture.shard.replica.machine.readSchedule(`default/${scheduleId}`)?.template.retry
   }
   const cron = (line: string) => ({ spec: { cron: [line] } })

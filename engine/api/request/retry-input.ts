@@ -8,14 +8,14 @@ import { apiLimits } from '#proto'
 import { checkRetryPolicy } from './policy-input.ts'
 import type { InputContext } from './validate.ts'
 
-export function retryPolicy(
+export function parseRetryPolicy(
   policy: WireRetryPolicy | null | undefined,
   { violations: v, path }: InputContext,
 ): RetryPolicy {
   if (policy === null || policy === undefined) return defaultRetryPolicy
   const field = `${path}retry_policy`
   checkRetryPolicy({ v, field }, policy)
-  if (policy.waits?.length) return listedPolicy(policy)
+  if (policy.waits?.length) return parsePolicyWithWaits(policy)
   const attempts = policy.maxAttempts || apiLimits.attemptsDefault
   const isCounted = attempts !== apiLimits.attemptsUnlimited
   const multiplier = policy.backoffMultiplier || apiLimits.backoffMultiplierDefault
@@ -34,7 +34,7 @@ export function retryPolicy(
   }
 }
 
-function listedPolicy({
+function parsePolicyWithWaits({
   waits = [],
   maxAttempts,
   jitter = 0,
@@ -60,7 +60,7 @@ function listedPolicy({
  * the default for runs that block later runs. One failing run must not stall a frequent schedule
  * for the usual three days, while a monthly run can still use all three.
  */
-export function untilNextRun(policy: RetryPolicy, timesMs: readonly number[]): RetryPolicy {
+export function capRetryAgeAtNextRun(policy: RetryPolicy, timesMs: readonly number[]): RetryPolicy {
   let maxAgeMs = policy.maxAgeMs
   for (const [at, timeMs] of timesMs.entries()) {
     const beforeMs = timesMs[at - 1]

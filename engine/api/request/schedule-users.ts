@@ -17,7 +17,7 @@ const schedulesLookedAtMax = 100_000
 /** The maximum number of schedules that an error message lists. */
 const namedMax = 5
 
-interface Wanted {
+interface ScheduleSearch {
   readonly namespace: string
   readonly isUser: (schedule: ScheduleRecord) => boolean
   /** If true, all matching schedules are returned. The default is the first `namedMax`. */
@@ -25,21 +25,21 @@ interface Wanted {
 }
 
 /** Returns the ids of the matching schedules. */
-export async function schedulesThat(
+export async function findMatchingSchedules(
   context: ShardContext,
-  wanted: Wanted,
+  wanted: ScheduleSearch,
   call: CallContext,
 ): Promise<readonly string[]> {
   const found = await onEveryShard(context, call, (shard, deadlineMs) =>
-    usersOnShard(context, wanted, { shard, deadlineMs }),
+    findOnShard(context, wanted, { shard, deadlineMs }),
   )
   const users = found.flat().sort()
   return wanted.isAll === true ? users : users.slice(0, namedMax)
 }
 
-async function usersOnShard(
+async function findOnShard(
   { router }: ShardContext,
-  { namespace, isUser, isAll = false }: Wanted,
+  { namespace, isUser, isAll = false }: ScheduleSearch,
   { shard, deadlineMs }: { readonly shard: RaftGroupId; readonly deadlineMs: number },
 ): Promise<string[]> {
   const users: string[] = []

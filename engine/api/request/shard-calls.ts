@@ -3,11 +3,11 @@
 import type { RaftGroupId } from '#base/brand'
 import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
-import { contentBits, hash53 } from '#engine/kernel/hash'
+import { hashContent, hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { ReadRequest, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { versionOfEtag } from '#engine/shard/task-output'
+import { parseEtagVersion } from '#engine/shard/task-output'
 import { type Command, joinKey, type Outcome, type QualifiedName, requestSpan } from '#machine'
 import { shardOf } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from './context.ts'
@@ -35,7 +35,11 @@ export function onEveryShard<T>(
  * Rejects a field until the whole cluster supports its feature. An older node would ignore the
  * field, and so do something other than what was requested.
  */
-export function assertInForce(context: ShardContext, feature: ShardFeature, field: string): void {
+export function assertFeatureEnabled(
+  context: ShardContext,
+  feature: ShardFeature,
+  field: string,
+): void {
   if (context.router.allows(feature)) return
   const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
   throw new SchedulerError('UPGRADE_NOT_FINALIZED', `${field} is new in this version: ${remedy}`)
@@ -71,7 +75,7 @@ export function readShard(
  */
 export const commandBytes = 128
 
-export function writeOf(
+export function buildWriteRequest(
   commands: readonly Command[],
   bytes: number = commands.length * commandBytes,
   returnTasks: readonly string[] = [],
@@ -87,7 +91,7 @@ export function isRefused(outcome: Outcome | undefined, code: ErrorCode): boolea
 
 export function parseEtag(v: Violations, field: string, etag = ''): number | undefined {
   if (etag === '') return undefined
-  const version = versionOfEtag(etag)
+  const version = parseEtagVersion(etag)
   if (version === undefined) v.add(field, 'is not an etag that this service gave out')
   return version
 }
@@ -96,23 +100,23 @@ export function parseEtag(v: Violations, field: string, etag = ''): number | und
  * Builds the fields that make a command conditional and idempotent. `kind` is part of the stored
  * hash, so its values must not change.
  */
-export function guardsOf(
+export function buildCommandGuards(
   context: ServiceContext,
   v: Violations,
   kind: string,
   request: { readonly requestId: string; readonly etag?: string },
 ): { readonly expectedVersion: number; readonly requestHash: number } {
   const requestId = checkRequestId(v, request.requestId)
-  const requestHash = hashOf(context, kind, requestId, contentBits(request))
+  const requestHash = computeRequestHash(context, kind, requestId, hashContent(request))
   return { expectedVersion: parseEtag(v, 'etag', request.etag) ?? 0, requestHash }
 }
 
 /**
  * Computes the idempotency hash. The low 32 bits hash the request id and the higher bits hash the
- * content (`contentBits`), so the state machine can distinguish a retry from a reused id. A call
+ * content (`hashContent`), so the state machine can distinguish a retry from a reused id. A call
  * without a request id gets a random hash, which only the engine's internal retries share.
  */
-export function hashOf(
+export function computeRequestHash(
   { random }: ServiceContext,
   kind: string,
   requestId: string,

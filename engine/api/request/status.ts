@@ -20,7 +20,7 @@ import {
   statusDetailsKey,
 } from '#proto'
 import { assertDecoded } from './bounded-requests.ts'
-import { traceOf } from './caller-trace.ts'
+import { readTraceHeaders } from './caller-trace.ts'
 import type { CallContext, Demand, Proof } from './context.ts'
 
 export type { Handler } from './methods.ts'
@@ -37,7 +37,7 @@ export type StreamHandler = (
 /** The `domain` of the google.rpc.ErrorInfo details that this server sends. */
 const errorDomain = 'schedd'
 
-export function richStatusOf(error: unknown): RichStatus {
+export function toRichStatus(error: unknown): RichStatus {
   if (!(error instanceof SchedulerError)) {
     const message = error instanceof Error ? error.message : String(error)
     return { code: status.INTERNAL, message: `internal error: ${message}`, details: [] }
@@ -59,8 +59,8 @@ export function richStatusOf(error: unknown): RichStatus {
   return { code: errorTable[error.code].grpc, message: error.message, details }
 }
 
-function serviceErrorOf(error: unknown): Partial<ServiceError> {
-  const rich = richStatusOf(error)
+function toServiceError(error: unknown): Partial<ServiceError> {
+  const rich = toRichStatus(error)
   const metadata = new Metadata()
   metadata.set(statusDetailsKey, encodeStatus(rich))
   const code = error instanceof SchedulerError ? errorTable[error.code].grpc : status.INTERNAL
@@ -74,10 +74,10 @@ export const deadlineMaxMs = 60_000
 /** The longest deadline of a long poll: the longest wait, plus time for the reply. */
 export const waitMaxMs: number = apiLimits.waitMsMax + 10_000
 /** A long poll reserves this much of its time for the reply. */
-export const answerMs = 500
+export const responseMarginMs = 500
 
 /** Creates a call context whose deadline is `timeoutMs` from now. */
-export function callWithin(
+export function createCallContext(
   clock: Clock,
   timeoutMs: number,
   more: Omit<CallContext, 'timeoutMs'> = {},
@@ -100,20 +100,22 @@ export function unary<Q, A>(
 ): handleUnaryCall<Q, A> {
   return (call, done) => {
     // The decoder replaces an oversized request with an error (see bounded-requests.ts).
-    if (call.request instanceof SchedulerError) return done(serviceErrorOf(call.request))
+    if (call.request instanceof SchedulerError) return done(toServiceError(call.request))
     const proof = limits.proofOf?.(call)
     const from = proof === undefined ? {} : { proof }
-    const context = callWithin(limits.clock, timeLeftMs(call, limits), {
+    const context = createCallContext(limits.clock, timeLeftMs(call, limits), {
       ...from,
       peer: call.getPeer(),
       hasHungUp: () => call.cancelled,
-      ...(limits.readsTrace === true && { trace: traceOf((name) => call.metadata.get(name)) }),
+      ...(limits.readsTrace === true && {
+        trace: readTraceHeaders((name) => call.metadata.get(name)),
+      }),
     })
     handle(call.request, context).then(
       (answer) => done(null, answer),
       (error: unknown) => {
         if (!(error instanceof SchedulerError)) onError(call.getPath(), error)
-        done(serviceErrorOf(error))
+        done(toServiceError(error))
       },
     )
   }
@@ -133,7 +135,7 @@ export function serverStream(
       () => call.end(),
       (error: unknown) => {
         if (!(error instanceof SchedulerError)) onError(call.getPath(), error)
-        call.emit('error', serviceErrorOf(error))
+        call.emit('error', toServiceError(error))
       },
     )
   }

@@ -4,22 +4,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import protobuf from 'protobufjs'
-import { contentBits } from '#engine/kernel/hash'
+import { hashContent } from '#engine/kernel/hash'
 import { apiCodec, internalRoot, type MessageName } from '#proto'
 
 test('the same content has the same bits in every version', () => {
   const webhook = { url: 'http://127.0.0.1:1234/hook', method: 0, headers: {} }
   const time = { seconds: '1766390000', nanos: 0 }
   const payload = new Uint8Array(100).fill(7)
-  assert.equal(contentBits(payload, { webhook }, '', 0, {}, {}, time, null), 1_149_910)
-  assert.equal(contentBits('a', 1, null), 541_879)
-  assert.equal(contentBits({ on: true, list: ['é', 2.5], '': undefined }, [], 7n), 1_901_563)
+  assert.equal(hashContent(payload, { webhook }, '', 0, {}, {}, time, null), 1_149_910)
+  assert.equal(hashContent('a', 1, null), 541_879)
+  assert.equal(hashContent({ on: true, list: ['é', 2.5], '': undefined }, [], 7n), 1_901_563)
 })
 
 test('the order of keys does not count, and times by name are left out', () => {
-  assert.equal(contentBits({ a: 1, b: 2 }), contentBits({ b: 2, a: 1 }))
-  assert.equal(contentBits({ a: 1, atTime: 5 }), contentBits({ a: 1 }))
-  assert.notEqual(contentBits({ a: 1 }), contentBits({ a: 2 }))
+  assert.equal(hashContent({ a: 1, b: 2 }), hashContent({ b: 2, a: 1 }))
+  assert.equal(hashContent({ a: 1, atTime: 5 }), hashContent({ a: 1 }))
+  assert.notEqual(hashContent({ a: 1 }), hashContent({ a: 2 }))
 })
 
 /** The hashes that 0.6.0 gives to the messages that are hashed as a whole. */
@@ -54,7 +54,7 @@ test('a request has the same hash as in the last release', () => {
   const hashes = Object.keys(releasedHashes).map((name) => {
     const codec = apiCodec(name as MessageName)
     const request = buildSkeleton(internalRoot().lookupType(`sched.v1.${name}`))
-    return [name, contentBits(codec.decode(codec.encode(request)))]
+    return [name, hashContent(codec.decode(codec.encode(request)))]
   })
   assert.deepEqual(Object.fromEntries(hashes), releasedHashes)
 })

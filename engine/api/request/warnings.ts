@@ -13,19 +13,19 @@ export function warningsOf(response: object): readonly Warning[] {
 }
 
 /** Warns that other options make this one useless. `why` is appended to "has no effect". */
-export function unused(field: string, why: string): Warning {
+export function unusedOptionWarning(field: string, why: string): Warning {
   return { code: 'OPTION_UNUSED', field, message: `has no effect ${why}` }
 }
 
 const distinctMax = 20
 
 /** Keeps the first warning with each message, since the tasks of a batch tend to be alike. */
-export function distinct(warnings: readonly Warning[]): Warning[] {
+export function dedupeWarnings(warnings: readonly Warning[]): Warning[] {
   const alike = [...Map.groupBy(warnings, ({ message }) => message).values()]
   return alike.slice(0, distinctMax).flatMap((some) => some.slice(0, 1))
 }
 
 /** Formats a warning without the resource's prefix, so that `schedule.spec` becomes `spec`. */
-export function warningText({ field, message }: Warning): string {
+export function formatWarning({ field, message }: Warning): string {
   return `${field.slice(field.indexOf('.') + 1)}: ${message}`
 }

@@ -7,10 +7,10 @@ import { internalRoot, type JsonProblem, JsonProblems, type JsonValue } from '#p
 
 type Members = Readonly<Record<string, JsonValue>>
 
-const ofMany = /^(?:Bulk\w+|(?:Purge|Redrive)DeadLetters)Request$/
+const bulkRequestName = /^(?:Bulk\w+|(?:Purge|Redrive)DeadLetters)Request$/
 
 export function refuseEmptyFilter(request: string, json: Members): void {
-  if (!ofMany.test(request)) return
+  if (!bulkRequestName.test(request)) return
   const { filter = null, queueId = null, queue_id: sameId = null } = json
   const queue = queueId ?? sameId
   const members = Object.entries(isObject(filter) ? filter : {})
@@ -19,7 +19,7 @@ export function refuseEmptyFilter(request: string, json: Members): void {
   if (members.some(([, value]) => !isEmpty(value))) {
     if (isObject(filter) && namesEveryField(request, filter)) return
     const problems = members.flatMap(([name, value]) =>
-      blanksIn(name === 'queueId' ? name : `filter.${name}`, value),
+      findBlankFields(name === 'queueId' ? name : `filter.${name}`, value),
     )
     if (problems.length > 0) throw new JsonProblems(problems)
     return
@@ -49,11 +49,11 @@ const isSingleMessage = (field: { repeated: boolean; resolvedType: object | null
  * Finds the empty fields in a value, including nested ones such as the ends of a range. 0 and false
  * are taken to be deliberate values.
  */
-function blanksIn(field: string, value: JsonValue): JsonProblem[] {
+function findBlankFields(field: string, value: JsonValue): JsonProblem[] {
   if (typeof value === 'number' || typeof value === 'boolean') return []
   if (isEmpty(value)) return [{ field, description: 'is empty: give a value, or leave it out' }]
   if (!isObject(value)) return []
-  return Object.entries(value).flatMap(([name, part]) => blanksIn(`${field}.${name}`, part))
+  return Object.entries(value).flatMap(([name, part]) => findBlankFields(`${field}.${name}`, part))
 }
 
 const isObject = (value: JsonValue): value is Members =>

@@ -20,13 +20,13 @@ import {
   toJson,
   valueAt,
 } from '#proto'
-import { traceOf } from '../request/caller-trace.ts'
+import { readTraceHeaders } from '../request/caller-trace.ts'
 import type { CallContext, Proof } from '../request/context.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import { refuseEmptyFilter } from './empty-filter.ts'
 import { openApiDocument, openApiPath } from './openapi.ts'
 import { errorAnswer, type HttpAnswer } from './rest-error.ts'
-import type { Found, Routes } from './routes.ts'
+import type { RouteMatch, Routes } from './routes.ts'
 
 export interface GatewayOptions {
   readonly routes: Routes
@@ -62,15 +62,15 @@ export class RestGateway {
     const path = request.url ?? '/'
     try {
       const url = URL.parse(path, 'http://admin')
-      if (url === null) return refused(`${path} is not a valid path`, 400)
-      if (url.pathname === openApiPath) return this.describe(verb)
+      if (url === null) return httpErrorAnswer(`${path} is not a valid path`, 400)
+      if (url.pathname === openApiPath) return this.serveOpenApiDocument(verb)
       const found = routes.find(verb === 'HEAD' ? 'GET' : verb, url.pathname)
-      if (found === undefined) return this.unknown(verb, url.pathname)
-      const message = await this.requestOf(request, url, found)
+      if (found === undefined) return this.answerUnknownRoute(verb, url.pathname)
+      const message = await this.parseRequest(request, url, found)
       const peer = `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`
       const authorization = request.headers.authorization ?? ''
       const proof = { authorization, certificate: clientCertificateName(request.socket) }
-      const trace = traceOf((name) => request.headers[name])
+      const trace = readTraceHeaders((name) => request.headers[name])
       const response = await answer(found.route.method, message, {
         peer,
         proof: session ?? proof,
@@ -81,16 +81,16 @@ export class RestGateway {
       const body = JSON.stringify(answerJson)
       return { status: 200, headers: {}, body }
     } catch (error) {
-      if (error instanceof Refusal) return refused(error.message, error.http)
-      // The path is the only input that is decoded outside `requestOf`.
+      if (error instanceof HttpError) return httpErrorAnswer(error.message, error.http)
+      // The path is the only input that is decoded outside `parseRequest`.
       if (error instanceof URIError) {
-        return refused(
+        return httpErrorAnswer(
           `${path} is not a valid path: write "%" as "%25" in it, as in every URL`,
           400,
         )
       }
       if (!(error instanceof SchedulerError)) onError(path, error)
-      return errorAnswer(richStatusOf(error))
+      return errorAnswer(toRichStatus(error))
     }
   }
 
@@ -98,17 +98,19 @@ export class RestGateway {
    * Serves the OpenAPI document without authentication. The document is the same in every cluster,
    * and tools fetch it without an API key.
    */
-  private describe(verb: string): HttpAnswer {
+  private serveOpenApiDocument(verb: string): HttpAnswer {
     if (verb !== 'GET' && verb !== 'HEAD') return wrongVerb(verb, openApiPath, ['GET'])
     this.document ??= JSON.stringify(openApiDocument(this.options.routes.all))
     return { status: 200, headers: {}, body: this.document }
   }
 
-  private async requestOf(request: Request, url: URL, found: Found): Promise<object> {
+  private async parseRequest(request: Request, url: URL, found: RouteMatch): Promise<object> {
     const { route, values } = found
-    const text = route.hasBody ? await bodyOf(request) : ''
+    const text = route.hasBody ? await readBody(request) : ''
     try {
-      const json = route.hasBody ? objectIn(text) : fromQuery(route.request, url.searchParams)
+      const json = route.hasBody
+        ? parseJsonObject(text)
+        : fromQuery(route.request, url.searchParams)
       checkJsonBounds(route.request, json)
       if (route.hasBody && url.search !== '') {
         throw new Error('this call takes its fields from the body, not from the query')
@@ -132,28 +134,28 @@ export class RestGateway {
     }
   }
 
-  private unknown(verb: string, path: string): HttpAnswer {
+  private answerUnknownRoute(verb: string, path: string): HttpAnswer {
     const others = this.options.routes.verbsAt(path)
     const verbless = /^(.+):([^/:]+)$/.exec(path)
     if (others.length === 0 && verbless !== null) {
       const [, , word = ''] = verbless
       const what = `there is no ":${word}" at this path; a ":" that belongs to an id is written %3A`
-      return refused(what, 404)
+      return httpErrorAnswer(what, 404)
     }
     if (others.length === 0) {
-      return refused(`there is no ${path}; docs/reference/methods.md lists all paths`, 404)
+      return httpErrorAnswer(`there is no ${path}; docs/reference/methods.md lists all paths`, 404)
     }
     return wrongVerb(verb, path, others)
   }
 }
 
 function wrongVerb(verb: string, path: string, allowed: readonly string[]): HttpAnswer {
-  const answer = refused(`${path} knows ${allowed.join(', ')}, not ${verb}`, 405)
+  const answer = httpErrorAnswer(`${path} knows ${allowed.join(', ')}, not ${verb}`, 405)
   return { ...answer, headers: { allow: allowed.join(', ') } }
 }
 
 /** An error of the HTTP layer, with its status code. */
-class Refusal extends Error {
+class HttpError extends Error {
   readonly http: number
 
   constructor(http: number, message: string) {
@@ -162,34 +164,34 @@ class Refusal extends Error {
   }
 }
 
-function refused(message: string, http: number): HttpAnswer {
+function httpErrorAnswer(message: string, http: number): HttpAnswer {
   const code = http === 404 ? status.NOT_FOUND : status.INVALID_ARGUMENT
   return errorAnswer({ code, message, details: [] }, http)
 }
 
-async function bodyOf(request: Request): Promise<string> {
+async function readBody(request: Request): Promise<string> {
   const type = request.headers['content-type'] ?? ''
   if (!/^application\/json\s*(?:;|$)/i.test(type)) {
-    throw new Refusal(415, 'send the request as JSON, with "content-type: application/json"')
+    throw new HttpError(415, 'send the request as JSON, with "content-type: application/json"')
   }
   const chunks: Uint8Array[] = []
   let bytes = 0
   for await (const chunk of request) {
     bytes += chunk.length
     if (bytes > apiLimits.requestBytesMax) {
-      throw new Refusal(413, `a request has at most ${apiLimits.requestBytesMax} bytes`)
+      throw new HttpError(413, `a request has at most ${apiLimits.requestBytesMax} bytes`)
     }
     chunks.push(chunk)
   }
   const text = readText(Buffer.concat(chunks))
   if (text.ok) return text.value
-  throw new Refusal(400, `the body can not be read: ${text.wrong}; ${text.mend}`)
+  throw new HttpError(400, `the body can not be read: ${text.wrong}; ${text.howToFix}`)
 }
 
-function objectIn(text: string): Record<string, JsonValue> {
+function parseJsonObject(text: string): Record<string, JsonValue> {
   if (text.trim() === '') return {}
   const read = readJson(text)
-  if (!read.ok) throw new Error(`the body ${read.wrong}; ${read.mend}`)
+  if (!read.ok) throw new Error(`the body ${read.wrong}; ${read.howToFix}`)
   const json = read.value as JsonValue
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw new Error('the body must be a JSON object')

@@ -56,7 +56,7 @@ const failures: readonly Failure[] = [
 ]
 
 /** Maps each HTTP error status of the route to a reference into {@link errorResponses}. */
-export function errorsOf(route: Route): Record<string, Schema> {
+export function buildErrorRefs(route: Route): Record<string, Schema> {
   const own = failures.filter(({ isFor }) => isFor?.(route) ?? true)
   return Object.fromEntries(
     own.map(({ code, name }) => [code, { $ref: `#/components/responses/${name}` }]),

@@ -53,7 +53,7 @@ export class Schemas {
   }
 
   /** Registers the schema of a message or an enum, and returns a reference to it. */
-  of(type: protobuf.Type | protobuf.Enum): Schema {
+  registerType(type: protobuf.Type | protobuf.Enum): Schema {
     // An Any occurs only among the details of an error.
     if (type.fullName === '.google.protobuf.Any') return schemaNamed('ErrorDetail')
     const name = type.fullName === '.google.rpc.Status' ? 'RpcStatus' : type.name
@@ -61,7 +61,9 @@ export class Schemas {
       // Reserve the name first, so that a recursive message does not cause endless recursion.
       this.byName[name] = {}
       this.byName[name] =
-        type instanceof protobuf.Enum ? this.enumOf(type) : this.objectOf(type, type.fieldsArray)
+        type instanceof protobuf.Enum
+          ? this.buildEnumSchema(type)
+          : this.buildObjectSchema(type, type.fieldsArray)
     }
     return schemaNamed(name)
   }
@@ -70,22 +72,23 @@ export class Schemas {
    * Registers the schema of a request body, and returns a reference to it. `fields` are the
    * request's fields that are not in the URL path.
    */
-  ofBody(type: protobuf.Type, fields: readonly protobuf.Field[], required: string[]): Schema {
-    const schema = this.objectOf(type, fields)
+  registerBody(type: protobuf.Type, fields: readonly protobuf.Field[], required: string[]): Schema {
+    const schema = this.buildObjectSchema(type, fields)
     this.byName[type.name] = required.length === 0 ? schema : { ...schema, required }
     return schemaNamed(type.name)
   }
 
   /** Builds the schema of a field's value, without a description. */
-  ofValue(field: protobuf.Field): Schema {
+  buildValueSchema(field: protobuf.Field): Schema {
     const { resolvedType, type } = field
-    const one = plain[resolvedType?.fullName ?? type] ?? (resolvedType && this.of(resolvedType))
+    const one =
+      plain[resolvedType?.fullName ?? type] ?? (resolvedType && this.registerType(resolvedType))
     if (one === null) throw new Error(`${field.fullName}: ${type} has no JSON Schema`)
     if (field.map) return { type: 'object', additionalProperties: one }
     return field.repeated ? { type: 'array', items: one } : one
   }
 
-  descriptionOf(field: protobuf.Field): string {
+  describeField(field: protobuf.Field): string {
     const rivals = (field.partOf?.oneof ?? []).filter((name) => name !== field.name)
     const notes = [
       behaviorOf(field) === 'REQUIRED' ? 'Required.' : '',
@@ -96,21 +99,21 @@ export class Schemas {
     return notes.filter(Boolean).join(' ')
   }
 
-  private objectOf(type: protobuf.Type, fields: readonly protobuf.Field[]): Schema {
+  private buildObjectSchema(type: protobuf.Type, fields: readonly protobuf.Field[]): Schema {
     const properties = fields.flatMap((field) => {
-      const description = this.descriptionOf(field)
+      const description = this.describeField(field)
       const schema = {
-        ...this.ofValue(field),
+        ...this.buildValueSchema(field),
         description,
         ...behaviors[String(behaviorOf(field))],
       }
-      return [[field.name, schema] as const, ...shorthandsOf(field)]
+      return [[field.name, schema] as const, ...buildBytesShorthands(field)]
     })
     const description = this.commentOf(type.fullName)
     return { type: 'object', description, properties: Object.fromEntries(properties) }
   }
 
-  private enumOf({ fullName, values }: protobuf.Enum): Schema {
+  private buildEnumSchema({ fullName, values }: protobuf.Enum): Schema {
     const names = Object.keys(values)
     const items = names.map((name) => `- \`${name}\`: ${this.commentOf(`${fullName}.${name}`)}`)
     const description = `${this.commentOf(fullName)}\n\n${items.join('\n')}`
@@ -118,7 +121,11 @@ export class Schemas {
   }
 }
 
-function shorthandsOf({ name, type, repeated }: protobuf.Field): (readonly [string, Schema])[] {
+function buildBytesShorthands({
+  name,
+  type,
+  repeated,
+}: protobuf.Field): (readonly [string, Schema])[] {
   if (type !== 'bytes' || repeated) return []
   const instead = (what: string): Schema => ({
     description: `Instead of \`${name}\`: ${what}. It also sets an empty \`contentType\`.`,

@@ -9,7 +9,12 @@ import * as fc from 'fast-check'
 import { fromJson, fromQuery, internalRoot, type JsonValue, type MessageName, toJson } from '#proto'
 import { messageArbitrary } from '#proto/random-messages'
 import { serviceNames } from '../server.ts'
-import { nameIn, type OpenApi, OpenApiChecker, type Parameter } from '../testing/openapi-checker.ts'
+import {
+  parseRefName,
+  type OpenApi,
+  OpenApiChecker,
+  type Parameter,
+} from '../testing/openapi-checker.ts'
 import { openApiDocument } from './openapi.ts'
 import { type Route, Routes } from './routes.ts'
 
@@ -63,7 +68,7 @@ test('everything has a description, and every call names its role', () => {
 
 /** A value that the schema allows. */
 function sampleOf(schema: Parameter['schema']): JsonValue {
-  const whole = (schemas[nameIn(schema)] ?? schema) as Readonly<Record<string, JsonValue[]>>
+  const whole = (schemas[parseRefName(schema)] ?? schema) as Readonly<Record<string, JsonValue[]>>
   const kind = (whole['format'] ?? whole['type'] ?? 'string') as string
   if (kind === 'array') return [sampleOf(schema.items ?? {})]
   if ('additionalProperties' in whole) return { key: 'x' }

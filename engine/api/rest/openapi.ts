@@ -5,8 +5,8 @@
 import type protobuf from 'protobufjs'
 import { version } from '#engine/kernel/version'
 import { behaviorOf, internalRoot } from '#proto'
-import { roleText } from '../access/role-text.ts'
-import { errorResponses, errorSchemas, errorsOf } from './openapi-errors.ts'
+import { describeRequiredRole } from '../access/role-text.ts'
+import { errorResponses, errorSchemas, buildErrorRefs } from './openapi-errors.ts'
 import { objectTypeOf, type Schema, Schemas } from './openapi-schemas.ts'
 import type { Route } from './routes.ts'
 
@@ -45,7 +45,10 @@ export function openApiDocument(routes: readonly Route[]): Schema {
     // in the names of their parameters.
     const path = route.path.replace(/\{([\w.]+)\}/g, (_, field: string) => `{${lastName(field)}}`)
     const turn = routes.filter(({ method }) => method === route.method).indexOf(route)
-    paths[path] = { ...paths[path], [route.verb.toLowerCase()]: operationOf(route, turn, schemas) }
+    paths[path] = {
+      ...paths[path],
+      [route.verb.toLowerCase()]: buildOperation(route, turn, schemas),
+    }
   }
   const tags = [...new Set(routes.map(({ method }) => method.replace(/\/.*/, '')))].map((name) => ({
     name,
@@ -77,7 +80,7 @@ const lastName = (path: string): string => camelCase(path.replace(/.*\./, ''))
 const json = (schema: Schema): Schema => ({ 'application/json': { schema } })
 
 /** Describes one route. `turn` is the route's index among the routes of the same method. */
-function operationOf(route: Route, turn: number, schemas: Schemas): Schema {
+function buildOperation(route: Route, turn: number, schemas: Schemas): Schema {
   const [service = '', name = ''] = route.method.split('/')
   const request = internalRoot().lookupType(`sched.v1.${route.request}`)
   const response = internalRoot().lookupType(`sched.v1.${route.response}`)
@@ -87,27 +90,36 @@ function operationOf(route: Route, turn: number, schemas: Schemas): Schema {
     operationId: turn === 0 ? name : `${name}${turn + 1}`,
     tags: [service],
     summary: name.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
-    description: `${comment}\n\nRole: ${roleText(route.method)}.`,
-    parameters: parametersOf(route, request, schemas),
-    ...(route.hasBody && { requestBody: bodyOf(route, request, schemas) }),
-    responses: { 200: { ...success, content: json(schemas.of(response)) }, ...errorsOf(route) },
+    description: `${comment}\n\nRole: ${describeRequiredRole(route.method)}.`,
+    parameters: buildParameters(route, request, schemas),
+    ...(route.hasBody && { requestBody: buildRequestBody(route, request, schemas) }),
+    responses: {
+      200: { ...success, content: json(schemas.registerType(response)) },
+      ...buildErrorRefs(route),
+    },
   }
 }
 
-function parametersOf(route: Route, request: protobuf.Type, schemas: Schemas): Schema[] {
+function buildParameters(route: Route, request: protobuf.Type, schemas: Schemas): Schema[] {
   const fields = parameterFields(request, [])
   const inPath = route.fields.map(camelCase)
-  const described = (path: string, where: Schema): Schema => {
+  const describeParameter = (path: string, where: Schema): Schema => {
     const field = fields.get(path)
     if (field === undefined) throw new Error(`${route.method} has no field ${path}`)
-    return { ...where, description: schemas.descriptionOf(field), schema: schemas.ofValue(field) }
+    return {
+      ...where,
+      description: schemas.describeField(field),
+      schema: schemas.buildValueSchema(field),
+    }
   }
   const inQuery = [...fields].filter(([path]) => !route.hasBody && !inPath.includes(path))
   return [
-    ...inPath.map((path) => described(path, { name: lastName(path), in: 'path', required: true })),
+    ...inPath.map((path) =>
+      describeParameter(path, { name: lastName(path), in: 'path', required: true }),
+    ),
     ...inQuery.map(([path, field]) => {
       const required = !path.includes('.') && behaviorOf(field) === 'REQUIRED'
-      return described(path, { name: path, in: 'query', ...(required && { required }) })
+      return describeParameter(path, { name: path, in: 'query', ...(required && { required }) })
     }),
   ]
 }
@@ -129,7 +141,7 @@ function parameterFields(
   return new Map(entries)
 }
 
-function bodyOf(route: Route, request: protobuf.Type, schemas: Schemas): Schema {
+function buildRequestBody(route: Route, request: protobuf.Type, schemas: Schemas): Schema {
   const inPath = route.fields.map(camelCase)
   const fields = request.fieldsArray.filter(({ name }) => !inPath.includes(name))
   // Nothing is required in a PATCH, since an update can clear a field with only a mask.
@@ -139,5 +151,5 @@ function bodyOf(route: Route, request: protobuf.Type, schemas: Schemas): Schema 
   const required = needed.map(({ name }) => name)
   // The body is always marked as required. Otherwise generated clients omit the content type, which
   // the gateway demands as protection against CSRF (HTTP-1).
-  return { required: true, content: json(schemas.ofBody(request, fields, required)) }
+  return { required: true, content: json(schemas.registerBody(request, fields, required)) }
 }

@@ -37,12 +37,12 @@ export function errorAnswer({ code, message, details }: RichStatus, http?: numbe
     code: httpCode,
     message,
     status: status[code],
-    details: details.flatMap(detailOf),
+    details: details.flatMap(detailToJson),
   }
   return { status: httpCode, headers, body: JSON.stringify({ error }) }
 }
 
-function detailOf(detail: StatusDetail): object[] {
+function detailToJson(detail: StatusDetail): object[] {
   if (detail.type === 'Unknown') return []
   const { type, ...fields } = detail
   const url = { '@type': `type.googleapis.com/google.rpc.${type}` }

@@ -21,7 +21,7 @@ export interface Route {
   readonly isCustom: boolean
 }
 
-export interface Found {
+export interface RouteMatch {
   readonly route: Route
   /** The values of the path parameters, keyed by request field. */
   readonly values: ReadonlyMap<string, string>
@@ -40,14 +40,14 @@ export class Routes {
   private readonly bindings: readonly Binding[]
 
   constructor(services: readonly ServiceName[]) {
-    const bindings = services.flatMap(bindingsOf)
+    const bindings = services.flatMap(readHttpBindings)
     this.all = bindings.map(({ route }) => route)
     const hasVerb = ({ route }: Binding): boolean => route.isCustom
     this.bindings = [...bindings.filter(hasVerb), ...bindings.filter((one) => !hasVerb(one))]
   }
 
   /** Finds the route for an HTTP verb and a percent-encoded path, if there is one. */
-  find(verb: string, path: string): Found | undefined {
+  find(verb: string, path: string): RouteMatch | undefined {
     for (const { pattern, route } of this.bindings) {
       const match = route.verb === verb ? pattern.exec(path) : null
       if (match === null) continue
@@ -67,7 +67,7 @@ export class Routes {
   }
 }
 
-function bindingsOf(service: ServiceName): Binding[] {
+function readHttpBindings(service: ServiceName): Binding[] {
   const methods = Object.entries(serviceDefinition(service) as unknown as ServiceDefinition)
   return methods.flatMap(([name, method]) => {
     if (method.requestStream || method.responseStream) return []
@@ -87,7 +87,7 @@ function bindingsOf(service: ServiceName): Binding[] {
         hasBody: http.body !== undefined,
         isCustom: /:\w+$/.test(path),
       }
-      return { pattern: patternOf(path), route }
+      return { pattern: compilePathTemplate(path), route }
     })
   })
 }
@@ -97,7 +97,7 @@ function bindingsOf(service: ServiceName): Binding[] {
  * may contain `:`. Routes with a custom method are tried first, so `order:17` is an id and
  * `order:17:cancel` cancels that task.
  */
-function patternOf(path: string): RegExp {
+function compilePathTemplate(path: string): RegExp {
   const source = path.replace(/\{[\w.]+\}/g, '([^/]+)')
   return new RegExp(`^${source}$`)
 }

@@ -6,7 +6,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn } from '#engine/testing/solo-raft-group'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { at, make, minuteMs, start, template, type Told } from '../testing/schedule-requests.ts'
+import {
+  at,
+  createTestSchedule,
+  minuteMs,
+  start,
+  template,
+  type ScheduleResponse,
+} from '../testing/schedule-requests.ts'
 
 interface Operation {
   readonly operationId: string
@@ -43,15 +50,15 @@ async function bulk(fixture: ScheduleFixture, method: string, request: object): 
   return ended
 }
 
-async function all(fixture: ScheduleFixture, filter: object = {}): Promise<Told[]> {
-  const asked = fixture.schedules<{ schedules: Told[] }>('ListSchedules', {
+async function all(fixture: ScheduleFixture, filter: object = {}): Promise<ScheduleResponse[]> {
+  const asked = fixture.schedules<{ schedules: ScheduleResponse[] }>('ListSchedules', {
     filter,
     pageSize: 1_000,
   })
   return (await asked).schedules
 }
 
-const idsOf = (schedules: readonly Told[]): string[] =>
+const idsOf = (schedules: readonly ScheduleResponse[]): string[] =>
   schedules.map(({ scheduleId }) => scheduleId)
 
 /** Creates schedules. Every third is in the queue `old`, and every second is labelled `even`. */
@@ -61,7 +68,7 @@ async function makeMany(fixture: ScheduleFixture, count: number): Promise<void> 
     const labels = { parity: i % 2 === 0 ? 'even' : 'odd' }
     const taskTemplate = { ...template, queue: i % 3 === 0 ? 'old' : 'default' }
     const scheduleId = `s-${String(i).padStart(2, '0')}`
-    await make(fixture, {
+    await createTestSchedule(fixture, {
       scheduleId,
       labels,
       taskTemplate,
@@ -114,7 +121,12 @@ test('delete page by page, the runs of what is deleted, too, and nothing else', 
   const catchup = { mode: 'CATCHUP_MODE_ALL', maxCatchupRuns: 10_000 }
   const scheduleId = 's-busy'
   const spec = { intervals: [{ every: { seconds: '5' } }] }
-  await make(fixture, { scheduleId, spec, catchup, overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
+  await createTestSchedule(fixture, {
+    scheduleId,
+    spec,
+    catchup,
+    overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+  })
   await fixture.pass(130 * minuteMs)
   const [busy] = await all(fixture, { scheduleIdPrefix: scheduleId })
   assert.ok(Number(busy?.stats.runningCount) > 1_000, String(busy?.stats.runningCount))
@@ -140,7 +152,7 @@ test('delete page by page, the runs of what is deleted, too, and nothing else', 
 
 test('what has ended is not paused; a filter has to be there and make sense', async (t) => {
   const { fixture } = await start(t)
-  await make(fixture, { scheduleId: 'ends', maxRuns: 1 })
+  await createTestSchedule(fixture, { scheduleId: 'ends', maxRuns: 1 })
   await fixture.pass(minuteMs)
   assert.deepEqual(idsOf(await all(fixture, { states: ['SCHEDULE_STATE_COMPLETED'] })), ['ends'])
   const paused = await bulk(fixture, 'BulkPauseSchedules', { filter: {} })

@@ -17,14 +17,14 @@ import {
   unconditional,
 } from '../operations/bulk-step.ts'
 import type { OperationStep, OperationSteps } from '../operations/operation-runner.ts'
-import { checkBulk, type Started, startOperation } from '../operations/operation-service.ts'
-import { selectionOf } from '../operations/selection.ts'
+import { checkBulk, type NewOperation, startOperation } from '../operations/operation-service.ts'
+import { describeSelection } from '../operations/selection.ts'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
-import { assertInForce } from '../request/shard-calls.ts'
-import { pauseEndOf } from './schedule-actions.ts'
+import { assertFeatureEnabled } from '../request/shard-calls.ts'
+import { checkPauseEnd } from './schedule-actions.ts'
 import type { ScheduleContext, TimesContext } from './schedule-calls.ts'
-import { scheduleMatcher } from './schedule-filter.ts'
+import { compileScheduleFilter } from './schedule-filter.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
 /** The maximum number of schedules that one page scans, whether or not they match. */
@@ -33,7 +33,7 @@ const scanPerPageMax = 500
 export const bulkScheduleMethods: Methods<'OperationService', ScheduleContext> = {
   async BulkPauseSchedules(context, request, call) {
     const v = new Violations()
-    const details = { untilMs: pauseEndOf(context, v, request.until) }
+    const details = { untilMs: checkPauseEnd(context, v, request.until) }
     v.check()
     const kind = 'OPERATION_KIND_PAUSE_SCHEDULES'
     return await start(context, request, { kind, what: 'pauses schedules', details }, call)
@@ -55,33 +55,33 @@ export const bulkScheduleMethods: Methods<'OperationService', ScheduleContext> =
 async function start(
   context: ScheduleContext,
   request: Pick<RequestOf<'BulkPauseSchedules'>, 'namespace' | 'filter' | 'options'>,
-  started: Omit<Started, 'namespace'>,
+  started: Omit<NewOperation, 'namespace'>,
   call: CallContext,
 ): Promise<Output<'GetOperationResponse'>> {
   const v = new Violations()
   const namespace = checkBulk(v, request)
   const { filter, options } = request
   if (filter === null) v.add('filter', 'is required; an empty one means every schedule')
-  scheduleMatcher(context, v, filter)
+  compileScheduleFilter(context, v, filter)
   v.check()
   if (filter?.scheduleIdContains) {
-    assertInForce(context, 'scheduleSearch', 'filter.schedule_id_contains')
+    assertFeatureEnabled(context, 'scheduleSearch', 'filter.schedule_id_contains')
   }
   const details = { ...started.details, filter: apiCodec('ScheduleFilter').encode(filter ?? {}) }
-  const selection = selectionOf('ScheduleFilter', filter)
+  const selection = describeSelection('ScheduleFilter', filter)
   return await startOperation(context, { ...started, selection, namespace, details }, options, call)
 }
 
 export function bulkScheduleSteps(node: ShardContext & TimeSources): OperationSteps {
   const context = { ...node, cache: new ScheduleCache(node) }
   return {
-    OPERATION_KIND_PAUSE_SCHEDULES: stepOf(context, pauseCommand),
-    OPERATION_KIND_RESUME_SCHEDULES: stepOf(context, resumeCommand),
-    OPERATION_KIND_DELETE_SCHEDULES: stepOf(context, deleteCommand, isDeleted),
+    OPERATION_KIND_PAUSE_SCHEDULES: createScheduleStep(context, pauseCommand),
+    OPERATION_KIND_RESUME_SCHEDULES: createScheduleStep(context, resumeCommand),
+    OPERATION_KIND_DELETE_SCHEDULES: createScheduleStep(context, deleteCommand, isDeleted),
   }
 }
 
-function stepOf(
+function createScheduleStep(
   context: TimesContext,
   commandFor: CommandFor<ScheduleRecord>,
   isDone?: BulkKind<ScheduleRecord>['isDone'],
@@ -96,7 +96,7 @@ function stepOf(
       const { schedules, nextAfterId } = await router.call(shard, 'list', list, deadlineMs)
       // The filter was validated when the operation was accepted.
       const filter = apiCodec('ScheduleFilter').decode(details['filter'] as Uint8Array)
-      const matching = schedules.filter(scheduleMatcher(context, new Violations(), filter))
+      const matching = schedules.filter(compileScheduleFilter(context, new Violations(), filter))
       const records = matching.slice(0, limit)
       const last = records.length < matching.length ? records.at(-1) : undefined
       return { records, nextAfterId: last === undefined ? nextAfterId : idOf(last.key) }

@@ -13,7 +13,7 @@ import { checkDuration, checkRange } from '../request/policy-input.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { jitterRange } from '../tasks/task-extras.ts'
 import { readSchedule, type ScheduleMethods } from './schedule-calls.ts'
-import { timesOfSpec } from './schedule-input.ts'
+import { compileUnsavedSpec } from './schedule-input.ts'
 
 type Jitter = ((nominalMs: number) => number) | undefined
 
@@ -44,8 +44,8 @@ export const matchingTimeMethods: ScheduleMethods = {
     const times =
       spec === null
         ? context.cache.timesOf((await readSchedule(context, request, call)).schedule)
-        : timesOfSpec(context, joinKey(namespace, 'unsaved'), spec, 'spec')
-    const found = matchingTimes(times, { fromMs, untilMs, count }, requestedJitter(request))
+        : compileUnsavedSpec(context, joinKey(namespace, 'unsaved'), spec, 'spec')
+    const found = listMatchingTimes(times, { fromMs, untilMs, count }, requestedJitter(request))
     return { ...found, tzdataVersion }
   },
 }
@@ -59,7 +59,7 @@ function requestedJitter(request: RequestOf<'ListScheduleMatchingTimes'>): Jitte
   return (nominalMs) => jitterMs(seed, isRandom ? nominalMs : 0, maxMs)
 }
 
-export function matchingTimes(
+export function listMatchingTimes(
   source: ScheduleTimes,
   range: Range,
   requested?: Jitter,
@@ -77,7 +77,8 @@ export function matchingTimes(
       localTime: formatLocalTime(timeMs, zone),
       runTime: runs ? toTimestamp(timeMs + jitter(timeMs)) : null,
       skipReason: `SKIP_REASON_${skipReason}`,
-      note: skipReason === 'UNSPECIFIED' ? buildNote(timeMs, zone, evaluator.noteOf(timeMs)) : '',
+      note:
+        skipReason === 'UNSPECIFIED' ? buildNote(timeMs, zone, evaluator.explainMove(timeMs)) : '',
     })
   }
   let afterMs = fromMs - 1
@@ -101,10 +102,10 @@ export function matchingTimes(
 function formatLocalTime(timeMs: number, zoneName: string): string {
   const { offset } = zoneOf(zoneName).at(Math.floor(timeMs / 1000))
   const wall = new Date(timeMs + offset * 1000).toISOString().replace(/\.000Z$|Z$/, '')
-  return `${wall}${offsetText(offset)}[${zoneName}]`
+  return `${wall}${formatUtcOffset(offset)}[${zoneName}]`
 }
 
-function offsetText(offset: number): string {
+function formatUtcOffset(offset: number): string {
   const two = (value: number): string => String(value).padStart(2, '0')
   const size = Math.abs(offset)
   const text = `${two(Math.floor(size / 3600))}:${two(Math.floor(size / 60) % 60)}`

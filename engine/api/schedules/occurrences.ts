@@ -6,8 +6,11 @@
 
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { newestTimes } from '#engine/scheduler/schedules/newest-times'
-import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { findNewestTimes } from '#engine/scheduler/schedules/newest-times'
+import {
+  compileScheduleTimes,
+  type ScheduleTimes,
+} from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { taskToWire, visibleState } from '#engine/shard/task-output'
 import {
@@ -25,20 +28,20 @@ import { deadlineOf, isStale, type Located } from '../request/shard-calls.ts'
 import {
   locateSchedule,
   notFound,
-  occurrenceTask,
+  buildOccurrenceTask,
   type ScheduleContext,
   type ScheduleMethods,
-  tryTimesOf,
+  tryCompileTimes,
 } from './schedule-calls.ts'
 
 /** The maximum number of records that one scan of the shard reads. */
-const looksPerPageMax = 1_000
+const recordsPerScanMax = 1_000
 /**
  * The maximum number of scans for one page. Several may be needed if a filter drops most records.
  */
 const roundsMax = 5
 /** How far ahead to search for the next excluded time. It covers a leap year with a wide margin. */
-const leftOutAheadMs = 800 * 86_400_000
+const excludedSearchMs = 800 * 86_400_000
 /** An upper bound on all times that a schedule can have. */
 const lastMs = Date.UTC(2200, 0, 1)
 
@@ -79,7 +82,7 @@ export const occurrenceMethods: ScheduleMethods = {
     const query = { name, call, fromMs, pageSize, stale: isStale(request) }
     const before = pageToken === '' ? untilMs : Math.min(Number(pageToken), untilMs)
     const full = request.view === 'VIEW_FULL'
-    const { tasks, nextMs, clockMs } = await pageOf(context, query, states, before)
+    const { tasks, nextMs, clockMs } = await readPage(context, query, states, before)
     const view = { shard: name.shard, clockMs, full }
     const sent = messagesThatFit('Task', tasks, (task) => taskToWire(task, view))
     const endMs = sent.length < tasks.length ? tasks[sent.length - 1]?.origin?.nominalMs : nextMs
@@ -88,7 +91,7 @@ export const occurrenceMethods: ScheduleMethods = {
 }
 
 /** Finds the occurrence at exactly this scheduled time, if there is one. */
-export async function occurrenceAt(
+export async function findOccurrenceAt(
   context: ScheduleContext,
   name: Located,
   nominalMs: number,
@@ -99,7 +102,7 @@ export async function occurrenceAt(
   return tasks.find((task) => task.origin?.nominalMs === nominalMs)
 }
 
-async function pageOf(
+async function readPage(
   context: ScheduleContext,
   query: Query,
   states: readonly string[],
@@ -130,7 +133,7 @@ async function pageOf(
 /** Reads the shard once, and returns the occurrences found before `beforeMs`, newest first. */
 async function scan(context: ScheduleContext, query: Query, beforeMs: number): Promise<Page> {
   const { name, call, stale } = query
-  const limit = Math.min(looksPerPageMax, query.pageSize + 1)
+  const limit = Math.min(recordsPerScanMax, query.pageSize + 1)
   const scope = { namespace: name.namespace, filter: { scheduleId: name.id }, stale }
   const bounds = { afterId: String(beforeMs), scanMax: limit, limit }
   const list = { kind: 'occurrence', ...scope, ...bounds } as const
@@ -148,19 +151,21 @@ async function scan(context: ScheduleContext, query: Query, beforeMs: number): P
     const nominalMs = task.origin?.nominalMs ?? 0
     if (!isRange(task) && nominalMs < beforeMs) singles.set(nominalMs, task)
   }
-  const ranges = answer.tasks.filter(isRange).map((task) => rangeOf(context, name.key, task))
+  const ranges = answer.tasks
+    .filter(isRange)
+    .map((task) => decodeSkippedRange(context, name.key, task))
   if (schedule !== undefined) {
     for (const run of lifeOf(schedule).buffer) {
       if (run.nominalMs >= beforeMs || run.isRedriven === true) continue
       singles.set(run.nominalMs, previewBufferedRun(schedule, run))
     }
-    ranges.push(...unsettledRanges(context, schedule))
+    ranges.push(...findUnrecordedRanges(context, schedule))
   }
   const owner = schedule ?? answer.tasks[0]
   let lowestMs = floorMs
   for (const range of ranges) {
     const window = { fromMs: Math.max(floorMs, query.fromMs), beforeMs, limit }
-    lowestMs = Math.max(lowestMs, expand(range, owner, window, singles))
+    lowestMs = Math.max(lowestMs, expandRange(range, owner, window, singles))
   }
   const tasks = [...singles.entries()]
     .filter(([nominalMs]) => nominalMs >= lowestMs)
@@ -174,7 +179,7 @@ async function scan(context: ScheduleContext, query: Query, beforeMs: number): P
  * Adds up to `limit` of the range's newest times within the bounds to `into`. Returns the oldest of
  * these times if the limit was reached, and otherwise 0.
  */
-function expand(
+function expandRange(
   range: Range,
   owner: ScheduleRecord | TaskRecord | undefined,
   bounds: { readonly fromMs: number; readonly beforeMs: number; readonly limit: number },
@@ -185,19 +190,19 @@ function expand(
   const untilMs = Math.min(range.lastMs + 1, bounds.beforeMs)
   if (owner === undefined || times === undefined || fromMs >= untilMs) return 0
   const { limit: count } = bounds
-  const listed = listedFor(times, reason)
-  const found = newestTimes(listed, { fromMs, untilMs, count, isWanted: () => true })
+  const listed = timesForSkipReason(times, reason)
+  const found = findNewestTimes(listed, { fromMs, untilMs, count, isWanted: () => true })
   for (const nominalMs of found.times) {
-    if (!into.has(nominalMs)) into.set(nominalMs, skippedTask(owner, nominalMs, range))
+    if (!into.has(nominalMs)) into.set(nominalMs, buildSkippedTask(owner, nominalMs, range))
   }
   return found.times.length < count ? 0 : (found.times[0] ?? 0)
 }
 
-function rangeOf({ sources }: ScheduleContext, key: string, task: TaskRecord): Range {
+function decodeSkippedRange({ sources }: ScheduleContext, key: string, task: TaskRecord): Range {
   const { nominalMs, run } = task.origin as { nominalMs: number; run: RunOrigin }
   let times: ScheduleTimes | undefined
   try {
-    times = run.times && compiledOf(key, decodeSchedule(run.times), sources)
+    times = run.times && compileScheduleTimes(key, decodeSchedule(run.times), sources)
   } catch {
     // A range whose times this node can not compute is left out.
   }
@@ -209,9 +214,9 @@ function rangeOf({ sources }: ScheduleContext, key: string, task: TaskRecord): R
  * Lists the ranges of skipped times that the shard has not recorded yet: times in a pause, on days
  * that a calendar excludes, and in a daylight saving gap.
  */
-function unsettledRanges(context: ScheduleContext, schedule: ScheduleRecord): Range[] {
+function findUnrecordedRanges(context: ScheduleContext, schedule: ScheduleRecord): Range[] {
   const { pause, pauses, settledMs, isExhausted } = lifeOf(schedule)
-  const times = tryTimesOf(context, schedule)
+  const times = tryCompileTimes(context, schedule)
   const nowMs = context.clock.wallMs()
   const open = pause === undefined ? [] : [{ fromMs: pause.atMs, untilMs: nowMs + 1 }]
   const range = (fromMs: number, untilMs: number, reason: SkipReason): Range => ({
@@ -232,27 +237,31 @@ function unsettledRanges(context: ScheduleContext, schedule: ScheduleRecord): Ra
  * Returns the sequence of times that can be skipped for this reason. These are the excluded times
  * for CALENDAR and DST_GAP, and the schedule's regular times otherwise.
  */
-function listedFor(
+function timesForSkipReason(
   { evaluator }: ScheduleTimes,
   reason: SkipReason,
 ): { next(afterMs: number): number | undefined } {
   if (reason !== 'CALENDAR' && reason !== 'DST_GAP') return evaluator
   return {
     next: (afterMs) => {
-      const found = evaluator.skippedBetween(afterMs + 1, afterMs + leftOutAheadMs, 1)
+      const found = evaluator.skippedBetween(afterMs + 1, afterMs + excludedSearchMs, 1)
       return found.find((one) => one.reason === reason)?.timeMs
     },
   }
 }
 
 /** Builds a SKIPPED task record for one time of a range. */
-function skippedTask(owner: ScheduleRecord | TaskRecord, nominalMs: number, of: Range): TaskRecord {
+function buildSkippedTask(
+  owner: ScheduleRecord | TaskRecord,
+  nominalMs: number,
+  of: Range,
+): TaskRecord {
   const { reason: skipReason, endedAtMs } = of
   const source = { source: 'SCHEDULE', missedCount: 0, firstMissedMs: 0, skipReason } as const
   const ended = { state: 'SKIPPED', endReason: 'SKIPPED', nextAttemptAtMs: 0, endedAtMs } as const
   if ('template' in owner) {
     const definition = { ...owner.template, fireAtMs: nominalMs, spec: lifeOf(owner).skippedSpec }
-    return { ...occurrenceTask(owner, nominalMs, definition, source), ...ended }
+    return { ...buildOccurrenceTask(owner, nominalMs, definition, source), ...ended }
   }
   // The schedule was deleted: another of its tasks serves as the template.
   const scheduleKey = owner.origin?.scheduleKey ?? ''

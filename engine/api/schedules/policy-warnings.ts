@@ -4,8 +4,8 @@
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import type { SchedulePolicy, TaskDefinition } from '#machine'
 import { apiLimits } from '#proto'
-import { unused, type Warning } from '../request/warnings.ts'
-import { spanWords } from '../service/time-words.ts'
+import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
+import { describeDuration } from '../service/time-words.ts'
 import { taskWarnings } from '../tasks/task-warnings.ts'
 
 interface Defined {
@@ -20,10 +20,10 @@ export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
   // A schedule in the oldest storage format has no user-chosen template or policies to check.
   if (taskTemplate === null) return []
   return [
-    ...lostToJitter(defined, nowMs),
-    ...lostToDeadline(defined),
-    ...unusedOptions(policy),
-    ...unusedCallbacks(policy),
+    ...checkJitterOverlap(defined, nowMs),
+    ...checkCatchUpDeadline(defined),
+    ...findUnusedOptions(policy),
+    ...findUnusedCallbacks(policy),
     ...taskWarnings('schedule.task_template.', taskTemplate, template, true),
   ]
 }
@@ -32,7 +32,7 @@ export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
  * Warns if jitter delays a run past later occurrences. A run counts as unfinished from its
  * scheduled time, so the overlap policy applies to it even while it waits out its jitter.
  */
-function lostToJitter({ policy, times }: Defined, nowMs: number): Warning[] {
+function checkJitterOverlap({ policy, times }: Defined, nowMs: number): Warning[] {
   const { overlap, concurrentRunsMax } = policy
   const { isRandom, maxMs } = times.stored.jitter
   const jitterMs = isRandom ? maxMs : times.jitterMs(nowMs)
@@ -42,16 +42,16 @@ function lostToJitter({ policy, times }: Defined, nowMs: number): Warning[] {
   if (!next.some((timeMs, at) => (next[at + places] ?? Infinity) <= timeMs + jitterMs)) return []
   const fate = overlap.endsWith('_OTHER') ? 'ends it before it starts' : 'skips occurrences'
   const message =
-    `delays a run by ${isRandom ? 'up to ' : ''}${spanWords(jitterMs)}, beyond later ` +
+    `delays a run by ${isRandom ? 'up to ' : ''}${describeDuration(jitterMs)}, beyond later ` +
     `occurrences, so the overlap policy ${fate}; shorten it, or use ALLOW_ALL`
   return [{ code: 'RUNS_LOST', field: 'schedule.jitter', message }]
 }
 
-function lostToDeadline({ policy, template: { startDeadlineMs } }: Defined): Warning[] {
+function checkCatchUpDeadline({ policy, template: { startDeadlineMs } }: Defined): Warning[] {
   if (policy.catchup !== 'ALL' || startDeadlineMs === 0) return []
   if (startDeadlineMs >= policy.catchupWindowMs) return []
   const message =
-    `cannot run what was missed more than ${spanWords(startDeadlineMs)} ago: it expires by the ` +
+    `cannot run what was missed more than ${describeDuration(startDeadlineMs)} ago: it expires by the ` +
     'start_deadline; raise that, or lower catchup.window to it'
   return [{ code: 'RUNS_LOST', field: 'schedule.catchup.mode', message }]
 }
@@ -60,7 +60,7 @@ function lostToDeadline({ policy, template: { startDeadlineMs } }: Defined): War
  * Warns about options that have no effect. Default values are ignored, because they are filled in
  * when a schedule is stored or exported, and the user may not have chosen them.
  */
-function unusedOptions(policy: SchedulePolicy): Warning[] {
+function findUnusedOptions(policy: SchedulePolicy): Warning[] {
   const { overlap, catchup, catchupWindowMs: windowMs } = policy
   const checks: readonly (readonly [applies: boolean, field: string, why: string])[] = [
     [
@@ -90,19 +90,19 @@ function unusedOptions(policy: SchedulePolicy): Warning[] {
     ],
   ]
   return checks.flatMap(([applies, field, why]) =>
-    applies ? unused(`schedule.${field}`, why) : [],
+    applies ? unusedOptionWarning(`schedule.${field}`, why) : [],
   )
 }
 
-function unusedCallbacks({ callbacks, pauseAfterFailures, resumeAfterMs }: SchedulePolicy) {
+function findUnusedCallbacks({ callbacks, pauseAfterFailures, resumeAfterMs }: SchedulePolicy) {
   const hasFailureCallback = callbacks.some(({ events }) => events.includes('CONSECUTIVE_FAILURES'))
   const failuresMax = resumeAfterMs === 0 ? pauseAfterFailures || Infinity : Infinity
   return callbacks.flatMap(({ events, failures }, at) => {
     const field = `schedule.callbacks[${at}]`
     if (!hasFailureCallback)
-      return unused(field, 'without one for CONSECUTIVE_FAILURES; add that event')
+      return unusedOptionWarning(field, 'without one for CONSECUTIVE_FAILURES; add that event')
     if (!events.includes('CONSECUTIVE_FAILURES') || failures <= failuresMax) return []
     const why = `since the schedule pauses after ${failuresMax} failures; use that number or less`
-    return unused(`${field}.consecutive_failures`, why)
+    return unusedOptionWarning(`${field}.consecutive_failures`, why)
   })
 }

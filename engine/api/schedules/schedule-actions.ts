@@ -19,18 +19,18 @@ import {
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { ShardContext } from '../request/context.ts'
 import { checkText } from '../request/policy-input.ts'
-import { guardsOf } from '../request/shard-calls.ts'
+import { buildCommandGuards } from '../request/shard-calls.ts'
 import { admitOverrides, withOverrides } from '../tasks/task-overrides.ts'
 import {
-  changed,
+  requireWrittenSchedule,
   locateSchedule,
   notFound,
   readRun,
   readSchedule,
   type ReadSchedule,
   type ScheduleMethods,
-  scheduleReply,
-  tryTimesOf,
+  buildScheduleReply,
+  tryCompileTimes,
   writeSchedule,
 } from './schedule-calls.ts'
 import { runsLeft } from './schedule-output.ts'
@@ -47,37 +47,41 @@ export const scheduleActionMethods: ScheduleMethods = {
   async PauseSchedule(context, request, call) {
     const v = new Violations()
     const name = locateSchedule(context, v, request)
-    const guards = guardsOf(context, v, 'pauseSchedule', request)
+    const guards = buildCommandGuards(context, v, 'pauseSchedule', request)
     checkText({ v, field: 'reason' }, request.reason, apiLimits.reasonCharsMax)
-    const pause = { reason: request.reason, by: '', untilMs: pauseEndOf(context, v, request.until) }
+    const pause = {
+      reason: request.reason,
+      by: '',
+      untilMs: checkPauseEnd(context, v, request.until),
+    }
     v.check()
     const command = { type: 'PauseSchedule', key: name.key, ...guards, ...pause } as const
-    const paused = changed(await writeSchedule(context, name, command, call))
-    return { schedule: await afterWrite(scheduleReply(context, paused, false, call)) }
+    const paused = requireWrittenSchedule(await writeSchedule(context, name, command, call))
+    return { schedule: await afterWrite(buildScheduleReply(context, paused, false, call)) }
   },
 
   async ResumeSchedule(context, request, call) {
     const v = new Violations()
-    const guards = guardsOf(context, v, 'resumeSchedule', request)
+    const guards = buildCommandGuards(context, v, 'resumeSchedule', request)
     v.check()
     const read = await readSchedule(context, request, call)
     const resume = { atMs: context.clock.wallMs(), catchUp: request.catchUp, isManual: true }
-    const times = request.catchUp ? tryTimesOf(context, read.schedule) : undefined
+    const times = request.catchUp ? tryCompileTimes(context, read.schedule) : undefined
     const moment = { nowMs: resume.atMs, allowsOwedRuns: context.router.allows('owedRuns') }
-    const releasedCount = released(read.schedule, times, moment)
+    const releasedCount = countReleasedRuns(read.schedule, times, moment)
     if (request.validateOnly) {
-      return { schedule: await scheduleReply(context, read, false, call), releasedCount }
+      return { schedule: await buildScheduleReply(context, read, false, call), releasedCount }
     }
     const command = { type: 'ResumeSchedule', key: read.key, ...guards, ...resume } as const
-    const resumed = changed(await writeSchedule(context, read, command, call))
-    const schedule = await afterWrite(scheduleReply(context, resumed, false, call))
+    const resumed = requireWrittenSchedule(await writeSchedule(context, read, command, call))
+    const schedule = await afterWrite(buildScheduleReply(context, resumed, false, call))
     return { schedule, releasedCount: resumed.outcome.repeated ? 0 : releasedCount }
   },
 
   async TriggerSchedule(context, request, call) {
     const v = new Violations()
     const { namespace, key, shard } = locateSchedule(context, v, request)
-    const { requestHash } = guardsOf(context, v, 'triggerSchedule', request)
+    const { requestHash } = buildCommandGuards(context, v, 'triggerSchedule', request)
     const { overrides } = request
     const nowMs = context.clock.wallMs()
     const nominalMs = timestampMs(request.nominalTime)
@@ -95,24 +99,30 @@ export const scheduleActionMethods: ScheduleMethods = {
       source: 'MANUAL',
       runs: [{ nominalMs: nominalMs ?? nowMs, fireAtMs: nowMs }],
       isExact: nominalMs !== undefined,
-      overlap: overlapOf(request.overlapPolicy),
+      overlap: parseOverlapPolicy(request.overlapPolicy),
       definition: overrides === null ? undefined : withOverrides(read.schedule.template, overrides),
       requestHash,
     }
-    const { outcome, schedule } = changed(await writeSchedule(context, read, command, call))
+    const { outcome, schedule } = requireWrittenSchedule(
+      await writeSchedule(context, read, command, call),
+    )
     const run = outcome.runs?.[0]
     if (run === undefined) throw notFound(key)
-    if (run.answer === 'EXISTS' && !outcome.repeated) throw alreadyRan(read, run.nominalMs)
+    if (run.answer === 'EXISTS' && !outcome.repeated) throw runExistsError(read, run.nominalMs)
     const waiting = lifeOf(schedule).buffer.find((one) => one.nominalMs === run.nominalMs)
     const found = await afterWrite(readRun(context, read, run.nominalMs, call))
     const task = found ?? (waiting && previewBufferedRun(schedule, waiting))
-    if (task === undefined) throw alreadyRan(read, run.nominalMs)
+    if (task === undefined) throw runExistsError(read, run.nominalMs)
     return { task: taskToWire(task, { shard, clockMs: read.clockMs, full: true }) }
   },
 }
 
 /** Validates and returns the end of a pause, or 0 if it lasts until the schedule is resumed. */
-export function pauseEndOf(context: ShardContext, v: Violations, at: WireTimestamp | null): number {
+export function checkPauseEnd(
+  context: ShardContext,
+  v: Violations,
+  at: WireTimestamp | null,
+): number {
   const untilMs = timestampMs(at) ?? 0
   if (untilMs !== 0 && untilMs <= context.clock.wallMs()) {
     v.add('until', 'lies in the past; give a time to come, or leave it unset')
@@ -124,7 +134,7 @@ export function pauseEndOf(context: ShardContext, v: Violations, at: WireTimesta
  * Counts the runs that resuming the schedule will release. These are its buffered runs and, if the
  * resume catches up (`times` is given), the runs that were missed during the pause.
  */
-function released(
+function countReleasedRuns(
   schedule: ScheduleRecord,
   times: ScheduleTimes | undefined,
   moment: Moment,
@@ -132,7 +142,7 @@ function released(
   if (!schedule.paused) return 0
   const life = lifeOf(schedule)
   const waiting = life.buffer.filter(({ source }) => source === 'SCHEDULE' || source === 'CATCHUP')
-  const runs = times === undefined ? [] : runsOf(schedule, times, moment)
+  const runs = times === undefined ? [] : planCatchUpRuns(schedule, times, moment)
   const areOwed = [...waiting, ...runs].some(({ isOwed }) => isOwed === true)
   if (areOwed) return Math.min(waiting.length + runs.length, runsLeft(life))
   const { concurrentRunsMax, overlap, bufferMax } = life.policy
@@ -150,7 +160,7 @@ function released(
   return Math.min(buffered + Math.min(runs.length, bounds[overlap]), runsLeft(life))
 }
 
-function alreadyRan({ key }: ReadSchedule, nominalMs: number): SchedulerError {
+function runExistsError({ key }: ReadSchedule, nominalMs: number): SchedulerError {
   const task = idOf(occurrenceKey(key, nominalMs))
   return new SchedulerError(
     'TASK_EXISTS',
@@ -159,14 +169,14 @@ function alreadyRan({ key }: ReadSchedule, nominalMs: number): SchedulerError {
   )
 }
 
-export function overlapOf(name: OverlapName): Overlap | undefined {
+export function parseOverlapPolicy(name: OverlapName): Overlap | undefined {
   return name === 'OVERLAP_POLICY_UNSPECIFIED'
     ? undefined
     : (name.slice('OVERLAP_POLICY_'.length) as Overlap)
 }
 
 /** Simulates the catch-up policy, and returns the occurrences of the pause that it would run. */
-function runsOf(schedule: ScheduleRecord, times: ScheduleTimes, moment: Moment): Run[] {
+function planCatchUpRuns(schedule: ScheduleRecord, times: ScheduleTimes, moment: Moment): Run[] {
   const { nowMs } = moment
   let life = { ...lifeOf(schedule), pause: undefined }
   let nextNominalMs = schedule.nextNominalMs

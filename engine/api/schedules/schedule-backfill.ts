@@ -5,7 +5,7 @@
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { newestTimes } from '#engine/scheduler/schedules/newest-times'
+import { findNewestTimes } from '#engine/scheduler/schedules/newest-times'
 import {
   ScheduleCache,
   type ScheduleTimes,
@@ -13,16 +13,16 @@ import {
 } from '#engine/scheduler/schedules/schedule-times'
 import { type Command, lifeOf, occurrenceKey, type Outcome } from '#machine'
 import { apiLimits } from '#proto'
-import { failureOf } from '../operations/bulk-step.ts'
+import { buildFailure } from '../operations/bulk-step.ts'
 import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ShardContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { locate } from '../request/shard-calls.ts'
-import { callWithin } from '../request/status.ts'
+import { createCallContext } from '../request/status.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { admitOverrides, storedOverrides, withStoredOverrides } from '../tasks/task-overrides.ts'
-import { type Overlap, overlapOf } from './schedule-actions.ts'
+import { admitOverrides, encodeOverrides, withStoredOverrides } from '../tasks/task-overrides.ts'
+import { type Overlap, parseOverlapPolicy } from './schedule-actions.ts'
 import {
   locateSchedule,
   readSchedule,
@@ -54,7 +54,7 @@ export const backfillMethods: ScheduleMethods = {
     const { namespace, id: scheduleId } = locateSchedule(context, v, request)
     const requestId = checkRequestId(v, request.requestId)
     const { overrides, newestFirst, dryRun } = request
-    const range = rangeOf(v, request, context.clock.wallMs())
+    const range = checkTimeRange(v, request, context.clock.wallMs())
     const maxAffected = Number(request.maxAffected) || apiLimits.backfillCountDefault
     if (maxAffected < 0 || maxAffected > apiLimits.backfillCountMax) {
       v.add('max_affected', `must be 1 to ${apiLimits.backfillCountMax}`)
@@ -68,8 +68,8 @@ export const backfillMethods: ScheduleMethods = {
     // This throws if the schedule cannot be evaluated, which is better than failing the operation
     // later.
     context.cache.timesOf(schedule)
-    const overlap = overlapOf(request.overlapPolicy) ?? ''
-    const details = { scheduleId, ...range, overlap, newestFirst, ...storedOverrides(overrides) }
+    const overlap = parseOverlapPolicy(request.overlapPolicy) ?? ''
+    const details = { scheduleId, ...range, overlap, newestFirst, ...encodeOverrides(overrides) }
     const limits = { maxAffected: String(maxAffected), maxPerSecond }
     const options = { ...limits, dryRun, reason: '', requestId }
     const consequence = consequences[overlap || lifeOf(schedule).policy.overlap] ?? ''
@@ -90,7 +90,7 @@ const consequences: Readonly<Partial<Record<Overlap, string>>> = {
   TERMINATE_OTHER: '; each ends the one before it (overlap policy TERMINATE_OTHER)',
 }
 
-function rangeOf(
+function checkTimeRange(
   v: Violations,
   request: RequestOf<'BackfillSchedule'>,
   nowMs: number,
@@ -112,13 +112,13 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     const details = request.details as unknown as Details
     const name = locate(context, request.namespace, details.scheduleId)
     const { key } = name
-    const call = callWithin(context.clock, options.timeoutMs)
+    const call = createCallContext(context.clock, options.timeoutMs)
     const schedule = (await tryReadSchedule(context, name, call))?.schedule
     if (schedule === undefined) {
       throw new SchedulerError('SCHEDULE_NOT_FOUND', `there is no schedule ${key} any more`)
     }
     const limit = options.onlyCounts ? countedPerPage : options.limit
-    const times = timesOfPage(cache.timesOf(schedule), details, cursor, limit)
+    const times = listPageTimes(cache.timesOf(schedule), details, cursor, limit)
     const next = times.length < limit ? undefined : times.at(-1)?.toString()
     if (options.onlyCounts || times.length === 0) {
       return { succeeded: times.length, unchanged: 0, failures: [], cursor: next }
@@ -140,12 +140,12 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
       requestHash: 0,
     }
     const { outcome } = await writeSchedule(context, name, command, call)
-    return { ...resultOf(key, outcome), cursor: next }
+    return { ...tallyOutcome(key, outcome), cursor: next }
   }
 }
 
 /** Lists up to `limit` occurrence times after the cursor, in the requested order. */
-function timesOfPage(
+function listPageTimes(
   { evaluator }: ScheduleTimes,
   { fromMs, untilMs, newestFirst }: Details,
   cursor: string,
@@ -153,7 +153,7 @@ function timesOfPage(
 ): number[] {
   if (newestFirst) {
     const range = { fromMs, untilMs: cursor === '' ? untilMs : Number(cursor), count: limit }
-    return newestTimes(evaluator, { ...range, isWanted: () => true }).times.toReversed()
+    return findNewestTimes(evaluator, { ...range, isWanted: () => true }).times.toReversed()
   }
   const times: number[] = []
   let timeMs = evaluator.next(cursor === '' ? fromMs - 1 : Number(cursor))
@@ -164,7 +164,7 @@ function timesOfPage(
   return times
 }
 
-function resultOf(key: string, outcome: Outcome | undefined): Omit<PageResult, 'cursor'> {
+function tallyOutcome(key: string, outcome: Outcome | undefined): Omit<PageResult, 'cursor'> {
   if (outcome?.ok !== true) {
     // The page is retried with the schedule's new definition.
     throw new SchedulerError('PROPOSAL_DROPPED', `schedule ${key} was changed meanwhile`)
@@ -173,7 +173,7 @@ function resultOf(key: string, outcome: Outcome | undefined): Omit<PageResult, '
   const message = 'it was skipped, by the overlap policy; BUFFER_ALL runs one after the other'
   const failures = runs
     .filter(({ answer }) => answer === 'SKIPPED')
-    .map(({ nominalMs }) => failureOf(occurrenceKey(key, nominalMs), message))
+    .map(({ nominalMs }) => buildFailure(occurrenceKey(key, nominalMs), message))
   const unchanged = runs.filter(({ answer }) => answer === 'EXISTS').length
   return { succeeded: runs.length - failures.length - unchanged, unchanged, failures }
 }

@@ -9,18 +9,22 @@ import { batchBytesMax } from '#engine/scheduler/proposer'
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
-import { deadlineOf, writeOf } from '../request/shard-calls.ts'
+import { deadlineOf, buildWriteRequest } from '../request/shard-calls.ts'
 import { checkNamespace, checkRequestId, tooMany } from '../request/validate.ts'
-import { distinct, type Warning } from '../request/warnings.ts'
+import { dedupeWarnings, type Warning } from '../request/warnings.ts'
 import { failedItem } from '../tasks/task-calls.ts'
-import { digestOf } from '../tasks/task-extras.ts'
-import { bytesOf, type ScheduleContext, type ScheduleMethods } from './schedule-calls.ts'
+import { sha256Hex } from '../tasks/task-extras.ts'
 import {
-  admission,
+  estimateCommandBytes,
+  type ScheduleContext,
+  type ScheduleMethods,
+} from './schedule-calls.ts'
+import {
+  createScheduleQuotaCheck,
   type Creation,
-  createdReply,
+  buildCreationReply,
   planCreation,
-  wasThere,
+  checkAlreadyExisted,
 } from './schedule-service.ts'
 
 /** The number of schedules to validate before yielding to the event loop. */
@@ -38,18 +42,22 @@ export const scheduleBatchMethods: ScheduleMethods = {
   async BatchCreateSchedules(context, request, call) {
     const namespace = checkBatch(request)
     const results = Array.from<Result>({ length: request.schedules.length })
-    const admit = admission(context, namespace, call)
+    const admit = createScheduleQuotaCheck(context, namespace, call)
     const items: Item[] = []
     for (let from = 0; from < results.length; from += checksPerTurn) {
       if (from > 0) await nextTurn(context.clock)
       const checks = request.schedules.slice(from, from + checksPerTurn).map(async (given, at) => {
         const position = from + at
         try {
-          const creation = await planCreation(context, singleOf(request, namespace, position), call)
+          const creation = await planCreation(
+            context,
+            toSingleRequest(request, namespace, position),
+            call,
+          )
           await admit(creation.name)
           return [{ position, creation }]
         } catch (error) {
-          results[position] = failed(given.scheduleId, error, position)
+          results[position] = buildFailedResult(given.scheduleId, error, position)
           return []
         }
       })
@@ -59,7 +67,7 @@ export const scheduleBatchMethods: ScheduleMethods = {
     const byShard = Map.groupBy(items, ({ creation }) => creation.name.shard)
     await Promise.all(
       [...byShard.values()].map(async (ofShard) => {
-        for (const some of inEntries(ofShard)) await write(batch, some)
+        for (const some of splitIntoEntries(ofShard)) await write(batch, some)
       }),
     )
     const created = items.filter(({ position }) => results[position]?.error === null)
@@ -67,7 +75,7 @@ export const scheduleBatchMethods: ScheduleMethods = {
     return {
       results,
       succeededCount: created.length,
-      warnings: request.returnSchedules ? warnings : distinct(warnings),
+      warnings: request.returnSchedules ? warnings : dedupeWarnings(warnings),
     }
   },
 }
@@ -88,7 +96,7 @@ function checkBatch({ namespace, schedules, requestId, requestIds: ids }: Reques
   return checked
 }
 
-function singleOf(
+function toSingleRequest(
   batch: Request,
   namespace: string,
   position: number,
@@ -99,7 +107,7 @@ function singleOf(
     const remedy = 'send a batch for each namespace'
     throw invalid('schedule.namespace', `is not the batch's, ${namespace}; ${remedy}`)
   }
-  const requestId = requestIds[position] || (batchId && digestOf(`${batchId}\n${position}`))
+  const requestId = requestIds[position] || (batchId && sha256Hex(`${batchId}\n${position}`))
   const schedule = { ...given, namespace: given.namespace || batch.namespace }
   return { schedule, requestId, validateOnly: false, allowExisting }
 }
@@ -108,10 +116,10 @@ function singleOf(
  * Splits the items into chunks of about `batchBytesMax`, one per log entry. The request's size
  * limit is not enough, since a command may be several times as large as the submitted schedule.
  */
-function inEntries(items: readonly Item[]): Iterable<Item[]> {
+function splitIntoEntries(items: readonly Item[]): Iterable<Item[]> {
   let bytes = 0
   const entryOf = ({ creation }: Item): number =>
-    Math.floor((bytes += bytesOf(creation.command)) / batchBytesMax)
+    Math.floor((bytes += estimateCommandBytes(creation.command)) / batchBytesMax)
   return Map.groupBy(items, entryOf).values()
 }
 
@@ -126,41 +134,43 @@ interface Batch {
 async function write({ context, request, call, results }: Batch, items: Item[]): Promise<void> {
   const { returnSchedules, allowExisting } = request
   const commands = items.map(({ creation }) => creation.command)
-  const bytes = commands.reduce((sum, command) => sum + bytesOf(command), 0)
+  const bytes = commands.reduce((sum, command) => sum + estimateCommandBytes(command), 0)
   const keys = returnSchedules || allowExisting ? commands.map(({ key }) => key) : []
   const { shard } = (items[0] as Item).creation.name
-  const proposal = { ...writeOf(commands, bytes), returnSchedules: keys }
+  const proposal = { ...buildWriteRequest(commands, bytes), returnSchedules: keys }
   const answer = context.router.call(shard, 'write', proposal, deadlineOf(context, call))
   const replies = items.map(async ({ position, creation }, at) => {
     const { name } = creation
     try {
       const { outcomes, schedules, clockMs } = await answer
       const written = { ...name, outcome: outcomes[at], schedule: schedules[at], clockMs }
-      const existing = wasThere(creation, written, allowExisting)
-      const schedule = returnSchedules ? await createdReply(context, creation, written, call) : null
+      const existing = checkAlreadyExisted(creation, written, allowExisting)
+      const schedule = returnSchedules
+        ? await buildCreationReply(context, creation, written, call)
+        : null
       results[position] = { scheduleId: name.id, error: null, existing, schedule }
     } catch (error) {
-      results[position] = failed(name.id, error, position)
+      results[position] = buildFailedResult(name.id, error, position)
     }
   })
   await Promise.all(replies)
 }
 
 function warningsOf({ creation, position }: Item): Warning[] {
-  return creation.warnings.map((one) => ({ ...one, field: inBatch(one.field, position) }))
+  return creation.warnings.map((one) => ({ ...one, field: toBatchField(one.field, position) }))
 }
 
-function failed(scheduleId: string, cause: unknown, position: number): Result {
+function buildFailedResult(scheduleId: string, cause: unknown, position: number): Result {
   // Any other exception is a bug. Rethrow it so that the server logs it.
   if (!(cause instanceof SchedulerError)) throw cause
   const v = new Violations()
   for (const { field, description } of cause.violations)
-    v.add(inBatch(field, position), description)
+    v.add(toBatchField(field, position), description)
   const { error } = failedItem(scheduleId, v.any ? v.toError() : cause)
   return { scheduleId, error, existing: false, schedule: null }
 }
 
 /** Converts a field path such as `schedule.spec` to its batch form, `schedules[3].spec`. */
-function inBatch(field: string, position: number): string {
+function toBatchField(field: string, position: number): string {
   return field.replace(/^(?:schedule|request_id)\b/, `$&s[${position}]`)
 }

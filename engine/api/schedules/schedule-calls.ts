@@ -10,10 +10,10 @@ import {
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
 import type { ScheduleMessage } from '#engine/shard/codec/schedule-spec'
-import { etagOf } from '#engine/shard/task-output'
+import { formatEtag } from '#engine/shard/task-output'
 import {
   type Command,
-  initialTask,
+  buildInitialTask,
   lifeOf,
   occurrenceKey,
   type Outcome,
@@ -33,7 +33,7 @@ import {
   locate,
   type Located,
   readShard,
-  writeOf,
+  buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { scheduleToWire } from './schedule-output.ts'
@@ -115,14 +115,17 @@ export async function writeSchedule(
   command: Command,
   call: CallContext,
 ): Promise<WrittenSchedule> {
-  const write = { ...writeOf([command], bytesOf(command)), returnSchedules: [name.key] }
+  const write = {
+    ...buildWriteRequest([command], estimateCommandBytes(command)),
+    returnSchedules: [name.key],
+  }
   const answer = await context.router.call(name.shard, 'write', write, deadlineOf(context, call))
   const { outcomes, schedules, clockMs } = answer
   return { ...name, outcome: outcomes[0], schedule: schedules[0], clockMs }
 }
 
 /** Estimates the size of a command in the Raft log. */
-export function bytesOf(command: Command): number {
+export function estimateCommandBytes(command: Command): number {
   const runBytes = 24
   if (command.type === 'StepSchedule') return commandBytes + command.step.items.length * runBytes
   if (command.type === 'TriggerSchedule') {
@@ -137,7 +140,10 @@ export function bytesOf(command: Command): number {
  * Returns the schedule's compiled times, or undefined if this node cannot evaluate them.
  * ExplainSchedule reports the reason to users.
  */
-export function tryTimesOf({ cache }: TimesContext, of: ScheduleRecord): ScheduleTimes | undefined {
+export function tryCompileTimes(
+  { cache }: TimesContext,
+  of: ScheduleRecord,
+): ScheduleTimes | undefined {
   try {
     return cache.timesOf(of)
   } catch {
@@ -146,7 +152,7 @@ export function tryTimesOf({ cache }: TimesContext, of: ScheduleRecord): Schedul
 }
 
 /** Builds the Schedule message, which requires reading the state of the schedule's newest task. */
-export async function scheduleReply(
+export async function buildScheduleReply(
   context: ScheduleContext,
   read: ReadSchedule,
   full: boolean,
@@ -155,23 +161,30 @@ export async function scheduleReply(
   const { schedule } = read
   const { lastTaskMs } = lifeOf(schedule)
   const lastTask = lastTaskMs === 0 ? undefined : await readRun(context, read, lastTaskMs, call)
-  return scheduleToWire(schedule, { ...read, full, times: tryTimesOf(context, schedule), lastTask })
+  return scheduleToWire(schedule, {
+    ...read,
+    full,
+    times: tryCompileTimes(context, schedule),
+    lastTask,
+  })
 }
 
 /** Returns the schedule after a write. Throws if the write was refused or the schedule is gone. */
-export function changed(written: WrittenSchedule): ReadSchedule & { readonly outcome: Accepted } {
-  const outcome = accepted(written)
+export function requireWrittenSchedule(
+  written: WrittenSchedule,
+): ReadSchedule & { readonly outcome: Accepted } {
+  const outcome = requireAccepted(written)
   if (written.schedule === undefined) throw notFound(written.key)
   return { ...written, schedule: written.schedule, outcome }
 }
 
 /** Returns the outcome of a successful write, or throws the API error for a refused write. */
-export function accepted({ outcome, key }: WrittenSchedule): Accepted {
+export function requireAccepted({ outcome, key }: WrittenSchedule): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
   const { code, version } = outcome
   if (code === 'SCHEDULE_NOT_FOUND') throw notFound(key)
-  const etag = etagOf(version)
+  const etag = formatEtag(version)
   const messages: Readonly<Partial<Record<ErrorCode, string>>> = {
     SCHEDULE_EXISTS: 'exists already; update it, or choose another schedule_id',
     VERSION_MISMATCH: `was changed meanwhile: its etag is ${etag} now; read it and try again`,
@@ -188,7 +201,7 @@ export function notFound(key: string): SchedulerError {
 }
 
 /** Builds an unsaved, pending task record for an occurrence that has no stored task. */
-export function occurrenceTask(
+export function buildOccurrenceTask(
   { key, number, updatedAtMs }: ScheduleRecord,
   nominalMs: number,
   definition: TaskDefinition,
@@ -196,5 +209,5 @@ export function occurrenceTask(
 ): TaskRecord {
   const origin = { scheduleKey: key, nominalMs, run: { ...source, scheduleNumber: number } }
   const task = { key: occurrenceKey(key, nominalMs), definition, requests: [], origin }
-  return initialTask(task, { number: 0, atMs: updatedAtMs })
+  return buildInitialTask(task, { number: 0, atMs: updatedAtMs })
 }

@@ -5,7 +5,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Warning } from '../request/warnings.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { get, make, minuteMs, occurrences, start } from '../testing/schedule-requests.ts'
+import {
+  get,
+  createTestSchedule,
+  minuteMs,
+  occurrences,
+  start,
+} from '../testing/schedule-requests.ts'
 
 const catchup = { mode: 'CATCHUP_MODE_ALL' }
 const name = { scheduleId: 's' }
@@ -32,7 +38,11 @@ for (const [overlap, expected] of Object.entries({
 })) {
   test(`SCHEDULE-12: four missed runs wait; ${overlap} judges the next two`, async (t) => {
     const { fixture, startMs } = await start(t)
-    await make(fixture, { catchup, overlapPolicy: `OVERLAP_POLICY_${overlap}`, bufferLimit: 1 })
+    await createTestSchedule(fixture, {
+      catchup,
+      overlapPolicy: `OVERLAP_POLICY_${overlap}`,
+      bufferLimit: 1,
+    })
     for (const minutes of [4, 1, 1]) await fixture.pass(minutes * minuteMs)
     assert.deepEqual(await runAll(fixture, startMs), expected)
   })
@@ -41,7 +51,7 @@ for (const [overlap, expected] of Object.entries({
 test('TOPOLOGY-17: no run is owed while a node would skip it, and explain says so', async (t) => {
   const { fixture, startMs } = await start(t)
   fixture.allowsNewFields = false
-  await make(fixture, { catchup })
+  await createTestSchedule(fixture, { catchup })
   await fixture.pass(4 * minuteMs)
   assert.deepEqual(await runAll(fixture, startMs), [1])
   const explained = JSON.stringify(await fixture.schedules('ExplainSchedule', name))
@@ -50,7 +60,7 @@ test('TOPOLOGY-17: no run is owed while a node would skip it, and explain says s
 
 test('an update keeps the occurrences of a pause, unless it changes the times', async (t) => {
   const { fixture, startMs } = await start(t)
-  await make(fixture, { catchup })
+  await createTestSchedule(fixture, { catchup })
   const pauseAndUpdate = async (changes: object): Promise<string[]> => {
     await fixture.schedules('PauseSchedule', name)
     await fixture.pass(3 * minuteMs)
@@ -74,7 +84,7 @@ test('an update keeps the occurrences of a pause, unless it changes the times', 
 
 test('an update of the target warns of the runs that keep the old one', async (t) => {
   const { fixture } = await start(t)
-  await make(fixture, {})
+  await createTestSchedule(fixture, {})
   await fixture.pass(minuteMs)
   const warningsOf = async (handler: string, updatePendingTasks = false): Promise<string[]> => {
     const schedule = { ...name, taskTemplate: { target: { worker: { handler } } } }

@@ -7,7 +7,7 @@ import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { iso } from '../tasks/task-explain.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { make, start, type Told } from '../testing/schedule-requests.ts'
+import { createTestSchedule, start, type ScheduleResponse } from '../testing/schedule-requests.ts'
 
 const day = { every: { seconds: '86400' }, anchor: 'INTERVAL_ANCHOR_START' }
 // Two days before the clocks go forward in Berlin.
@@ -24,7 +24,7 @@ function hoursOf(times: readonly WireTimestamp[]): string {
 
 async function change(fixture: ScheduleFixture, field: string, schedule: object): Promise<string> {
   const request = { schedule: { scheduleId: 's', ...schedule }, updateMask: { paths: [field] } }
-  const changed = await fixture.schedules<{ schedule: Told }>('UpdateSchedule', request)
+  const changed = await fixture.schedules<{ schedule: ScheduleResponse }>('UpdateSchedule', request)
   return hoursOf(changed.schedule.nextTimes)
 }
 
@@ -35,7 +35,7 @@ async function summary(fixture: ScheduleFixture, of: object): Promise<string> {
 test('days that are defined while an older node may lead stay 24 hours', async (t) => {
   const { fixture } = await start(t)
   fixture.allowsNewFields = false
-  const { schedule } = await make(fixture, { spec })
+  const { schedule } = await createTestSchedule(fixture, { spec })
   assert.equal(hoursOf(schedule.nextTimes), elapses)
   const { machine } = fixture.shard.replica
   const stored = decodeSchedule(machine.readSchedule('default/s')?.spec ?? new Uint8Array(0))
@@ -57,7 +57,7 @@ test('days that are defined when all nodes know it keep their hour, as they show
     { spec, count: 4 },
   )
   assert.equal(hoursOf(preview.times.map(({ nominalTime }) => nominalTime)), keepsHour)
-  const { schedule } = await make(fixture, { spec })
+  const { schedule } = await createTestSchedule(fixture, { spec })
   assert.equal(hoursOf(schedule.nextTimes), keepsHour)
   const told = /^every 1 day at the same local time, .*, Europe\/Berlin$/
   assert.match(await summary(fixture, { scheduleId: 's' }), told)

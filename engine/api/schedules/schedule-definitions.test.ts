@@ -8,7 +8,7 @@ import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spe
 import { lifeOf } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { get, make, start } from '../testing/schedule-requests.ts'
+import { get, createTestSchedule, start } from '../testing/schedule-requests.ts'
 
 const quartz = '0 0 9 ? * 2-6'
 
@@ -42,10 +42,10 @@ async function storeUnchecked(fixture: ScheduleFixture, changes: object): Promis
 test('weekdays that can be read in two ways are refused, not where they stand', async (t) => {
   const { fixture } = await start(t)
   const refused = /schedule\.spec\.cron\[0\]: day of week "2-6": is MON-FRI in Quartz/
-  await assert.rejects(make(fixture, { spec: { cron: [quartz] } }), refused)
+  await assert.rejects(createTestSchedule(fixture, { spec: { cron: [quartz] } }), refused)
   const asked = fixture.schedules('ListScheduleMatchingTimes', { spec: { cron: [quartz] } })
   await assert.rejects(asked, /spec\.cron\[0\]: day of week "2-6"/)
-  await make(fixture, { spec: { cron: ['0 0 9 ? * TUE-SAT'] } })
+  await createTestSchedule(fixture, { spec: { cron: ['0 0 9 ? * TUE-SAT'] } })
   await storeUnchecked(fixture, { cron: [quartz] })
   const change = { scheduleId: 's', description: 'mornings' }
   await fixture.schedules('UpdateSchedule', {
@@ -69,8 +69,8 @@ test('BST is refused in a new definition; a stored one stays, and is explained',
   const { fixture } = await start(t)
   const cron = ['0 9 * * *']
   const refused = /spec\.time_zone: "BST" .* stands for Asia\/Dhaka; write .*"Europe\/London"/
-  await assert.rejects(make(fixture, { spec: { cron, timeZone: 'BST' } }), refused)
-  await make(fixture, { spec: { cron } })
+  await assert.rejects(createTestSchedule(fixture, { spec: { cron, timeZone: 'BST' } }), refused)
+  await createTestSchedule(fixture, { spec: { cron } })
   await storeUnchecked(fixture, { timeZone: 'BST' })
   const update = { schedule: { scheduleId: 's', description: 'mornings' } }
   const updated = await fixture.schedules('UpdateSchedule', update)

@@ -23,11 +23,11 @@ import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { readShard } from '../request/shard-calls.ts'
 import { checkNamespace, required } from '../request/validate.ts'
-import { type Warning, warningText } from '../request/warnings.ts'
-import { spanWords } from '../service/time-words.ts'
-import { type Explanation, finding, iso } from '../tasks/task-explain.ts'
-import { matchingTimes } from './matching-times.ts'
-import { occurrenceAt } from './occurrences.ts'
+import { type Warning, formatWarning } from '../request/warnings.ts'
+import { describeDuration } from '../service/time-words.ts'
+import { type Explanation, buildExplanation, iso } from '../tasks/task-explain.ts'
+import { listMatchingTimes } from './matching-times.ts'
+import { findOccurrenceAt } from './occurrences.ts'
 import { policyWarnings } from './policy-warnings.ts'
 import {
   readRun,
@@ -36,9 +36,9 @@ import {
   type ScheduleContext,
   type ScheduleMethods,
 } from './schedule-calls.ts'
-import { missingCalendars, timesOfSpec } from './schedule-input.ts'
-import { awaitedMs, runsLeft } from './schedule-output.ts'
-import { summaryOf } from './schedule-summary.ts'
+import { missingCalendars, compileUnsavedSpec } from './schedule-input.ts'
+import { findNextRunnableMs, runsLeft } from './schedule-output.ts'
+import { summarizeSpec } from './schedule-summary.ts'
 import { scheduleWarnings } from './schedule-warnings.ts'
 
 const horizonMs = 366 * 86_400_000
@@ -81,27 +81,32 @@ export const explainMethods: ScheduleMethods = {
       aheadMs,
       call,
     }
-    if (isNamed) return await saved(context, await readSchedule(context, request, call), question)
+    if (isNamed)
+      return await explainSavedSchedule(
+        context,
+        await readSchedule(context, request, call),
+        question,
+      )
     const { spec, scheduleId, maxRuns, namespace: own } = required(v, 'schedule', request.schedule)
     const namespace = checkNamespace(v, 'schedule.namespace', own || request.namespace)
     const given = required(v, 'schedule.spec', spec)
     v.check()
     const key = joinKey(namespace, scheduleId || 'unsaved')
-    const times = timesOfSpec(context, key, given, 'schedule.spec')
+    const times = compileUnsavedSpec(context, key, given, 'schedule.spec')
     const { nowMs, atMs } = question
     const explanations =
       atMs === undefined
-        ? [...doubts(key, times), ...special(times, nowMs, aheadMs)]
-        : [inSpec(times, atMs, nowMs)]
+        ? [...explainWarnings(key, times), ...explainIrregularTimes(times, nowMs, aheadMs)]
+        : [explainFromSpec(times, atMs, nowMs)]
     return {
-      summary: summaryOf(key, given, true),
+      summary: summarizeSpec(key, given, true),
       explanations,
       nextTimes: listNextTimes(times, atMs ?? nowMs, Number(maxRuns) || Infinity),
     }
   },
 }
 
-async function saved(
+async function explainSavedSchedule(
   context: ScheduleContext,
   read: ReadSchedule,
   question: { nowMs: number; atMs: number | undefined; aheadMs: number; call: CallContext },
@@ -109,22 +114,22 @@ async function saved(
   const { nowMs, atMs, aheadMs, call } = question
   const { schedule } = read
   const { message, localDays = false } = decodeSchedule(schedule.spec)
-  const summary = message.spec === null ? '' : summaryOf(schedule.key, message.spec, localDays)
+  const summary = message.spec === null ? '' : summarizeSpec(schedule.key, message.spec, localDays)
   let times: ScheduleTimes
   try {
     times = context.cache.timesOf(schedule)
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
     const text = `it can not be evaluated, and its occurrences wait until it can: ${why}`
-    return { summary, explanations: [finding('UNEVALUABLE', text, 0)], nextTimes: [] }
+    return { summary, explanations: [buildExplanation('UNEVALUABLE', text, 0)], nextTimes: [] }
   }
   const missing = missingCalendars(context, read.namespace, message).map(({ id }) =>
-    finding('CALENDAR_MISSING', `calendar ${id} no longer exists: it has no days`, 0),
+    buildExplanation('CALENDAR_MISSING', `calendar ${id} no longer exists: it has no days`, 0),
   )
   if (atMs !== undefined) {
-    const recorded = await recordedAt(context, read, atMs, call)
-    const first = recorded ?? inSpec(times, atMs, nowMs)
-    const more = first.code === 'LISTED' ? unsettled(schedule, atMs, nowMs) : []
+    const recorded = await explainRecordedOccurrence(context, read, atMs, call)
+    const first = recorded ?? explainFromSpec(times, atMs, nowMs)
+    const more = first.code === 'LISTED' ? explainMissingRecord(schedule, atMs, nowMs) : []
     return {
       summary,
       explanations: [first, ...more, ...missing],
@@ -133,15 +138,15 @@ async function saved(
   }
   const life = lifeOf(schedule)
   const explanations = [
-    ...standing(schedule, times, nowMs),
-    ...(await blockingRuns(context, read, call)),
+    ...explainState(schedule, times, nowMs),
+    ...(await explainBlockingRuns(context, read, call)),
     ...missing,
-    ...doubts(schedule.key, times),
+    ...explainWarnings(schedule.key, times),
     ...policyWarnings({ policy: life.policy, template: schedule.template, times }, nowMs).map(
       asFinding,
     ),
-    ...policies(life, context.router.allows('owedRuns')),
-    ...special(times, nowMs, aheadMs),
+    ...explainPolicies(life, context.router.allows('owedRuns')),
+    ...explainIrregularTimes(times, nowMs, aheadMs),
   ]
   const isStopped = life.isExhausted || life.pause?.untilMs === 0
   // After a change of time zone, a local time that has already run may be in the future again.
@@ -157,16 +162,16 @@ function listNextTimes(
   fromMs: number,
   runsMax = Infinity,
 ): Output<'MatchingTime'>[] {
-  return matchingTimes(times, { fromMs, untilMs: Infinity, count: nextCount, runsMax }).times
+  return listMatchingTimes(times, { fromMs, untilMs: Infinity, count: nextCount, runsMax }).times
 }
 
-function doubts(key: string, { stored }: ScheduleTimes): Explanation[] {
+function explainWarnings(key: string, { stored }: ScheduleTimes): Explanation[] {
   return scheduleWarnings(key, stored).map(asFinding)
 }
 
-const asFinding = (one: Warning): Explanation => finding(one.code, warningText(one), 0)
+const asFinding = (one: Warning): Explanation => buildExplanation(one.code, formatWarning(one), 0)
 
-async function recordedAt(
+async function explainRecordedOccurrence(
   context: ScheduleContext,
   read: ReadSchedule,
   atMs: number,
@@ -175,19 +180,19 @@ async function recordedAt(
   const waiting = lifeOf(read.schedule).buffer.find(({ nominalMs }) => nominalMs === atMs)
   if (waiting !== undefined) {
     const why = waiting.isOwed === true ? 'to be caught up with' : 'by the overlap policy'
-    return finding('WAITING', `it waits for a run to end, ${why}`, atMs)
+    return buildExplanation('WAITING', `it waits for a run to end, ${why}`, atMs)
   }
   const task = await readRun(context, read, atMs, call)
-  if (task !== undefined) return ranOrNot(task)
-  const listed = await occurrenceAt(context, read, atMs, call)
-  return listed && ranOrNot(listed)
+  if (task !== undefined) return explainRun(task)
+  const listed = await findOccurrenceAt(context, read, atMs, call)
+  return listed && explainRun(listed)
 }
 
 /**
  * Explains the runs that block later occurrences while they wait for a retry, a worker or their
  * child tasks.
  */
-async function blockingRuns(
+async function explainBlockingRuns(
   context: ScheduleContext,
   read: ReadSchedule,
   call: CallContext,
@@ -210,14 +215,14 @@ async function blockingRuns(
       const message =
         `run ${id} is due, but no worker with the handler ${handler} has taken it; until it is ` +
         `over ${fate}: "schedctl task explain ${id}" says why it waits`
-      return [finding('RUN_NOT_TAKEN', message, task.nextAttemptAtMs)]
+      return [buildExplanation('RUN_NOT_TAKEN', message, task.nextAttemptAtMs)]
     }
     if (task !== undefined && isBlocked(task)) {
       const id = idOf(task.key)
       const message =
         `run ${id} waits for the children that it has started; until they are over ${fate}: ` +
         `"schedctl task explain ${id}" names them`
-      return [finding('RUN_AWAITS_TASKS', message, 0)]
+      return [buildExplanation('RUN_AWAITS_TASKS', message, 0)]
     }
     if (task?.state !== 'RETRYING') return []
     const { attemptCount, nextAttemptAtMs } = task
@@ -226,15 +231,15 @@ async function blockingRuns(
       `run ${id} failed and waits for attempt ${attemptCount + 1} until ${iso(nextAttemptAtMs)}; ` +
       `until it is over ${fate}: "schedctl task run ${id}" tries it now, "schedctl task cancel ` +
       `${id}" gives it up; the overlap policy ALLOW_ALL lets runs overlap`
-    return [finding('RUN_RETRYING', message, nextAttemptAtMs)]
+    return [buildExplanation('RUN_RETRYING', message, nextAttemptAtMs)]
   })
 }
 
-function ranOrNot(task: TaskRecord): Explanation {
+function explainRun(task: TaskRecord): Explanation {
   const { origin, state, createdAtMs, endedAtMs, endReason } = task
   const run = origin?.run
   if (state === 'SKIPPED' && run !== undefined) {
-    return finding(run.skipReason, `it did not run: ${reasons[run.skipReason]}`, endedAtMs)
+    return buildExplanation(run.skipReason, `it did not run: ${reasons[run.skipReason]}`, endedAtMs)
   }
   const id = idOf(task.key)
   const source = run?.source ?? 'SCHEDULE'
@@ -244,63 +249,81 @@ function ranOrNot(task: TaskRecord): Explanation {
       : ''
   const end = endedAtMs > 0 ? ` (${endReason})` : ''
   const message = `it ran as task ${id}, made by ${source}${missed}; the task is ${state}${end}`
-  return finding('RAN', message, createdAtMs)
+  return buildExplanation('RAN', message, createdAtMs)
 }
 
 /** Explains whether the schedule runs at `atMs`, using only its definition. */
-function inSpec({ evaluator, stored }: ScheduleTimes, atMs: number, nowMs: number): Explanation {
+function explainFromSpec(
+  { evaluator, stored }: ScheduleTimes,
+  atMs: number,
+  nowMs: number,
+): Explanation {
   const { spec } = stored.message
   const startMs = timestampMs(spec?.startTime) ?? 0
   const endMs = timestampMs(spec?.endTime) ?? Infinity
-  if (atMs < startMs) return finding('BEFORE_START', 'the schedule starts later', startMs)
-  if (atMs > endMs) return finding('AFTER_END', 'the schedule ends before that time', endMs)
+  if (atMs < startMs) return buildExplanation('BEFORE_START', 'the schedule starts later', startMs)
+  if (atMs > endMs)
+    return buildExplanation('AFTER_END', 'the schedule ends before that time', endMs)
   if (evaluator.next(atMs - 1) === atMs) {
-    const note = evaluator.noteOf(atMs)
+    const note = evaluator.explainMove(atMs)
     const more = note === '' ? '' : ` (${note})`
     const message = atMs > nowMs ? `it will run then${more}` : `it is one of its times${more}`
-    return finding(atMs > nowMs ? 'WILL_RUN' : 'LISTED', message, atMs)
+    return buildExplanation(atMs > nowMs ? 'WILL_RUN' : 'LISTED', message, atMs)
   }
   const left = evaluator.skippedBetween(atMs, atMs + 1, 1)[0]
   if (left !== undefined) {
-    return finding(left.reason, `it does not run: ${reasons[left.reason]}`, atMs)
+    return buildExplanation(left.reason, `it does not run: ${reasons[left.reason]}`, atMs)
   }
   const nextMs = evaluator.next(atMs)
   const next = nextMs === undefined ? 'there is none after it' : `the next one is ${iso(nextMs)}`
-  return finding('NOT_LISTED', `it is not one of its times, or is excluded; ${next}`, nextMs ?? 0)
+  return buildExplanation(
+    'NOT_LISTED',
+    `it is not one of its times, or is excluded; ${next}`,
+    nextMs ?? 0,
+  )
 }
 
 /** Explains why there is no record of a past time that matches the schedule. */
-function unsettled(schedule: ScheduleRecord, atMs: number, nowMs: number): Explanation[] {
+function explainMissingRecord(
+  schedule: ScheduleRecord,
+  atMs: number,
+  nowMs: number,
+): Explanation[] {
   const { key, createdAtMs, nextNominalMs, paused, template } = schedule
   const life = lifeOf(schedule)
   if (atMs < createdAtMs) {
-    return [finding('BEFORE_CREATION', 'the schedule was made later', createdAtMs)]
+    return [buildExplanation('BEFORE_CREATION', 'the schedule was made later', createdAtMs)]
   }
-  if (life.isExhausted) return [finding('SCHEDULE_ENDED', reasons.SCHEDULE_ENDED, life.endedAtMs)]
+  if (life.isExhausted)
+    return [buildExplanation('SCHEDULE_ENDED', reasons.SCHEDULE_ENDED, life.endedAtMs)]
   if (paused)
-    return [finding('PAUSED', `it does not run: ${reasons.PAUSED}`, life.pause?.atMs ?? 0)]
+    return [buildExplanation('PAUSED', `it does not run: ${reasons.PAUSED}`, life.pause?.atMs ?? 0)]
   if (nextNominalMs !== 0 && atMs >= nextNominalMs && atMs <= nowMs) {
     const message = `the leader of the shard of ${key} is about to decide about it`
-    return [finding('DUE', message, nextNominalMs)]
+    return [buildExplanation('DUE', message, nextNominalMs)]
   }
-  const kept = spanWords(template.retentionMs)
+  const kept = describeDuration(template.retentionMs)
   const message =
     `it has no record: it was decided longer ago than records are kept (${kept}), or by ` +
     'another definition of the schedule'
-  return [finding('NO_RECORD', message, 0)]
+  return [buildExplanation('NO_RECORD', message, 0)]
 }
 
 /** Explains the schedule's current state. */
-function standing(schedule: ScheduleRecord, times: ScheduleTimes, nowMs: number): Explanation[] {
+function explainState(
+  schedule: ScheduleRecord,
+  times: ScheduleTimes,
+  nowMs: number,
+): Explanation[] {
   const life = lifeOf(schedule)
   const { evaluator } = times
-  const nextNominalMs = awaitedMs(schedule, times)
+  const nextNominalMs = findNextRunnableMs(schedule, times)
   const findings: Explanation[] = []
   if (life.isExhausted) {
     const left = life.runningCount + life.buffer.length
     const waits = left === 0 ? '' : `; ${left} runs are not over`
     findings.push(
-      finding(
+      buildExplanation(
         'COMPLETED',
         `it has ended: no further time, or no runs left${waits}`,
         life.endedAtMs,
@@ -311,38 +334,49 @@ function standing(schedule: ScheduleRecord, times: ScheduleTimes, nowMs: number)
     const who = by === 'auto' ? ' by itself' : ''
     const why = reason === '' ? '' : `: ${reason}`
     const how = untilMs === 0 ? '; it has to be resumed' : `; it resumes at ${iso(untilMs)}`
-    findings.push(finding('PAUSED', `it is paused${who}${why}${how}`, life.pause.atMs))
+    findings.push(buildExplanation('PAUSED', `it is paused${who}${why}${how}`, life.pause.atMs))
   } else if (life.awaitsEnd && nextNominalMs === 0) {
     findings.push(
-      finding('AWAITS_END', 'its next time is counted from the end of the run under way', 0),
+      buildExplanation(
+        'AWAITS_END',
+        'its next time is counted from the end of the run under way',
+        0,
+      ),
     )
   } else if (nextNominalMs === 0) {
     const until = iso(evaluator.search(life.settledMs).searchedMs)
     const message = `there is no next time until ${until}: exclusions hide it; still searching`
-    findings.push(finding('SEARCHING', message, life.lookAtMs))
+    findings.push(buildExplanation('SEARCHING', message, life.lookAtMs))
   } else if (nextNominalMs < nowMs - life.policy.graceMs) {
-    findings.push(finding('OVERDUE', 'its next occurrence is overdue', nextNominalMs))
-  } else findings.push(finding('NEXT', `it runs next at ${iso(nextNominalMs)}`, nextNominalMs))
+    findings.push(buildExplanation('OVERDUE', 'its next occurrence is overdue', nextNominalMs))
+  } else
+    findings.push(buildExplanation('NEXT', `it runs next at ${iso(nextNominalMs)}`, nextNominalMs))
   if (life.backlog !== undefined) {
     const { untilMs } = life.backlog
     findings.push(
-      finding('CATCHING_UP', `it catches up with what was missed until ${iso(untilMs)}`, 0),
+      buildExplanation(
+        'CATCHING_UP',
+        `it catches up with what was missed until ${iso(untilMs)}`,
+        0,
+      ),
     )
   }
   if (life.buffer.length > 0) {
-    findings.push(finding('WAITING', `${life.buffer.length} occurrences wait for runs to end`, 0))
+    findings.push(
+      buildExplanation('WAITING', `${life.buffer.length} occurrences wait for runs to end`, 0),
+    )
   }
   if (life.runningCount > 0) {
     const runs = life.runningCount === 1 ? '1 run is' : `${life.runningCount} runs are`
-    findings.push(finding('RUNNING', `${runs} not over`, 0))
+    findings.push(buildExplanation('RUNNING', `${runs} not over`, 0))
   }
   if (life.failuresInRow > 1) {
-    findings.push(finding('FAILING', `the last ${life.failuresInRow} runs failed`, 0))
+    findings.push(buildExplanation('FAILING', `the last ${life.failuresInRow} runs failed`, 0))
   }
   return findings
 }
 
-function policies({ policy }: ScheduleLife, allowsOwedRuns: boolean): Explanation[] {
+function explainPolicies({ policy }: ScheduleLife, allowsOwedRuns: boolean): Explanation[] {
   const { overlap, concurrentRunsMax, catchup, catchupRunsMax, catchupWindowMs } = policy
   const overlaps = {
     SKIP: 'the next is skipped',
@@ -362,26 +396,36 @@ function policies({ policy }: ScheduleLife, allowsOwedRuns: boolean): Explanatio
     ALL: `the newest ${catchupRunsMax} are made up, ${how}`,
   }
   const runs = concurrentRunsMax === 1 ? 'a run is' : `${concurrentRunsMax} runs are`
-  const findings = [finding('OVERLAP_POLICY', `while ${runs} still going, ${overlaps[overlap]}`, 0)]
+  const findings = [
+    buildExplanation('OVERLAP_POLICY', `while ${runs} still going, ${overlaps[overlap]}`, 0),
+  ]
   if (catchupWindowMs < Number.MAX_SAFE_INTEGER) {
     const isDefault = catchupWindowMs === apiLimits.catchupWindowMsDefault
     const longer = isDefault ? ' (or until the next is due, if that is longer)' : ''
-    const window = `${spanWords(catchupWindowMs)}${longer}`
+    const window = `${describeDuration(catchupWindowMs)}${longer}`
     const message = `if runs were missed in the last ${window}, ${catchups[catchup]}`
-    findings.push(finding('CATCHUP_POLICY', message, 0))
+    findings.push(buildExplanation('CATCHUP_POLICY', message, 0))
   }
   return findings
 }
 
 /** Explains upcoming times that a clock change moves or drops, or that a calendar excludes. */
-function special(times: ScheduleTimes, fromMs: number, aheadMs: number): Explanation[] {
+function explainIrregularTimes(
+  times: ScheduleTimes,
+  fromMs: number,
+  aheadMs: number,
+): Explanation[] {
   const { evaluator, stored } = times
   const untilMs = fromMs + aheadMs
   const zone = zoneOf(stored.message.spec?.timeZone || 'UTC')
   const findings = evaluator
     .skippedBetween(fromMs, untilMs, specialMax)
     .map(({ timeMs, reason }) => {
-      return finding(reason, `it does not run at ${iso(timeMs)}: ${reasons[reason]}`, timeMs)
+      return buildExplanation(
+        reason,
+        `it does not run at ${iso(timeMs)}: ${reasons[reason]}`,
+        timeMs,
+      )
     })
   let second = Math.floor(fromMs / 1000)
   while (second < untilMs / 1000 && findings.length < 2 * specialMax) {
@@ -391,8 +435,9 @@ function special(times: ScheduleTimes, fromMs: number, aheadMs: number): Explana
     let timeMs = evaluator.next(until * 1000 - 1)
     for (let looks = 0; timeMs !== undefined && looks < specialMax; looks += 1) {
       if (timeMs >= until * 1000 + 3 * 3_600_000 || timeMs >= untilMs) break
-      const note = evaluator.noteOf(timeMs)
-      if (note.includes('gap')) findings.push(finding('DST', `at ${iso(timeMs)}: ${note}`, timeMs))
+      const note = evaluator.explainMove(timeMs)
+      if (note.includes('gap'))
+        findings.push(buildExplanation('DST', `at ${iso(timeMs)}: ${note}`, timeMs))
       timeMs = evaluator.next(timeMs)
     }
     second = until

@@ -3,29 +3,30 @@
 import { parseSelector } from '#engine/kernel/label-selector'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { type RowFilter, rowMatches, rowOf } from '#engine/shard/query/schedule-rows'
+import { type RowFilter, rowMatches, buildScheduleRow } from '#engine/shard/query/schedule-rows'
 import type { ScheduleRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { checkTargetFilter } from '../tasks/filter-input.ts'
-import { type TimesContext, tryTimesOf } from './schedule-calls.ts'
+import { type TimesContext, tryCompileTimes } from './schedule-calls.ts'
 import { nextRunMs } from './schedule-output.ts'
 
 type Filter = MessageOutputs['ScheduleFilter'] | null
 export type Match = (schedule: ScheduleRecord) => boolean
 
-export function scheduleMatcher(context: TimesContext, v: Violations, filter: Filter): Match {
+export function compileScheduleFilter(context: TimesContext, v: Violations, filter: Filter): Match {
   if (filter === null) return () => true
   const nowMs = context.clock.wallMs()
   const fromMs = timestampMs(filter.nextRunFrom)
   const untilMs = timestampMs(filter.nextRunUntil)
   const overdueMs = durationMs(filter.overdueBy)
-  const ofRows = rowFilterOf(v, filter)
+  const ofRows = buildRowFilter(v, filter)
   if (overdueMs !== undefined && overdueMs < 0) v.add('filter.overdue_by', 'must not be negative')
   const checks: Match[] = []
-  if (Object.keys(ofRows).length > 0) checks.push((one) => rowMatches(ofRows, rowOf(one)))
+  if (Object.keys(ofRows).length > 0)
+    checks.push((one) => rowMatches(ofRows, buildScheduleRow(one)))
   if (fromMs !== undefined || untilMs !== undefined) {
     checks.push((schedule) => {
-      const nextMs = nextRunMs(schedule, tryTimesOf(context, schedule))
+      const nextMs = nextRunMs(schedule, tryCompileTimes(context, schedule))
       return nextMs !== 0 && nextMs >= (fromMs ?? 0) && nextMs < (untilMs ?? Infinity)
     })
   }
@@ -49,7 +50,7 @@ export function asksForNextRun(filter: Filter): boolean {
  * Builds the filter for the rows of the shards' search index. It covers every condition except
  * those on the next run time.
  */
-export function rowFilterOf(v: Violations, filter: Filter): RowFilter {
+export function buildRowFilter(v: Violations, filter: Filter): RowFilter {
   if (filter === null) return {}
   const { states, scheduleIdPrefix, scheduleIdContains, queues, target } = filter
   const labels = parseSelector(v, 'filter.label_selector', filter.labelSelector)

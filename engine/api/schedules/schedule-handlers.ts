@@ -1,7 +1,7 @@
 // Binds all methods on schedules to one context, so that they share the cache of compiled times.
 
 import { LimitView } from '#engine/scheduler/limits/limit-view'
-import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
 import { forecastMethods } from '../forecast/forecast-service.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { type Handlers, serve } from '../request/methods.ts'
@@ -16,7 +16,7 @@ import { scheduleReadMethods } from './schedule-reads.ts'
 import { scheduleWriteMethods } from './schedule-service.ts'
 
 export function scheduleService(node: ServiceContext, { keepsCompleted = false } = {}): Handlers {
-  const sources = sourcesOf(() => node.view, node.random)
+  const sources = createTimeSources(() => node.view, node.random)
   const context = { ...node, sources, cache: new ScheduleCache(sources), keepsCompleted }
   const writes = [
     scheduleWriteMethods,

@@ -1,14 +1,17 @@
 // Validates a submitted schedule and its policies, fills in the defaults, and converts it to the
 // stored form. tasks/task-input.ts parses the task template, and schedule/spec.ts the times.
 
-import { atLeastMinimum, retentionsOf } from '#engine/catalog/retention'
+import { clampToMinimumRetention, resolveRetentions } from '#engine/catalog/retention'
 import { defaultQueue } from '#engine/kernel/default-names'
 import type { FieldViolation } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { definitionFaults, SpecError } from '#engine/schedule/index'
-import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { validateNewDefinition, SpecError } from '#engine/schedule/index'
+import {
+  compileScheduleTimes,
+  type ScheduleTimes,
+} from '#engine/scheduler/schedules/schedule-times'
 import {
   decodeSchedule,
   retainedLocalDays,
@@ -29,7 +32,7 @@ import {
   type FieldPath,
 } from '../request/policy-input.ts'
 import { refresh } from '../request/resource-calls.ts'
-import { untilNextRun } from '../request/retry-input.ts'
+import { capRetryAgeAtNextRun } from '../request/retry-input.ts'
 import type { Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
 import { connectionsOf } from '../tasks/message-input.ts'
@@ -41,11 +44,11 @@ import {
   resolveSecrets,
 } from '../tasks/task-defaults.ts'
 import { jitterRange } from '../tasks/task-extras.ts'
-import { callbacksOf, definitionOf, scheduleEvents } from '../tasks/task-input.ts'
+import { parseCallbacks, parseTaskDefinition, scheduleEvents } from '../tasks/task-input.ts'
 import { addedSecrets } from '../tasks/webhook-references.ts'
 import type { ScheduleContext } from './schedule-calls.ts'
-import { currentOf } from './schedule-output.ts'
-import { zoneFault } from './schedule-warnings.ts'
+import { toSubmittedSchedule } from './schedule-output.ts'
+import { describeZoneAbbreviation } from './schedule-warnings.ts'
 
 export interface CheckedSchedule {
   readonly stored: StoredSchedule
@@ -71,7 +74,7 @@ export async function checkSchedule(
 ): Promise<CheckedSchedule> {
   const { namespace, key, nowMs, before } = subject
   // Whatever an update leaves unchanged was accepted before, and stays valid.
-  const known = before && currentOf(before)
+  const known = before && toSubmittedSchedule(before)
   const message = withDefaults(given)
   const own = message.taskTemplate ?? {}
   const references = {
@@ -93,9 +96,9 @@ export async function checkSchedule(
   checkPolicies(message, v)
   checkCalendars(context, v, namespace, message)
   checkReferences(context, references, { violations: v, path: templatePath })
-  const { jitter: inherited, ...task } = inherit(context, namespace, templateOf(message))
-  const template = definitionOf(task, { ...input, path: templatePath })
-  const callbacks = scheduleCallbacks(message, input)
+  const { jitter: inherited, ...task } = inherit(context, namespace, templateToTask(message))
+  const template = parseTaskDefinition(task, { ...input, path: templatePath })
+  const callbacks = parseScheduleCallbacks(message, input)
   const jitter = message.jitter ?? inherited
   checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, jitterRange)
   const unchangedDays = before && retainedLocalDays(decodeSchedule(before.spec), given.spec)
@@ -115,12 +118,12 @@ export async function checkSchedule(
   const holdsUp = message.overlapPolicy !== 'OVERLAP_POLICY_ALLOW_ALL'
   const nextMs = (): number[] => times.evaluator.preview(nowMs, apiLimits.nextTimesCount)
   const isOpen = holdsUp && !task.retryPolicy?.maxAge && template.retry.maxAttempts === 0
-  const retry = isOpen ? untilNextRun(template.retry, nextMs()) : template.retry
+  const retry = isOpen ? capRetryAgeAtNextRun(template.retry, nextMs()) : template.retry
   return {
     stored,
     template: { ...template, fireAtMs: 0, retry },
     skippedSpec: encodeSpec({ ...content, payload: noBytes, metadata: {} }),
-    policy: policyOf(message, callbacks, times.evaluator.followsRuns),
+    policy: buildSchedulePolicy(message, callbacks, times.evaluator.followsRuns),
     times,
   }
 }
@@ -220,19 +223,22 @@ function checkCalendars(
 }
 
 /** Converts the task template to a task, adding the schedule's labels and retention. */
-function templateOf({ taskTemplate, labels, retention }: ScheduleMessage): WireTask {
+function templateToTask({ taskTemplate, labels, retention }: ScheduleMessage): WireTask {
   return {
     ...taskTemplate,
     labels: { ...labels, ...taskTemplate?.labels },
-    retention: atLeastMinimum(retention?.maxAge),
-    inheritedRetentions: retentionsOf([], { deadLetters: null, policies: [retention] }),
+    retention: clampToMinimumRetention(retention?.maxAge),
+    inheritedRetentions: resolveRetentions([], { deadLetters: null, policies: [retention] }),
   }
 }
 
-function scheduleCallbacks(message: ScheduleMessage, context: InputContext): ScheduleCallback[] {
+function parseScheduleCallbacks(
+  message: ScheduleMessage,
+  context: InputContext,
+): ScheduleCallback[] {
   const { callbacks, taskTemplate, labels } = message
   const owner = { callbacks, labels, queue: taskTemplate?.queue ?? '' }
-  return callbacksOf(owner, context, scheduleEvents).map((callback, position) => {
+  return parseCallbacks(owner, context, scheduleEvents).map((callback, position) => {
     const failures = callbacks[position]?.consecutiveFailures ?? 0
     const field = `${path}callbacks[${position}].consecutive_failures`
     if (callback.events.length > 0) {
@@ -243,7 +249,7 @@ function scheduleCallbacks(message: ScheduleMessage, context: InputContext): Sch
 }
 
 /** Compiles the times of an unsaved spec for a preview. Throws if the spec is invalid. */
-export function timesOfSpec(
+export function compileUnsavedSpec(
   context: ScheduleContext,
   key: string,
   spec: MessageOutputs['ScheduleSpec'],
@@ -275,11 +281,12 @@ function compile(
   const report = (faults: readonly FieldViolation[]): void => {
     for (const { field, description } of faults) v.add(`${at}.${field}`, description)
   }
-  report(definitionFaults(spec, known ?? undefined))
-  const ofZone = spec.timeZone === known?.timeZone ? undefined : zoneFault(spec.timeZone)
+  report(validateNewDefinition(spec, known ?? undefined))
+  const ofZone =
+    spec.timeZone === known?.timeZone ? undefined : describeZoneAbbreviation(spec.timeZone)
   if (ofZone !== undefined) v.add(`${at}.time_zone`, ofZone)
   try {
-    const times = compiledOf(key, stored, sources)
+    const times = compileScheduleTimes(key, stored, sources)
     if (!v.any) return times
   } catch (error) {
     if (!(error instanceof SpecError)) throw error
@@ -289,24 +296,24 @@ function compile(
 }
 
 /** Strips an enum value's prefix. The cast is safe because the codec rejects unknown values. */
-function nameOf<T extends string, P extends string>(
+function stripEnumPrefix<T extends string, P extends string>(
   text: `${P}${NoInfer<T> | 'UNSPECIFIED'}`,
   prefix: P,
 ): T {
   return text.slice(prefix.length) as T
 }
 
-function policyOf(
+function buildSchedulePolicy(
   message: ScheduleMessage,
   callbacks: readonly ScheduleCallback[],
   followsRuns: boolean,
 ): SchedulePolicy {
   const { catchup, pausePolicy, completion } = message
   return {
-    overlap: nameOf(message.overlapPolicy, 'OVERLAP_POLICY_'),
+    overlap: stripEnumPrefix(message.overlapPolicy, 'OVERLAP_POLICY_'),
     concurrentRunsMax: message.maxConcurrentRuns,
     bufferMax: message.bufferLimit,
-    catchup: nameOf(catchup?.mode ?? 'CATCHUP_MODE_ONCE', 'CATCHUP_MODE_'),
+    catchup: stripEnumPrefix(catchup?.mode ?? 'CATCHUP_MODE_ONCE', 'CATCHUP_MODE_'),
     catchupWindowMs: durationMs(catchup?.window) ?? apiLimits.catchupWindowMsDefault,
     catchupRunsMax: catchup?.maxCatchupRuns ?? apiLimits.catchupRunsDefault,
     graceMs: durationMs(catchup?.misfireGrace) ?? apiLimits.misfireGraceMsDefault,

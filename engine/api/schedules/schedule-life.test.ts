@@ -9,22 +9,22 @@ import { nextTurn } from '#engine/testing/solo-raft-group'
 import {
   at,
   get,
-  make,
+  createTestSchedule,
   minuteMs,
   occurrences,
   type Page,
   start,
-  taskOf,
-  type TaskTold,
+  fetchTask,
+  type TaskResponse,
   template,
-  type Told,
+  type ScheduleResponse,
 } from '../testing/schedule-requests.ts'
 
 test('every occurrence of a pause is a SKIPPED one, also before it is over', async (t) => {
   const { fixture, startMs } = await start(t)
-  await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
+  await createTestSchedule(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   await fixture.pass(minuteMs)
-  const paused = await fixture.schedules<{ schedule: Told }>('PauseSchedule', {
+  const paused = await fixture.schedules<{ schedule: ScheduleResponse }>('PauseSchedule', {
     scheduleId: 's',
     reason: 'too loud',
     until: at(startMs + 60 * minuteMs + 1),
@@ -64,7 +64,7 @@ test('every occurrence of a pause is a SKIPPED one, also before it is over', asy
 test('resume says what it will release, and releases that', async (t) => {
   const { fixture, startMs } = await start(t)
   const catchup = { mode: 'CATCHUP_MODE_ALL', maxCatchupRuns: 3 }
-  await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_BUFFER_ALL', catchup })
+  await createTestSchedule(fixture, { overlapPolicy: 'OVERLAP_POLICY_BUFFER_ALL', catchup })
   await fixture.schedules('PauseSchedule', { scheduleId: 's' })
   await fixture.pass(10 * minuteMs + 30_000)
   const preview = { scheduleId: 's', catchUp: true, validateOnly: true }
@@ -91,11 +91,14 @@ test('resume says what it will release, and releases that', async (t) => {
 
 test('after a resumption the next run is told, not one of the pause', async (t) => {
   const { fixture, startMs } = await start(t)
-  await make(fixture, {})
+  await createTestSchedule(fixture, {})
   await fixture.schedules('PauseSchedule', { scheduleId: 's' })
   await fixture.pass(10 * minuteMs + 30_000)
   const request = { scheduleId: 's' }
-  const { schedule } = await fixture.schedules<{ schedule: Told }>('ResumeSchedule', request)
+  const { schedule } = await fixture.schedules<{ schedule: ScheduleResponse }>(
+    'ResumeSchedule',
+    request,
+  )
   // The leader has not yet recorded the ten occurrences that fell into the pause.
   const next = [at(startMs + 11 * minuteMs)]
   assert.deepEqual(JSON.stringify(schedule.nextTimes), JSON.stringify(next))
@@ -107,9 +110,9 @@ test('after a resumption the next run is told, not one of the pause', async (t) 
 
 test('a manual run is marked, obeys the policy, takes overrides, and is made once', async (t) => {
   const { fixture } = await start(t)
-  await make(fixture, {})
-  const trigger = (more: object): Promise<{ task: TaskTold }> =>
-    fixture.schedules<{ task: TaskTold }>('TriggerSchedule', { scheduleId: 's', ...more })
+  await createTestSchedule(fixture, {})
+  const trigger = (more: object): Promise<{ task: TaskResponse }> =>
+    fixture.schedules<{ task: TaskResponse }>('TriggerSchedule', { scheduleId: 's', ...more })
   const first = (await trigger({ requestId: 'r1' })).task
   assert.equal(first.triggerSource, 'TRIGGER_SOURCE_MANUAL')
   assert.equal((await trigger({ requestId: 'r1' })).task.taskId, first.taskId)
@@ -141,7 +144,7 @@ test('a manual run is marked, obeys the policy, takes overrides, and is made onc
 
 test('a backfill runs what did not run, counts before, and can be repeated', async (t) => {
   const { fixture, startMs } = await start(t)
-  await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
+  await createTestSchedule(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   await fixture.schedules('PauseSchedule', { scheduleId: 's' })
   await fixture.pass(100 * minuteMs)
   await fixture.schedules('ResumeSchedule', { scheduleId: 's' })
@@ -228,7 +231,7 @@ test('times of saved and unsaved schedules, with clock changes and calendars tol
     ['UNSPECIFIED', 'CALENDAR', 'UNSPECIFIED'],
   )
   assert.ok(december.endReached)
-  await make(fixture, { jitter: { max: { seconds: '30' } } })
+  await createTestSchedule(fixture, { jitter: { max: { seconds: '30' } } })
   const saved = await times({ scheduleId: 's', count: 2 })
   assert.ok(saved.times.every(({ runTime }) => runTime !== null))
   await assert.rejects(times({}), /one of the two/)
@@ -248,7 +251,7 @@ test('explain tells what it means, when it runs, why it ran and why not', async 
     const asked = { scheduleId: 's', atTime: at(startMs + minutes * minuteMs) }
     return (await explain(asked)).explanations.map(({ code }) => code).join(' ')
   }
-  await make(fixture, {})
+  await createTestSchedule(fixture, {})
   await fixture.pass(minuteMs)
   await fixture.pass(minuteMs)
   const told = await explain({ scheduleId: 's' })
@@ -277,7 +280,7 @@ test('a run that waits for its retry is named, with until when and what to do', 
   // If this breaks, a schedule that does nothing for hours does not say why.
   const { fixture, startMs } = await start(t)
   const retryPolicy = { maxAttempts: 5, minBackoff: { seconds: '7200' }, jitter: 0 }
-  await make(fixture, { taskTemplate: { ...template, retryPolicy } })
+  await createTestSchedule(fixture, { taskTemplate: { ...template, retryPolicy } })
   await fixture.pass(minuteMs)
   const { lastTaskId } = await get(fixture)
   const codes = async (): Promise<{ readonly code: string; readonly message: string }[]> => {
@@ -301,7 +304,7 @@ test('a run that waits for its retry is named, with until when and what to do', 
 
 test('after an outage: one run stands for what was missed, and says so', async (t) => {
   const { fixture, startMs } = await start(t)
-  await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
+  await createTestSchedule(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   await fixture.pass(50 * minuteMs + 90_000)
   const { stats } = await get(fixture)
   assert.equal(stats.missedCount, '50')
@@ -310,7 +313,7 @@ test('after an outage: one run stands for what was missed, and says so', async (
   assert.equal(all.length, 51)
   assert.equal(all.filter((one) => one.endsWith('SKIPPED CATCHUP_POLICY')).length, 50)
   const { lastTaskId } = await get(fixture)
-  const task = await taskOf(fixture, lastTaskId)
+  const task = await fetchTask(fixture, lastTaskId)
   assert.equal(task.missedCount, 50)
   const filter = { scheduleId: 's', skipReasons: ['SKIP_REASON_CATCHUP_POLICY'] }
   const found = await fixture.ask<Page>('TaskService/ListTasks', { filter })

@@ -173,7 +173,7 @@ async function restart(world: World): Promise<void> {
 async function pass({ prng, model, fixture }: World): Promise<void> {
   await fixture.pass(prng.pick([1, 900, 5_000, 30_000, 61_000, 400_000, 4_000_000]))
   for (const [nominalMs, { atMs }] of model.ends) {
-    const isRemoved = ['COMPLETED', 'FAILED'].includes(model.fates.get(nominalMs) ?? '')
+    const isRemoved = ['COMPLETED', 'FAILED'].includes(model.outcomes.get(nominalMs) ?? '')
     if (isRemoved && atMs + retentionMs <= fixture.nowMs) model.forget(nominalMs)
   }
 }

@@ -10,11 +10,11 @@ import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import {
   at,
   get,
-  make,
+  createTestSchedule,
   minuteMs,
   start,
   template,
-  type Told,
+  type ScheduleResponse,
 } from '../testing/schedule-requests.ts'
 
 const everySecond = { cron: ['* * * * * *'] }
@@ -26,15 +26,15 @@ async function running(fixture: ScheduleFixture, scheduleId: string): Promise<nu
   return Number((await fixture.ask<{ count: string }>('TaskService/CountTasks', { filter })).count)
 }
 
-const skippedOf = ({ stats }: Told): number =>
+const skippedOf = ({ stats }: ScheduleResponse): number =>
   stats.skipped.reduce((sum, { count }) => sum + Number(count), 0)
 
 test('a million missed: the newest ten thousand run, the others are on record', async (t) => {
   const { fixture } = await start(t)
   const catchup = { mode: 'CATCHUP_MODE_ALL', maxCatchupRuns: 10_000, window }
   const overlapPolicy = 'OVERLAP_POLICY_ALLOW_ALL'
-  await make(fixture, { spec: everySecond, catchup, overlapPolicy })
-  await make(fixture, { scheduleId: 'other' })
+  await createTestSchedule(fixture, { spec: everySecond, catchup, overlapPolicy })
+  await createTestSchedule(fixture, { scheduleId: 'other' })
   const beganMs = systemClock.monotonicMs()
   await fixture.pass(1_000_000_000)
   t.diagnostic(`caught up in ${Math.round(systemClock.monotonicMs() - beganMs)} ms`)
@@ -59,7 +59,7 @@ test('a million missed by two hundred: one run stands for all of each', async (t
   const count = 200
   for (let i = 0; i < count; i += 1) {
     const catchup = { mode: i % 2 === 0 ? 'CATCHUP_MODE_ONCE' : 'CATCHUP_MODE_SKIP', window }
-    await make(fixture, {
+    await createTestSchedule(fixture, {
       scheduleId: `s-${i}`,
       spec: everySecond,
       catchup,
@@ -80,12 +80,12 @@ test('times that hide behind exclusions hold up nobody, and are looked for again
   const { fixture, startMs } = await start(t)
   // Every second of the days 1 to 28 is excluded, so the search must pass all of them.
   const hidden = { cron: ['* * * * * *'], excludeCron: ['* * * 1-28 * *'], timeZone: 'UTC' }
-  const asked = make(fixture, { scheduleId: 'hidden', spec: hidden })
+  const asked = createTestSchedule(fixture, { scheduleId: 'hidden', spec: hidden })
   const refused = await asked.then(
     () => '',
     (error: unknown) => String(error),
   )
-  await make(fixture, {})
+  await createTestSchedule(fixture, {})
   await fixture.pass(5 * minuteMs)
   const { stats } = await get(fixture)
   assert.ok(Number(stats.runCount) > 0)
@@ -103,7 +103,7 @@ test('a search for the next time that gives up says so, and goes on', async (t) 
     times: [at(startMs + minuteMs)],
     excludeCron: ['0 0 * * *', '0 0 7 * * ? 1970-2150'],
   }
-  await make(fixture, { spec })
+  await createTestSchedule(fixture, { spec })
   await fixture.pass(minuteMs)
   assert.equal(Number((await get(fixture)).stats.runCount), 1)
   const explained = async (): Promise<string> => {

@@ -6,7 +6,7 @@ import { tzdataVersion } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { specToWire } from '#engine/shard/codec/task-spec'
-import { etagOf, visibleState } from '#engine/shard/task-output'
+import { formatEtag, visibleState } from '#engine/shard/task-output'
 import {
   idOf,
   lifeOf,
@@ -18,7 +18,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import { apiLimits, type MessageOutputs, wholeMessage } from '#proto'
-import { summaryOf } from './schedule-summary.ts'
+import { summarizeSpec } from './schedule-summary.ts'
 
 /** The maximum length of `running_task_ids`. */
 const runningNamedMax = 100
@@ -49,7 +49,7 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Ou
     metadata: view.full ? message.metadata : {},
     taskTemplate: view.full ? template : { ...template, payload: new Uint8Array(0), metadata: {} },
     state: stateOf(schedule),
-    etag: etagOf(schedule.version),
+    etag: formatEtag(schedule.version),
     version: String(schedule.version),
     createTime: toTimestamp(schedule.createdAtMs),
     updateTime: toTimestamp(schedule.updatedAtMs),
@@ -61,11 +61,11 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Ou
     lastTaskState: `TASK_STATE_${lastTask ? visibleState(lastTask, view.clockMs) : 'UNSPECIFIED'}`,
     remainingRuns: String(remainingRuns(life)),
     runningTaskIds: view.full ? life.runs.slice(0, runningNamedMax).map(runId) : [],
-    stats: statsOf(life),
+    stats: statsToWire(life),
     tzdataVersion,
     shard: view.shard,
     expireTime: toTimestamp(expiresMs(life)),
-    specSummary: message.spec === null ? '' : summaryOf(schedule.key, message.spec, localDays),
+    specSummary: message.spec === null ? '' : summarizeSpec(schedule.key, message.spec, localDays),
   }
 }
 
@@ -84,7 +84,7 @@ export function stateOf(schedule: ScheduleRecord): ScheduleMessage['state'] {
 }
 
 /** Reconstructs the fields that the client defined, including the payload. */
-export function currentOf(schedule: ScheduleRecord): ScheduleMessage {
+export function toSubmittedSchedule(schedule: ScheduleRecord): ScheduleMessage {
   const { message } = decodeSchedule(schedule.spec)
   return { ...message, taskTemplate: templateToWire(schedule, message) }
 }
@@ -124,7 +124,7 @@ function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
       ? []
       : times.evaluator.preview(Math.max(untilMs, life.settledMs + 1), count)
   }
-  const next = awaitedMs(schedule, times)
+  const next = findNextRunnableMs(schedule, times)
   if (next === 0) return []
   // The preview omits a time that is relative to the end of the previous run, so prepend it.
   const listed = times.evaluator.preview(next, count)
@@ -135,7 +135,10 @@ function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
  * Finds the next scheduled time that will run, or 0 if there is none. It passes over times in a
  * past pause, which the shard may not have recorded as skipped yet.
  */
-export function awaitedMs(schedule: ScheduleRecord, times: ScheduleTimes | undefined): number {
+export function findNextRunnableMs(
+  schedule: ScheduleRecord,
+  times: ScheduleTimes | undefined,
+): number {
   let nextMs = schedule.nextNominalMs
   if (times === undefined || times.evaluator.followsRuns) return nextMs
   for (const { fromMs, untilMs } of lifeOf(schedule).pauses) {
@@ -146,7 +149,7 @@ export function awaitedMs(schedule: ScheduleRecord, times: ScheduleTimes | undef
 }
 
 export function nextRunMs(schedule: ScheduleRecord, times: ScheduleTimes | undefined): number {
-  const nextNominalMs = awaitedMs(schedule, times)
+  const nextNominalMs = findNextRunnableMs(schedule, times)
   if (schedule.paused || nextNominalMs === 0) return 0
   const jitter = times?.stored.jitter
   // Random jitter is not known in advance, so it is left out.
@@ -168,7 +171,7 @@ function expiresMs({ endedAtMs, policy }: ScheduleLife): number {
   return endedAtMs === 0 || deleteAfterMs === undefined ? 0 : endedAtMs + deleteAfterMs
 }
 
-function statsOf(life: ScheduleLife): Output<'ScheduleStats'> {
+function statsToWire(life: ScheduleLife): Output<'ScheduleStats'> {
   const { counts } = life
   const skipped = skipReasons.flatMap((reason, at) => {
     const count = counts.skipped[at] ?? 0

@@ -12,22 +12,27 @@ import {
   type Position,
   type ScheduleSearch,
 } from '#engine/shard/query/schedule-index'
-import { rankOf, type RowFilter, rowOf } from '#engine/shard/query/schedule-rows'
+import { computeRank, type RowFilter, buildScheduleRow } from '#engine/shard/query/schedule-rows'
 import { idOf, keyPrefix, lifeOf, occurrenceKey, type ScheduleRecord } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { checkPaging, type Paging } from '../request/paging.ts'
-import { pageOf } from '../request/resource-calls.ts'
+import { paginate } from '../request/resource-calls.ts'
 import { allShards, deadlineOf, isStale, onEveryShard, readShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import {
   readSchedule,
   type ScheduleContext,
   type ScheduleMethods,
-  scheduleReply,
-  tryTimesOf,
+  buildScheduleReply,
+  tryCompileTimes,
 } from './schedule-calls.ts'
-import { asksForNextRun, type Match, rowFilterOf, scheduleMatcher } from './schedule-filter.ts'
+import {
+  asksForNextRun,
+  type Match,
+  buildRowFilter,
+  compileScheduleFilter,
+} from './schedule-filter.ts'
 import { nextRunMs, scheduleToWire, stateOf } from './schedule-output.ts'
 
 /** The number of schedules to read from a shard in one call. */
@@ -51,7 +56,7 @@ interface Page {
 }
 
 /** The schedules that a request asks for. */
-interface Source {
+interface ScheduleQuery {
   readonly context: ScheduleContext
   readonly call: CallContext
   /** The namespace to list, or '' for all namespaces. */
@@ -69,14 +74,16 @@ const bytesOf = ({ schedule }: Found): number => scheduleBytes(schedule)
 export const scheduleReadMethods: ScheduleMethods = {
   async GetSchedule(context, request, call) {
     const read = await readSchedule(context, request, call)
-    return { schedule: await scheduleReply(context, read, request.view !== 'VIEW_BASIC', call) }
+    return {
+      schedule: await buildScheduleReply(context, read, request.view !== 'VIEW_BASIC', call),
+    }
   },
 
   async ListSchedules(context, request, call) {
     const v = new Violations()
-    const source = sourceOf(context, v, request, call)
+    const source = parseScheduleQuery(context, v, request, call)
     const paging = checkPaging(v, request)
-    const order = orderOf(v, request.orderBy)
+    const order = parseOrder(v, request.orderBy)
     v.check()
     const { page, nextPageToken } = await findPage(source, order, paging)
     return { schedules: await toWire(source, page, request.view === 'VIEW_FULL'), nextPageToken }
@@ -84,11 +91,11 @@ export const scheduleReadMethods: ScheduleMethods = {
 
   async CountSchedules(context, request, call) {
     const v = new Violations()
-    const source = sourceOf(context, v, request, call)
+    const source = parseScheduleQuery(context, v, request, call)
     v.check()
     const { filter } = source
     if (filter !== undefined) return await countByIndex(source, filter)
-    const all = await collect(source)
+    const all = await loadAllMatching(source)
     const byState = Object.groupBy(all, ({ schedule }) => stateOf(schedule))
     return {
       count: String(all.length),
@@ -99,18 +106,18 @@ export const scheduleReadMethods: ScheduleMethods = {
   },
 }
 
-function sourceOf(
+function parseScheduleQuery(
   context: ScheduleContext,
   v: Violations,
   request: RequestOf<'CountSchedules'>,
   call: CallContext,
-): Source {
+): ScheduleQuery {
   const { namespace: given, filter } = request
   const namespace = given === '-' ? '' : checkNamespace(v, 'namespace', given)
-  const matches = scheduleMatcher(context, v, filter)
+  const matches = compileScheduleFilter(context, v, filter)
   const isSearched = context.router.allows('scheduleSearch') && !asksForNextRun(filter)
-  // Discard the violations here, because `scheduleMatcher` has already added them to `v`.
-  const ofRows = isSearched ? rowFilterOf(new Violations(), filter) : undefined
+  // Discard the violations here, because `compileScheduleFilter` has already added them to `v`.
+  const ofRows = isSearched ? buildRowFilter(new Violations(), filter) : undefined
   return { context, call, namespace, stale: isStale(request), matches, filter: ofRows }
 }
 
@@ -118,7 +125,7 @@ function sourceOf(
  * Reads a page from the search index, by a scan in id order, or by sorting in memory. All three
  * strategies use the same page tokens, so the strategy may change between pages.
  */
-function findPage(source: Source, order: Order, paging: Paging): Promise<Page> {
+function findPage(source: ScheduleQuery, order: Order, paging: Paging): Promise<Page> {
   const { filter } = source
   const { by, descending } = order
   const isById = by === 'schedule_id' && !descending
@@ -130,7 +137,7 @@ function findPage(source: Source, order: Order, paging: Paging): Promise<Page> {
   return isById ? pageById(source, paging) : pageByOrder(source, order, paging)
 }
 
-function search(source: Source, query: Omit<ScheduleSearch, 'namespace'>) {
+function search(source: ScheduleQuery, query: Omit<ScheduleSearch, 'namespace'>) {
   const { context, call, namespace, stale } = source
   return onEveryShard(context, call, async (shard, deadlineMs) => {
     const asked = { ...query, namespace, stale }
@@ -139,7 +146,7 @@ function search(source: Source, query: Omit<ScheduleSearch, 'namespace'>) {
 }
 
 async function countByIndex(
-  source: Source,
+  source: ScheduleQuery,
   filter: RowFilter,
 ): Promise<Output<'CountSchedulesResponse'>> {
   const query = { filter, order: 'schedule_id', descending: false, after: null, limit: 0 } as const
@@ -155,7 +162,7 @@ async function countByIndex(
 }
 
 async function pageByIndex(
-  source: Source,
+  source: ScheduleQuery,
   query: Pick<ScheduleSearch, 'filter' | 'order' | 'descending'>,
   { pageToken, pageSize }: Paging,
 ): Promise<Page> {
@@ -182,15 +189,15 @@ async function pageByIndex(
   const page = sure.slice(0, countThatFits(sure, pageSize, bytesOf))
   const last = page.length < sure.length ? page.at(-1)?.at : cut
   if (last === undefined) return { page, nextPageToken: '' }
-  return { page, nextPageToken: isById ? last.key.slice(prefix.length) : tokenOf(last) }
+  return { page, nextPageToken: isById ? last.key.slice(prefix.length) : formatPageToken(last) }
 }
 
-function tokenOf({ rank, key }: Position): string {
+function formatPageToken({ rank, key }: Position): string {
   return `${String(rank).padStart(16, '0')} ${key}`
 }
 
 /** Merges the shards' pages, each of which is in key order. */
-async function pageById(source: Source, { pageToken, pageSize }: Paging): Promise<Page> {
+async function pageById(source: ScheduleQuery, { pageToken, pageSize }: Paging): Promise<Page> {
   const isEnough = (count: number, pages: number): boolean => count >= pageSize || pages === 4
   const shards = allShards(source.context)
   const parts = await Promise.all(shards.map((shard) => scan(source, shard, pageToken, isEnough)))
@@ -205,26 +212,27 @@ async function pageById(source: Source, { pageToken, pageSize }: Paging): Promis
   return { page, nextPageToken: last === undefined ? (cut ?? '') : id(last) }
 }
 
-async function pageByOrder(source: Source, order: Order, paging: Paging): Promise<Page> {
-  const all = await collect(source)
+async function pageByOrder(source: ScheduleQuery, order: Order, paging: Paging): Promise<Page> {
+  const all = await loadAllMatching(source)
   const keyed = all.map((one) => ({ ...one, token: sortKey(source, order, one.schedule) }))
-  const { items, nextPageToken } = pageOf(keyed, { ...paging, ...order }, ({ token }) => token)
+  const { items, nextPageToken } = paginate(keyed, { ...paging, ...order }, ({ token }) => token)
   const page = items.slice(0, countThatFits(items, paging.pageSize, bytesOf))
   const last = page.length < items.length ? page.at(-1) : undefined
   return { page, nextPageToken: last?.token ?? nextPageToken }
 }
 
 /** Builds a string that sorts in the requested order. It also serves as the page token. */
-function sortKey({ context }: Source, { by }: Order, schedule: ScheduleRecord): string {
+function sortKey({ context }: ScheduleQuery, { by }: Order, schedule: ScheduleRecord): string {
   const { key } = schedule
   if (by === 'schedule_id') return key
-  if (by !== 'next_run_time') return tokenOf({ rank: rankOf(by, rowOf(schedule)), key })
+  if (by !== 'next_run_time')
+    return formatPageToken({ rank: computeRank(by, buildScheduleRow(schedule)), key })
   // Schedules without a next run come last.
-  const rank = nextRunMs(schedule, tryTimesOf(context, schedule)) || Number.MAX_SAFE_INTEGER
-  return tokenOf({ rank, key })
+  const rank = nextRunMs(schedule, tryCompileTimes(context, schedule)) || Number.MAX_SAFE_INTEGER
+  return formatPageToken({ rank, key })
 }
 
-async function collect(source: Source): Promise<Found[]> {
+async function loadAllMatching(source: ScheduleQuery): Promise<Found[]> {
   let all: Found[] = []
   for (const shard of allShards(source.context)) {
     const room = schedulesSortedMax - all.length
@@ -239,7 +247,7 @@ async function collect(source: Source): Promise<Found[]> {
 
 /** Reads a shard page by page. If it stops before the end, `cutAt` is the last id scanned. */
 async function scan(
-  { context, namespace, stale, call, matches }: Source,
+  { context, namespace, stale, call, matches }: ScheduleQuery,
   shard: RaftGroupId,
   afterId: string,
   isEnough: (count: number, pages: number) => boolean,
@@ -258,7 +266,7 @@ async function scan(
 
 /** Converts schedules to API messages. Reading their newest tasks takes one call per shard. */
 async function toWire(
-  source: Source,
+  source: ScheduleQuery,
   page: readonly Found[],
   full: boolean,
 ): Promise<Output<'Schedule'>[]> {
@@ -272,7 +280,7 @@ async function toWire(
   const lastTasks = new Map(tasks.map((task) => [task?.key, task]))
   return page.map((found) => {
     const lastTask = lastTasks.get(lastKey(found))
-    const times = tryTimesOf(context, found.schedule)
+    const times = tryCompileTimes(context, found.schedule)
     return scheduleToWire(found.schedule, { ...found, full, times, lastTask })
   })
 }
@@ -290,7 +298,7 @@ interface Order {
   readonly descending: boolean
 }
 
-function orderOf(v: Violations, text: string): Order {
+function parseOrder(v: Violations, text: string): Order {
   const [field, direction = 'asc', more] = text.trim().split(/\s+/)
   const by = orders.find((order) => order === field)
   const isDirection = direction === 'asc' || direction === 'desc'

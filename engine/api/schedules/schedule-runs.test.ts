@@ -17,11 +17,11 @@ import {
 import {
   at,
   get,
-  make,
+  createTestSchedule,
   minuteMs,
   occurrences,
-  taskOf,
-  type TaskTold,
+  fetchTask,
+  type TaskResponse,
 } from '../testing/schedule-requests.ts'
 
 const scheduleId = 's'
@@ -30,7 +30,11 @@ const scheduleId = 's'
 async function setUp(t: TestContext, overlap: string, more: object = {}, level?: number) {
   const { fixture, startMs } = await startAtLevel(t, level)
   const taskTemplate = { target: { worker: {} }, attemptTimeout: toDuration(3_600_000) }
-  await make(fixture, { overlapPolicy: `OVERLAP_POLICY_${overlap}`, taskTemplate, ...more })
+  await createTestSchedule(fixture, {
+    overlapPolicy: `OVERLAP_POLICY_${overlap}`,
+    taskTemplate,
+    ...more,
+  })
   const id = (minute: number): string => runId(startMs + minute * minuteMs)
   return {
     fixture,
@@ -214,8 +218,8 @@ test('a paused schedule that an update ends keeps the skips so far, and lists no
 test('a buffered run can be read and awaited by its id', async (t) => {
   const { fixture, id, pass } = await setUp(t, 'BUFFER_ALL')
   await pass(2)
-  const waited = fixture.ask<{ task: TaskTold }>('TaskService/WaitTask', { taskId: id(2) })
-  assert.equal((await taskOf(fixture, id(2))).state, 'TASK_STATE_READY')
+  const waited = fixture.ask<{ task: TaskResponse }>('TaskService/WaitTask', { taskId: id(2) })
+  assert.equal((await fetchTask(fixture, id(2))).state, 'TASK_STATE_READY')
   await fixture.run(id(1), 'SUCCEEDED')
   await fixture.run(id(2), 'SUCCEEDED')
   assert.equal((await waited).task.state, 'TASK_STATE_COMPLETED')

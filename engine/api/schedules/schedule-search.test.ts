@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { MessageOutputs } from '#proto'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { make, minuteMs, start, template } from '../testing/schedule-requests.ts'
+import { createTestSchedule, minuteMs, start, template } from '../testing/schedule-requests.ts'
 
 type Listed = MessageOutputs['ListSchedulesResponse']
 
@@ -34,7 +34,7 @@ async function failLastRun(fixture: ScheduleFixture, scheduleId: string): Promis
 test('any part of an id is found, failing schedules come first, and counts follow changes', async (t) => {
   const { fixture } = await start(t)
   for (const scheduleId of ['audit', 'backup-db', 'nightly-Backup', 'report']) {
-    await make(fixture, { scheduleId })
+    await createTestSchedule(fixture, { scheduleId })
   }
   const filter = { scheduleIdContains: 'BACKUP' }
   assert.deepEqual(await idsOf(fixture, { filter }), ['backup-db', 'nightly-Backup'])
@@ -61,7 +61,7 @@ test('the shards find what reading all schedules finds, with the same page token
     taskTemplate: { ...template, queue: prng.pick(['default', 'mail']) },
   })
   for (let at = 0; at < 40; at += 1) {
-    await make(fixture, define(`s-${(at * 7) % 40}`))
+    await createTestSchedule(fixture, define(`s-${(at * 7) % 40}`))
     await fixture.pass(prng.pick([0, 5_000]))
   }
   await fixture.pass(minuteMs)

@@ -8,19 +8,19 @@ import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
 import {
   at,
   get,
-  make,
+  createTestSchedule,
   minuteMs,
   occurrences,
   start,
-  taskOf,
+  fetchTask,
   template,
-  type Told,
+  type ScheduleResponse,
   url,
 } from '../testing/schedule-requests.ts'
 
 test('create: defaults are shown, a repetition and the same definition are known', async (t) => {
   const { fixture } = await start(t)
-  const { schedule, existing } = await make(fixture, {}, { requestId: 'r1' })
+  const { schedule, existing } = await createTestSchedule(fixture, {}, { requestId: 'r1' })
   assert.equal(existing, false)
   assert.equal(schedule.state, 'SCHEDULE_STATE_ACTIVE')
   assert.equal(schedule.overlapPolicy, 'OVERLAP_POLICY_SKIP')
@@ -31,15 +31,21 @@ test('create: defaults are shown, a repetition and the same definition are known
   assert.equal(schedule.spec.timeZone, 'UTC')
   assert.equal(schedule.nextTimes.length, 10)
   assert.deepEqual(Buffer.from(schedule.taskTemplate.payload), template.payload)
-  assert.equal((await make(fixture, {}, { requestId: 'r1' })).existing, true)
-  await assert.rejects(make(fixture, {}), { code: 'SCHEDULE_EXISTS' })
-  assert.equal((await make(fixture, {}, { allowExisting: true })).existing, true)
+  assert.equal((await createTestSchedule(fixture, {}, { requestId: 'r1' })).existing, true)
+  await assert.rejects(createTestSchedule(fixture, {}), { code: 'SCHEDULE_EXISTS' })
+  assert.equal((await createTestSchedule(fixture, {}, { allowExisting: true })).existing, true)
   const other = { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' }
-  await assert.rejects(make(fixture, other, { allowExisting: true }), /with another definition/)
-  const unnamed = await make(fixture, { scheduleId: '' }, { requestId: 'r2' })
+  await assert.rejects(
+    createTestSchedule(fixture, other, { allowExisting: true }),
+    /with another definition/,
+  )
+  const unnamed = await createTestSchedule(fixture, { scheduleId: '' }, { requestId: 'r2' })
   assert.match(unnamed.schedule.scheduleId, /^s-[0-9a-f]{32}$/)
-  assert.equal((await make(fixture, { scheduleId: '' }, { requestId: 'r2' })).existing, true)
-  const dry = await make(fixture, { scheduleId: 'dry' }, { validateOnly: true })
+  assert.equal(
+    (await createTestSchedule(fixture, { scheduleId: '' }, { requestId: 'r2' })).existing,
+    true,
+  )
+  const dry = await createTestSchedule(fixture, { scheduleId: 'dry' }, { validateOnly: true })
   assert.equal(dry.schedule.nextTimes.length, 10)
   await assert.rejects(get(fixture, 'dry'), { code: 'SCHEDULE_NOT_FOUND' })
 })
@@ -59,34 +65,37 @@ test('what is wrong with a schedule is named by its field, all of it at once', a
     callbacks: [{ events: [1], target: { webhook: { url } } }],
     taskTemplate: { queue: 'nowhere', target: { webhook: { url: 'ftp://x' } } },
   }
-  await assert.rejects(make(fixture, wrong), (error: { violations: { field: string }[] }) => {
-    assert.deepEqual(error.violations.map(({ field }) => field).sort(), [
-      'schedule.callbacks[0].events',
-      'schedule.catchup.window',
-      'schedule.max_concurrent_runs',
-      'schedule.retention.max_count',
-      'schedule.spec.calendars[0].calendar_id',
-      'schedule.spec.cron[0]',
-      'schedule.spec.cron[1]',
-      'schedule.spec.rrules[0]',
-      'schedule.spec.time_zone',
-      'schedule.task_template.queue',
-      'schedule.task_template.target.webhook.url',
-    ])
-    return true
-  })
+  await assert.rejects(
+    createTestSchedule(fixture, wrong),
+    (error: { violations: { field: string }[] }) => {
+      assert.deepEqual(error.violations.map(({ field }) => field).sort(), [
+        'schedule.callbacks[0].events',
+        'schedule.catchup.window',
+        'schedule.max_concurrent_runs',
+        'schedule.retention.max_count',
+        'schedule.spec.calendars[0].calendar_id',
+        'schedule.spec.cron[0]',
+        'schedule.spec.cron[1]',
+        'schedule.spec.rrules[0]',
+        'schedule.spec.time_zone',
+        'schedule.task_template.queue',
+        'schedule.task_template.target.webhook.url',
+      ])
+      return true
+    },
+  )
   const past = { spec: { times: [at(startMs - 1_000)] } }
-  await assert.rejects(make(fixture, past), /has no time in the future/)
+  await assert.rejects(createTestSchedule(fixture, past), /has no time in the future/)
 })
 
 test('an update loses nothing that was due, and changes what comes after (S-15, SCHEDULE-5)', async (t) => {
   const { fixture, startMs } = await start(t)
-  await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
+  await createTestSchedule(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   await fixture.pass(minuteMs)
   // An occurrence becomes due that the leader has not processed yet.
   fixture.shard.clock.pass(minuteMs)
   const hourly = { cron: ['0 * * * *'] }
-  const changed = await fixture.schedules<{ schedule: Told }>('UpdateSchedule', {
+  const changed = await fixture.schedules<{ schedule: ScheduleResponse }>('UpdateSchedule', {
     schedule: { scheduleId: 's', spec: hourly, description: 'slower' },
     updateMask: { paths: ['spec', 'description'] },
   })
@@ -102,7 +111,7 @@ test('an update loses nothing that was due, and changes what comes after (S-15, 
   })
   const none = { schedule: { scheduleId: 'new', spec: hourly, taskTemplate: template } }
   await assert.rejects(fixture.schedules('UpdateSchedule', none), { code: 'SCHEDULE_NOT_FOUND' })
-  const made = await fixture.schedules<{ schedule: Told }>('UpdateSchedule', {
+  const made = await fixture.schedules<{ schedule: ScheduleResponse }>('UpdateSchedule', {
     ...none,
     allowMissing: true,
   })
@@ -112,14 +121,14 @@ test('an update loses nothing that was due, and changes what comes after (S-15, 
 test('one that is over can be changed, and its creation repeated', async (t) => {
   const { fixture, startMs } = await start(t)
   const once = { spec: { times: [at(startMs + minuteMs)] } }
-  await make(fixture, once, { requestId: 'r1' })
+  await createTestSchedule(fixture, once, { requestId: 'r1' })
   await fixture.pass(minuteMs)
   await fixture.run((await get(fixture)).runningTaskIds[0] as string, 'SUCCEEDED')
   assert.equal((await get(fixture)).state, 'SCHEDULE_STATE_COMPLETED')
   // The client retries after a lost answer, and the schedule's only time has passed by now.
-  assert.equal((await make(fixture, once, { requestId: 'r1' })).existing, true)
-  assert.equal((await make(fixture, once, { allowExisting: true })).existing, true)
-  const change = (fields: object): Promise<{ schedule: Told }> =>
+  assert.equal((await createTestSchedule(fixture, once, { requestId: 'r1' })).existing, true)
+  assert.equal((await createTestSchedule(fixture, once, { allowExisting: true })).existing, true)
+  const change = (fields: object): Promise<{ schedule: ScheduleResponse }> =>
     fixture.schedules('UpdateSchedule', { schedule: { scheduleId: 's', ...fields } })
   const { schedule } = await change({ description: 'done', ...once })
   assert.deepEqual([schedule.description, schedule.state], ['done', 'SCHEDULE_STATE_COMPLETED'])
@@ -130,7 +139,7 @@ test('one that is over can be changed, and its creation repeated', async (t) => 
 
 test('waiting runs take a new template when they are to; one under way is named', async (t) => {
   const { fixture, startMs } = await start(t)
-  await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
+  await createTestSchedule(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   await fixture.pass(minuteMs)
   await fixture.pass(minuteMs)
   const ids = (await get(fixture)).runningTaskIds
@@ -145,10 +154,10 @@ test('waiting runs take a new template when they are to; one under way is named'
     request,
   )
   assert.equal(answer.inFlightAttempt.attemptNumber, 1)
-  const task = await taskOf(fixture, ids[1] as string)
+  const task = await fetchTask(fixture, ids[1] as string)
   assert.equal(task.priority, 9)
   assert.deepEqual(task.labels, { team: 'blue' })
-  assert.equal((await taskOf(fixture, ids[0] as string)).priority, 0)
+  assert.equal((await fetchTask(fixture, ids[0] as string)).priority, 0)
   interface Deleted {
     readonly cancelledCount: number
     readonly inFlightAttempt: { readonly attemptNumber: number }
@@ -158,7 +167,7 @@ test('waiting runs take a new template when they are to; one under way is named'
   assert.equal(deleted.cancelledCount, 2)
   const again = await fixture.schedules<Deleted>('DeleteSchedule', removal)
   assert.deepEqual(again, deleted, 'whoever did not hear it is told the same')
-  const end = await taskOf(fixture, ids[1] as string)
+  const end = await fetchTask(fixture, ids[1] as string)
   assert.equal(end.endReason, 'END_REASON_SCHEDULE_DELETED')
   assert.deepEqual(await occurrences(fixture, startMs), ['2: CANCELLED', '1: CANCELLED'])
 })
@@ -167,12 +176,15 @@ test('lists: in order over pages, by filters; counts agree', async (t) => {
   const { fixture } = await start(t)
   const ids = ['d', 'a', 'c', 'b', 'aa']
   for (const [position, scheduleId] of ids.entries()) {
-    await make(fixture, { scheduleId, labels: { parity: position % 2 === 0 ? 'even' : 'odd' } })
+    await createTestSchedule(fixture, {
+      scheduleId,
+      labels: { parity: position % 2 === 0 ? 'even' : 'odd' },
+    })
     fixture.shard.clock.pass(1_000)
   }
   await fixture.schedules('PauseSchedule', { scheduleId: 'c' })
   interface List {
-    readonly schedules: Told[]
+    readonly schedules: ScheduleResponse[]
     readonly nextPageToken: string
   }
   const list = async (more: object): Promise<string> => {
@@ -209,7 +221,7 @@ test('a schedule of the first format goes on, and takes policies when it is chan
   const { nowMs } = fixture
   const { encodeOldSchedule } = await import('../testing/schedule-old-format.ts')
   const { machine } = fixture.shard.replica
-  await make(fixture, { scheduleId: 'like' })
+  await createTestSchedule(fixture, { scheduleId: 'like' })
   const like = machine.readSchedule('default/like')
   await fixture.apply(
     createPlainSchedule({
@@ -228,7 +240,7 @@ test('a schedule of the first format goes on, and takes policies when it is chan
   await fixture.pass(3 * minuteMs)
   assert.equal((await get(fixture)).stats.runCount, '4', 'every one runs, missed or not')
   const schedule = { scheduleId: 's', overlapPolicy: 'OVERLAP_POLICY_SKIP' }
-  const changed = await fixture.schedules<{ schedule: Told }>('UpdateSchedule', {
+  const changed = await fixture.schedules<{ schedule: ScheduleResponse }>('UpdateSchedule', {
     schedule,
     updateMask: { paths: ['overlap_policy'] },
   })
@@ -250,7 +262,7 @@ test('what a template leaves unset comes from its queue, as for tasks; its own w
   }
   await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'mail', ...inherited } })
   const own = { retryPolicy: { maxAttempts: 2 }, attemptTimeout: { seconds: '1' } }
-  await make(fixture, { taskTemplate: { ...template, queue: 'mail', ...own } })
+  await createTestSchedule(fixture, { taskTemplate: { ...template, queue: 'mail', ...own } })
   interface Run {
     readonly retryPolicy: { readonly maxAttempts: number; readonly minBackoff: object }
     readonly attemptTimeout: { readonly seconds: string }
@@ -266,7 +278,7 @@ test('what a template leaves unset comes from its queue, as for tasks; its own w
   }
   const backoff = JSON.stringify({ seconds: '2', nanos: 0 })
   assert.deepEqual(await told(), [2, backoff, 1, 900, 5_000])
-  const { schedule } = await fixture.schedules<{ schedule: Told }>('GetSchedule', {
+  const { schedule } = await fixture.schedules<{ schedule: ScheduleResponse }>('GetSchedule', {
     scheduleId: 's',
   })
   const nominalMs = Number(schedule.nextTimes[0]?.seconds) * 1_000

@@ -28,7 +28,7 @@ import { mergeMasked } from '../request/field-mask.ts'
 import type { RequestOf } from '../request/methods.ts'
 import {
   deadlineOf,
-  guardsOf,
+  buildCommandGuards,
   isRefused,
   type Located,
   parseEtag,
@@ -36,28 +36,28 @@ import {
 } from '../request/shard-calls.ts'
 import { required } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
-import { inFlight } from '../tasks/task-calls.ts'
-import { digestOf } from '../tasks/task-extras.ts'
+import { describeInFlightAttempt } from '../tasks/task-calls.ts'
+import { sha256Hex } from '../tasks/task-extras.ts'
 import { checkQuota } from '../tasks/task-quotas.ts'
 import { usageReader } from '../tasks/usage-reader.ts'
 import { policyWarnings } from './policy-warnings.ts'
 import {
-  accepted,
-  changed,
+  requireAccepted,
+  requireWrittenSchedule,
   locateSchedule,
   notFound,
   type ReadSchedule,
   type ScheduleContext,
   type ScheduleMethods,
-  scheduleReply,
+  buildScheduleReply,
   tryReadSchedule,
-  tryTimesOf,
+  tryCompileTimes,
   writeSchedule,
   type WrittenSchedule,
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
-import { currentOf, runsLeft, templateToWire } from './schedule-output.ts'
-import { runsKeepTarget, scheduleWarnings, skippedInPause } from './schedule-warnings.ts'
+import { toSubmittedSchedule, runsLeft, templateToWire } from './schedule-output.ts'
+import { warnOfOldTarget, scheduleWarnings, warnOfSkippedPause } from './schedule-warnings.ts'
 import { planContinuation } from './time-change.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
@@ -86,7 +86,7 @@ export const scheduleWriteMethods: ScheduleMethods = {
 
   async UpdateSchedule(context, request, call) {
     const v = new Violations()
-    const { requestHash } = guardsOf(context, v, 'updateSchedule', request)
+    const { requestHash } = buildCommandGuards(context, v, 'updateSchedule', request)
     const changes = required(v, 'schedule', request.schedule)
     const name = locateSchedule(context, v, changes, 'schedule.')
     const etag = parseEtag(v, 'schedule.etag', changes.etag)
@@ -115,7 +115,7 @@ export const scheduleWriteMethods: ScheduleMethods = {
     const command: Command = {
       type: 'RemoveSchedule',
       key: name.key,
-      ...guardsOf(context, v, 'deleteSchedule', request),
+      ...buildCommandGuards(context, v, 'deleteSchedule', request),
       cancelsRuns: request.cancelTasks,
       memoryMs: request.requestId === '' ? 0 : deletionMemoryMs,
       creationMemoryMs: apiLimits.creationMemoryMs,
@@ -125,12 +125,12 @@ export const scheduleWriteMethods: ScheduleMethods = {
     const written = await writeSchedule(context, name, command, call)
     const isMissing = isRefused(written.outcome, 'SCHEDULE_NOT_FOUND')
     if (isMissing && request.allowMissing) return { cancelledCount: 0, inFlightAttempt: null }
-    let cancelledCount = accepted(written).changedCount ?? 0
+    let cancelledCount = requireAccepted(written).changedCount ?? 0
     if (before !== undefined) {
       const deadlineMs = deadlineOf(context, call)
       cancelledCount += await afterWrite(cancelUnlistedRuns(context, before.schedule, deadlineMs))
     }
-    return { cancelledCount, inFlightAttempt: await runInFlight(context, written, call) }
+    return { cancelledCount, inFlightAttempt: await readInFlightAttempt(context, written, call) }
   },
 }
 
@@ -167,12 +167,16 @@ async function create(
   const creation = await planCreation(context, request, call, updateHash)
   const { name, checked, command, warnings } = creation
   if (request.validateOnly) {
-    return { schedule: draft(context, name, checked), existing: false, warnings }
+    return { schedule: buildUnsavedSchedule(context, name, checked), existing: false, warnings }
   }
-  await admission(context, name.namespace, call)(name)
+  await createScheduleQuotaCheck(context, name.namespace, call)(name)
   const written = await writeSchedule(context, name, command, call)
-  const existing = wasThere(creation, written, request.allowExisting)
-  return { schedule: await createdReply(context, creation, written, call), existing, warnings }
+  const existing = checkAlreadyExisted(creation, written, request.allowExisting)
+  return {
+    schedule: await buildCreationReply(context, creation, written, call),
+    existing,
+    warnings,
+  }
 }
 
 /** A validated schedule, ready to be written. */
@@ -190,7 +194,8 @@ export async function planCreation(
   updateHash?: number,
 ): Promise<Creation> {
   const v = new Violations()
-  const requestHash = updateHash ?? guardsOf(context, v, 'createSchedule', request).requestHash
+  const requestHash =
+    updateHash ?? buildCommandGuards(context, v, 'createSchedule', request).requestHash
   const given = required(v, 'schedule', request.schedule)
   const scheduleId = given.scheduleId || newId(context, given.namespace, request.requestId)
   const name = locateSchedule(context, v, { namespace: given.namespace, scheduleId }, 'schedule.')
@@ -198,13 +203,13 @@ export async function planCreation(
   const { key } = name
   const nowMs = context.clock.wallMs()
   const checked = await checkSchedule(context, { ...name, nowMs }, given, call)
-  const first = staysCompleted(context, given) ? never : firstTime(checked, nowMs)
+  const first = staysCompleted(context, given) ? never : findFirstTime(checked, nowMs)
   // Reject a schedule without a future time, unless it already exists. This call may be a retry
   // that arrives after the schedule's only time has passed.
-  if (!first && (await tryReadSchedule(context, name, call)) === undefined) throw neverRuns()
+  if (!first && (await tryReadSchedule(context, name, call)) === undefined) throw neverRunsError()
   const reason = given.initialPauseReason
   const command: Define = {
-    ...definition(key, checked, first ?? never),
+    ...buildDefineCommand(key, checked, first ?? never),
     expectedVersion: 0,
     settledMs: nowMs,
     pause: reason === '' ? undefined : { reason, by: '' },
@@ -212,25 +217,26 @@ export async function planCreation(
     updatesRuns: false,
     requestHash,
   }
-  return { name, checked, command, warnings: warningsAbout(key, checked, nowMs) }
+  return { name, checked, command, warnings: collectWarnings(key, checked, nowMs) }
 }
 
 /** Returns whether the schedule existed before the write. Throws if the write was refused. */
-export function wasThere(
+export function checkAlreadyExisted(
   { checked }: Creation,
   written: WrittenSchedule,
   allowExisting: boolean,
 ): boolean {
   const { key, outcome, schedule } = written
-  if (!allowExisting || !isRefused(outcome, 'SCHEDULE_EXISTS')) return accepted(written).repeated
+  if (!allowExisting || !isRefused(outcome, 'SCHEDULE_EXISTS'))
+    return requireAccepted(written).repeated
   if (schedule === undefined) throw notFound(key)
-  if (isSame(schedule, checked)) return true
+  if (hasSameDefinition(schedule, checked)) return true
   const remedy = 'update it, or choose another schedule_id'
   const message = `schedule ${key} exists already with another definition; ${remedy}`
   throw new SchedulerError('SCHEDULE_EXISTS', message, { metadata: { schedule: key } })
 }
 
-export async function createdReply(
+export async function buildCreationReply(
   context: ScheduleContext,
   { name, checked }: Creation,
   { schedule, clockMs }: WrittenSchedule,
@@ -238,11 +244,11 @@ export async function createdReply(
 ): Promise<Output<'Schedule'>> {
   // An earlier attempt created the schedule, which has since been deleted. Respond as that attempt
   // would have.
-  if (schedule === undefined) return draft(context, name, checked)
-  return await afterWrite(scheduleReply(context, { ...name, schedule, clockMs }, true, call))
+  if (schedule === undefined) return buildUnsavedSchedule(context, name, checked)
+  return await afterWrite(buildScheduleReply(context, { ...name, schedule, clockMs }, true, call))
 }
 
-function warningsAbout(key: string, checked: CheckedSchedule, nowMs: number): Warning[] {
+function collectWarnings(key: string, checked: CheckedSchedule, nowMs: number): Warning[] {
   return [...scheduleWarnings(key, checked.stored), ...policyWarnings(checked, nowMs)]
 }
 
@@ -254,7 +260,7 @@ function staysCompleted({ keepsCompleted }: ScheduleContext, { state }: Schedule
  * Returns a function that checks each schedule of one call against the `max_schedules` quota. A
  * schedule that already exists does not count again.
  */
-export function admission(
+export function createScheduleQuotaCheck(
   context: ServiceContext,
   namespace: string,
   call: CallContext,
@@ -286,12 +292,16 @@ async function tryUpdate(
   const { schedule, key } = read
   const { changes, etag, requestHash } = update
   const v = new Violations()
-  const change = { current: currentOf(schedule), changes, mask: update.updateMask?.paths ?? [] }
+  const change = {
+    current: toSubmittedSchedule(schedule),
+    changes,
+    mask: update.updateMask?.paths ?? [],
+  }
   const merged = mergeMasked(v, { message: 'Schedule', ...change })
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
-  const ofRuns = update.updatePendingTasks ? [] : runsKeepTarget(schedule, checked.template)
+  const ofRuns = update.updatePendingTasks ? [] : warnOfOldTarget(schedule, checked.template)
   const nowMs = context.clock.wallMs()
   const isSameSpec = hasSameTimes(schedule, checked)
   // Ignore COMPLETED when only validating. ApplyResources validates every schedule with that state,
@@ -303,7 +313,7 @@ async function tryUpdate(
   // resume may still catch up on them.
   const pausedAtMs = keepsTimes ? lifeOf(schedule).pause?.atMs : undefined
   const untilMs = pausedAtMs === undefined ? nowMs : Math.min(nowMs, pausedAtMs - 1)
-  const step = settlingStep(context, schedule, untilMs)
+  const step = planSettlingStep(context, schedule, untilMs)
   if (step !== undefined && isDue(step, untilMs) && !update.validateOnly) {
     // More occurrences are due than one step can settle, so commit this step and start over. The
     // shard's leader may propose a step too, in which case the first to commit wins.
@@ -313,7 +323,7 @@ async function tryUpdate(
   const continuation = planContinuation({
     schedule,
     step,
-    before: tryTimesOf(context, schedule),
+    before: tryCompileTimes(context, schedule),
     after: checked,
     hasSameTimes: isSameSpec,
     allowsLocalTimes: context.router.allows('localTimesAcrossZones'),
@@ -321,15 +331,19 @@ async function tryUpdate(
   })
   const { settledMs, lastOccurrence, keptNextMs } = continuation
   const warnings = [
-    ...warningsAbout(key, checked, subject.nowMs),
+    ...collectWarnings(key, checked, subject.nowMs),
     ...ofRuns,
     ...continuation.warnings,
-    ...(usesUpRuns ? [] : skippedInPause(schedule, step)),
+    ...(usesUpRuns ? [] : warnOfSkippedPause(schedule, step)),
   ]
   if (update.validateOnly) {
-    return { schedule: draft(context, read, checked, settledMs), inFlightAttempt: null, warnings }
+    return {
+      schedule: buildUnsavedSchedule(context, read, checked, settledMs),
+      inFlightAttempt: null,
+      warnings,
+    }
   }
-  const open = pausedAtMs === undefined ? undefined : undecided(schedule, step, nowMs)
+  const open = pausedAtMs === undefined ? undefined : findUnsettledPosition(schedule, step, nowMs)
   const { runningCount, buffer, lastEndMs } = lifeOf(schedule)
   const runs = {
     isRunning: runningCount + buffer.length + (step?.items.length ?? 0) > 0,
@@ -337,9 +351,9 @@ async function tryUpdate(
   }
   const kept =
     keptNextMs === undefined ? undefined : { nextNominalMs: keptNextMs, awaitsEnd: false }
-  const first = open ?? (completes ? never : (kept ?? firstTime(checked, settledMs, runs)))
+  const first = open ?? (completes ? never : (kept ?? findFirstTime(checked, settledMs, runs)))
   // An ended schedule can still be updated, but a changed spec must have a time in the future.
-  if (first === undefined && !isSameSpec) throw neverRuns()
+  if (first === undefined && !isSameSpec) throw neverRunsError()
   const excluded = settleExcludedTimes(
     context,
     schedule,
@@ -352,7 +366,7 @@ async function tryUpdate(
     return 'AGAIN'
   }
   const command: Define = {
-    ...definition(key, checked, first ?? never),
+    ...buildDefineCommand(key, checked, first ?? never),
     expectedVersion: etag ?? schedule.version,
     settledMs: open?.settledMs ?? settledMs,
     pause: undefined,
@@ -365,14 +379,20 @@ async function tryUpdate(
   const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === undefined
   if (lostRace || isRefused(written.outcome, 'STALE_OCCURRENCE')) return 'AGAIN'
   return {
-    schedule: await afterWrite(scheduleReply(context, changed(written), true, call)),
-    inFlightAttempt: await runInFlight(context, written, call),
+    schedule: await afterWrite(
+      buildScheduleReply(context, requireWrittenSchedule(written), true, call),
+    ),
+    inFlightAttempt: await readInFlightAttempt(context, written, call),
     warnings,
   }
 }
 
 /** Returns the schedule's position after the step, if due occurrences are still unsettled then. */
-function undecided(schedule: ScheduleRecord, step: ScheduleStep | undefined, nowMs: number) {
+function findUnsettledPosition(
+  schedule: ScheduleRecord,
+  step: ScheduleStep | undefined,
+  nowMs: number,
+) {
   if (!isDue(step ?? schedule, nowMs)) return undefined
   const { settledMs, awaitsEnd } = step ?? lifeOf(schedule)
   return { nextNominalMs: (step ?? schedule).nextNominalMs, awaitsEnd, settledMs }
@@ -386,13 +406,13 @@ function isDue({ nextNominalMs }: ScheduleRecord | ScheduleStep, nowMs: number):
  * Plans the step that settles the due occurrences under the old definition, as the shard's leader
  * would (SCHEDULE-5). Returns undefined if nothing is due.
  */
-function settlingStep(
+function planSettlingStep(
   context: ScheduleContext,
   schedule: ScheduleRecord,
   nowMs: number,
 ): ScheduleStep | undefined {
   if (!isDue(schedule, nowMs)) return undefined
-  const times = tryTimesOf(context, schedule)
+  const times = tryCompileTimes(context, schedule)
   // Let the update proceed, since only a new definition can fix a schedule that cannot be
   // evaluated.
   if (times === undefined) return undefined
@@ -415,24 +435,24 @@ function settleExcludedTimes(
   nowMs: number,
 ): PlannedStep | undefined {
   if (!context.router.allows('updatesRecordExcludedTimes')) return undefined
-  const times = tryTimesOf(context, schedule)
+  const times = tryCompileTimes(context, schedule)
   return times && planExcludedTimes(schedule, times, step, { nowMs, looksMax: settleLooksMax })
 }
 
 /** Reads the attempt that was in flight when the command was applied, if there was one. */
-async function runInFlight(
+async function readInFlightAttempt(
   context: ShardContext,
   written: WrittenSchedule,
   call: CallContext,
 ): Promise<Output<'InFlightAttempt'> | null> {
-  const outcome = accepted(written)
+  const outcome = requireAccepted(written)
   if (outcome.inFlightTask === undefined) return null
   const read = readShard(context, written.shard, { tasks: [outcome.inFlightTask] }, call)
-  return inFlight((await afterWrite(read)).tasks[0], outcome)
+  return describeInFlightAttempt((await afterWrite(read)).tasks[0], outcome)
 }
 
 /** Builds the Schedule message for a definition that is not stored, as for `validate_only`. */
-function draft(
+function buildUnsavedSchedule(
   { clock }: ShardContext,
   name: Located,
   checked: CheckedSchedule,
@@ -452,7 +472,7 @@ function draft(
 }
 
 /** Builds the fields of the DefineSchedule command that creation and update share. */
-function definition(key: string, checked: CheckedSchedule, first: FirstTime) {
+function buildDefineCommand(key: string, checked: CheckedSchedule, first: FirstTime) {
   const { template, skippedSpec, policy } = checked
   const spec = encodeSchedule(checked.stored)
   return { type: 'DefineSchedule', key, spec, template, skippedSpec, policy, ...first } as const
@@ -462,7 +482,7 @@ function definition(key: string, checked: CheckedSchedule, first: FirstTime) {
 const never: FirstTime = { nextNominalMs: 0, awaitsEnd: false }
 
 /** Finds the first scheduled time after `settledMs`, if there is one. */
-function firstTime(
+function findFirstTime(
   checked: CheckedSchedule,
   settledMs: number,
   { isRunning, lastEndMs } = { isRunning: false, lastEndMs: 0 },
@@ -484,7 +504,7 @@ function firstTime(
   )
 }
 
-function neverRuns(): SchedulerError {
+function neverRunsError(): SchedulerError {
   return invalid('schedule.spec', 'has no time in the future: it would never run')
 }
 
@@ -494,7 +514,10 @@ function hasSameTimes(schedule: ScheduleRecord, { stored }: CheckedSchedule): bo
   return bytesOf(decodeSchedule(schedule.spec).message).equals(bytesOf(stored.message))
 }
 
-function isSame(schedule: ScheduleRecord, { stored, template }: CheckedSchedule): boolean {
+function hasSameDefinition(
+  schedule: ScheduleRecord,
+  { stored, template }: CheckedSchedule,
+): boolean {
   const codec = apiCodec('Schedule')
   const bytesOf = (message: ScheduleMessage): Buffer => Buffer.from(codec.encode(message))
   const old = decodeSchedule(schedule.spec)
@@ -505,5 +528,5 @@ function isSame(schedule: ScheduleRecord, { stored, template }: CheckedSchedule)
 /** Generates a random schedule id, or derives it from the request id so that a retry repeats it. */
 function newId({ random }: ServiceContext, namespace: string, requestId: string): string {
   if (requestId === '') return `s-${drawHex(random, 16)}`
-  return `s-${digestOf(`${namespace}\n${requestId}`).slice(0, 32)}`
+  return `s-${sha256Hex(`${namespace}\n${requestId}`).slice(0, 32)}`
 }

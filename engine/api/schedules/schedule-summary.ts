@@ -2,7 +2,7 @@
 
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
-import { hasHash, spanWords, tryCronWords } from '../service/time-words.ts'
+import { hasHash, describeDuration, tryDescribeCron } from '../service/time-words.ts'
 import { iso } from '../tasks/task-explain.ts'
 
 type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
@@ -12,19 +12,23 @@ type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
  * hashed to resolve `H` in cron expressions. `localDays` is true if the schedule counts intervals
  * in local calendar days instead of days of 24 hours.
  */
-export function summaryOf(key: string, spec: Spec, localDays: boolean): string {
+export function summarizeSpec(key: string, spec: Spec, localDays: boolean): string {
   const { cron, intervals, rrules, times } = spec
   const parts = [
-    ...cron.map((text) => wordsOf(text, key)),
-    ...intervals.map((interval) => intervalWords(interval, daysOf(interval, spec, localDays))),
+    ...cron.map((text) => describeCronExpression(text, key)),
+    ...intervals.map((interval) =>
+      describeInterval(interval, classifyDayCounting(interval, spec, localDays)),
+    ),
     ...rrules.map((rule) => `by the rule ${rule}`),
-    ...(times.length === 0 ? [] : [timesWords(times.length)]),
+    ...(times.length === 0 ? [] : [describeSingleTimes(times.length)]),
   ]
   const what = parts.join('; and ')
-  const hasLocalDays = intervals.some((one) => daysOf(one, spec, localDays) === 'LOCAL')
+  const hasLocalDays = intervals.some(
+    (one) => classifyDayCounting(one, spec, localDays) === 'LOCAL',
+  )
   const namesZone = isUtc(spec) || hasLocalDays || dependsOnZone(spec)
   const zone = namesZone ? [spec.timeZone || 'UTC'] : []
-  return [what, ...limitsOf(key, spec), ...zone].join(', ')
+  return [what, ...describeRestrictions(key, spec), ...zone].join(', ')
 }
 
 function isUtc({ timeZone }: Spec): boolean {
@@ -45,7 +49,11 @@ type Interval = Spec['intervals'][number]
  * Returns whether an interval counts LOCAL calendar days or ELAPSED days of 24 hours, or PLAIN if
  * the distinction does not apply.
  */
-function daysOf({ every, anchor }: Interval, spec: Spec, localDays: boolean): keyof typeof dayWord {
+function classifyDayCounting(
+  { every, anchor }: Interval,
+  spec: Spec,
+  localDays: boolean,
+): keyof typeof dayWord {
   const isWhole = (durationMs(every) ?? 0) % 86_400_000 === 0
   if (!isWhole || isUtc(spec) || anchor === 'INTERVAL_ANCHOR_COMPLETION') return 'PLAIN'
   return localDays ? 'LOCAL' : 'ELAPSED'
@@ -53,13 +61,14 @@ function daysOf({ every, anchor }: Interval, spec: Spec, localDays: boolean): ke
 
 const dayWord = { PLAIN: '', LOCAL: ' at the same local time', ELAPSED: ' of 24 hours' } as const
 
-function limitsOf(key: string, spec: Spec): string[] {
+function describeRestrictions(key: string, spec: Spec): string[] {
   const { excludeCron, excludeTimes, calendars, startTime, endTime } = spec
-  const clauses = excludeCron.map((text) => `but not ${wordsOf(text, key)}`)
+  const clauses = excludeCron.map((text) => `but not ${describeCronExpression(text, key)}`)
   if (spec.shortMonths === 'SHORT_MONTHS_LAST_DAY') {
     clauses.unshift('in shorter months on the last day')
   }
-  if (excludeTimes.length > 0) clauses.push(`but not at ${timesWords(excludeTimes.length)}`)
+  if (excludeTimes.length > 0)
+    clauses.push(`but not at ${describeSingleTimes(excludeTimes.length)}`)
   for (const { calendarId, mode } of calendars) {
     if (mode === 'CALENDAR_MODE_ONLY') clauses.push(`only on days of calendar ${calendarId}`)
     else if (mode === 'CALENDAR_MODE_NEXT_DAY') {
@@ -73,13 +82,13 @@ function limitsOf(key: string, spec: Spec): string[] {
   return clauses
 }
 
-function timesWords(count: number): string {
+function describeSingleTimes(count: number): string {
   return count === 1 ? 'one single time' : `${count} single times`
 }
 
-function intervalWords({ every, anchor, phase }: Interval, days: keyof typeof dayWord): string {
+function describeInterval({ every, anchor, phase }: Interval, days: keyof typeof dayWord): string {
   const offset = durationMs(phase) ?? 0
-  const shift = offset === 0 ? '' : `, shifted by ${spanWords(offset)}`
+  const shift = offset === 0 ? '' : `, shifted by ${describeDuration(offset)}`
   const counted = {
     INTERVAL_ANCHOR_UNSPECIFIED: '',
     INTERVAL_ANCHOR_EPOCH: '',
@@ -88,10 +97,10 @@ function intervalWords({ every, anchor, phase }: Interval, days: keyof typeof da
   }[anchor]
   const everyMs = durationMs(every) ?? 0
   const isAfter = anchor === 'INTERVAL_ANCHOR_COMPLETION'
-  return `${isAfter ? '' : 'every '}${spanWords(everyMs)}${dayWord[days]}${counted}${shift}`
+  return `${isAfter ? '' : 'every '}${describeDuration(everyMs)}${dayWord[days]}${counted}${shift}`
 }
 
-function wordsOf(text: string, key: string): string {
-  const words = tryCronWords(text, key) ?? `cron "${text.trim()}"`
+function describeCronExpression(text: string, key: string): string {
+  const words = tryDescribeCron(text, key) ?? `cron "${text.trim()}"`
   return hasHash(text) ? `${words} (H, chosen by the id)` : words
 }

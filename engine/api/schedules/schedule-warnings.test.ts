@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { zoneOf } from '#engine/schedule/index'
 import { parseRrule } from '#engine/schedule/rrule-syntax'
-import { abbreviatedZone, apiCodec, readTime } from '#proto'
+import { checkZoneAbbreviation, apiCodec, readTime } from '#proto'
 import { scheduleWarnings } from './schedule-warnings.ts'
 
 function doubtOf(spec: object, anchor = '2027-01-15T09:00Z'): string {
@@ -48,7 +48,7 @@ test('a rule that takes its minute or second from the creation says at which tim
 
 test('an abbreviation is said to stand for the zone that it is evaluated in', () => {
   for (const name of ['bst', 'AST', 'CST', 'IST', 'NST', 'SST']) {
-    const meant = abbreviatedZone(name)?.wrong.split(' ').at(-1) ?? ''
+    const meant = checkZoneAbbreviation(name)?.wrong.split(' ').at(-1) ?? ''
     assert.equal(zoneOf(name), zoneOf(meant), name)
   }
   assert.equal(readTime('2027-07-01 09:00', { timeZone: 'BST' }).ok, false)

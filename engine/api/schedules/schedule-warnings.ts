@@ -1,11 +1,16 @@
 // Builds the warnings that are returned when a schedule is created, updated or explained.
 
 import { isDeepStrictEqual } from 'node:util'
-import { shortMonthGaps, type SpecViolation, unnamedTimes, zoneOf } from '#engine/schedule/index'
+import {
+  findShortMonthGaps,
+  type SpecViolation,
+  findImplicitTimeParts,
+  zoneOf,
+} from '#engine/schedule/index'
 import type { StoredSchedule } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { ScheduleRecord, ScheduleStep, TaskDefinition } from '#machine'
-import { abbreviatedZone } from '#proto'
+import { checkZoneAbbreviation } from '#proto'
 import type { Warning } from '../request/warnings.ts'
 
 /** Returns the warnings about the times of a schedule that has already passed validation. */
@@ -18,15 +23,15 @@ export function scheduleWarnings(
   const anchor = new Date(anchorMs + offset * 1000)
   const isDecided = spec.shortMonths !== 'SHORT_MONTHS_UNSPECIFIED'
   const warnings = [
-    ...ofSpec('SHORT_MONTHS', isDecided ? [] : shortMonthGaps(spec, anchor, key)),
-    ...ofSpec('TIME_FROM_START', unnamedTimes(spec.rrules, anchor)),
+    ...toSpecWarnings('SHORT_MONTHS', isDecided ? [] : findShortMonthGaps(spec, anchor, key)),
+    ...toSpecWarnings('TIME_FROM_START', findImplicitTimeParts(spec.rrules, anchor)),
   ]
-  const message = zoneFault(spec.timeZone) ?? fixedOffset(spec.timeZone)
+  const message = describeZoneAbbreviation(spec.timeZone) ?? describeFixedOffsetZone(spec.timeZone)
   if (message === undefined) return warnings
   return [...warnings, { code: 'AMBIGUOUS_ZONE', field: 'schedule.spec.time_zone', message }]
 }
 
-function ofSpec(code: string, violations: readonly SpecViolation[]): Warning[] {
+function toSpecWarnings(code: string, violations: readonly SpecViolation[]): Warning[] {
   return violations.map(({ field, description: message }) => ({
     code,
     field: `schedule.spec.${field}`,
@@ -38,7 +43,7 @@ function ofSpec(code: string, violations: readonly SpecViolation[]): Warning[] {
  * Warns if updating a paused schedule permanently skips occurrences of the pause. `step` holds the
  * update's decisions about the occurrences that were due under the old definition.
  */
-export function skippedInPause(
+export function warnOfSkippedPause(
   schedule: ScheduleRecord,
   step: ScheduleStep | undefined,
 ): Warning[] {
@@ -60,7 +65,7 @@ export function skippedInPause(
  * Warns that unfinished runs keep their old target after an update. If that target was wrong, such
  * a run may never end, and then blocks the runs that have the corrected target.
  */
-export function runsKeepTarget(schedule: ScheduleRecord, template: TaskDefinition): Warning[] {
+export function warnOfOldTarget(schedule: ScheduleRecord, template: TaskDefinition): Warning[] {
   const count = schedule.life?.runningCount ?? 0
   const whereOf = ({ queue, spec }: TaskDefinition) => [queue, decodeSpec(spec).target]
   if (count === 0 || isDeepStrictEqual(whereOf(schedule.template), whereOf(template))) return []
@@ -74,9 +79,9 @@ export function runsKeepTarget(schedule: ScheduleRecord, template: TaskDefinitio
  * Explains what is wrong with an abbreviated time zone name. The text is an error for a new
  * schedule, and a warning for a stored schedule.
  */
-export function zoneFault(name: string): string | undefined {
-  const abbreviated = abbreviatedZone(name)
-  return abbreviated && `${abbreviated.wrong}; ${abbreviated.mend}`
+export function describeZoneAbbreviation(name: string): string | undefined {
+  const abbreviated = checkZoneAbbreviation(name)
+  return abbreviated && `${abbreviated.wrong}; ${abbreviated.howToFix}`
 }
 
 /** Maps valid IANA zones without daylight saving time to the zone that was probably meant. */
@@ -85,7 +90,7 @@ const withoutSummerTime: Readonly<Record<string, string>> = {
   MST: 'America/Denver',
 }
 
-function fixedOffset(name: string): string | undefined {
+function describeFixedOffsetZone(name: string): string | undefined {
   const meant = withoutSummerTime[name.toUpperCase()]
   return meant && `"${name}" has no daylight saving time; to follow it, write "${meant}"`
 }

@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { lifeOf, type ScheduleRecord } from '#machine'
 import type { Warning } from '../request/warnings.ts'
 import { startAtLevel } from '../testing/run-actions.ts'
-import { at, make, occurrences } from '../testing/schedule-requests.ts'
+import { at, createTestSchedule, occurrences } from '../testing/schedule-requests.ts'
 
 /** Times are in UTC and in 2027, as `01-15T09:00`. */
 const parse = (time: string): number => Date.parse(`2027-${time}Z`)
@@ -26,7 +26,7 @@ async function setUp(t: TestContext, spec: object, until: string, more: object =
   await fixture.ask('CalendarService/CreateCalendar', {
     calendar: { calendarId, days: toDays(['01-15']) },
   })
-  await make(fixture, { spec, overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL', ...more })
+  await createTestSchedule(fixture, { spec, overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL', ...more })
   const read = (): ScheduleRecord =>
     fixture.shard.replica.machine.readSchedule('default/s') as ScheduleRecord
   /** Returns the times of all runs so far. */

@@ -6,8 +6,8 @@ import type { ListAnswer } from '#engine/scheduler/local-shard'
 import { idOf, lifeOf, namespaceOf, type ScheduleRecord } from '#machine'
 import { unconditional } from '../operations/bulk-step.ts'
 import type { ShardContext } from '../request/context.ts'
-import { locate, writeOf } from '../request/shard-calls.ts'
-import { cancellation } from '../tasks/task-actions.ts'
+import { locate, buildWriteRequest } from '../request/shard-calls.ts'
+import { buildCancelCommand } from '../tasks/task-actions.ts'
 
 /** The maximum number of tasks that one page scans. Its matches are cancelled in one log entry. */
 const scanMax = 5_000
@@ -34,10 +34,10 @@ export async function cancelUnlistedRuns(
       { ...list, afterId, stale: false },
       deadlineMs,
     )
-    const commands = page.tasks.map(({ key }) => cancellation(key, unconditional))
+    const commands = page.tasks.map(({ key }) => buildCancelCommand(key, unconditional))
     afterId = page.nextAfterId
     if (commands.length === 0) continue
-    const { outcomes } = await router.call(shard, 'write', writeOf(commands), deadlineMs)
+    const { outcomes } = await router.call(shard, 'write', buildWriteRequest(commands), deadlineMs)
     cancelled += outcomes.filter((outcome) => outcome.ok && !outcome.repeated).length
   }
   return cancelled

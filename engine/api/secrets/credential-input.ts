@@ -60,7 +60,7 @@ const checks: { readonly [Kind in CredentialKind]: Check<Kind> } = {
     require('private_key_pem', privateKeyPem, pemCharsMax)
     if (certificatePem === '' || privateKeyPem === '') return
     const certificate = checkCertificate(at('certificate_pem'), certificatePem)
-    const key = parsed(at('private_key_pem'), 'a private key in PEM without a passphrase', () =>
+    const key = tryParse(at('private_key_pem'), 'a private key in PEM without a passphrase', () =>
       createPrivateKey(privateKeyPem),
     )
     if (caPem !== '') checkCertificate(at('ca_pem'), caPem)
@@ -104,14 +104,14 @@ export function expiryMsOf({ tls }: CredentialMessage): number {
 }
 
 function checkCertificate(path: FieldPath, pem: string): X509Certificate | undefined {
-  return parsed(path, 'a certificate in PEM', () => new X509Certificate(pem))
+  return tryParse(path, 'a certificate in PEM', () => new X509Certificate(pem))
 }
 
 function refuse({ v, field }: FieldPath, why: string): void {
   v.add(field, why)
 }
 
-function parsed<T>(path: FieldPath, what: string, parse: () => T): T | undefined {
+function tryParse<T>(path: FieldPath, what: string, parse: () => T): T | undefined {
   try {
     return parse()
   } catch {

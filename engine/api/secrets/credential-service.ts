@@ -3,9 +3,9 @@
 
 import {
   type CredentialMessage,
-  credentialOf,
+  decryptCredentialRecord,
   encodeCredential,
-  shownCredential,
+  decodePublicCredential,
   withoutMaterial,
 } from '#engine/catalog/secrets/secret-records'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -28,16 +28,16 @@ import {
   expiryMsOf,
 } from './credential-input.ts'
 import type { SecretContext } from './reencrypt.ts'
-import { unlessNamed } from './secret-users.ts'
+import { createChannelUseCheck } from './secret-users.ts'
 
 const credentials: EditableType<CredentialMessage, SecretContext> = {
   kind: 'credential',
   message: 'Credential',
-  find: findRecord('credential', shownCredential),
+  find: findRecord('credential', decodePublicCredential),
   toWire: (resource) => withoutMaterial(withRecordFields(resource)),
-  decrypt: ({ keyring }, record) => credentialOf(keyring, record),
+  decrypt: ({ keyring }, record) => decryptCredentialRecord(keyring, record),
   check: checkCredential,
-  assertUnused: unlessNamed('credential'),
+  assertUnused: createChannelUseCheck('credential'),
 
   /** If an update sets another kind of credential, this removes the fields of the previous kind. */
   complete(merged, update) {

@@ -3,13 +3,13 @@
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
 import { Keyring } from '#engine/catalog/secrets/keyring'
 import {
-  encryptedRecords,
+  listEncryptedRecords,
   encryptionKeyIdOf,
-  reencrypted,
+  reencryptRecord,
 } from '#engine/catalog/secrets/secret-records'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { CallContext, ResourceContext } from '../request/context.ts'
-import { change } from '../request/resource-calls.ts'
+import { commitChanges } from '../request/resource-calls.ts'
 export interface SecretContext extends ResourceContext {
   readonly keyring: Keyring
 }
@@ -21,10 +21,10 @@ const batchMax = 100
 export async function reencryptAll(context: SecretContext, call: CallContext): Promise<number> {
   const { keyring, store, clock } = context
   const keyId = keyring.currentId
-  if (keyId === undefined) throw keyring.lacksKey()
+  if (keyId === undefined) throw keyring.createMissingKeyError()
   const endMs = clock.monotonicMs() + call.timeoutMs
   const old = (): ResourceRecord[] =>
-    encryptedRecords(store.table)
+    listEncryptedRecords(store.table)
       .filter((record) => encryptionKeyIdOf(record) !== keyId)
       .slice(0, batchMax)
   let count = 0
@@ -36,10 +36,10 @@ export async function reencryptAll(context: SecretContext, call: CallContext): P
     }
     let changes: ResourceChange[] = []
     const write = { call: { timeoutMs }, requestId: '', method: 'ResealSecrets' } // released name
-    await change(context, write, () => {
+    await commitChanges(context, write, () => {
       changes = old().map((record) => {
         const { kind, key, version: expected } = record
-        return { kind, key, expected, value: reencrypted(keyring, record) }
+        return { kind, key, expected, value: reencryptRecord(keyring, record) }
       })
       return changes
     })

@@ -10,7 +10,7 @@ import { Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
 import { namespaceMethods } from '../namespaces/namespace-service.ts'
 import { bindMethods, noShards } from '../testing/bound-methods.ts'
@@ -24,7 +24,7 @@ const hourMs = 3_600_000
 function services({ hasKey = true } = {}) {
   const keyFile = hasKey ? 'key' : undefined
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const { range: random } = createPrng(5)
   const read = (): string => Buffer.alloc(32, 9).toString('base64')
   const keyring = new Keyring({ keyFile, oldKeyFiles: [] }, read, random)

@@ -5,16 +5,16 @@
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
 import {
   encodeSecret,
-  shownSecret,
+  decodePublicSecret,
   type SigningSecret,
-  signingSecretsOf,
+  decryptSigningSecrets,
   type WebhookSecretMessage,
 } from '#engine/catalog/secrets/secret-records'
 import {
-  fingerprintOf,
+  computeFingerprint,
   makeSigningSecret,
   parseSigningKey,
-  receiverKeyOf,
+  deriveVerificationKey,
   type SigningAlgorithm,
   SigningKeyError,
 } from '#engine/catalog/secrets/signing-key'
@@ -26,7 +26,12 @@ import type { Output } from '#engine/kernel/wire-types'
 import { wholeMessage } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
-import { change, notFound, requestHashOf, type WriteCall } from '../request/resource-calls.ts'
+import {
+  commitChanges,
+  notFound,
+  hashWriteCall,
+  type WriteCall,
+} from '../request/resource-calls.ts'
 import { checkRequestId, checkSpan } from '../request/validate.ts'
 import {
   assertNamespace,
@@ -39,9 +44,9 @@ import {
   type ResourceName,
   type ResourceType,
 } from '../service/crud.ts'
-import { busy } from '../service/errors.ts'
+import { busyError } from '../service/errors.ts'
 import { reencryptAll, type SecretContext } from './reencrypt.ts'
-import { unlessNamed } from './secret-users.ts'
+import { createChannelUseCheck } from './secret-users.ts'
 
 /** The maximum number of active versions of a secret. Each adds a signature to every request. */
 const signingAtOnceMax = 4
@@ -56,8 +61,8 @@ const algorithms: Readonly<Record<string, SigningAlgorithm>> = {
 const webhookSecrets: ResourceType<WebhookSecretMessage> = {
   kind: 'secret',
   message: 'WebhookSecret',
-  find: findRecord('secret', shownSecret),
-  assertUnused: unlessNamed('secret'),
+  find: findRecord('secret', decodePublicSecret),
+  assertUnused: createChannelUseCheck('secret'),
   toWire({ message }, { clock }) {
     if ((timestampMs(message.previousExpireTime) ?? Infinity) > clock.wallMs()) return message
     return { ...message, previousFingerprint: '', previousExpireTime: null }
@@ -79,7 +84,7 @@ export const webhookSecretMethods: Methods<'SecretService', SecretContext> = {
     const algorithm = algorithms[request.algorithm]
     const isNamed = request.algorithm !== 'SIGNING_ALGORITHM_UNSPECIFIED'
     if (isNamed && algorithm === undefined) v.add('algorithm', 'use HMAC_SHA256 or ED25519')
-    checkGiven(v, request.secret, algorithm)
+    checkGivenSecret(v, request.secret, algorithm)
     v.check()
     const write = { call, requestId, method: 'CreateWebhookSecret' }
     return await addSecret(context, { ...name, given: request.secret }, write, () => {
@@ -93,13 +98,13 @@ export const webhookSecretMethods: Methods<'SecretService', SecretContext> = {
     const name = checkName(v, 'secret', request)
     const requestId = checkRequestId(v, request.requestId)
     const overlapMs = checkSpan(v, { field: 'overlap', value: request.overlap }, overlapLimits)
-    checkGiven(v, request.secret)
+    checkGivenSecret(v, request.secret)
     v.check()
     const write = { call, requestId, method: 'RotateWebhookSecret' }
     return await addSecret(context, { ...name, given: request.secret }, write, () => {
       const record = recordOf(context, name)
-      const algorithm = algorithms[shownSecret(record).algorithm]
-      const previous = stillSigning(context, record, overlapMs)
+      const algorithm = algorithms[decodePublicSecret(record).algorithm]
+      const previous = keepOverlappingSecrets(context, record, overlapMs)
       return { algorithm, previous, expected: record.version }
     })
   },
@@ -122,16 +127,16 @@ async function addSecret(
   write: WriteCall,
   plan: () => Addition,
 ): Promise<Output<'CreateWebhookSecretResponse'>> {
-  const requestHash = requestHashOf(write)
+  const requestHash = hashWriteCall(write)
   let added: SigningSecret | undefined
-  const { repeated } = await change(context, write, () => {
+  const { repeated } = await commitChanges(context, write, () => {
     const { algorithm = 'HMAC_SHA256', previous, expected } = plan()
     added = { text: given || makeSigningSecret(algorithm, context.random), requestHash, untilMs: 0 }
     const value = encode(context, name, [added, ...previous])
     return [{ kind: 'secret', key: name.key, expected, value }]
   })
   if (repeated) {
-    const secrets = signingSecretsOf(context.keyring, recordOf(context, name))
+    const secrets = decryptSigningSecrets(context.keyring, recordOf(context, name))
     added = secrets.find((secret) => secret.requestHash === requestHash)
   }
   if (added === undefined) {
@@ -139,21 +144,21 @@ async function addSecret(
     throw new SchedulerError('REQUEST_REUSED', `request_id: ${problem}; rotate under another one`)
   }
   const webhookSecret = readResource(webhookSecrets, context, name)
-  return { webhookSecret, secret: receiverKeyOf(added.text) }
+  return { webhookSecret, secret: deriveVerificationKey(added.text) }
 }
 
 /** Returns the old secrets that stay active after a rotation, at most until the overlap ends. */
-function stillSigning(context: SecretContext, record: ResourceRecord, overlapMs: number) {
+function keepOverlappingSecrets(context: SecretContext, record: ResourceRecord, overlapMs: number) {
   const nowMs = context.clock.wallMs()
   const endMs = nowMs + overlapMs
-  const still = signingSecretsOf(context.keyring, record)
+  const still = decryptSigningSecrets(context.keyring, record)
     .map((secret) => ({ ...secret, untilMs: Math.min(secret.untilMs || endMs, endMs) }))
     .filter(({ untilMs }) => untilMs > nowMs)
   if (still.length < signingAtOnceMax) return still
   const message =
     `secret ${record.key}: ${still.length} secrets sign already, no more than ` +
     `${signingAtOnceMax} do at once; wait for one to end, or rotate with overlap 0`
-  throw busy('secret', record.key, message)
+  throw busyError('secret', record.key, message)
 }
 
 function encode(context: SecretContext, name: ResourceName, secrets: SigningSecret[]): Uint8Array {
@@ -166,9 +171,9 @@ function encode(context: SecretContext, name: ResourceName, secrets: SigningSecr
     secretId: name.id,
     algorithm: `SIGNING_ALGORITHM_${algorithm}`,
     createTime: toTimestamp(context.clock.wallMs()),
-    fingerprint: fingerprintOf(text),
-    publicKey: algorithm === 'ED25519' ? receiverKeyOf(text) : '',
-    previousFingerprint: before === undefined ? '' : fingerprintOf(before.text),
+    fingerprint: computeFingerprint(text),
+    publicKey: algorithm === 'ED25519' ? deriveVerificationKey(text) : '',
+    previousFingerprint: before === undefined ? '' : computeFingerprint(before.text),
     previousExpireTime: toTimestamp(before?.untilMs ?? 0),
   }
   return encodeSecret(context.keyring, name.key, { shown, secrets })
@@ -180,7 +185,7 @@ function recordOf({ store }: SecretContext, { key }: ResourceName): ResourceReco
   return record
 }
 
-function checkGiven(v: Violations, secret: string, algorithm?: SigningAlgorithm): void {
+function checkGivenSecret(v: Violations, secret: string, algorithm?: SigningAlgorithm): void {
   if (secret === '') return
   try {
     const given = parseSigningKey(secret).algorithm

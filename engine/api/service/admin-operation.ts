@@ -8,10 +8,10 @@ import type { Topology } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
 import type { Output } from '#engine/kernel/wire-types'
 import type { PageResult } from '../operations/operation-runner.ts'
-import { type Started, startOperation } from '../operations/operation-service.ts'
+import { type NewOperation, startOperation } from '../operations/operation-service.ts'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 
-type AdminOperation = Omit<Started, 'namespace'> & { readonly namespace?: string }
+type AdminOperation = Omit<NewOperation, 'namespace'> & { readonly namespace?: string }
 
 /** Starts an operation. If it has no namespace, it belongs to the whole cluster. */
 export function startAdminOperation(

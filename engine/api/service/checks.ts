@@ -7,7 +7,7 @@ import { checkText } from '../request/policy-input.ts'
 import { checkNamespace } from '../request/validate.ts'
 
 /** Runs checks, and throws INVALID_ARGUMENT with all their violations. */
-export function validated<T>(checks: (v: Violations) => T): T {
+export function runValidation<T>(checks: (v: Violations) => T): T {
   const v = new Violations()
   const value = checks(v)
   v.check()

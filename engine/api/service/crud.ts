@@ -11,10 +11,17 @@ import { type MessageName, wholeMessage } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { type MaskedChange, mergeMasked } from '../request/field-mask.ts'
 import { checkPaging, messagesThatFit, type Paging } from '../request/paging.ts'
-import { change, checkEtag, etagOf, notFound, pageOf, refresh } from '../request/resource-calls.ts'
+import {
+  commitChanges,
+  checkEtag,
+  etagOf,
+  notFound,
+  paginate,
+  refresh,
+} from '../request/resource-calls.ts'
 import { isStale } from '../request/shard-calls.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { checkResourceId, required, validated } from './checks.ts'
+import { checkResourceId, required, runValidation } from './checks.ts'
 
 export interface ResourceType<M, Context = ResourceContext> {
   /** The kind also names the request fields: for 'queue' they are `queue` and `queue_id`. */
@@ -77,7 +84,7 @@ export async function createResource<M extends object, C extends ResourceContext
     return { resource: type.toWire({ record: undefined, message }, context), repeated: false }
   }
   const write = { call, requestId, method: `Create${type.message}` }
-  const { repeated } = await change(context, write, () => {
+  const { repeated } = await commitChanges(context, write, () => {
     type.admit?.(context, name, message)
     return [{ kind: type.kind, key: name.key, expected: 'absent', value }]
   })
@@ -90,7 +97,7 @@ export async function getResource<M, C extends ResourceContext>(
   request: object,
   call: CallContext,
 ): Promise<M> {
-  const name = validated((v) => checkName(v, type.kind, request))
+  const name = runValidation((v) => checkName(v, type.kind, request))
   if (!isStale(request)) await refresh(context, call)
   return readResource(type, context, name)
 }
@@ -120,7 +127,7 @@ async function listResources<M, C extends ResourceContext>(
   await refresh(context, call)
   const all = context.store.table.list(type.kind, keyPrefix(namespace))
   const tokenOf = ({ key }: ResourceRecord): string => type.pageTokenOf?.(key) ?? idOf(key)
-  const page = pageOf(all, paging, tokenOf)
+  const page = paginate(all, paging, tokenOf)
   const names = page.items.map(({ key }) => resourceName(namespace, idOf(key)))
   const items = messagesThatFit(type.message, names, (name) => readResource(type, context, name))
   const cutAfter = items.length < names.length ? page.items[items.length - 1] : undefined
@@ -154,7 +161,7 @@ export async function updateResource<M extends { etag: string }, C extends Resou
     return [{ kind, key: name.key, expected: record?.version ?? 'absent', value }]
   }
   if (request.validateOnly) await refresh(context, call).then(plan)
-  else await change(context, { call, requestId, method: `Update${message}` }, plan)
+  else await commitChanges(context, { call, requestId, method: `Update${message}` }, plan)
   return readResource(type, context, name)
 }
 
@@ -176,7 +183,7 @@ export async function deleteResource<M, C extends ResourceContext>(
   if (find() === undefined && request.allowMissing) return {}
   assertEtag()
   if (find() !== undefined) await type.assertUnused?.(context, name, call)
-  await change(context, { call, requestId, method: `Delete${message}` }, () => {
+  await commitChanges(context, { call, requestId, method: `Delete${message}` }, () => {
     assertEtag()
     const dependents = type.cascade?.(context, name) ?? []
     return [{ kind, key: name.key, expected: 'any', value: undefined }, ...dependents]

@@ -2,7 +2,7 @@
 
 import { overloaded, SchedulerError } from '#engine/kernel/errors'
 
-export function busy(kind: string, id: string, message: string): SchedulerError {
+export function busyError(kind: string, id: string, message: string): SchedulerError {
   return new SchedulerError('RESOURCE_BUSY', message, { metadata: { kind, id } })
 }
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createTicker } from '#engine/testing/job-ticker'
-import { nextTurn, StandingClock } from '#engine/testing/solo-raft-group'
+import { nextTurn, FrozenClock } from '#engine/testing/solo-raft-group'
 import { createLeaderJob } from './leader-job.ts'
 
 test('an enabled job runs only on the leader, and again after a failed round', async () => {
@@ -14,7 +14,7 @@ test('an enabled job runs only on the leader, and again after a failed round', a
     { leads: () => leads, warn: (message) => warnings.push(message) },
     { name: 'job', failure: 'it failed', isEnabled: () => isEnabled, run },
   )
-  const tick = createTicker(new StandingClock(), [job])
+  const tick = createTicker(new FrozenClock(), [job])
   const counts: number[] = []
   for ([leads, isEnabled] of [
     [false, true],

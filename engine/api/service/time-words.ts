@@ -1,9 +1,9 @@
 // Describes durations and cron expressions in English, for use in API responses.
 
 import { setBounded } from '#engine/kernel/caches'
-import { CronError, cronWords } from '#engine/schedule/index'
+import { CronError, describeCronExpression } from '#engine/schedule/index'
 
-export function spanWords(ms: number): string {
+export function describeDuration(ms: number): string {
   const units = [
     ['day', 86_400_000],
     ['hour', 3_600_000],
@@ -24,17 +24,17 @@ export function spanWords(ms: number): string {
 export const hasHash = (cron: string): boolean => /(?:^|\s)H/i.test(cron)
 
 /** Caches descriptions, because parsing is slow and many schedules share the same expression. */
-const said = new Map<string, string>()
-const saidMax = 1_000
+const descriptionCache = new Map<string, string>()
+const descriptionCacheMax = 1_000
 
 /**
  * Describes a cron expression. Returns undefined if it is invalid, or if it contains `H` and `key`
  * is empty. `H` stands for a value that is derived from a hash of the schedule's key.
  */
-export function tryCronWords(text: string, key: string): string | undefined {
+export function tryDescribeCron(text: string, key: string): string | undefined {
   try {
-    const words = said.get(text) ?? cronWords(text, key)
-    if (!hasHash(text)) setBounded(said, text, words, saidMax)
+    const words = descriptionCache.get(text) ?? describeCronExpression(text, key)
+    if (!hasHash(text)) setBounded(descriptionCache, text, words, descriptionCacheMax)
     return words
   } catch (error) {
     if (error instanceof CronError) return undefined

@@ -8,7 +8,7 @@ import type { Clock } from '#base/clock'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { tenantProblem } from '#engine/kernel/oidc-config'
-import { doubtAboutEmail, verdictsOnEmail } from '../access/verified-email.ts'
+import { explainUntrustedEmail, readEmailVerifiedFlags } from '../access/verified-email.ts'
 import { messageOf } from '../service/errors.ts'
 import type { Session, Visit } from './sealer.ts'
 
@@ -22,7 +22,7 @@ const timeoutSeconds = 10
 /** The lifetime of a renewed token if the provider's response does not state one. */
 const lifetimeSecondsDefault = 300
 /** The OAuth errors that report a temporary failure rather than a refusal. */
-const passingErrors: ReadonlySet<string> = new Set(['server_error', 'temporarily_unavailable'])
+const transientErrors: ReadonlySet<string> = new Set(['server_error', 'temporarily_unavailable'])
 
 interface ProviderContext {
   readonly clock: Clock
@@ -75,12 +75,12 @@ export class IdentityProvider {
         expectedState: visit.state,
         expectedNonce: visit.nonce,
       })
-      .catch(translate)
+      .catch(rethrowProviderError)
     const inToken = tokens.claims()
     if (inToken === undefined) throw refused('it sent no ID token')
     this.#checkTenant(inToken)
-    const subject = await this.#subjectOf(inToken, tokens.access_token)
-    const untilMs = this.#expiryMsOf(tokens)
+    const subject = await this.#resolveSubject(inToken, tokens.access_token)
+    const untilMs = this.#computeExpiryMs(tokens)
     return { type: 'user', subject, sub: inToken.sub, untilMs, refreshToken: tokens.refresh_token }
   }
 
@@ -93,11 +93,11 @@ export class IdentityProvider {
     const configuration = await this.#configuration()
     const tokens = await oidc
       .refreshTokenGrant(configuration, session.refreshToken)
-      .catch(translate)
+      .catch(rethrowProviderError)
     const inToken = tokens.claims()
     if (inToken !== undefined) this.#checkSamePerson(session, inToken)
     const refreshToken = tokens.refresh_token ?? session.refreshToken
-    return { ...session, untilMs: this.#expiryMsOf(tokens), refreshToken }
+    return { ...session, untilMs: this.#computeExpiryMs(tokens), refreshToken }
   }
 
   /** A renewed ID token need not repeat the claims, but must not contradict them. */
@@ -107,7 +107,7 @@ export class IdentityProvider {
     if ((sub ?? claims.sub) !== claims.sub || (claims[subjectClaim] ?? subject) !== subject) {
       throw refused(`it no longer knows you as ${subject}`)
     }
-    const doubt = doubtAboutEmail({ email: subject, ...claims }, { subjectClaim })
+    const doubt = explainUntrustedEmail({ email: subject, ...claims }, { subjectClaim })
     if (doubt !== undefined) throw refused(doubt)
   }
 
@@ -118,23 +118,25 @@ export class IdentityProvider {
     throw refused(`your tenant ${tenant} is not in access.oidc.tenants`)
   }
 
-  async #subjectOf(inToken: oidc.IDToken, accessToken: string): Promise<string> {
+  async #resolveSubject(inToken: oidc.IDToken, accessToken: string): Promise<string> {
     const { subjectClaim, requireVerifiedEmail } = this.#rules
     const configuration = await this.#configuration()
     // The standard lets a provider keep claims such as `email` for its UserInfo endpoint.
     const isProofDue = subjectClaim === 'email' && requireVerifiedEmail
     const isElsewhere =
       (inToken[subjectClaim] === undefined ||
-        (isProofDue && verdictsOnEmail(inToken).length === 0)) &&
+        (isProofDue && readEmailVerifiedFlags(inToken).length === 0)) &&
       configuration.serverMetadata().userinfo_endpoint !== undefined
     const claims = isElsewhere
-      ? await oidc.fetchUserInfo(configuration, accessToken, inToken.sub).catch(translate)
+      ? await oidc
+          .fetchUserInfo(configuration, accessToken, inToken.sub)
+          .catch(rethrowProviderError)
       : inToken
     const subject = claims[subjectClaim]
     if (typeof subject !== 'string' || subject === '') {
       throw refused(`it sent no claim "${subjectClaim}"; check access.oidc.scopes and subjectClaim`)
     }
-    const doubt = doubtAboutEmail(claims, this.#rules)
+    const doubt = explainUntrustedEmail(claims, this.#rules)
     if (doubt !== undefined) throw refused(doubt)
     return subject
   }
@@ -143,7 +145,7 @@ export class IdentityProvider {
    * Computes the expiry from the token's lifetime rather than from `exp` itself, because the
    * provider's clock may differ from the cluster's.
    */
-  #expiryMsOf(tokens: Tokens): number {
+  #computeExpiryMs(tokens: Tokens): number {
     const claims = tokens.claims()
     const seconds = claims === undefined ? tokens.expires_in : claims.exp - claims.iat
     return this.#clock.wallMs() + (seconds ?? lifetimeSecondsDefault) * 1_000
@@ -167,7 +169,8 @@ export class IdentityProvider {
     const { clientId, clientAuthentication } = this.#rules
     const issuer = new URL(this.#rules.issuer)
     const secret = this.#clientSecret
-    const login = secret === undefined ? oidc.None() : loginWith(secret, clientAuthentication)
+    const login =
+      secret === undefined ? oidc.None() : createClientAuth(secret, clientAuthentication)
     // This is safe because the node's configuration accepts a plain HTTP issuer only on loopback.
     const plain = issuer.protocol === 'http:' ? [oidc.allowInsecureRequests] : []
     const options = {
@@ -184,7 +187,10 @@ export class IdentityProvider {
   }
 }
 
-function loginWith(secret: string, method: ProviderRules['clientAuthentication']): oidc.ClientAuth {
+function createClientAuth(
+  secret: string,
+  method: ProviderRules['clientAuthentication'],
+): oidc.ClientAuth {
   return (server, client, body, headers) => {
     const offered = server.token_endpoint_auth_methods_supported ?? []
     const isPostOnly =
@@ -218,10 +224,10 @@ const otherAlgorithm = z.object({
  * Rethrows an error of the library as a SchedulerError. It distinguishes refusals from outages,
  * because a refusal ends the user's session and an outage must not.
  */
-function translate(error: unknown): never {
+function rethrowProviderError(error: unknown): never {
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
     const reason = error.error_description ?? error.error
-    if (passingErrors.has(error.error) || isBusy(error)) throw unreachable(new Error(reason))
+    if (transientErrors.has(error.error) || isBusy(error)) throw unreachable(new Error(reason))
     throw refused(reason)
   }
   if (error instanceof oidc.WWWAuthenticateChallengeError) {
@@ -238,7 +244,7 @@ function translate(error: unknown): never {
   const isInvalid =
     error instanceof oidc.ClientError &&
     /INVALID_RESPONSE|JWT|JSON_ATTRIBUTE/.test(error.code ?? '')
-  throw isInvalid ? refused(reasonOf(error)) : unreachable(error)
+  throw isInvalid ? refused(describeCause(error)) : unreachable(error)
 }
 
 const isBusy = (error: Error): boolean =>
@@ -247,7 +253,7 @@ const isBusy = (error: Error): boolean =>
 /**
  * Returns an error's most informative message. The library and `fetch` both put it in the cause.
  */
-function reasonOf(error: unknown): string {
+function describeCause(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined
   return messageOf(cause instanceof Error ? cause : error)
 }
@@ -260,7 +266,7 @@ function refused(reason: string): SchedulerError {
 const misconfigured = (message: string) => new SchedulerError('NOT_CONFIGURED', message)
 
 function unreachable(error: unknown): SchedulerError {
-  const message = `the identity provider cannot be used at the moment: ${reasonOf(error)}`
+  const message = `the identity provider cannot be used at the moment: ${describeCause(error)}`
   return new SchedulerError('CONNECTION_FAILED', message)
 }
 

@@ -59,7 +59,7 @@ export class Sealer {
     return new EncryptJWT({ content })
       .setProtectedHeader(header)
       .setExpirationTime(new Date(endMs))
-      .encrypt(this.#keyOf(kind, pageSecret))
+      .encrypt(this.#deriveKey(kind, pageSecret))
   }
 
   /**
@@ -72,7 +72,7 @@ export class Sealer {
     text: string,
   ): Promise<Sealed<Contents[Kind]> | undefined> {
     try {
-      const key = this.#keyOf(kind, pageSecret)
+      const key = this.#deriveKey(kind, pageSecret)
       const { payload } = await jwtDecrypt<{ content: Contents[Kind] }>(text, key, {
         keyManagementAlgorithms: [header.alg],
         contentEncryptionAlgorithms: [header.enc],
@@ -86,7 +86,7 @@ export class Sealer {
   }
 
   /** Each kind has its own key, so that one cannot be passed off as the other. */
-  #keyOf(kind: keyof Contents, pageSecret: string): Uint8Array {
+  #deriveKey(kind: keyof Contents, pageSecret: string): Uint8Array {
     return new Uint8Array(hkdfSync('sha256', this.#rootKey, pageSecret, `schedd ${kind}`, 32))
   }
 }

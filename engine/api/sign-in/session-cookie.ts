@@ -18,14 +18,14 @@ export const cookieValueCharsMax = 3_500
 const pageSecretForm = /^[0-9a-f]{64}$/
 
 /** Returns the page secret, or undefined if it is missing or is not 32 bytes in hexadecimal. */
-export function pageSecretIn(headers: IncomingHttpHeaders): string | undefined {
+export function readPageSecret(headers: IncomingHttpHeaders): string | undefined {
   const secret = headers[pageSecretHeader]
   return typeof secret === 'string' && pageSecretForm.test(secret) ? secret : undefined
 }
 
 /** Returns the value of the session cookie, or '' if there is none. */
-export function cookieIn(headers: IncomingHttpHeaders, pageSecret: string): string {
-  const start = `${nameOf(pageSecret)}=`
+export function readSessionCookie(headers: IncomingHttpHeaders, pageSecret: string): string {
+  const start = `${deriveCookieName(pageSecret)}=`
   const cookies = (headers.cookie ?? '').split(';').map((one) => one.trim())
   return cookies.find((one) => one.startsWith(start))?.slice(start.length) ?? ''
 }
@@ -38,22 +38,24 @@ export interface Cookie {
 }
 
 /** Formats the value of a Set-Cookie header. */
-export function setCookie(pageSecret: string, { value, lifeMs, isSecure }: Cookie): string {
+export function formatSetCookie(pageSecret: string, { value, lifeMs, isSecure }: Cookie): string {
   const attributes = [
     `Max-Age=${Math.ceil(lifeMs / 1_000)}`,
     'Path=/',
     'HttpOnly',
     'SameSite=Strict',
   ]
-  return [`${nameOf(pageSecret)}=${value}`, ...attributes, ...(isSecure ? ['Secure'] : [])].join(
-    '; ',
-  )
+  return [
+    `${deriveCookieName(pageSecret)}=${value}`,
+    ...attributes,
+    ...(isSecure ? ['Secure'] : []),
+  ].join('; ')
 }
 
 /**
  * Derives the cookie's name from the page secret. All ports of a host share their cookies, so with
  * a fixed name, signing in to one cluster would sign the user out of another on that host.
  */
-function nameOf(pageSecret: string): string {
+function deriveCookieName(pageSecret: string): string {
   return `schedd-${createHash('sha256').update(pageSecret).digest('hex').slice(0, 8)}`
 }

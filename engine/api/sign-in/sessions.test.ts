@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { oidcSchema } from '#engine/kernel/oidc-config'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { Sealer } from './sealer.ts'
-import { cookieIn, pageSecretIn, setCookie } from './session-cookie.ts'
+import { readSessionCookie, readPageSecret, formatSetCookie } from './session-cookie.ts'
 import { Sessions } from './sessions.ts'
 
 const [pageSecret, otherSecret] = ['a'.repeat(64), 'b'.repeat(64)]
@@ -15,7 +15,7 @@ const browser = { pageSecret, cookie: '', check: () => Promise.resolve() }
 const lifeMs = 3_600_000
 const seeded = { seed: 48, numRuns: 200 }
 
-function nodeOf(rootKey: string, clock = new StandingClock()) {
+function nodeOf(rootKey: string, clock = new FrozenClock()) {
   const sealer = new Sealer(rootKey, clock)
   const sessions = new Sessions({ sealer, clock, lifeMs, provider: undefined, warn: assert.fail })
   return { clock, sealer, sessions }
@@ -24,10 +24,12 @@ function nodeOf(rootKey: string, clock = new StandingClock()) {
 test('ACCESS-7: a session opens with both halves, at any node of its cluster', async () => {
   const { value } = await nodeOf('root').sessions.beginWithKey(browser, 'the-key')
   const { sessions } = nodeOf('root')
-  assert.deepEqual(await sessions.proofOf(pageSecret, value), { authorization: 'Bearer the-key' })
-  assert.equal(await sessions.proofOf(otherSecret, value), undefined)
-  assert.equal(await sessions.proofOf(pageSecret, ''), undefined)
-  assert.equal(await nodeOf('another root').sessions.proofOf(pageSecret, value), undefined)
+  assert.deepEqual(await sessions.readCredentials(pageSecret, value), {
+    authorization: 'Bearer the-key',
+  })
+  assert.equal(await sessions.readCredentials(otherSecret, value), undefined)
+  assert.equal(await sessions.readCredentials(pageSecret, ''), undefined)
+  assert.equal(await nodeOf('another root').sessions.readCredentials(pageSecret, value), undefined)
   const parts = value.split('.').map((part) => Buffer.from(part, 'base64url').toString())
   assert.doesNotMatch(parts.join(), /the-key/)
 })
@@ -38,7 +40,7 @@ test('a session ends after its life, whatever the browser keeps', async () => {
   clock.pass(lifeMs - 2_000)
   assert.equal(await sessions.renew({ ...browser, cookie }), undefined)
   clock.pass(2_000)
-  assert.equal(await sessions.proofOf(pageSecret, cookie), undefined)
+  assert.equal(await sessions.readCredentials(pageSecret, cookie), undefined)
   await assert.rejects(sessions.renew({ ...browser, cookie }), { code: 'UNAUTHENTICATED' })
 })
 
@@ -46,7 +48,7 @@ test('the ticket of a visit to the provider is no session', async () => {
   const { clock, sealer, sessions } = nodeOf('root')
   const content = { redirectUri: '', state: '', nonce: '', codeVerifier: '' }
   const ticket = await sealer.seal('visit', pageSecret, { content, endMs: clock.wallMs() + lifeMs })
-  assert.equal(await sessions.proofOf(pageSecret, ticket), undefined)
+  assert.equal(await sessions.readCredentials(pageSecret, ticket), undefined)
 })
 
 test('a token that fits no cookie is refused, not dropped by the browser in silence', async () => {
@@ -59,18 +61,18 @@ test('a damaged cookie opens nothing, and throws nothing', async () => {
   const places = fc.nat({ max: value.length - 3 })
   const damaged = fc.asyncProperty(places, fc.stringMatching(/^\S{1,9}$/), async (at, junk) => {
     const cookie = value.slice(0, at) + junk + value.slice(at)
-    assert.equal(await sessions.proofOf(pageSecret, cookie), undefined)
+    assert.equal(await sessions.readCredentials(pageSecret, cookie), undefined)
   })
   await fc.assert(damaged, seeded)
 })
 
 test("a page's cookie is found among any others", () => {
   const pairOf = (secret: string, value: string): string =>
-    setCookie(secret, { value, lifeMs, isSecure: false }).split(';')[0] ?? ''
+    formatSetCookie(secret, { value, lifeMs, isSecure: false }).split(';')[0] ?? ''
   const among = fc.property(fc.string(), fc.string(), (before, after) => {
     const all = [before, pairOf(otherSecret, 'theirs'), pairOf(pageSecret, 'ours'), after]
-    assert.equal(cookieIn({ cookie: all.join('; ') }, pageSecret), 'ours')
-    assert.equal(pageSecretIn({ 'schedd-session': before }), undefined)
+    assert.equal(readSessionCookie({ cookie: all.join('; ') }, pageSecret), 'ours')
+    assert.equal(readPageSecret({ 'schedd-session': before }), undefined)
   })
   fc.assert(among, seeded)
 })

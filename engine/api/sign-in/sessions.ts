@@ -44,14 +44,14 @@ export class Sessions {
    * Returns the credentials in a session cookie, or undefined if the session has ended or needs to
    * be renewed.
    */
-  async proofOf(pageSecret: string, cookie: string): Promise<Proof | undefined> {
+  async readCredentials(pageSecret: string, cookie: string): Promise<Proof | undefined> {
     const session = (await this.#options.sealer.open('session', pageSecret, cookie))?.content
-    return session === undefined || this.#hasExpired(session) ? undefined : proofIn(session)
+    return session === undefined || this.#hasExpired(session) ? undefined : toProof(session)
   }
 
   async beginWithKey(browser: Browser, key: string): Promise<NewCookie> {
     const session = { type: 'key', key } as const
-    await browser.check(proofIn(session))
+    await browser.check(toProof(session))
     return await this.#begin(browser, session)
   }
 
@@ -84,18 +84,21 @@ export class Sessions {
     const { content: session, endMs } = sealed
     if (session.type === 'user' && this.#hasExpired(session)) {
       if (this.#options.provider === undefined) throw unauthenticated('this session has ended')
-      return await this.#cookieOf(browser, { content: await this.#provider.renew(session), endMs })
+      return await this.#buildCookie(browser, {
+        content: await this.#provider.renew(session),
+        endMs,
+      })
     }
-    await browser.check(proofIn(session))
+    await browser.check(toProof(session))
     return undefined
   }
 
   #begin(browser: Browser, session: Session): Promise<NewCookie> {
     const endMs = this.#options.clock.wallMs() + this.#options.lifeMs
-    return this.#cookieOf(browser, { content: session, endMs })
+    return this.#buildCookie(browser, { content: session, endMs })
   }
 
-  async #cookieOf(browser: Browser, sealed: Sealed<Session>): Promise<NewCookie> {
+  async #buildCookie(browser: Browser, sealed: Sealed<Session>): Promise<NewCookie> {
     const { content, endMs } = sealed
     const value = await this.#options.sealer.seal('session', browser.pageSecret, sealed)
     const lifeMs = endMs - this.#options.clock.wallMs()
@@ -110,7 +113,7 @@ export class Sessions {
       'a sign-in will not be renewed: its refresh token is too long for a cookie',
       fields,
     )
-    return await this.#cookieOf(browser, {
+    return await this.#buildCookie(browser, {
       content: { ...content, refreshToken: undefined },
       endMs,
     })
@@ -127,7 +130,7 @@ export class Sessions {
   }
 }
 
-function proofIn(session: Session): Proof {
+function toProof(session: Session): Proof {
   if (session.type === 'key') return { authorization: `Bearer ${session.key}` }
   return { authorization: '', token: { subject: session.subject, untilMs: session.untilMs } }
 }

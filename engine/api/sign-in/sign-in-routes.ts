@@ -8,15 +8,20 @@ import { TLSSocket } from 'node:tls'
 import { z } from 'zod'
 import { SchedulerError } from '#engine/kernel/errors'
 import { readRootKey } from '../access/callers.ts'
-import { type MethodRule, ruleOf } from '../access/roles.ts'
+import { type MethodRule, findMethodRule } from '../access/roles.ts'
 import type { ApiNode } from '../cluster/api-node.ts'
 import type { Proof } from '../request/context.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import type { GatewayOptions, RestGateway } from '../rest/gateway.ts'
 import { errorAnswer, type HttpAnswer } from '../rest/rest-error.ts'
 import { IdentityProvider } from './identity-provider.ts'
 import { Sealer } from './sealer.ts'
-import { cookieIn, pageSecretHeader, pageSecretIn, setCookie } from './session-cookie.ts'
+import {
+  readSessionCookie,
+  pageSecretHeader,
+  readPageSecret,
+  formatSetCookie,
+} from './session-cookie.ts'
 import { type Browser, type NewCookie, Sessions } from './sessions.ts'
 
 const bodyBytesMax = 16_384
@@ -67,8 +72,10 @@ export class SignInRoutes {
   /** Throws a ConfigError for a file that cannot be used. */
   constructor(node: SignInNode, options: GatewayOptions) {
     this.#options = options
-    this.#sessions = sessionsOf(node)
-    const rules = options.routes.all.map(({ method }) => [method, shownRuleOf(method)] as const)
+    this.#sessions = createSessions(node)
+    const rules = options.routes.all.map(
+      ({ method }) => [method, findDashboardRule(method)] as const,
+    )
     this.#signInOptions = {
       provider: node.config.access?.oidc?.name,
       rules: Object.fromEntries(rules),
@@ -80,14 +87,14 @@ export class SignInRoutes {
    */
   async callApi(api: RestGateway, request: IncomingMessage): Promise<HttpAnswer> {
     const { headers } = request
-    const secret = pageSecretIn(headers)
+    const secret = readPageSecret(headers)
     if (secret === undefined || this.#sessions === undefined) return await api.handle(request)
-    const proof = await this.#sessions.proofOf(secret, cookieIn(headers, secret))
+    const proof = await this.#sessions.readCredentials(secret, readSessionCookie(headers, secret))
     if (proof !== undefined) return await api.handle(request, proof)
     // This is not counted as a failed authentication, because it is how the dashboard learns that
     // it has to renew a session.
     return errorAnswer(
-      richStatusOf(new SchedulerError('UNAUTHENTICATED', 'this session has ended')),
+      toRichStatus(new SchedulerError('UNAUTHENTICATED', 'this session has ended')),
     )
   }
 
@@ -95,37 +102,37 @@ export class SignInRoutes {
   async handle(request: IncomingMessage, path: string): Promise<HttpAnswer> {
     if (path === '/auth/options') return ok(this.#signInOptions)
     try {
-      return await this.#take(request, path)
+      return await this.#runStep(request, path)
     } catch (error) {
       if (!(error instanceof SchedulerError)) this.#options.onError(path, error)
-      return errorAnswer(richStatusOf(error))
+      return errorAnswer(toRichStatus(error))
     }
   }
 
-  async #take(request: IncomingMessage, path: string): Promise<HttpAnswer> {
+  async #runStep(request: IncomingMessage, path: string): Promise<HttpAnswer> {
     const { headers, socket, method } = request
-    const [take, pageSecret] = [steps[path], pageSecretIn(headers)]
+    const [take, pageSecret] = [steps[path], readPageSecret(headers)]
     if (take === undefined || method !== 'POST' || pageSecret === undefined) {
       throw invalid(`only the dashboard uses ${path}, with POST and the header ${pageSecretHeader}`)
     }
     if (this.#sessions === undefined) {
       throw new SchedulerError('NOT_CONFIGURED', 'this node admits everyone: there is no sign-in')
     }
-    const step = await stepIn(request)
+    const step = await readStepBody(request)
     const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`
     // Check the credentials by calling the API, so that a wrong key is counted and logged like any
     // other.
     const check = (proof: Proof) =>
       this.#options.answer('AccessService/GetCaller', {}, { peer, proof })
-    const browser = { pageSecret, cookie: cookieIn(headers, pageSecret), check }
+    const browser = { pageSecret, cookie: readSessionCookie(headers, pageSecret), check }
     const { cookie, body = {} } = await take(this.#sessions, browser, step)
     if (cookie === undefined) return ok(body)
     const isSecure = socket instanceof TLSSocket || step.origin.startsWith('https:')
-    return ok(body, { 'set-cookie': setCookie(pageSecret, { ...cookie, isSecure }) })
+    return ok(body, { 'set-cookie': formatSetCookie(pageSecret, { ...cookie, isSecure }) })
   }
 }
 
-function sessionsOf(node: SignInNode): Sessions | undefined {
+function createSessions(node: SignInNode): Sessions | undefined {
   const { config, environment, quorumBoundedClock: clock, warn } = node
   if (config.access === undefined) return undefined
   const { rootKeyFile, oidc, sessionHours } = config.access
@@ -139,12 +146,12 @@ function sessionsOf(node: SignInNode): Sessions | undefined {
  * Returns the role that the dashboard should assume a method needs. Anybody may call AccessService,
  * but its handlers let only admins see or change anything (ACCESS-3).
  */
-function shownRuleOf(method: string): MethodRule {
+function findDashboardRule(method: string): MethodRule {
   const isOfAdmins = method.startsWith('AccessService/') && !method.endsWith('/GetCaller')
-  return isOfAdmins ? { role: 'ROLE_ADMIN', of: 'namespace' } : ruleOf(method)
+  return isOfAdmins ? { role: 'ROLE_ADMIN', of: 'namespace' } : findMethodRule(method)
 }
 
-async function stepIn(request: IncomingMessage): Promise<Step> {
+async function readStepBody(request: IncomingMessage): Promise<Step> {
   // Checking the header is enough, because Node reads no more than the declared length.
   const bytes = Number(request.headers['content-length'] ?? Infinity)
   if (bytes > bodyBytesMax)

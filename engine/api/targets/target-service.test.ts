@@ -14,7 +14,7 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { assertKnown, type Known, type KnownLevels } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs, type MessageName } from '#proto'
 import { bindMethods } from '../testing/bound-methods.ts'
 import { targetMethods } from './target-service.ts'
@@ -25,7 +25,7 @@ const at = { namespace: 'default', url, credential: '' }
 
 function fixture() {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const told: string[] = []
   const warn = (message: string): void => {
     told.push(message)

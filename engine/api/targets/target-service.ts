@@ -2,7 +2,7 @@
 // disabling is in catalog/disabled-targets.ts; scheduler/limits enforces the limits.
 
 import {
-  plainUrl,
+  normalizeUrl,
   readTarget,
   targetCodec,
   targetKey,
@@ -11,21 +11,21 @@ import {
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { scopeOfHost } from '#engine/scheduler/limits/limit-view'
+import { toHostScope } from '#engine/scheduler/limits/limit-view'
 import { joinKey } from '#machine'
 import { apiCodec, apiLimits, type MessageName, type MessageOutputs, namePatterns } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkRateLimit, checkText } from '../request/policy-input.ts'
-import { change, refresh } from '../request/resource-calls.ts'
+import { commitChanges, refresh } from '../request/resource-calls.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { assertNamespace, findRecord, listMethod, type ResourceType } from '../service/crud.ts'
 
 const hostLimitCodec = apiCodec('HostLimit')
 const connectionPattern = /^connection [^\s/]+$/
 
-const disabledTargets = listedType('disabledTarget', 'DisabledTarget')
-const hostLimits = listedType('hostLimit', 'HostLimit')
+const disabledTargets = createListOnlyType('disabledTarget', 'DisabledTarget')
+const hostLimits = createListOnlyType('hostLimit', 'HostLimit')
 
 export const targetMethods: Methods<'TargetService', ResourceContext> = {
   ListDisabledTargets: listMethod(disabledTargets, 'targets'),
@@ -37,7 +37,7 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
     const name = checkTarget(v, request)
     const key = targetKey(name)
     const { requestId, reason } = request
-    await change(context, { call, requestId, method: 'DisableTarget' }, () => {
+    await commitChanges(context, { call, requestId, method: 'DisableTarget' }, () => {
       assertNamespace(context, name.namespace)
       if (readTarget(context.store.table, key) !== undefined) return []
       const disableTime = toTimestamp(context.clock.wallMs())
@@ -51,9 +51,11 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
     const key = targetKey(checkTarget(new Violations(), request))
     await refresh(context, call)
     const target = readTarget(context.store.table, key) ?? null
-    await change(context, { call, requestId: request.requestId, method: 'EnableTarget' }, () => [
-      { kind: 'disabledTarget', key, expected: 'any', value: undefined },
-    ])
+    await commitChanges(
+      context,
+      { call, requestId: request.requestId, method: 'EnableTarget' },
+      () => [{ kind: 'disabledTarget', key, expected: 'any', value: undefined }],
+    )
     return { target }
   },
 
@@ -69,8 +71,8 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
     if (connections !== null) context.store.assertKnown?.('connections')
     const hostLimit = { namespace, host, limit, connections }
     const isCleared = limit === null && connections === null
-    const key = scopeOfHost(joinKey(namespace, host))
-    await change(context, { call, requestId, method: 'SetHostLimit' }, () => {
+    const key = toHostScope(joinKey(namespace, host))
+    await commitChanges(context, { call, requestId, method: 'SetHostLimit' }, () => {
       assertNamespace(context, namespace)
       const version = context.store.table.get('hostLimit', key)?.version
       if (isCleared && version === undefined) return []
@@ -81,7 +83,7 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
   },
 }
 
-function listedType<Name extends MessageName>(
+function createListOnlyType<Name extends MessageName>(
   kind: ResourceKind,
   message: Name,
 ): ResourceType<MessageOutputs[Name]> {
@@ -98,7 +100,7 @@ function checkTarget(v: Violations, request: RequestOf<'EnableTarget'>): TargetN
     v.add('credential', 'is not the name of a credential')
   }
   v.check()
-  return { namespace, url: plainUrl(request.url), credential }
+  return { namespace, url: normalizeUrl(request.url), credential }
 }
 
 function checkConnections(

@@ -46,7 +46,7 @@ export async function readAwaited(
   const link = task.extra?.family?.link
   if (task.extra?.family?.[stage] === undefined) return { tasks: [], clockMs: 0, next: undefined }
   if (stage === 'before' && link?.after.length)
-    return await predecessors(context, link, query, call)
+    return await readPredecessors(context, link, query, call)
   const { namespace, id: parentId } = splitKey(task.key)
   const filter = {
     parentId,
@@ -59,7 +59,7 @@ export async function readAwaited(
   return { tasks: page.tasks, clockMs: page.clockMs, next: page.nextAfterId }
 }
 
-async function predecessors(
+async function readPredecessors(
   context: ShardContext,
   link: Link,
   { shard, states, limit, after }: AwaitedQuery,

@@ -2,7 +2,7 @@
 // an earlier run to end, and are not tasks yet. They are listed first, since cancelling the current
 // run would otherwise start the next buffered one.
 
-import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
+import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
 import { lifeOf, previewBufferedRun, stateAt, type TaskRecord } from '#machine'
 import type { BulkKind } from '../operations/bulk-step.ts'
 import type { ShardContext } from '../request/context.ts'
@@ -11,21 +11,21 @@ import { locate } from '../request/shard-calls.ts'
 type List = BulkKind<TaskRecord>['list']
 
 /** A cursor into the buffer is this prefix plus a run's scheduled time. No other cursor uses it. */
-const mark = '#buffer:'
+const bufferCursorPrefix = '#buffer:'
 
 export function withBufferedRuns(context: ShardContext, listTasks: List): List {
   return async (page) => {
     const { request, shard, afterId, limit, deadlineMs } = page
     const filter = request.details['filter'] as TaskFilter
-    const isPastBuffer = afterId !== '' && !afterId.startsWith(mark)
+    const isPastBuffer = afterId !== '' && !afterId.startsWith(bufferCursorPrefix)
     const name = filter.scheduleId && locate(context, request.namespace, filter.scheduleId)
     if (isPastBuffer || !name || name.shard !== shard) return await listTasks(page)
     if (afterId === '' && !context.router.allows('cancelBufferedRuns')) return await listTasks(page)
 
     const read = { tasks: [], schedules: [name.key], stale: false }
     const { schedules, clockMs } = await context.router.call(shard, 'read', read, deadlineMs)
-    const afterMs = Number(afterId.slice(mark.length))
-    const matches = matcherOf(filter)
+    const afterMs = Number(afterId.slice(bufferCursorPrefix.length))
+    const matches = createTaskMatcher(filter)
     const records = schedules
       .filter((schedule) => schedule !== undefined)
       .flatMap((schedule) =>
@@ -37,7 +37,7 @@ export function withBufferedRuns(context: ShardContext, listTasks: List): List {
       .filter((task) => matches(task, { state: stateAt(task, clockMs), nowMs: clockMs }))
       .slice(0, limit)
     if (records.length === limit) {
-      return { records, nextAfterId: `${mark}${records.at(-1)?.origin?.nominalMs}` }
+      return { records, nextAfterId: `${bufferCursorPrefix}${records.at(-1)?.origin?.nominalMs}` }
     }
     const rest = await listTasks({ ...page, afterId: '', limit: limit - records.length })
     // A run that has started since the schedule was read is in both lists.

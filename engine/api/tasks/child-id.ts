@@ -2,7 +2,7 @@
 // or a restored cluster produces the same id.
 
 import { idOf, siblingKey, type Stage } from '#machine'
-import { digestOf } from './task-extras.ts'
+import { sha256Hex } from './task-extras.ts'
 
 /**
  * Returns the id prefix of all descendants of a root task. The part of an id before the `@` selects
@@ -14,6 +14,6 @@ export function familyPrefix(memberId: string): string {
 
 export function keyOfChild(parentKey: string, stage: Stage, name: string): string {
   const parentId = idOf(parentKey)
-  const digest = digestOf(`${parentId}\n${stage}\n${name}`).slice(0, 24)
+  const digest = sha256Hex(`${parentId}\n${stage}\n${name}`).slice(0, 24)
   return siblingKey(parentKey, familyPrefix(parentId) + digest)
 }

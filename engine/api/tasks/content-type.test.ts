@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { Violations } from '#engine/kernel/violations'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { apiCodec } from '#proto'
-import { definitionOf } from './task-input.ts'
+import { parseTaskDefinition } from './task-input.ts'
 
 test('a payload without a type is JSON if it reads as JSON', () => {
   const typeOf = (payload: string | Buffer): string => {
@@ -14,7 +14,7 @@ test('a payload without a type is JSON if it reads as JSON', () => {
     const codec = apiCodec('Task')
     const task = codec.decode(codec.encode({ payload: Buffer.from(payload), target }))
     const v = new Violations()
-    const definition = definitionOf(task, { violations: v, path: 'task.', nowMs: 0 })
+    const definition = parseTaskDefinition(task, { violations: v, path: 'task.', nowMs: 0 })
     v.check()
     return decodeSpec(definition.spec).contentType
   }

@@ -13,7 +13,7 @@ import {
   merge,
   type Position,
   type ShardPart,
-  startIn,
+  toShardCursor,
 } from './dead-letter-order.ts'
 
 const seeds = Number(process.env['SEEDS'] ?? 300)
@@ -89,7 +89,9 @@ test('pages of any size over any shards are the whole list, once, in order (DLQ-
     const listed: Found[] = []
     let from: Position | undefined
     for (let pages = 0; pages < 500; pages += 1) {
-      const parts = shards.map((tasks, i) => part(tasks, startIn(i + 1, from), { limit, scanMax }))
+      const parts = shards.map((tasks, i) =>
+        part(tasks, toShardCursor(i + 1, from), { limit, scanMax }),
+      )
       const { page, next } = merge(parts, limit)
       assert.ok(page.length <= limit, `seed ${seed}`)
       listed.push(...page)

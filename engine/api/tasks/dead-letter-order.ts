@@ -38,7 +38,7 @@ export function isBefore(a: Position, b: Position): boolean {
  * Converts a position in the merged list to a cursor for one shard. Among tasks with the same end
  * time as `from`, those of lower shards have already been returned.
  */
-export function startIn(shard: number, from: Position | undefined): DeadCursor | undefined {
+export function toShardCursor(shard: number, from: Position | undefined): DeadCursor | undefined {
   if (from === undefined) return undefined
   const { endedMs, number } = from
   if (shard === from.shard) return { endedMs, number }

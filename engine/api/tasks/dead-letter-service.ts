@@ -9,13 +9,13 @@ import type { Command } from '#machine'
 import { namePatterns } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging, fingerprint } from '../request/paging.ts'
-import { guardsOf, isRefused, isStale, onEveryShard } from '../request/shard-calls.ts'
+import { buildCommandGuards, isRefused, isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
-import { merge, readToken, startIn, writeToken } from './dead-letter-order.ts'
-import { filterOf } from './filter-input.ts'
+import { merge, readToken, toShardCursor, writeToken } from './dead-letter-order.ts'
+import { parseTaskFilter } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import {
-  changeReply,
+  buildChangeReply,
   type FoundTask,
   foundToWire,
   locateTask,
@@ -25,7 +25,7 @@ import {
   updateTriesMax,
   writeTask,
 } from './task-calls.ts'
-import { fireAt, momentOf } from './task-input.ts'
+import { parseDueTime, readRequestTime } from './task-input.ts'
 import { admitOverrides, withOverrides } from './task-overrides.ts'
 
 /** The maximum number of records that each shard scans for one page. */
@@ -39,7 +39,7 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     if (queue !== '' && !namePatterns.queueId.test(queue)) {
       v.add('queue_id', 'must be 1 to 100 of [A-Za-z0-9_.-]')
     }
-    const given = filterOf({ v, field: 'filter' }, request.filter)
+    const given = parseTaskFilter({ v, field: 'filter' }, request.filter)
     if (given.states !== undefined) v.add('filter.states', 'has to be empty: all are FAILED')
     if (orderBy !== '' && orderBy !== 'end_time desc') {
       v.add('order_by', 'must be "end_time desc" or empty: the newest first')
@@ -55,7 +55,7 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
       context.router.call(
         shard,
         'deadLetters',
-        { ...query, from: startIn(shard, from) },
+        { ...query, from: toShardCursor(shard, from) },
         deadlineMs,
       ),
     )
@@ -75,10 +75,13 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
 
   async RedriveDeadLetter(context, request, call) {
     const v = new Violations()
-    const { requestHash, expectedVersion: etag } = guardsOf(context, v, 'retry', request)
+    const { requestHash, expectedVersion: etag } = buildCommandGuards(context, v, 'retry', request)
     const name = locateTask(context, v, request)
     const { overrides, scheduleTime } = request
-    const fireAtMs = fireAt({ scheduleTime }, { violations: v, path: '', ...momentOf(context) })
+    const fireAtMs = parseDueTime(
+      { scheduleTime },
+      { violations: v, path: '', ...readRequestTime(context) },
+    )
     await admitOverrides(context, v, { ...name, overrides }, call)
     context.quotas.admitChanges(name.namespace)
     const isTimeChosen = scheduleTime === null ? undefined : true
@@ -92,7 +95,7 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
       }
       const written = await writeTask(context, name, command, call)
       const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === 0
-      if (!lostRace || attempt >= updateTriesMax) return { task: changeReply(written).task }
+      if (!lostRace || attempt >= updateTriesMax) return { task: buildChangeReply(written).task }
     }
   },
 }

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { TaskRecord } from '#machine'
-import { cursorIn, merge, type Position, type ShardPart } from './due-order.ts'
+import { toShardCursor, merge, type Position, type ShardPart } from './due-order.ts'
 
 const seeds = Number(process.env['SEEDS'] ?? 300)
 
@@ -53,7 +53,7 @@ function partOf(
   tasks: readonly TaskRecord[],
   { shard, from, limit }: { shard: number; from: Position | undefined; limit: number },
 ): ShardPart {
-  const cursor = from === undefined ? '0~0.0' : cursorIn(shard, from)
+  const cursor = from === undefined ? '0~0.0' : toShardCursor(shard, from)
   const [dueMs = 0, number = 0] = cursor.slice(2).split('.').map(Number)
   const left = tasks.filter((task) => {
     const { nextAttemptAtMs: ms } = task

@@ -5,7 +5,7 @@
 import type { Violations } from '#engine/kernel/violations'
 import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { planOf } from '#engine/shard/query/task-plan'
+import { planTaskQuery } from '#engine/shard/query/task-plan'
 import type { TaskRecord } from '#machine'
 import type { FoundTask } from './task-calls.ts'
 
@@ -37,7 +37,7 @@ export function waitingOnly(filter: TaskFilter): TaskFilter {
  * selective indexes, which are sorted differently.
  */
 export function checkNextFirst(v: Violations, namespace: string, filter: TaskFilter): void {
-  const [position, ...others] = planOf(namespace, waitingOnly(filter), 0)
+  const [position, ...others] = planTaskQuery(namespace, waitingOnly(filter), 0)
   if (namespace !== '-' && position?.type === 'due' && others.length === 0) return
   v.add(
     'order_by',
@@ -60,7 +60,7 @@ export interface ShardPart {
  */
 export function merge(parts: readonly ShardPart[], size: number): WaitingPage {
   const ends = parts.flatMap(({ shard, nextAfterId }) =>
-    nextAfterId === undefined || nextAfterId === null ? [] : [positionOf(shard, nextAfterId)],
+    nextAfterId === undefined || nextAfterId === null ? [] : [parseShardCursor(shard, nextAfterId)],
   )
   const [end] = ends.sort(compare)
   const known = parts
@@ -82,7 +82,7 @@ function positionOfTask({ task, shard }: FoundTask): Position {
 }
 
 /** Parses a shard's cursor, as shard/query/task-search.ts writes it for a single index range. */
-function positionOf(shard: number, cursor: string): Position {
+function parseShardCursor(shard: number, cursor: string): Position {
   const [dueMs = 0, number = 0] = cursor
     .slice(cursor.indexOf('~') + 1)
     .split('.')
@@ -94,20 +94,20 @@ function positionOf(shard: number, cursor: string): Position {
  * Converts a position in the merged list to a cursor for one shard. Lower shards have already
  * returned their tasks that are due at exactly `dueMs`, and higher shards have not.
  */
-export function cursorIn(shard: number, { dueMs, shard: of, number }: Position): string {
+export function toShardCursor(shard: number, { dueMs, shard: of, number }: Position): string {
   if (shard === of) return `0~${dueMs}.${number}`
   return `0~${shard < of ? dueMs : Math.max(0, dueMs - 1)}.${lastNumber}`
 }
 
 /** Formats a position for the `after` field of a ListTasks page token. */
-export function positionText({ dueMs, number }: Position): string {
+export function formatPosition({ dueMs, number }: Position): string {
   return `${nextFirst} ${dueMs}.${number}`
 }
 
-/** Parses the output of `positionText`. Returns undefined if the text is empty or malformed. */
+/** Parses the output of `formatPosition`. Returns undefined if the text is empty or malformed. */
 export function readPosition(shard: number, text: string): Position | undefined {
   const [name, cursor = ''] = text.split(' ')
-  const position = positionOf(shard, cursor)
+  const position = parseShardCursor(shard, cursor)
   const isValid = Number.isSafeInteger(position.dueMs) && Number.isSafeInteger(position.number)
   return name === nextFirst && isValid ? position : undefined
 }

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { messagePatternOf, pathPatternOf } from '#engine/shard/query/failure-cause'
+import { toMessagePattern, toPathPattern } from '#engine/shard/query/failure-cause'
 import { until } from '#engine/testing/solo-raft-group'
 import type { AttemptResult } from '#machine'
 import type { MessageOutputs } from '#proto'
@@ -74,11 +74,11 @@ test('ids and numbers do not tell causes apart; words and versions do', () => {
     ['http://h/users/ann%40example.com/r%C3%A9sum%C3%A9', '/users/*/résumé'],
     ['http://h/charges/ch_3Mq7/refund', '/charges/ch_*/refund'],
   ] as const) {
-    assert.equal(pathPatternOf(url), pattern)
+    assert.equal(toPathPattern(url), pattern)
   }
-  const one = messagePatternOf('took 7 ms at 2027-01-05T10:00:00Z for ann@example.com')
-  assert.equal(messagePatternOf('took -1,200.5 ms at 2028-11-15T09:30:01.123Z for b@c.org'), one)
-  assert.notEqual(messagePatternOf('no invoice-v2'), messagePatternOf('no invoice-v3'))
+  const one = toMessagePattern('took 7 ms at 2027-01-05T10:00:00Z for ann@example.com')
+  assert.equal(toMessagePattern('took -1,200.5 ms at 2028-11-15T09:30:01.123Z for b@c.org'), one)
+  assert.notEqual(toMessagePattern('no invoice-v2'), toMessagePattern('no invoice-v3'))
 })
 
 test('FAILURE-1: groups differ by path and response, and a filter selects exactly one', async (t) => {

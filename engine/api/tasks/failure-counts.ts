@@ -5,7 +5,7 @@
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import { causeId, otherCausesId, symptomName } from '#engine/shard/query/failure-cause'
+import { causeId, otherCausesId, formatSymptom } from '#engine/shard/query/failure-cause'
 import {
   type FailureGroup,
   type FailureGroups,
@@ -17,9 +17,9 @@ import { type MessageOutputs, wholeMessage } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
-import { filterOf } from './filter-input.ts'
+import { parseTaskFilter } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
-import { scanShareOf } from './newest-order.ts'
+import { scanLimitPerShard } from './newest-order.ts'
 
 type WireFilter = MessageOutputs['TaskFilter'] | null
 
@@ -27,36 +27,38 @@ export const failureMethods: Methods<'TaskService'> = {
   async CountFailures(context, request, call) {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const given = filterOf({ v, field: 'filter' }, request.filter)
+    const given = parseTaskFilter({ v, field: 'filter' }, request.filter)
     if (given.states !== undefined) {
       v.add('filter.states', 'has to be empty: failed and retrying tasks are counted apart')
     }
     v.check()
     const filter = await resolveFilter(context, namespace, given, call)
     const byCause = request.byCause && context.router.allows('failureCauses')
-    const scanMax = scanShareOf(context.shardCount())
+    const scanMax = scanLimitPerShard(context.shardCount())
     const query = { namespace, filter, scanMax, byCause, stale: isStale(request) }
-    const ask = async (more: Pick<FailureQuery, 'listed'>): Promise<FailureGroups> =>
+    const countOnAllShards = async (more: Pick<FailureQuery, 'listed'>): Promise<FailureGroups> =>
       joinFailures(
         await onEveryShard(context, call, (shard, deadlineMs) =>
           context.router.call(shard, 'failures', { ...query, ...more }, deadlineMs),
         ),
       )
-    const first = await ask({})
+    const first = await countOnAllShards({})
     const listed = first.groups.filter(({ cause }) => cause !== undefined)
     // Each shard lumps its rare causes together as "others", so a cause that one shard lists may be
     // hidden there on another. In that case all shards count again, with one common list.
     const hasOthers = byCause && listed.length < first.groups.length
-    const { groups, lowerBound } = hasOthers ? await ask({ listed: listed.map(groupName) }) : first
+    const { groups, lowerBound } = hasOthers
+      ? await countOnAllShards({ listed: listed.map(groupName) })
+      : first
     const toWire = (group: FailureGroup): Output<'FailureGroup'> =>
-      groupToWire(group, request.filter, byCause ? causeIdOf(group, listed) : '')
+      groupToWire(group, request.filter, byCause ? buildCauseId(group, listed) : '')
     return { groups: groups.map(toWire), lowerBound: lowerBound || first.lowerBound }
   },
 }
 
-function causeIdOf(group: FailureGroup, listed: readonly FailureGroup[]): string {
+function buildCauseId(group: FailureGroup, listed: readonly FailureGroup[]): string {
   if (group.cause !== undefined) return causeId(group, group.cause.hash)
-  const siblings = listed.filter((other) => symptomName(other) === symptomName(group))
+  const siblings = listed.filter((other) => formatSymptom(other) === formatSymptom(group))
   return otherCausesId(group, siblings.flatMap(({ cause }) => cause?.hash ?? []).sort())
 }
 

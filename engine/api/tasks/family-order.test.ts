@@ -3,7 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { aimAt, child, plain, Shard, tolerant } from '#engine/machine/testing/family-shard'
+import {
+  buildWriteTarget,
+  child,
+  plain,
+  Shard,
+  tolerant,
+} from '#engine/machine/testing/family-shard'
 import { limits } from '#machine'
 import { type FamilyOrder, listInOrder, waitersFirst, waitersLast } from './family-order.ts'
 
@@ -26,7 +32,12 @@ test('GROUP-10: a task that has outlived its ancestors keeps its order with new 
     await assertOrder(waitersFirst, [parent, id])
     await assertOrder(waitersLast, [id, parent])
     shard.run(id, 'FAILED_PERMANENT')
-    const deletion = { type: 'DeleteTask', ...aimAt(parent), force: false, memoryMs: 0 } as const
+    const deletion = {
+      type: 'DeleteTask',
+      ...buildWriteTarget(parent),
+      force: false,
+      memoryMs: 0,
+    } as const
     assert.equal(shard.apply(deletion), 'ok')
     shard.redrive(id)
     parent = id

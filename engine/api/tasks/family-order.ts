@@ -86,12 +86,12 @@ export async function listInOrder(scan: OrderedScan, cursor: string): Promise<Li
  * Returns whether the operation has deferred a task, in which case its cursor is JSON. Until then
  * it uses the shard's own cursor, which never starts with a brace.
  */
-export function hasPutOff(cursor: string): boolean {
+export function hasDeferredTasks(cursor: string): boolean {
   return cursor.startsWith('{')
 }
 
 function parseCursor(cursor: string): Position {
-  if (hasPutOff(cursor)) return JSON.parse(cursor) as Position
+  if (hasDeferredTasks(cursor)) return JSON.parse(cursor) as Position
   return { pass: { number: 0, idPrefix: '' }, afterId: cursor, owed: 0 }
 }
 

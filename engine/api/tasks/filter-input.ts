@@ -5,7 +5,7 @@ import { timestampMs } from '#engine/kernel/wire-time'
 import { causeIdPattern } from '#engine/shard/query/failure-cause'
 import type { TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
-import { type FieldPath, within } from '../request/policy-input.ts'
+import { type FieldPath, subfield } from '../request/policy-input.ts'
 
 type WireFilter = MessageOutputs['TaskFilter']
 type WireRange = MessageOutputs['TimeRange']
@@ -18,7 +18,7 @@ export const timeFields = [
   'nextAttemptTime',
 ] as const
 
-export function filterOf(given: FieldPath, wire: WireFilter | null | undefined): TaskFilter {
+export function parseTaskFilter(given: FieldPath, wire: WireFilter | null | undefined): TaskFilter {
   if (wire === null || wire === undefined) return {}
   const { v, field } = given
   const at = (name: string): string => `${field}.${name}`
@@ -54,11 +54,12 @@ export function filterOf(given: FieldPath, wire: WireFilter | null | undefined):
   if (wire.includeDescendants && !wire.parentId) v.add(at('include_descendants'), 'needs parent_id')
   set('includesDescendants', wire.includeDescendants || undefined)
   set('idPrefix', wire.taskIdPrefix || undefined)
-  checkTargetFilter(within(given, 'target'), wire.target)
+  checkTargetFilter(subfield(given, 'target'), wire.target)
   set('target', wire.target || undefined)
   set('concurrencyKey', wire.concurrencyKey || undefined)
   set('orderingKey', wire.orderingKey || undefined)
-  for (const name of timeFields) set(name, boundsOf(within(given, snakeCase(name)), wire[name]))
+  for (const name of timeFields)
+    set(name, parseTimeRange(subfield(given, snakeCase(name)), wire[name]))
   if (wire.errorContains.length > apiLimits.errorContainsCharsMax) {
     v.add(at('error_contains'), `must have at most ${apiLimits.errorContainsCharsMax} characters`)
   }
@@ -81,7 +82,7 @@ export function checkTargetFilter({ v, field }: FieldPath, target: string): void
   v.add(field, `is a URL, but webhooks are matched by host: write ${host}`)
 }
 
-function boundsOf({ v, field }: FieldPath, range: WireRange | null): TimeBounds | undefined {
+function parseTimeRange({ v, field }: FieldPath, range: WireRange | null): TimeBounds | undefined {
   if (range === null) return undefined
   const fromMs = timestampMs(range.from)
   const untilMs = timestampMs(range.until)

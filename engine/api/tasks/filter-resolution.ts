@@ -4,11 +4,11 @@
 
 import { isIP } from 'node:net'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { isTakenForHost } from '#engine/shard/query/task-plan'
+import { looksLikeHost } from '#engine/shard/query/task-plan'
 import { namePatterns } from '#proto'
-import { suffices } from '../access/roles.ts'
+import { grantsRole } from '../access/roles.ts'
 import type { CallContext, ServiceContext } from '../request/context.ts'
-import { assertInForce, locate, onEveryShard, readShard } from '../request/shard-calls.ts'
+import { assertFeatureEnabled, locate, onEveryShard, readShard } from '../request/shard-calls.ts'
 import { familyPrefix } from './child-id.ts'
 
 /** Returns the filter to send to the shards. The namespace `-` means all namespaces. */
@@ -18,14 +18,15 @@ export async function resolveFilter(
   filter: TaskFilter,
   call: CallContext,
 ): Promise<TaskFilter> {
-  if (filter.causeId !== undefined) assertInForce(context, 'failureCauses', 'filter.cause_id')
-  const parentNumber = await parentNumberOf(context, namespace, filter, call)
+  if (filter.causeId !== undefined)
+    assertFeatureEnabled(context, 'failureCauses', 'filter.cause_id')
+  const parentNumber = await readParentNumber(context, namespace, filter, call)
   // Add nothing until all nodes are upgraded. An older leader would ignore the two flags below, so
   // a bulk operation would apply them on only some shards.
   if (!context.router.allows('failureCauses')) return filter
   // Searching response bodies requires the right to read them, since repeated searches would reveal
   // a response letter by letter.
-  const searchesResponse = filter.errorContains !== undefined && readsResults(call, namespace)
+  const searchesResponse = filter.errorContains !== undefined && mayReadResults(call, namespace)
   const seeksHandler = await isHandler(context, namespace, filter, call)
   return {
     // Descendants have no index, so use their common id prefix to limit the scan.
@@ -37,20 +38,20 @@ export async function resolveFilter(
   }
 }
 
-async function parentNumberOf(
+async function readParentNumber(
   context: ServiceContext,
   namespace: string,
   { parentId }: TaskFilter,
   call: CallContext,
 ): Promise<number | undefined> {
   if (parentId === undefined) return undefined
-  assertInForce(context, 'groups', 'filter.parent_id')
+  assertFeatureEnabled(context, 'groups', 'filter.parent_id')
   const { shard, key } = locate(context, namespace, parentId)
   return (await readShard(context, shard, { tasks: [key] }, call)).tasks[0]?.number
 }
 
-function readsResults({ caller }: CallContext, namespace: string): boolean {
-  return caller?.grants.some((grant) => suffices(grant, 'ROLE_EDITOR', namespace)) ?? true
+function mayReadResults({ caller }: CallContext, namespace: string): boolean {
+  return caller?.grants.some((grant) => grantsRole(grant, 'ROLE_EDITOR', namespace)) ?? true
 }
 
 /**
@@ -64,7 +65,7 @@ async function isHandler(
   { target = '', targetKinds }: TaskFilter,
   call: CallContext,
 ): Promise<boolean> {
-  const isEither = isTakenForHost(target) && namePatterns.handler.test(target)
+  const isEither = looksLikeHost(target) && namePatterns.handler.test(target)
   if (!isEither || targetKinds !== undefined || isIP(target.replace(/:\d+$/, ''))) return false
   const namespaces =
     given === '-' ? context.view.namespaces().map(({ message }) => message.namespace) : [given]

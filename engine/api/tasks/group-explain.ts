@@ -13,14 +13,14 @@ import {
   stageOf,
   stateAt,
   type TaskRecord,
-  totalOf,
+  sumTally,
   type VisibleTaskState,
   waitDeadlineMs,
 } from '#machine'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import { type AwaitedPage, readAwaited } from './awaited-tasks.ts'
 import type { ReadTask } from './task-calls.ts'
-import { type Explanation, finding } from './task-explain.ts'
+import { type Explanation, buildExplanation } from './task-explain.ts'
 
 /** The maximum number of tasks that one sentence lists. */
 const namedMax = 5
@@ -37,7 +37,7 @@ export async function explainWait(
   { task: first, shard }: ReadTask,
   call: CallContext,
 ): Promise<Explanation[]> {
-  const findings = leftRunning(first)
+  const findings = explainStartedChildren(first)
   let task = isAtBarrier(first) ? first : undefined
   for (let hop = 0; task !== undefined && hop < hopsMax; hop += 1) {
     const stage = defined(stageOf(task), 'it is at a barrier')
@@ -62,43 +62,60 @@ const nameOf = ({ extra }: TaskRecord): string => extra?.family?.link?.name ?? '
  * Reports the unfinished children of an attempt that has not succeeded. The task starts to wait for
  * its children only after a success.
  */
-function leftRunning({ extra }: TaskRecord): Explanation[] {
+function explainStartedChildren({ extra }: TaskRecord): Explanation[] {
   const started = extra?.family?.started
   if (started?.state !== 'OPEN' || started.unfinished === 0) return []
-  const count = `${started.unfinished} of ${totalOf(started)}`
-  return [finding('STARTED_TASKS', `it has started children, and ${count} are unfinished`, 0)]
+  const count = `${started.unfinished} of ${sumTally(started)}`
+  return [
+    buildExplanation('STARTED_TASKS', `it has started children, and ${count} are unfinished`, 0),
+  ]
 }
 
 function explainBarrier(task: TaskRecord, open: AwaitedPage, lost: AwaitedPage): Explanation[] {
   const barrier = defined(barrierOf(task), 'it is at a barrier')
-  const named = (count: number, { tasks, clockMs }: AwaitedPage): string => {
+  const formatTaskList = (count: number, { tasks, clockMs }: AwaitedPage): string => {
     const names = tasks.map((one) => `${nameOf(one)} (${stateAt(one, clockMs)})`)
     const more = count > namedMax ? ` and ${count - names.length} more` : ''
-    return `${count} of ${totalOf(barrier)}: ${names.join(', ')}${more}`
+    return `${count} of ${sumTally(barrier)}: ${names.join(', ')}${more}`
   }
   const findings: Explanation[] = []
   if (barrier.unfinished > 0) {
     const how = isBlocked(task) ? 'it waits for' : 'a redrive would wait for'
     const why = stageOf(task) === 'started' ? 'its attempt has started children, and ' : ''
-    findings.push(finding('AWAITS_TASKS', `${why}${how} ${named(barrier.unfinished, open)}`, 0))
+    findings.push(
+      buildExplanation(
+        'AWAITS_TASKS',
+        `${why}${how} ${formatTaskList(barrier.unfinished, open)}`,
+        0,
+      ),
+    )
   }
   const lostCount = barrier.failed + barrier.cancelled
   if (lostCount > 0) {
     // Give no advice if an awaited task failed only because of its own dependencies. Forcing this
     // task to run would skip that one, which gets its own advice next.
-    const advice = lost.tasks.some(isAtBarrier) ? '' : `; ${outlook(task, barrier)}`
-    findings.push(finding('AWAITED_FAILED', `no success for ${named(lostCount, lost)}${advice}`, 0))
+    const advice = lost.tasks.some(isAtBarrier) ? '' : `; ${adviseOnFailures(task, barrier)}`
+    findings.push(
+      buildExplanation(
+        'AWAITED_FAILED',
+        `no success for ${formatTaskList(lostCount, lost)}${advice}`,
+        0,
+      ),
+    )
   }
   if (barrier.state === 'OPEN') {
-    const message = `its group is not sealed, so more children may come; it has ${totalOf(barrier)}`
-    findings.push(finding('NOT_SEALED', message, 0))
+    const message = `its group is not sealed, so more children may come; it has ${sumTally(barrier)}`
+    findings.push(buildExplanation('NOT_SEALED', message, 0))
   }
   if (!isBlocked(task)) return findings
   const deadlineMs = waitDeadlineMs(task.definition, barrier)
-  return [...findings, finding('WAIT_DEADLINE', 'it fails if it still waits then', deadlineMs)]
+  return [
+    ...findings,
+    buildExplanation('WAIT_DEADLINE', 'it fails if it still waits then', deadlineMs),
+  ]
 }
 
-function outlook({ key }: TaskRecord, barrier: Barrier): string {
+function adviseOnFailures({ key }: TaskRecord, barrier: Barrier): string {
   if (isTolerable(barrier)) return 'it tolerates that'
   const force = `"schedctl task run ${idOf(key)}" lets it continue without them`
   const redrive = isTolerable({ ...barrier, failed: 0 }) ? 'redrive the failed ones, or ' : ''

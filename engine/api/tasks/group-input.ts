@@ -3,22 +3,22 @@
 
 import type { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { contentBits } from '#engine/kernel/hash'
+import { hashContent } from '#engine/kernel/hash'
 import { limits, type NewChild, type Stage, type WaitPolicy } from '#machine'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import type { Located } from '../request/shard-calls.ts'
 import { checkSpan, type InputContext, required, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { keyOfChild } from './child-id.ts'
-import { referencesOf } from './new-task.ts'
+import { collectReferences } from './new-task.ts'
 import type { TaskContext } from './task-calls.ts'
 import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
-import { definitionOf, momentOf } from './task-input.ts'
+import { parseTaskDefinition, readRequestTime } from './task-input.ts'
 import { taskWarnings } from './task-warnings.ts'
 
 type WireChild = MessageOutputs['Child']
 
-export function waitPolicyOf(
+export function parseWaitPolicy(
   v: Violations,
   field: string,
   policy: MessageOutputs['GroupPolicy'] | null,
@@ -52,7 +52,7 @@ export function childReferences(
     v.add('children', `${tooMany(children, apiLimits.batchCountMax)}; add the rest by AddChildren`)
     v.check()
   }
-  return children.map(({ task }) => ({ ...referencesOf(task ?? {}, namespace), namespace }))
+  return children.map(({ task }) => ({ ...collectReferences(task ?? {}, namespace), namespace }))
 }
 
 interface Siblings {
@@ -64,13 +64,13 @@ interface Siblings {
 }
 
 /** Validates the children and builds their definitions. Throws one error with all violations. */
-export function newChildren(
+export function buildChildren(
   context: TaskContext,
   v: Violations,
   { parent, stage, children, references }: Siblings,
 ): { readonly children: NewChild[]; readonly warnings: Warning[] } {
   const { namespace } = parent
-  const rules = { violations: v, ...momentOf(context), ...inputRules(context, namespace) }
+  const rules = { violations: v, ...readRequestTime(context), ...inputRules(context, namespace) }
   const warnings: Warning[] = []
   const names = new Set<string>()
   const made = children.map((child, at): NewChild => {
@@ -84,7 +84,7 @@ export function newChildren(
     const jitter = { stableKey: key, random: context.random }
     const input: InputContext = { ...rules, path: `${path}task.`, jitter }
     checkReferences(context, references[at] as TaskReferences, input)
-    const definition = definitionOf(inherit(context, namespace, task), input)
+    const definition = parseTaskDefinition(inherit(context, namespace, task), input)
     if (!v.any) warnings.push(...taskWarnings(input.path, task, definition))
     const after = [...new Set(child.after)].map((one) => keyOfChild(parent.key, stage, one))
     return {
@@ -93,11 +93,11 @@ export function newChildren(
       definition,
       // The hash identifies a repeat of the same child. It omits the due time, because a retried
       // handler computes a different one.
-      contentHash: contentBits(task.payload, task.target, after, group !== null),
+      contentHash: hashContent(task.payload, task.target, after, group !== null),
       keepsExisting: task.ifExists === 'IF_EXISTS_KEEP',
       after,
       runsIfFailed,
-      group: group === null ? undefined : waitPolicyOf(v, `${path}group`, group),
+      group: group === null ? undefined : parseWaitPolicy(v, `${path}group`, group),
     }
   })
   v.check()

@@ -2,58 +2,58 @@
 // its children. They share a shard, so each call is one atomic command.
 
 import { SchedulerError } from '#engine/kernel/errors'
-import { contentBits } from '#engine/kernel/hash'
+import { hashContent } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import { idOf, type NewChild } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
-  assertInForce,
-  hashOf,
+  assertFeatureEnabled,
+  computeRequestHash,
   isRefused,
   type Located,
   readShard,
 } from '../request/shard-calls.ts'
 import { checkRequestId, required } from '../request/validate.ts'
-import { distinct } from '../request/warnings.ts'
-import { checkMember, childReferences, newChildren, waitPolicyOf } from './group-input.ts'
-import { contentOf, newTask, referencesOf } from './new-task.ts'
+import { dedupeWarnings } from '../request/warnings.ts'
+import { checkMember, childReferences, buildChildren, parseWaitPolicy } from './group-input.ts'
+import { hashTaskContent, buildNewTask, collectReferences } from './new-task.ts'
 import {
-  accepted,
+  requireAccepted,
   foundToWire,
   locateTask,
   type TaskContext,
   writeTask,
   type WrittenTask,
 } from './task-calls.ts'
-import { checkOpen, resolveReferences, type TaskReferences } from './task-defaults.ts'
-import { momentOf } from './task-input.ts'
+import { assertNotDraining, resolveReferences, type TaskReferences } from './task-defaults.ts'
+import { readRequestTime } from './task-input.ts'
 
 /** The maximum number of tasks to read from a shard in one call. */
 const readPerCallMax = 100
 
 export const groupMethods: Methods<'TaskService', TaskContext> = {
   async CreateGroup(context, request, call) {
-    assertInForce(context, 'groups', 'CreateGroup')
+    assertFeatureEnabled(context, 'groups', 'CreateGroup')
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
     const task = required(v, 'task', request.task)
-    const own = referencesOf(task, '')
+    const own = collectReferences(task, '')
     const references = childReferences(v, request.children, own.namespace)
-    const policy = waitPolicyOf(v, 'policy', request.policy)
+    const policy = parseWaitPolicy(v, 'policy', request.policy)
     checkMember(v, 'task.', task)
     await resolveReferences(context, [own, ...references], call)
     const origin = { position: 0, serial: 0, path: 'task.', requestId, references: own }
-    const root = newTask(context, task, { ...origin, ...momentOf(context) }, v)
+    const root = buildNewTask(context, task, { ...origin, ...readRequestTime(context) }, v)
     const { name: parent } = root
     const siblings = { parent, stage: 'before', children: request.children, references } as const
-    const { children, warnings } = newChildren(context, v, siblings)
+    const { children, warnings } = buildChildren(context, v, siblings)
     await admitGroup(context, parent, [own, ...references], call)
     const seals = !request.leaveOpen
     const members = children.map(({ name, contentHash }) => [name, contentHash])
-    const content = contentBits(contentOf(task), policy, seals, members)
-    const requestHash = hashOf(context, 'create', requestId, content)
+    const content = hashContent(hashTaskContent(task), policy, seals, members)
+    const requestHash = computeRequestHash(context, 'create', requestId, content)
     const { key, definition } = root.command
     const command = {
       type: 'CreateGroup',
@@ -67,15 +67,15 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     const written = await writeTask(context, parent, command, call)
     const isKept = root.keepsExisting && isRefused(written.outcome, 'TASK_EXISTS')
     return {
-      existing: isKept || accepted(written.outcome, key).repeated,
+      existing: isKept || requireAccepted(written.outcome, key).repeated,
       task: parentToWire(written),
       childIds: isKept ? [] : children.map((child) => idOf(child.key)),
-      warnings: distinct([...root.warnings, ...warnings]),
+      warnings: dedupeWarnings([...root.warnings, ...warnings]),
     }
   },
 
   async AddChildren(context, request, call) {
-    assertInForce(context, 'groups', 'AddChildren')
+    assertFeatureEnabled(context, 'groups', 'AddChildren')
     const v = new Violations()
     checkRequestId(v, request.requestId)
     const parent = locateTask(context, v, request)
@@ -84,12 +84,12 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     if (token !== 0 && seals) v.add('seal', 'is not for an attempt, whose success seals its group')
     if (token === 0 && request.policy)
       v.add('policy', 'needs lease_token: the policy of a group is fixed')
-    const policy = request.policy ? waitPolicyOf(v, 'policy', request.policy) : undefined
+    const policy = request.policy ? parseWaitPolicy(v, 'policy', request.policy) : undefined
     const references = childReferences(v, request.children, parent.namespace)
     await resolveReferences(context, references, call)
     const stage = token === 0 ? 'before' : 'started'
     const siblings = { parent, stage, children: request.children, references } as const
-    const { children, warnings } = newChildren(context, v, siblings)
+    const { children, warnings } = buildChildren(context, v, siblings)
     await admitChildren(context, parent, { children, references }, call)
     const command = {
       type: 'AddChildren',
@@ -101,10 +101,10 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     } as const
     const written = await writeTask(context, parent, command, call)
     return {
-      addedCount: accepted(written.outcome, parent.key).changedCount ?? 0,
+      addedCount: requireAccepted(written.outcome, parent.key).changedCount ?? 0,
       task: parentToWire(written),
       childIds: children.map((child) => idOf(child.key)),
-      warnings: distinct(warnings),
+      warnings: dedupeWarnings(warnings),
     }
   },
 }
@@ -120,7 +120,7 @@ async function admitGroup(
   call: CallContext,
 ): Promise<void> {
   try {
-    checkOpen(context, references)
+    assertNotDraining(context, references)
     await context.quotas.admit(references, call)
   } catch (error) {
     const [existing] = (await readShard(context, shard, { tasks: [key] }, call)).tasks

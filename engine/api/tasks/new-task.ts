@@ -2,21 +2,21 @@
 
 import { drawHex, type RandomInt } from '#base/prng'
 import { defaultNamespace } from '#engine/kernel/default-names'
-import { contentBits } from '#engine/kernel/hash'
+import { hashContent } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { Command, DedupeConflict, Reservation } from '#machine'
 import { apiLimits, namePatterns } from '#proto'
-import { hashOf, locate, type Located } from '../request/shard-calls.ts'
+import { computeRequestHash, locate, type Located } from '../request/shard-calls.ts'
 import { checkNamespace, checkPayload, type InputContext } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { connectionsOf } from './message-input.ts'
 import type { TaskContext } from './task-calls.ts'
 import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
-import { digestOf, reservationOf } from './task-extras.ts'
-import { definitionOf, isJson } from './task-input.ts'
+import { sha256Hex, parseDedupe } from './task-extras.ts'
+import { parseTaskDefinition, isJson } from './task-input.ts'
 import { taskWarnings } from './task-warnings.ts'
-import { secretsOf } from './webhook-references.ts'
+import { listSecretReferences } from './webhook-references.ts'
 
 /** Describes the request that a task came from, and the task's position in it. */
 interface Origin extends Pick<InputContext, 'path' | 'nowMs' | 'latestMs'> {
@@ -37,7 +37,7 @@ export interface NewTask {
   readonly warnings: readonly Warning[]
 }
 
-export function newTask(
+export function buildNewTask(
   context: TaskContext,
   task: WireTask,
   origin: Origin,
@@ -45,7 +45,7 @@ export function newTask(
 ): NewTask {
   const { path, requestId, references, nowMs, latestMs } = origin
   const namespace = checkNamespace(v, `${path}namespace`, references.namespace)
-  const reservation = reservationOf(task, namespace, { violations: v, path, nowMs })
+  const reservation = parseDedupe(task, namespace, { violations: v, path, nowMs })
   checkOrdered(v, path, task)
   if (task.taskId && !namePatterns.taskId.test(task.taskId)) {
     v.add(`${path}task_id`, 'must be 1 to 200 of [A-Za-z0-9_.:~-]')
@@ -57,20 +57,25 @@ export function newTask(
   const input = { violations: v, path, nowMs, latestMs, jitter, connections, payloadBytesMax }
   checkReferences(context, references, input)
   const isEvent = reservation?.onConflict === 'COLLECT'
-  const own = isEvent ? digestFor(task, input) : task
-  const definition = definitionOf(inherit(context, namespace, own), input)
-  const requestHash = hashOf(context, 'create', requestId, requestId === '' ? 0 : contentOf(task))
+  const own = isEvent ? buildDigestTask(task, input) : task
+  const definition = parseTaskDefinition(inherit(context, namespace, own), input)
+  const requestHash = computeRequestHash(
+    context,
+    'create',
+    requestId,
+    requestId === '' ? 0 : hashTaskContent(task),
+  )
   const plain = { type: 'CreateTask', key: name.key, definition, requestHash } as const
-  const ifExists = ifExistsOf(v, path, task)
+  const ifExists = checkIfExists(v, path, task)
   let command: NewTask['command'] = plain
   if (isEvent) {
-    const { memoryMs = 0 } = memoryOf('COLLECT', requestId)
+    const { memoryMs = 0 } = chooseRequestMemory('COLLECT', requestId)
     const event = { event: task.payload ?? noBytes, countMax: task.dedupe?.maxCount ?? 0 }
     command = { ...plain, type: 'CollectEvent', reservation, memoryMs, ...event }
   } else if (reservation !== undefined) {
-    command = { ...plain, reservation, ...memoryOf(reservation.onConflict, requestId) }
+    command = { ...plain, reservation, ...chooseRequestMemory(reservation.onConflict, requestId) }
   } else if (ifExists === 'IF_EXISTS_REPLACE') {
-    command = { ...plain, replaces: true, ...memoryOf('REPLACE', requestId) }
+    command = { ...plain, replaces: true, ...chooseRequestMemory('REPLACE', requestId) }
   }
   const warnings = v.any ? [] : taskWarnings(path, task, definition)
   return { origin, name, command, keepsExisting: ifExists === 'IF_EXISTS_KEEP', warnings }
@@ -82,7 +87,7 @@ const noBytes = new Uint8Array(0)
  * Builds the digest task that this event creates if it is the first with its dedupe key. A digest
  * collects many events, so its payload stays empty until it is delivered.
  */
-function digestFor(event: WireTask, input: InputContext): WireTask {
+function buildDigestTask(event: WireTask, input: InputContext): WireTask {
   const { violations: v, path } = input
   const { payload = noBytes, delay, scheduleTime, contentType } = event
   checkPayload(payload, input)
@@ -93,7 +98,7 @@ function digestFor(event: WireTask, input: InputContext): WireTask {
   return { ...event, payload: noBytes, contentType: contentType || 'application/json' }
 }
 
-function ifExistsOf(v: Violations, path: string, task: WireTask): WireTask['ifExists'] {
+function checkIfExists(v: Violations, path: string, task: WireTask): WireTask['ifExists'] {
   const { ifExists, taskId } = task
   if (!taskId && (ifExists === 'IF_EXISTS_KEEP' || ifExists === 'IF_EXISTS_REPLACE')) {
     v.add(`${path}if_exists`, 'needs a task_id; for a dedupe key there is dedupe.on_conflict')
@@ -101,12 +106,12 @@ function ifExistsOf(v: Violations, path: string, task: WireTask): WireTask['ifEx
   return ifExists
 }
 
-export function referencesOf(task: WireTask, namespace: string): Required<TaskReferences> {
+export function collectReferences(task: WireTask, namespace: string): Required<TaskReferences> {
   return {
     namespace: task.namespace || namespace || defaultNamespace,
     queue: task.queue ?? '',
     payloadBytes: task.payload?.length ?? 0,
-    secrets: secretsOf(task),
+    secrets: listSecretReferences(task),
     connections: connectionsOf(task),
   }
 }
@@ -115,9 +120,9 @@ export function referencesOf(task: WireTask, namespace: string): Required<TaskRe
  * Hashes the fields that must match for a request to count as a retry. Policies are left out,
  * because they may be inherited from the queue and change between attempts.
  */
-export function contentOf(task: WireTask): number {
+export function hashTaskContent(task: WireTask): number {
   const { payload, target, queue, priority, labels, metadata, scheduleTime, delay } = task
-  return contentBits(payload, target, queue, priority, labels, metadata, scheduleTime, delay)
+  return hashContent(payload, target, queue, priority, labels, metadata, scheduleTime, delay)
 }
 
 /**
@@ -150,20 +155,23 @@ function newTaskId(
   const unique =
     requestId === ''
       ? drawHex(random, 16)
-      : digestOf(`${namespace}\n${requestId}\n${serial}`).slice(0, 32)
+      : sha256Hex(`${namespace}\n${requestId}\n${serial}`).slice(0, 32)
   if (task.orderingKey) {
-    return `o-${digestOf(`${namespace}\n${task.orderingKey}`).slice(0, 26)}@${unique}`
+    return `o-${sha256Hex(`${namespace}\n${task.orderingKey}`).slice(0, 26)}@${unique}`
   }
   return reservation === undefined
     ? `t-${unique}`
-    : `d-${digestOf(reservation.key).slice(0, 26)}@${unique}`
+    : `d-${sha256Hex(reservation.key).slice(0, 26)}@${unique}`
 }
 
 /**
  * Chooses how long the shard remembers a request that an existing task absorbed. If the shard
  * forgot it, a retry that arrives after that task has ended would create a new task.
  */
-function memoryOf(onConflict: DedupeConflict, requestId: string): { readonly memoryMs?: number } {
+function chooseRequestMemory(
+  onConflict: DedupeConflict,
+  requestId: string,
+): { readonly memoryMs?: number } {
   if (onConflict === 'REJECT') return {}
   // Without a request id, only the engine's own retries can repeat the request, and they come soon.
   const isShort = onConflict === 'RETURN_EXISTING' || requestId === ''

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
-import { ended, mergeNewest, type NewestPart, readCursors } from './newest-order.ts'
+import { exhaustedCursor, mergeNewest, type NewestPart, readCursors } from './newest-order.ts'
 
 function taskOf(number: number, createdAtMs: number): TaskRecord {
   const times = { createdAtMs, updatedAtMs: 0, nextAttemptAtMs: 0, endedAtMs: 0 }
@@ -20,7 +20,9 @@ const matches = ({ number }: TaskRecord): boolean => number % 3 !== 0
 
 /** What a shard answers if it reads `scanMax` of its tasks, which are newest first. */
 function partOf(tasks: readonly TaskRecord[], before: number, scanMax: number): NewestPart {
-  const left = tasks.filter(({ number }) => before !== ended && number < (before || Infinity))
+  const left = tasks.filter(
+    ({ number }) => before !== exhaustedCursor && number < (before || Infinity),
+  )
   const scanned = left.slice(0, scanMax)
   const last = left.length > scanMax ? scanned.at(-1) : undefined
   const next = last === undefined ? null : { before: last.number, createdAtMs: last.createdAtMs }

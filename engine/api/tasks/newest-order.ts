@@ -10,13 +10,13 @@ import type { FoundTask } from './task-calls.ts'
 export const newestFirst = 'create_time desc'
 
 /** The cursor of a shard that has no more tasks. The first page uses the cursor 0. */
-export const ended = -1
+export const exhaustedCursor = -1
 
 /** The scan budget of one call, which the shards share. Each gets at least `scanPerShardMin`. */
 const scanPerCallMax = 20_000
 const scanPerShardMin = 250
 
-export function scanShareOf(shardCount: number): number {
+export function scanLimitPerShard(shardCount: number): number {
   return Math.max(scanPerShardMin, Math.ceil(scanPerCallMax / shardCount))
 }
 
@@ -24,7 +24,7 @@ export function scanShareOf(shardCount: number): number {
  * Returns how many tasks to request from each shard. Tasks are spread evenly, so twice a shard's
  * share is nearly always enough to fill the page.
  */
-export function limitShareOf(pageSize: number, shardCount: number): number {
+export function pageSizePerShard(pageSize: number, shardCount: number): number {
   return Math.min(pageSize, Math.ceil((2 * pageSize) / shardCount) + 10)
 }
 
@@ -47,7 +47,7 @@ interface NewestPage {
  * task may be one that a shard has not returned yet.
  */
 export function mergeNewest(parts: readonly NewestPart[], size: number): NewestPage {
-  if (parts.some((part) => part.isUnordered)) throw unordered()
+  if (parts.some((part) => part.isUnordered)) throw missingIndexError()
   const heads = parts.map((part, at) => ({ part, shard: at + 1, taken: 0 }))
   const timeOf = ({ part, taken }: (typeof heads)[number]): number =>
     (part.tasks[taken] ?? part.next)?.createdAtMs ?? -Infinity
@@ -63,21 +63,23 @@ export function mergeNewest(parts: readonly NewestPart[], size: number): NewestP
   const tasks = merged.slice(0, count)
   const cursors = heads.map(({ part, shard }) => {
     const left = part.tasks[tasks.filter((found) => found.shard === shard).length]
-    return left === undefined ? (part.next?.before ?? ended) : left.number + 1
+    return left === undefined ? (part.next?.before ?? exhaustedCursor) : left.number + 1
   })
-  const isLast = cursors.every((cursor) => cursor === ended)
+  const isLast = cursors.every((cursor) => cursor === exhaustedCursor)
   return { tasks, after: isLast ? undefined : cursors.join('.') }
 }
 
 export function readCursors(text: string, shardCount: number): number[] {
   if (text === '') return Array.from({ length: shardCount }, () => 0)
   const cursors = text.split('.').map(Number)
-  const isValid = cursors.every((cursor) => Number.isSafeInteger(cursor) && cursor >= ended)
+  const isValid = cursors.every(
+    (cursor) => Number.isSafeInteger(cursor) && cursor >= exhaustedCursor,
+  )
   if (isValid && cursors.length === shardCount) return cursors
   throw invalid('page_token', 'is not a token that this service gave out; start again without it')
 }
 
-function unordered(): Error {
+function missingIndexError(): Error {
   return invalid(
     'order_by',
     `"${newestFirst}" has no index yet for tasks that have not started, and there are too many ` +

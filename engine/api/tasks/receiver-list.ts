@@ -8,7 +8,7 @@ import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import {
   joinReceivers,
-  quietReceiver,
+  emptyReceiverStats,
   receiverLimits,
   type ReceiverStats,
 } from '#engine/scheduler/limits/receiver-stats'
@@ -16,7 +16,7 @@ import { keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
-import { pageOfMessages, refresh } from '../request/resource-calls.ts'
+import { paginateMessages, refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 
@@ -43,10 +43,10 @@ export const receiverMethods: Methods<'TargetService'> = {
       table.list('disabledTarget', keyPrefix(namespace)),
       ({ value }) => URL.parse(targetCodec.decode(value).url)?.origin ?? '',
     )
-    const configured = [...limits.keys(), ...disabled.keys()].map(quietReceiver)
+    const configured = [...limits.keys(), ...disabled.keys()].map(emptyReceiverStats)
     const all = joinReceivers([...answers.flatMap(({ receivers }) => receivers), ...configured])
     all.sort((a, b) => compareText(a.host, b.host))
-    const page = pageOfMessages(all, paging, ({ host }) => host, {
+    const page = paginateMessages(all, paging, ({ host }) => host, {
       message: 'Receiver',
       toWire: (stats) => ({
         namespace,
@@ -68,7 +68,7 @@ function receiverToWire(
   return {
     host,
     target: URL.parse(host)?.host ?? host.replace('connection ', ''),
-    state: stateOf(stats, disabledCount),
+    state: classifyReceiver(stats, disabledCount),
     attemptCount: String(stats.attemptCount),
     failureCount: String(stats.failureCount),
     waitingCount: String(stats.waitingCount),
@@ -82,7 +82,7 @@ function receiverToWire(
   }
 }
 
-export function stateOf(stats: ReceiverStats, disabledCount: number): ReceiverState {
+export function classifyReceiver(stats: ReceiverStats, disabledCount: number): ReceiverState {
   const { reason, attemptCount, failureCount } = stats
   if (reason === 'SILENT') return 'RECEIVER_STATE_CIRCUIT_OPEN'
   if (reason === 'THROTTLED') return 'RECEIVER_STATE_THROTTLED'

@@ -6,13 +6,13 @@ import type { RaftGroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
 import { decodeSpec, type Spec } from '#engine/shard/codec/task-spec'
 import type { DeadCursor } from '#engine/shard/query/dead-letters'
-import { pathPatternOf, targetOf } from '#engine/shard/query/failure-cause'
+import { toPathPattern, targetOf } from '#engine/shard/query/failure-cause'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import type { Warning } from '../request/warnings.ts'
-import { scanShareOf } from './newest-order.ts'
+import { scanLimitPerShard } from './newest-order.ts'
 import type { Overrides } from './task-overrides.ts'
 
 /** The number of dead letters to request per call. A shard returns fewer if payloads are large. */
@@ -31,16 +31,16 @@ interface Aspect {
   readonly valueOf: (spec: Spec) => string
   readonly describe: (examples: string) => string
   /** If true, a difference is an error by default. Otherwise it is only a warning by default. */
-  readonly isGrave?: boolean
+  readonly isRefusedByDefault?: boolean
 }
 
 const paths: Aspect = {
   field: 'overrides.target',
   valueOf: (spec) =>
-    spec.target.webhook ? pathPatternOf(spec.target.webhook.url) : targetOf(spec),
+    spec.target.webhook ? toPathPattern(spec.target.webhook.url) : targetOf(spec),
   describe: (examples) =>
     `sends tasks for different endpoints (${examples}) to one; a new host would keep each path`,
-  isGrave: true,
+  isRefusedByDefault: true,
 }
 
 const urls: Aspect = {
@@ -54,7 +54,7 @@ const hosts: Aspect = {
   field: 'overrides.host',
   valueOf: targetOf,
   describe: (examples) => `is one host for the tasks of different receivers (${examples})`,
-  isGrave: true,
+  isRefusedByDefault: true,
 }
 
 const payloads: Aspect = {
@@ -82,11 +82,11 @@ export async function checkDifferences(
     for (const [{ valueOf }, values] of seen) if (values.size < 2) values.add(valueOf(spec))
   }
   const areWhole = await onEveryShard(context, call, (shard, deadlineMs) =>
-    visit(context, redrive, { shard, deadlineMs }, note),
+    scanDeadLetters(context, redrive, { shard, deadlineMs }, note),
   )
   const v = new Violations()
   const warnings = new Map<string, Warning>()
-  for (const [{ field, describe, isGrave }, values] of seen) {
+  for (const [{ field, describe, isRefusedByDefault: isGrave }, values] of seen) {
     if (values.size < 2 || warnings.has(field)) continue
     const message = describe([...values].sort().join(', '))
     warnings.set(field, { code: 'OVERWRITES_DIFFERENCES', field, message })
@@ -101,7 +101,7 @@ export async function checkDifferences(
 }
 
 /** Scans the shard's matching dead letters up to a limit, and returns whether it saw them all. */
-async function visit(
+async function scanDeadLetters(
   context: ShardContext,
   { namespace, filter }: Redrive,
   { shard, deadlineMs }: { readonly shard: RaftGroupId; readonly deadlineMs: number },
@@ -110,7 +110,7 @@ async function visit(
   const queue = filter.queues?.length === 1 ? (filter.queues[0] ?? '') : ''
   const query = { namespace, queue, filter, limit: pageSize, scanMax: pageSize, stale: false }
   let from: DeadCursor | undefined
-  for (let left = scanShareOf(context.shardCount()); left > 0; left -= pageSize) {
+  for (let left = scanLimitPerShard(context.shardCount()); left > 0; left -= pageSize) {
     const page = await context.router.call(shard, 'deadLetters', { ...query, from }, deadlineMs)
     for (const task of page.tasks) note(decodeSpec(task.definition.spec))
     if (page.next === undefined) return true

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { retentionsOf } from '#engine/catalog/retention'
+import { resolveRetentions } from '#engine/catalog/retention'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 const url = 'https://example.com/hook'
@@ -91,17 +91,18 @@ test('who says it nearest is heard; nothing goes within a minute', () => {
   const failed = 'TASK_STATE_FAILED'
   const deadLetters = { disabled: false, retention: { seconds: '300', nanos: 0 } } as never
   const policies = [policy(failed, '200'), policy('TASK_STATE_CANCELLED', '5')]
-  assert.deepEqual(retentionsOf([], { deadLetters, policies }), [
+  assert.deepEqual(resolveRetentions([], { deadLetters, policies }), [
     { state: 'FAILED', ms: 300_000 },
     { state: 'CANCELLED', ms: 60_000 },
   ])
   const own = [{ state: 'FAILED', ms: 70_000 }] as const
-  assert.deepEqual(retentionsOf(own, { deadLetters, policies })[0], own[0])
+  assert.deepEqual(resolveRetentions(own, { deadLetters, policies })[0], own[0])
   const disabled = { disabled: true, retention: null } as never
-  assert.deepEqual(retentionsOf([], { deadLetters: disabled, policies: [policy(failed, '900')] }), [
-    { state: 'FAILED', ms: 60_000 },
-  ])
-  assert.deepEqual(retentionsOf([], { deadLetters: null, policies: [null, null] }), [])
+  assert.deepEqual(
+    resolveRetentions([], { deadLetters: disabled, policies: [policy(failed, '900')] }),
+    [{ state: 'FAILED', ms: 60_000 }],
+  )
+  assert.deepEqual(resolveRetentions([], { deadLetters: null, policies: [null, null] }), [])
 })
 
 test('what can not be is refused by its field', async (t) => {

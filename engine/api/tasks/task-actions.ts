@@ -1,7 +1,7 @@
 // Implements the methods of TaskService that move a task through its lifecycle: reschedule, run
 // now, cancel, retry and delete. The shard's state machine decides whether a transition is allowed.
 
-import { contentBits } from '#engine/kernel/hash'
+import { hashContent } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import { visibleState } from '#engine/shard/task-output'
@@ -12,31 +12,31 @@ import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
 import {
   deadlineOf,
-  guardsOf,
-  hashOf,
+  buildCommandGuards,
+  computeRequestHash,
   isRefused,
   type Located,
   readShard,
-  writeOf,
+  buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { familyPrefix } from './child-id.ts'
 import { waitersFirst } from './family-order.ts'
 import {
-  accepted,
-  changeReply,
+  requireAccepted,
+  buildChangeReply,
   failedItem,
   foundToWire,
-  inFlight,
+  describeInFlightAttempt,
   locateBatch,
   locateTask,
   type TaskContext,
   type TaskName,
   writeTask,
-  writtenAt,
+  extractWrittenTask,
   type WrittenTask,
 } from './task-calls.ts'
-import { fireAt, momentOf } from './task-input.ts'
+import { parseDueTime, readRequestTime } from './task-input.ts'
 
 /**
  * How long a shard remembers a deletion without a request id. Only the engine itself retries such a
@@ -53,22 +53,22 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
     if (request.scheduleTime === null && request.delay === null) {
       v.add('schedule_time', 'is required: give schedule_time or delay')
     }
-    const fireAtMs = fireAt(request, { violations: v, path: '', ...momentOf(context) })
-    return changeReply(await submit({ type: 'RescheduleTask', ...base, fireAtMs }))
+    const fireAtMs = parseDueTime(request, { violations: v, path: '', ...readRequestTime(context) })
+    return buildChangeReply(await submit({ type: 'RescheduleTask', ...base, fireAtMs }))
   },
 
   async RunTask(context, request, call) {
     const { base, submit } = beginAction(context, 'run', request, call)
     const written = await submit({ type: 'RunTask', ...base, atMs: context.clock.wallMs() })
-    return { task: changeReply(written).task }
+    return { task: buildChangeReply(written).task }
   },
 
   async RetryTask(context, request, call) {
     const { v, base, submit } = beginAction(context, 'retry', request, call)
-    const fireAtMs = fireAt(request, { violations: v, path: '', ...momentOf(context) })
+    const fireAtMs = parseDueTime(request, { violations: v, path: '', ...readRequestTime(context) })
     const isTimeChosen = request.scheduleTime === null ? undefined : true
     const written = await submit({ type: 'RetryTask', ...base, fireAtMs, isTimeChosen })
-    return { task: changeReply(written).task }
+    return { task: buildChangeReply(written).task }
   },
 
   async DeleteTask(context, request, call) {
@@ -81,15 +81,19 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
       creationMemoryMs: apiLimits.creationMemoryMs,
     })
     const isMissing = request.allowMissing && isRefused(outcome, 'TASK_NOT_FOUND')
-    return { inFlightAttempt: isMissing ? null : inFlight(undefined, accepted(outcome, base.key)) }
+    return {
+      inFlightAttempt: isMissing
+        ? null
+        : describeInFlightAttempt(undefined, requireAccepted(outcome, base.key)),
+    }
   },
 
   async CancelTask(context, request, call) {
     const { v, base, submit } = beginAction(context, 'cancel', request, call)
     checkText({ v, field: 'reason' }, request.reason, apiLimits.reasonCharsMax)
-    const written = await submit(cancellation(base.key, base, request.reason))
+    const written = await submit(buildCancelCommand(base.key, base, request.reason))
     const { outcome, task } = written
-    if (task === undefined || !isRefused(outcome, 'TASK_ENDED')) return changeReply(written)
+    if (task === undefined || !isRefused(outcome, 'TASK_ENDED')) return buildChangeReply(written)
     // Cancelling a task that has ended succeeds, and returns it unchanged.
     return { task: foundToWire({ ...written, task }, false), inFlightAttempt: null }
   },
@@ -104,22 +108,26 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
     const results: Output<'BatchCancelTasksResult'>[] = []
     const commandFor = ({ id, key, position }: Located & { position: number }): Command => {
       const ownId = requestId === '' ? '' : `${requestId} ${position}`
-      const requestHash = hashOf(context, 'cancel', ownId, contentBits(id, reason))
-      return cancellation(key, { expectedVersion: 0, requestHash }, reason)
+      const requestHash = computeRequestHash(context, 'cancel', ownId, hashContent(id, reason))
+      return buildCancelCommand(key, { expectedVersion: 0, requestHash }, reason)
     }
     const writes = [...byShard].map(async ([shard, names]) => {
       try {
         const group = await sortForCancel(context, names, call)
         const write = {
-          ...writeOf(group.map(commandFor)),
+          ...buildWriteRequest(group.map(commandFor)),
           returnTasks: group.map(({ key }) => key),
         }
         const answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
         for (const [at, name] of group.entries()) {
-          results[name.position] = cancelResult(name.id, writtenAt(answer, at, name), returnTasks)
+          results[name.position] = cancelResult(
+            name.id,
+            extractWrittenTask(answer, at, name),
+            returnTasks,
+          )
         }
       } catch (error) {
-        for (const { position, id } of names) results[position] = notCancelled(id, error)
+        for (const { position, id } of names) results[position] = buildCancelFailure(id, error)
       }
     })
     await Promise.all(writes)
@@ -159,7 +167,7 @@ function beginAction(
   call: CallContext,
 ) {
   const v = new Violations()
-  const guards = guardsOf(context, v, kind, request)
+  const guards = buildCommandGuards(context, v, kind, request)
   const name = locateTask(context, v, request)
   const submit = (command: Command): Promise<WrittenTask> => {
     v.check()
@@ -169,7 +177,11 @@ function beginAction(
   return { v, base: { key: name.key, ...guards }, submit }
 }
 
-export function cancellation(key: string, guards: ReturnType<typeof guardsOf>, reason = '') {
+export function buildCancelCommand(
+  key: string,
+  guards: ReturnType<typeof buildCommandGuards>,
+  reason = '',
+) {
   return { type: 'CancelTask', key, ...guards, ...(reason === '' ? {} : { reason }) } as const
 }
 
@@ -185,14 +197,16 @@ function cancelResult(
       taskId,
       error: null,
       state: `TASK_STATE_${task === undefined ? 'UNSPECIFIED' : visibleState(task, clockMs)}`,
-      inFlightAttempt: hasEnded ? null : inFlight(task, accepted(outcome, key)),
+      inFlightAttempt: hasEnded
+        ? null
+        : describeInFlightAttempt(task, requireAccepted(outcome, key)),
       task: returnsTask && task !== undefined ? foundToWire({ ...written, task }, false) : null,
     }
   } catch (error) {
-    return notCancelled(taskId, error)
+    return buildCancelFailure(taskId, error)
   }
 }
 
-function notCancelled(taskId: string, error: unknown): Output<'BatchCancelTasksResult'> {
+function buildCancelFailure(taskId: string, error: unknown): Output<'BatchCancelTasksResult'> {
   return { ...failedItem(taskId, error), state: 'TASK_STATE_UNSPECIFIED', inFlightAttempt: null }
 }

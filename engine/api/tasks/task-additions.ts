@@ -8,7 +8,7 @@ import {
   isWaiting,
   measureRoom,
   placeEvent,
-  requestName,
+  buildRequestKey,
 } from '#machine'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import { readShard } from '../request/shard-calls.ts'
@@ -51,7 +51,10 @@ async function lookUp(context: ShardContext, task: NewTask, call: CallContext) {
   // A request that was merged into another task has no task of its own. Its retry is recognised by
   // the reservation that it left under its request hash.
   const scope = type === 'CollectEvent' ? key : (reservation?.key ?? key)
-  const dedupeKeys = [requestName(scope, requestHash), ...(reservation ? [reservation.key] : [])]
+  const dedupeKeys = [
+    buildRequestKey(scope, requestHash),
+    ...(reservation ? [reservation.key] : []),
+  ]
   const answer = await readShard(context, task.name.shard, { tasks: [key], dedupeKeys }, call)
   const [own, , holder] = answer.tasks
   return { task, own, holder, isRepeated: answer.areReserved?.[0] === true }

@@ -8,7 +8,7 @@ import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { startTaskFixture } from '../testing/task-fixture.ts'
 import { explain, type WorkerInterests } from './task-explain.ts'
-import { definitionOf } from './task-input.ts'
+import { parseTaskDefinition } from './task-input.ts'
 import { withOverrides } from './task-overrides.ts'
 
 const task = { taskId: 'a', target: { worker: { handler: 'mail.send' } } }
@@ -74,7 +74,7 @@ test('a new payload brings its own type, unless one is named or the old one fits
     ['application/xml', '<a/>', '', 'application/xml'],
   ] as const) {
     const input = { violations: new Violations(), path: '', nowMs: 0 }
-    const definition = definitionOf({ ...task, contentType: before }, input)
+    const definition = parseTaskDefinition({ ...task, contentType: before }, input)
     const given = {
       payload: Buffer.from(payload, 'latin1'),
       overridePayload: true,

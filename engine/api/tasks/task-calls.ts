@@ -7,11 +7,11 @@ import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ReadRequest, WriteAnswer } from '#engine/scheduler/local-shard'
 import type { TaskHold } from '#engine/scheduler/backlog/task-hold'
-import { etagOf, executorName, inFlightToWire, taskToWire } from '#engine/shard/task-output'
+import { formatEtag, executorName, inFlightToWire, taskToWire } from '#engine/shard/task-output'
 import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
 import { apiLimits, statusObject, wholeMessage } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
-import { groupRefusal } from '../request/group-refusals.ts'
+import { toGroupError } from '../request/group-refusals.ts'
 import {
   type Accepted,
   commandBytes,
@@ -20,9 +20,9 @@ import {
   locate,
   type Located,
   readShard,
-  writeOf,
+  buildWriteRequest,
 } from '../request/shard-calls.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import { checkNamespace, tooMany } from '../request/validate.ts'
 import { checkTaskId } from './task-input.ts'
 import type { TaskQuotas } from './task-quotas.ts'
@@ -76,7 +76,7 @@ export function locateBatch(
 
 /** Builds the result for a failed item of a batch. */
 export function failedItem(taskId: string, error: unknown): Output<'BatchTaskResult'> {
-  return { taskId, error: statusObject(richStatusOf(error)), task: null }
+  return { taskId, error: statusObject(toRichStatus(error)), task: null }
 }
 
 export async function readTask(
@@ -101,12 +101,12 @@ export async function writeTask(
   call: CallContext,
 ): Promise<WrittenTask> {
   const returned = command.type === 'DeleteTask' ? [] : [name.key]
-  const write = writeOf([command], bytesOfCommand(command), returned)
+  const write = buildWriteRequest([command], estimateCommandBytes(command), returned)
   const answer = await context.router.call(name.shard, 'write', write, deadlineOf(context, call))
-  return writtenAt(answer, 0, name)
+  return extractWrittenTask(answer, 0, name)
 }
 
-export function bytesOfCommand(command: Command): number {
+export function estimateCommandBytes(command: Command): number {
   let bytes = commandBytes + ('definition' in command ? (command.definition?.spec.length ?? 0) : 0)
   if (command.type === 'CollectEvent') bytes += command.event.length
   if (!('children' in command)) return bytes
@@ -116,15 +116,19 @@ export function bytesOfCommand(command: Command): number {
   return bytes
 }
 
-export function writtenAt(answer: WriteAnswer, at: number, { key, shard }: Located): WrittenTask {
+export function extractWrittenTask(
+  answer: WriteAnswer,
+  at: number,
+  { key, shard }: Located,
+): WrittenTask {
   const { outcomes, tasks, clockMs } = answer
   return { key, shard, clockMs, outcome: outcomes[at], task: tasks[at] }
 }
 
 /** Builds the response of most methods that change a task. Throws if the write was refused. */
-export function changeReply(written: WrittenTask): Output<'CancelTaskResponse'> {
+export function buildChangeReply(written: WrittenTask): Output<'CancelTaskResponse'> {
   const { outcome, task, key, shard, clockMs } = written
-  const inFlightAttempt = inFlight(task, accepted(outcome, key))
+  const inFlightAttempt = describeInFlightAttempt(task, requireAccepted(outcome, key))
   return { task: task ? taskToWire(task, { shard, clockMs, full: false }) : null, inFlightAttempt }
 }
 
@@ -133,10 +137,10 @@ export function foundToWire({ task, shard, clockMs }: FoundTask, full: boolean):
 }
 
 /** Returns the outcome of a successful write, or throws the API error for a refused write. */
-export function accepted(outcome: Outcome | undefined, key: string): Accepted {
+export function requireAccepted(outcome: Outcome | undefined, key: string): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
-  throw groupRefusal(outcome, key) ?? refused(outcome, key)
+  throw toGroupError(outcome, key) ?? refusalToError(outcome, key)
 }
 
 const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
@@ -153,7 +157,7 @@ const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
   REQUEST_REUSED: 'was asked for something else under this request_id; use a new one',
 }
 
-function refused(refusal: Extract<Outcome, { ok: false }>, key: string): SchedulerError {
+function refusalToError(refusal: Extract<Outcome, { ok: false }>, key: string): SchedulerError {
   const { code, version, heldBy, state } = refusal
   if (code === 'TASK_NOT_FOUND') return notFound(key)
   if (heldBy !== undefined) {
@@ -162,7 +166,7 @@ function refused(refusal: Extract<Outcome, { ok: false }>, key: string): Schedul
       'passed or, without a window, when that task has ended'
     return new SchedulerError(code, message, { metadata: { task: heldBy, task_id: idOf(heldBy) } })
   }
-  const metadata = { task: key, ...(version === 0 ? {} : { etag: etagOf(version) }) }
+  const metadata = { task: key, ...(version === 0 ? {} : { etag: formatEtag(version) }) }
   if (state !== undefined) {
     const remedy = 'choose another task_id, or set if_exists'
     const message = `task ${key} exists already, and is ${state}; ${remedy}`
@@ -170,7 +174,7 @@ function refused(refusal: Extract<Outcome, { ok: false }>, key: string): Schedul
   }
   const message =
     code === 'VERSION_MISMATCH'
-      ? `was changed meanwhile: its etag is ${etagOf(version)} now; read it and try again`
+      ? `was changed meanwhile: its etag is ${formatEtag(version)} now; read it and try again`
       : (refusals[code] ?? code)
   return new SchedulerError(code, `task ${key} ${message}`, { metadata })
 }
@@ -184,7 +188,7 @@ export function notFound(key: string): SchedulerError {
  * Describes the attempt that was in flight during a write, if any. The details come from the task's
  * lease or, if the write ended the attempt, from its list of attempts.
  */
-export function inFlight(
+export function describeInFlightAttempt(
   record: TaskRecord | undefined,
   outcome: Accepted,
 ): Output<'InFlightAttempt'> | null {

@@ -10,7 +10,7 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
 import { checkReferences, inherit, resolveReferences } from './task-defaults.ts'
@@ -22,7 +22,7 @@ const call = { timeoutMs: 1_000 }
 function fixture() {
   const store = new SoloTable()
   const view = new ResourceView(store)
-  const context: ResourceContext = { store, view, clock: new StandingClock(), random }
+  const context: ResourceContext = { store, view, clock: new FrozenClock(), random }
   const put = (kind: ResourceKind, key: string, value: Uint8Array): void => {
     const expected = store.table.get(kind, key) === undefined ? 'absent' : 'any'
     store.table.apply({ changes: [{ kind, key, expected, value }], requestHash: 0, atMs: 1 })

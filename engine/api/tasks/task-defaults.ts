@@ -1,9 +1,9 @@
 // Checks that the resources which a task refers to exist, and creates its queue if the namespace
 // allows that. It also fills the task's unset fields from its queue, and then from its namespace.
 
-import { kindOf } from '#engine/catalog/connection-record'
+import { toBrokerKind } from '#engine/catalog/connection-record'
 import type { NamespaceMessage, QueueMessage } from '#engine/catalog/resource-view'
-import { atLeastMinimum, retentionsOf } from '#engine/catalog/retention'
+import { clampToMinimumRetention, resolveRetentions } from '#engine/catalog/retention'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
@@ -11,7 +11,7 @@ import { joinKey } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { hasBackoff } from '../request/policy-input.ts'
-import { change, refresh } from '../request/resource-calls.ts'
+import { commitChanges, refresh } from '../request/resource-calls.ts'
 import type { InputContext } from '../request/validate.ts'
 import { checkQueueCount } from './task-quotas.ts'
 import type { SecretReference } from './webhook-references.ts'
@@ -46,7 +46,7 @@ export async function resolveReferences(
     if (!createsOnUse || hasQueue(context, task)) continue
     const { namespace, queue: queueId } = task
     const value = apiCodec('Queue').encode({ namespace, queueId })
-    await change(context, { call, requestId: '', method: 'CreateQueue' }, () => {
+    await commitChanges(context, { call, requestId: '', method: 'CreateQueue' }, () => {
       // Another call may have created it meanwhile.
       if (hasQueue(context, task)) return []
       checkQueueCount(context, namespace)
@@ -120,7 +120,10 @@ function checkSecrets(
  * Throws if any of the queues is draining (DrainQueue), and so accepts no new tasks. This check is
  * not applied to a queue's existing tasks or to the runs of its schedules.
  */
-export function checkOpen(context: ResourceContext, tasks: readonly TaskReferences[]): void {
+export function assertNotDraining(
+  context: ResourceContext,
+  tasks: readonly TaskReferences[],
+): void {
   for (const { namespace, queue } of tasks) {
     const id = queue || defaultQueue
     const drain = context.view.queue(namespace, id)?.message.drain ?? null
@@ -149,7 +152,7 @@ export function inputRules(
   const { view } = context
   const payloadBytesMax = context.payloadBytesMax?.() ?? apiLimits.payloadBytesDefaultMax
   return {
-    connections: (id) => kindOf(view.connection(namespace, id)?.message),
+    connections: (id) => toBrokerKind(view.connection(namespace, id)?.message),
     payloadBytesMax: Math.max(payloadBytesMax, storedBytes),
   }
 }
@@ -171,13 +174,14 @@ type Inherited = Exclude<
 function withDefaults(task: WireTask, queue: QueueMessage, tenant: NamespaceMessage): WireTask {
   return {
     ...task,
-    retryPolicy: mergedPolicy(task.retryPolicy ?? null, queue.retryPolicy),
+    retryPolicy: mergeRetryPolicies(task.retryPolicy ?? null, queue.retryPolicy),
     attemptTimeout: task.attemptTimeout ?? queue.attemptTimeout,
     startDeadline: task.startDeadline ?? queue.startDeadline,
     jitter: task.jitter ?? queue.jitter,
     retention:
-      task.retention ?? atLeastMinimum(queue.retention?.maxAge ?? tenant.retention?.maxAge),
-    inheritedRetentions: retentionsOf(task.inheritedRetentions ?? [], {
+      task.retention ??
+      clampToMinimumRetention(queue.retention?.maxAge ?? tenant.retention?.maxAge),
+    inheritedRetentions: resolveRetentions(task.inheritedRetentions ?? [], {
       deadLetters: queue.deadLetterPolicy,
       policies: [queue.retention, tenant.retention],
     }),
@@ -188,7 +192,7 @@ function withDefaults(task: WireTask, queue: QueueMessage, tenant: NamespaceMess
  * Merges retry policies field by field. For example, a task that sets only its number of attempts
  * still gets the queue's backoff.
  */
-function mergedPolicy(
+function mergeRetryPolicies(
   own: WireRetryPolicy | null,
   queue: QueueMessage['retryPolicy'],
 ): WireRetryPolicy | null {

@@ -2,7 +2,7 @@
 // task's history first, and then what it is waiting for.
 
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
-import { keyRecordOf, pauseInForce } from '#engine/catalog/key-record'
+import { readKeyRecord, pauseInForce } from '#engine/catalog/key-record'
 import { isPaused } from '#engine/catalog/queue-record'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
@@ -35,7 +35,7 @@ import {
 } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
-import { spanWords } from '../service/time-words.ts'
+import { describeDuration } from '../service/time-words.ts'
 
 export type Explanation = Output<'Explanation'>
 
@@ -48,7 +48,7 @@ interface Paused {
 }
 
 /** Finds the broadest pause that applies to the task, according to this node's metadata. */
-export function pauseOf(
+export function findPause(
   { view, clock, store }: ResourceContext,
   task: TaskRecord,
 ): Paused | undefined {
@@ -66,7 +66,7 @@ export function pauseOf(
   }
   const key = task.definition.extra?.concurrencyKey
   if (key === undefined) return undefined
-  const info = pauseInForce(keyRecordOf(store.table, { namespace, queueId, key }).message, nowMs)
+  const info = pauseInForce(readKeyRecord(store.table, { namespace, queueId, key }).message, nowMs)
   return info === null ? undefined : { scope: 'KEY', name: `key ${key} of queue ${queueId}`, info }
 }
 
@@ -79,7 +79,7 @@ export interface WorkerInterests {
 }
 
 /** The current circumstances of a task, which are not part of its record. */
-interface Moment {
+interface TaskCircumstances {
   readonly clockMs: number
   readonly pause: Paused | undefined
   /** The reason why the task is held back, according to the shard's leader. */
@@ -89,7 +89,10 @@ interface Moment {
 }
 
 /** Returns the code for why a due task is waiting, or undefined if the task is not READY. */
-export function blockReason(task: TaskRecord, moment: Moment): HoldReason | 'CAPACITY' | undefined {
+export function blockReason(
+  task: TaskRecord,
+  moment: TaskCircumstances,
+): HoldReason | 'CAPACITY' | undefined {
   const { clockMs, pause, hold } = moment
   if (visibleState(task, clockMs) !== 'READY') return undefined
   if (pause !== undefined)
@@ -97,43 +100,47 @@ export function blockReason(task: TaskRecord, moment: Moment): HoldReason | 'CAP
   return hold?.reason ?? 'CAPACITY'
 }
 
-export function explain(task: TaskRecord, moment: Moment): Explanation[] {
-  const findings = [created(task), ...task.attempts.map(attempted), ...explainLateSuccess(task)]
+export function explain(task: TaskRecord, moment: TaskCircumstances): Explanation[] {
+  const findings = [
+    explainCreation(task),
+    ...task.attempts.map(explainAttempt),
+    ...explainLateSuccess(task),
+  ]
   const redriveCount = task.extra?.redriveCount ?? 0
   if (redriveCount > 0) {
     const times = redriveCount === 1 ? 'once' : `${redriveCount} times`
     const message = `it had failed and was redriven ${times}; the attempt count restarted then`
-    findings.push(finding('REDRIVEN', message, 0))
+    findings.push(buildExplanation('REDRIVEN', message, 0))
   }
-  return [...findings, ...awaited(task, moment)]
+  return [...findings, ...explainCurrentState(task, moment)]
 }
 
-export function finding(code: string, message: string, timeMs: number): Explanation {
+export function buildExplanation(code: string, message: string, timeMs: number): Explanation {
   return { code, message, time: toTimestamp(timeMs) }
 }
 
-function created(task: TaskRecord): Explanation {
+function explainCreation(task: TaskRecord): Explanation {
   const { origin, extra, createdAtMs } = task
   const cause = extra?.cause
   if (cause !== undefined) {
     const message = `it was created as the ${cause.event} callback of task ${cause.task.key}`
-    return finding('CREATED', message, createdAtMs)
+    return buildExplanation('CREATED', message, createdAtMs)
   }
   const link = extra?.family?.link
   if (link !== undefined) {
     const message = `it was made as the child ${link.name} of task ${idOf(link.parentKey)}`
-    return finding('CREATED', message, createdAtMs)
+    return buildExplanation('CREATED', message, createdAtMs)
   }
   const by = origin === undefined ? 'by a client' : `by schedule ${origin.scheduleKey}`
-  return finding('CREATED', `it was made ${by}`, createdAtMs)
+  return buildExplanation('CREATED', `it was made ${by}`, createdAtMs)
 }
 
-function attempted(attempt: AttemptRecord): Explanation {
+function explainAttempt(attempt: AttemptRecord): Explanation {
   const { outcome, error, status } = attempt
   const why = error === '' ? '' : `: ${error}`
   const answer = status > 0 ? ` with status ${status}` : ''
   const message = `attempt ${attempt.attempt} ended ${outcome}${answer}${why}`
-  return finding(`ATTEMPT_${outcome}`, message, attempt.endedAtMs)
+  return buildExplanation(`ATTEMPT_${outcome}`, message, attempt.endedAtMs)
 }
 
 function explainLateSuccess(task: TaskRecord): Explanation[] {
@@ -142,68 +149,73 @@ function explainLateSuccess(task: TaskRecord): Explanation[] {
   const fact = `attempt ${attempt.attempt} did succeed, but that was reported too late to count`
   const isLeftOut = task.state === 'FAILED' && isKnownDone(task)
   const advice = isLeftOut ? '; a bulk redrive leaves this task out' : ''
-  return [finding('LATE_SUCCESS', fact + advice, attempt.lateSuccessAtMs ?? 0)]
+  return [buildExplanation('LATE_SUCCESS', fact + advice, attempt.lateSuccessAtMs ?? 0)]
 }
 
-function awaited(task: TaskRecord, moment: Moment): Explanation[] {
+function explainCurrentState(task: TaskRecord, moment: TaskCircumstances): Explanation[] {
   if (awaitsSlot(task) || isBufferedRun(task)) {
     const message = 'it waits for its turn among the runs of its schedule, by the overlap policy'
-    return [finding('AWAITS_RUNS', message, 0), ...paused(moment.pause)]
+    return [buildExplanation('AWAITS_RUNS', message, 0), ...explainPause(moment.pause)]
   }
   // The task waits for other tasks, which group-explain.ts lists.
-  if (isBlocked(task)) return paused(moment.pause)
+  if (isBlocked(task)) return explainPause(moment.pause)
   const state = visibleState(task, moment.clockMs)
   switch (state) {
     case 'PENDING':
-      return [pending(task), ...paused(moment.pause), ...limits(task)]
+      return [explainPending(task), ...explainPause(moment.pause), ...explainLimits(task)]
     case 'RETRYING':
-      return [retrying(task), ...paused(moment.pause), ...limits(task)]
+      return [explainRetrying(task), ...explainPause(moment.pause), ...explainLimits(task)]
     case 'READY':
-      return [ready(task, moment), ...limits(task)]
+      return [explainReady(task, moment), ...explainLimits(task)]
     case 'CLAIMED':
     case 'RUNNING':
-      return [running(task, state)]
+      return [explainRunning(task, state)]
     default:
-      return [ended(task, state)]
+      return [explainEnded(task, state)]
   }
 }
 
-function pending(task: TaskRecord): Explanation {
+function explainPending(task: TaskRecord): Explanation {
   const { definition, nextAttemptAtMs } = task
   const collected = task.extra?.collected
   if (collected !== undefined) {
     const full = collected.countMax === 0 ? '' : `, or until it has ${collected.countMax}`
     const message = `it collects events until then${full}; so far ${collected.events.length}`
-    return finding('NOT_DUE', message, nextAttemptAtMs)
+    return buildExplanation('NOT_DUE', message, nextAttemptAtMs)
   }
   const spread = nextAttemptAtMs - definition.fireAtMs
   const jitter = spread > 0 ? `, ${spread} ms after its scheduled time because of jitter` : ''
-  return finding('NOT_DUE', `it waits for its time${jitter}`, nextAttemptAtMs)
+  return buildExplanation('NOT_DUE', `it waits for its time${jitter}`, nextAttemptAtMs)
 }
 
-function retrying(task: TaskRecord): Explanation {
+function explainRetrying(task: TaskRecord): Explanation {
   const { nextAttemptAtMs, attemptCount } = task
   if (isSnoozed(task)) {
     const message = 'its worker or receiver has put it off until then; no attempt was counted'
-    return finding('PUT_OFF', message, nextAttemptAtMs)
+    return buildExplanation('PUT_OFF', message, nextAttemptAtMs)
   }
-  const why = askedWait(task) ?? 'the backoff of its retry policy'
+  const why = describeRequestedWait(task) ?? 'the backoff of its retry policy'
   const message = `it waits for attempt ${attemptCount + 1}, after ${why}`
-  return finding('RETRY_BACKOFF', message, nextAttemptAtMs)
+  return buildExplanation('RETRY_BACKOFF', message, nextAttemptAtMs)
 }
 
-function askedWait({ attempts }: TaskRecord): string | undefined {
+function describeRequestedWait({ attempts }: TaskRecord): string | undefined {
   const askedMs = attempts.at(-1)?.details?.retryAfterMs ?? 0
-  return askedMs === 0 ? undefined : `the wait of ${spanWords(askedMs)} that its target asked for`
+  return askedMs === 0
+    ? undefined
+    : `the wait of ${describeDuration(askedMs)} that its target asked for`
 }
 
-function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explanation {
-  const [byPause] = paused(pause)
+function explainReady(
+  task: TaskRecord,
+  { pause, hold, workers = [] }: TaskCircumstances,
+): Explanation {
+  const [byPause] = explainPause(pause)
   if (byPause !== undefined) return byPause
   const { queue, extra } = task.definition
   const key = extra?.concurrencyKey ?? ''
   const since = (message: string): Explanation =>
-    finding(hold?.reason ?? 'CAPACITY', message, task.nextAttemptAtMs)
+    buildExplanation(hold?.reason ?? 'CAPACITY', message, task.nextAttemptAtMs)
   if (hold === undefined) {
     return since(`it is due and waits for room among the executors of queue ${queue}`)
   }
@@ -211,9 +223,11 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
   const stopping = isShared ? '; a cancelled task counts until its handler has stopped' : ''
   switch (hold.reason) {
     case 'ORDERING':
-      return since(`it waits for its turn${hold.ahead === undefined ? '' : behind(hold.ahead)}`)
+      return since(
+        `it waits for its turn${hold.ahead === undefined ? '' : describeTaskAhead(hold.ahead)}`,
+      )
     case 'NO_WORKER':
-      return since(awaitedWorker(task, workers))
+      return since(describeWorkerWait(task, workers))
     case 'ARCHIVE':
       return since(
         'it runs at most once and was just changed, so it waits until the continuous backup has ' +
@@ -221,15 +235,15 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
       )
     case 'QUEUE_RATE':
     case 'QUEUE_CONCURRENCY':
-      return since(`it waits for the ${limitOf(hold.reason)} of queue ${queue}${stopping}`)
+      return since(`it waits for the ${describeLimit(hold.reason)} of queue ${queue}${stopping}`)
     case 'KEY_RATE':
     case 'KEY_CONCURRENCY':
       return since(
-        `it waits for the ${limitOf(hold.reason)} of key ${key} of queue ${queue}${stopping}`,
+        `it waits for the ${describeLimit(hold.reason)} of key ${key} of queue ${queue}${stopping}`,
       )
     case 'HOST_RATE':
     case 'HOST_CONCURRENCY':
-      return since(`it waits for the ${limitOf(hold.reason)} of its target's host`)
+      return since(`it waits for the ${describeLimit(hold.reason)} of its target's host`)
     case 'KEY_THROTTLED':
       return since(`it waits for key ${key} of queue ${queue}, whose targets asked to slow down`)
     case 'NAMESPACE':
@@ -240,15 +254,15 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
     case 'KEY_PAUSED':
       return since(`queue ${queue} was paused, and is resuming`)
     default:
-      if (hold.connections !== undefined) return since(awaitedConnection(hold.connections))
-      return hold.host === undefined ? since('it waits for its host') : awaitsHost(hold.host)
+      if (hold.connections !== undefined) return since(describeConnectionWait(hold.connections))
+      return hold.host === undefined ? since('it waits for its host') : explainHostDelay(hold.host)
   }
 }
 
-const limitOf = (reason: string): string =>
+const describeLimit = (reason: string): string =>
   reason.endsWith('_RATE') ? 'rate limit' : 'concurrency limit'
 
-function behind({ key, state, atMs }: TaskAhead): string {
+function describeTaskAhead({ key, state, atMs }: TaskAhead): string {
   const id = idOf(key)
   const when = `${state === 'RETRYING' ? 'until' : 'since'} ${iso(atMs)}`
   return `: task ${id}, which has the same ordering key and comes first, is ${state} ${when}`
@@ -256,7 +270,13 @@ function behind({ key, state, atMs }: TaskAhead): string {
 
 export const iso = (ms: number): string => new Date(ms).toISOString()
 
-function awaitsHost({ host, reason, nextTryMs, waiting, sinceMs = 0 }: HostDelay): Explanation {
+function explainHostDelay({
+  host,
+  reason,
+  nextTryMs,
+  waiting,
+  sinceMs = 0,
+}: HostDelay): Explanation {
   const name = idOf(host)
   const since = sinceMs === 0 ? '' : ` since ${iso(sinceMs)}`
   const why = {
@@ -265,10 +285,10 @@ function awaitsHost({ host, reason, nextTryMs, waiting, sinceMs = 0 }: HostDelay
     BUSY: 'has as many attempts under way as it keeps up with',
   }[reason]
   const message = `it waits for ${name}, which ${why}; ${waiting} tasks of its queue wait for it`
-  return finding(hostReasons[reason], message, nextTryMs)
+  return buildExplanation(hostReasons[reason], message, nextTryMs)
 }
 
-function awaitedConnection({ host, limit, source, latencyMs }: ConnectionUse): string {
+function describeConnectionWait({ host, limit, source, latencyMs }: ConnectionUse): string {
   const raise = 'raise it with "schedctl target limit --connections", to a number or auto'
   const why = {
     DEFAULT: `that is webhook.connectionsPerOrigin: ${raise}`,
@@ -285,7 +305,10 @@ function awaitedConnection({ host, limit, source, latencyMs }: ConnectionUse): s
 /** The maximum number of handlers that an explanation lists. */
 const handlersNamedMax = 20
 
-function awaitedWorker({ key, definition }: TaskRecord, all: readonly WorkerInterests[]): string {
+function describeWorkerWait(
+  { key, definition }: TaskRecord,
+  all: readonly WorkerInterests[],
+): string {
   const { queue, extra } = definition
   const handler = extra?.handler ?? ''
   const which = handler === '' ? '' : ` with the handler ${handler}`
@@ -309,7 +332,7 @@ function awaitedWorker({ key, definition }: TaskRecord, all: readonly WorkerInte
   return `${waits}; no connected worker has it, they have: ${have}`
 }
 
-function paused(pause: Paused | undefined): Explanation[] {
+function explainPause(pause: Paused | undefined): Explanation[] {
   if (pause === undefined) return []
   const { scope, name, info } = pause
   const sinceMs = timestampMs(info?.pauseTime) ?? 0
@@ -317,50 +340,54 @@ function paused(pause: Paused | undefined): Explanation[] {
   const since = sinceMs === 0 ? '' : ` since ${iso(sinceMs)}`
   const why = info?.reason ? `: ${info.reason}` : ''
   const until = untilMs > 0 ? '' : '; it has to be resumed'
-  return [finding(`${scope}_PAUSED`, `${name} is paused${since}${why}${until}`, untilMs)]
+  return [buildExplanation(`${scope}_PAUSED`, `${name} is paused${since}${why}${until}`, untilMs)]
 }
 
 /** Explains the limits that could end the task without another attempt. */
-function limits(task: TaskRecord): Explanation[] {
+function explainLimits(task: TaskRecord): Explanation[] {
   const { retry, startDeadlineMs } = task.definition
   const dueMs = dueAtMs(task.definition)
   const findings: Explanation[] = []
   if (startDeadlineMs > 0 && task.state === 'PENDING') {
     const message = 'it ends EXPIRED if it has not started by then'
-    findings.push(finding('START_DEADLINE', message, dueMs + startDeadlineMs))
+    findings.push(buildExplanation('START_DEADLINE', message, dueMs + startDeadlineMs))
   }
   if (retry.maxAttempts > 0) {
     const left = retry.maxAttempts - countedAttempts(task)
     const message = `${left} of ${retry.maxAttempts} attempts are left`
-    findings.push(finding('ATTEMPTS_LEFT', message, 0))
+    findings.push(buildExplanation('ATTEMPTS_LEFT', message, 0))
   }
   if (retry.maxAgeMs > 0) {
     const endMs = ageBeginsMs(task) + retry.maxAgeMs
-    findings.push(finding('MAX_AGE', 'a failed attempt is not retried after this', endMs))
+    findings.push(buildExplanation('MAX_AGE', 'a failed attempt is not retried after this', endMs))
   }
   return findings
 }
 
-function running(task: TaskRecord, state: VisibleTaskState): Explanation {
+function explainRunning(task: TaskRecord, state: VisibleTaskState): Explanation {
   const { lease } = task
   if (lease?.sessionId === noSession) {
     const message = `the receiver of attempt ${lease.attempt} works on it, and must report by then`
-    return finding('IN_FLIGHT', message, lease.deadlineMs)
+    return buildExplanation('IN_FLIGHT', message, lease.deadlineMs)
   }
   const executor = lease && executorName(lease.nodeId, lease.worker)
   const who = lease === undefined ? '' : ` on ${executor} under token ${lease.token}`
   if (lease?.overrun === 'BEGUN') {
     const fact = `attempt ${lease.attempt} has timed out, but its handler is still running${who}`
-    return finding('OVERRUN', `${fact}; the task waits for it until this time`, timeoutAtMs(lease))
+    return buildExplanation(
+      'OVERRUN',
+      `${fact}; the task waits for it until this time`,
+      timeoutAtMs(lease),
+    )
   }
   const verb = state === 'CLAIMED' ? 'is granted' : 'is under way'
   const message = `attempt ${lease?.attempt ?? 0} ${verb}${who}; it is given up at this time`
-  return finding('IN_FLIGHT', message, lease === undefined ? 0 : timeoutAtMs(lease))
+  return buildExplanation('IN_FLIGHT', message, lease === undefined ? 0 : timeoutAtMs(lease))
 }
 
-function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
-  const asked = task.endReason === 'MAX_AGE' ? askedWait(task) : undefined
-  const age = spanWords(task.definition.retry.maxAgeMs)
+function explainEnded(task: TaskRecord, state: VisibleTaskState): Explanation {
+  const asked = task.endReason === 'MAX_AGE' ? describeRequestedWait(task) : undefined
+  const age = describeDuration(task.definition.retry.maxAgeMs)
   const reason = task.extra?.endNote || (asked ? `${asked} would end after its age of ${age}` : '')
   const why = reason === '' ? '' : `: ${reason}`
   const kept =
@@ -368,5 +395,9 @@ function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
       ? '; it is a dead letter and can be redriven'
       : ''
   const stops = task.lease ? '; its handler is still stopping, and keeps its slot until then' : ''
-  return finding(state, `it ended ${state}, ${task.endReason}${why}${kept}${stops}`, task.endedAtMs)
+  return buildExplanation(
+    state,
+    `it ended ${state}, ${task.endReason}${why}${kept}${stops}`,
+    task.endedAtMs,
+  )
 }

@@ -23,10 +23,10 @@ const conflicts: Readonly<Record<string, Reservation['onConflict']>> = {
 const dedupeRange = { min: apiLimits.dedupeWindowMsMin, max: apiLimits.dedupeWindowMsMax }
 export const jitterRange = { min: 0, max: apiLimits.jitterMsMax }
 
-export const digestOf = (text: string): string => hash('sha256', text)
+export const sha256Hex = (text: string): string => hash('sha256', text)
 
 /** Validates the dedupe options, if any, and builds the reservation that claims the task's key. */
-export function reservationOf(
+export function parseDedupe(
   task: WireTask,
   namespace: string,
   { violations: v, path }: InputContext,
@@ -43,7 +43,7 @@ export function reservationOf(
     v.add(`${path}task_id`, 'has to be empty with a dedupe key: the server makes the id')
   }
   // A dedupe key is scoped to the ordering key: a replacement must be in the same sequence.
-  const ordered = task.orderingKey ? `#${digestOf(task.orderingKey)}` : ''
+  const ordered = task.orderingKey ? `#${sha256Hex(task.orderingKey)}` : ''
   checkDuration({ v, field: `${path}dedupe.window` }, dedupe.window, dedupeRange)
   const onConflict = conflicts[dedupe.onConflict ?? 'DEDUPE_CONFLICT_UNSPECIFIED']
   if (onConflict === undefined) {
@@ -58,7 +58,8 @@ export function reservationOf(
   checkCollecting(v, `${path}dedupe.`, dedupe)
   // With COLLECT, events merge into one digest task, so the key includes the destination. Otherwise
   // an event could join a digest for another target, or be replaced by an ordinary task.
-  const collected = onConflict === 'COLLECT' ? `+${digestOf(addressOf(task)).slice(0, 26)}` : ''
+  const collected =
+    onConflict === 'COLLECT' ? `+${sha256Hex(formatDestination(task)).slice(0, 26)}` : ''
   const reservation = {
     key: `${joinKey(namespace, task.queue || defaultQueue)}${ordered}${collected}\n${key}`,
     windowMs: durationMs(dedupe.window) ?? 0,
@@ -84,7 +85,7 @@ function checkCollecting(
 }
 
 /** Builds a string that identifies the task's destination, ignoring its headers. */
-function addressOf({ target }: WireTask): string {
+function formatDestination({ target }: WireTask): string {
   const { webhook, worker, queue } = target ?? {}
   const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue ?? {}
   const topic =
@@ -94,7 +95,10 @@ function addressOf({ target }: WireTask): string {
 }
 
 /** Validates the jitter and chooses the task's offset within its window, in milliseconds. */
-export function jitterOf(jitter: WireJitter | null | undefined, context: InputContext): number {
+export function chooseJitterMs(
+  jitter: WireJitter | null | undefined,
+  context: InputContext,
+): number {
   if (jitter === null || jitter === undefined) return 0
   const { violations: v, path } = context
   checkDuration({ v, field: `${path}jitter.max` }, jitter.max, jitterRange)
@@ -120,7 +124,7 @@ export function checkConcurrencyKey(v: Violations, field: string, key: string): 
  * Parses the key and weight with which the task gets its fair share of the queue. Without them, the
  * task's concurrency key is used, if it has one.
  */
-export function fairnessOf(
+export function parseFairness(
   { fairness }: WireTask,
   { violations: v, path }: InputContext,
 ): Fairness | undefined {

@@ -13,7 +13,7 @@ import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, apiLimits as limits } from '#proto'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { checkTaskId, definitionOf } from './task-input.ts'
+import { checkTaskId, parseTaskDefinition } from './task-input.ts'
 
 const random = createPrng(1).range
 
@@ -32,7 +32,7 @@ function check(task: WireTask): {
   definition: TaskDefinition
 } {
   const v = new Violations()
-  const definition = definitionOf(task, { violations: v, path: 'task.', nowMs })
+  const definition = parseTaskDefinition(task, { violations: v, path: 'task.', nowMs })
   return { violations: v.any ? v.toError().violations : [], definition }
 }
 
@@ -393,7 +393,7 @@ test('times are never early', () => {
 test('every violation is told at once, with its path', () => {
   const v = new Violations()
   const bad = asReceived({ priority: 99, queue: 'a b', target: null })
-  definitionOf(bad, { violations: v, path: 'tasks[3].', nowMs })
+  parseTaskDefinition(bad, { violations: v, path: 'tasks[3].', nowMs })
   const error = v.toError()
   assert.deepEqual(
     error.violations.map(({ field }) => field),
@@ -458,7 +458,7 @@ test('jitter: a stable place by the name of the task, or a random one, within th
   const place = (stableKey: string, mode: string): number => {
     const v = new Violations()
     const task = asReceived({ jitter: { max: span(window), mode } })
-    const made = definitionOf(task, {
+    const made = parseTaskDefinition(task, {
       violations: v,
       path: '',
       nowMs,

@@ -11,7 +11,7 @@ import type { Callback, DefinitionExtra, DeliveryGuarantee, TaskDefinition } fro
 import { apiLimits, namePatterns } from '#proto'
 import type { ShardContext } from '../request/context.ts'
 import { checkLabels, checkMetadata } from '../request/label-input.ts'
-import { retryPolicy } from '../request/retry-input.ts'
+import { parseRetryPolicy } from '../request/retry-input.ts'
 import {
   checkPayload,
   checkSpan,
@@ -20,7 +20,12 @@ import {
   tooMany,
 } from '../request/validate.ts'
 import { checkMessage } from './message-input.ts'
-import { checkConcurrencyKey, checkTraceContext, fairnessOf, jitterOf } from './task-extras.ts'
+import {
+  checkConcurrencyKey,
+  checkTraceContext,
+  parseFairness,
+  chooseJitterMs,
+} from './task-extras.ts'
 import { checkWebhook } from './webhook-input.ts'
 
 export function checkTaskId(v: Violations, field: string, value = ''): string {
@@ -37,7 +42,7 @@ export function checkTaskId(v: Violations, field: string, value = ''): string {
 /**
  * Parses a task. Errors are added to `context.violations`, and then the result must not be used.
  */
-export function definitionOf(task: WireTask, context: InputContext): TaskDefinition {
+export function parseTaskDefinition(task: WireTask, context: InputContext): TaskDefinition {
   const { violations: v, path } = context
   const target = checkTarget(task, context)
   const { payload = noPayload, labels = {}, metadata = {} } = task
@@ -50,12 +55,12 @@ export function definitionOf(task: WireTask, context: InputContext): TaskDefinit
   const content = { target, payload, contentType, labels, metadata }
   const more = hasRareFields(task) ? task : undefined
   const hasExtra = more || target.worker || task.inheritedRetentions?.length
-  const extra = hasExtra ? extraOf(task, context, content) : undefined
+  const extra = hasExtra ? parseExtraFields(task, context, content) : undefined
   const definition: TaskDefinition = {
-    fireAtMs: fireAt(task, context),
+    fireAtMs: parseDueTime(task, context),
     queue: task.queue || defaultQueue,
     priority: task.priority ?? 0,
-    retry: retryPolicy(task.retryPolicy, context),
+    retry: parseRetryPolicy(task.retryPolicy, context),
     attemptTimeoutMs: span('attempt_timeout', task.attemptTimeout, {
       unset: apiLimits.attemptTimeoutMsDefault,
       min: apiLimits.attemptTimeoutMsMin,
@@ -66,7 +71,7 @@ export function definitionOf(task: WireTask, context: InputContext): TaskDefinit
       min: apiLimits.startDeadlineMsMin,
       max: apiLimits.startDeadlineMsMax,
     }),
-    guarantee: guaranteeOf(task.deliveryGuarantee, context),
+    guarantee: parseGuarantee(task.deliveryGuarantee, context),
     retentionMs: span('retention', task.retention, {
       unset: apiLimits.retentionMsDefault,
       min: apiLimits.retentionMsMin,
@@ -114,18 +119,18 @@ export function checkTarget(task: WireTask, context: InputContext): Spec['target
  * Parses the less common fields that the state machine needs. Most tasks have none of them, and
  * then this returns undefined so that nothing is stored.
  */
-function extraOf(
+function parseExtraFields(
   task: WireTask,
   context: InputContext,
   content: Spec,
 ): DefinitionExtra | undefined {
   const { violations: v, path } = context
   const { concurrencyKey = '', orderingKey = '', inheritedRetentions: retentions = [] } = task
-  const callbacks = callbacksOf(task, context, taskEvents)
+  const callbacks = parseCallbacks(task, context, taskEvents)
   checkConcurrencyKey(v, `${path}concurrency_key`, concurrencyKey)
   checkConcurrencyKey(v, `${path}ordering_key`, orderingKey)
-  const jitterMs = orderingKey === '' ? jitterOf(task.jitter, context) : 0
-  const fairness = fairnessOf(task, context)
+  const jitterMs = orderingKey === '' ? chooseJitterMs(task.jitter, context) : 0
+  const fairness = parseFairness(task, context)
   const { worker } = content.target
   const extra = {
     jitterMs,
@@ -180,7 +185,7 @@ export const scheduleEvents = ['CONSECUTIVE_FAILURES', 'RECOVERY'] as const
  * Parses callbacks into task definitions. Each callback is delivered by a separate task, whose
  * payload is generated when it is sent.
  */
-export function callbacksOf<Event extends string>(
+export function parseCallbacks<Event extends string>(
   owner: WireTask,
   context: InputContext,
   allowed: readonly Event[],
@@ -196,27 +201,30 @@ export function callbacksOf<Event extends string>(
     const at = `${path}callbacks[${position}].`
     if (names.length === 0) v.add(`${at}events`, 'is required: say what it is for')
     const events = [...new Set(names)].flatMap((name) => {
-      const event = eventIn(allowed, name)
-      if (event === undefined) v.add(`${at}events`, `${name} ${whyMisplaced(name)}`)
+      const event = findEvent(allowed, name)
+      if (event === undefined) v.add(`${at}events`, `${name} ${describeInvalidEvent(name)}`)
       return event === undefined ? [] : [event]
     })
     const carrier = { queue, priority, labels, retention, target, contentType: 'application/json' }
     // A worker callback inherits a long timeout, since cleanup may take as long as the task did.
     const isLong = (durationMs(owner.attemptTimeout) ?? 0) > apiLimits.attemptTimeoutMsDefault
     if (target?.worker && isLong) Object.assign(carrier, { attemptTimeout: owner.attemptTimeout })
-    const definition = definitionOf(carrier as WireTask, { ...context, path: at })
+    const definition = parseTaskDefinition(carrier as WireTask, { ...context, path: at })
     return { events, definition, includesPayload: includePayload === true }
   })
 }
 
-function eventIn<Event extends string>(events: readonly Event[], name: string): Event | undefined {
+function findEvent<Event extends string>(
+  events: readonly Event[],
+  name: string,
+): Event | undefined {
   return events.find((event) => name === `CALLBACK_EVENT_${event}`)
 }
 
-function whyMisplaced(name: string): string {
-  if (eventIn(taskEvents, name))
+function describeInvalidEvent(name: string): string {
+  if (findEvent(taskEvents, name))
     return 'applies to single tasks; put it into task_template.callbacks'
-  return eventIn(scheduleEvents, name) ? 'applies to schedules only' : 'is not a callback event'
+  return findEvent(scheduleEvents, name) ? 'applies to schedules only' : 'is not a callback event'
 }
 
 const guarantees: Readonly<Record<string | number, DeliveryGuarantee>> = {
@@ -228,7 +236,10 @@ const guarantees: Readonly<Record<string | number, DeliveryGuarantee>> = {
   2: 'AT_MOST_ONCE',
 }
 
-function guaranteeOf(value: string | number | undefined, context: InputContext): DeliveryGuarantee {
+function parseGuarantee(
+  value: string | number | undefined,
+  context: InputContext,
+): DeliveryGuarantee {
   const found = guarantees[value ?? 0]
   if (found !== undefined) return found
   const field = `${context.path}delivery_guarantee`
@@ -237,11 +248,11 @@ function guaranteeOf(value: string | number | undefined, context: InputContext):
 }
 
 /** Reads the clock once for a request, so that all its tasks use the same time. */
-export function momentOf({ clock }: ShardContext): Pick<InputContext, 'nowMs' | 'latestMs'> {
+export function readRequestTime({ clock }: ShardContext): Pick<InputContext, 'nowMs' | 'latestMs'> {
   return { nowMs: clock.wallMs(), latestMs: clock.latestMs?.() }
 }
 
-export function fireAt(task: WireTask, context: InputContext): number {
+export function parseDueTime(task: WireTask, context: InputContext): number {
   const { violations: v, path, nowMs, latestMs = nowMs } = context
   const at = timestampMs(task.scheduleTime)
   const delay = durationMs(task.delay)

@@ -17,23 +17,23 @@ import { deadlineOf, isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import {
   checkNextFirst,
-  cursorIn,
+  toShardCursor,
   merge,
   nextFirst,
-  positionText,
+  formatPosition,
   readPosition,
   waitingOnly,
 } from './due-order.ts'
-import { filterOf } from './filter-input.ts'
+import { parseTaskFilter } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import {
   checkNewestFirst,
-  ended,
-  limitShareOf,
+  exhaustedCursor,
+  pageSizePerShard,
   mergeNewest,
   newestFirst,
   readCursors,
-  scanShareOf,
+  scanLimitPerShard,
 } from './newest-order.ts'
 import { foundToWire } from './task-calls.ts'
 
@@ -64,7 +64,7 @@ export const taskListMethods: Methods<'TaskService'> = {
     const v = new Violations()
     const { orderBy, namespace: given } = request
     const namespace = given === '-' ? given : checkNamespace(v, 'namespace', given)
-    const asked = filterOf({ v, field: 'filter' }, request.filter)
+    const asked = parseTaskFilter({ v, field: 'filter' }, request.filter)
     const { pageSize: limit, pageToken } = checkPaging(v, request)
     if (orderBy === nextFirst) checkNextFirst(v, namespace, asked)
     else if (orderBy === newestFirst) checkNewestFirst(v, namespace)
@@ -95,10 +95,10 @@ async function listNewest(
   const { namespace, filter, stale } = query
   const count = context.shardCount()
   const cursors = readCursors(token.after, count)
-  const bounds = { limit: limitShareOf(query.limit, count), scanMax: scanShareOf(count) }
+  const bounds = { limit: pageSizePerShard(query.limit, count), scanMax: scanLimitPerShard(count) }
   const parts = await onEveryShard(context, call, async (shard, deadlineMs) => {
-    const before = cursors[shard - 1] ?? ended
-    if (before === ended) return { tasks: [], next: null, clockMs: 0 }
+    const before = cursors[shard - 1] ?? exhaustedCursor
+    if (before === exhaustedCursor) return { tasks: [], next: null, clockMs: 0 }
     const newest = { namespace, filter, stale, before, ...bounds }
     return await context.router.call(shard, 'newest', newest, deadlineMs)
   })
@@ -115,11 +115,11 @@ async function listByDueTime(
   const from = readPosition(token.shard, token.after)
   const filter = waitingOnly(query.filter)
   const parts = await onEveryShard(context, call, async (shard, deadlineMs) => {
-    const list = { ...query, filter, afterId: from === undefined ? '' : cursorIn(shard, from) }
+    const list = { ...query, filter, afterId: from === undefined ? '' : toShardCursor(shard, from) }
     return { shard, ...(await context.router.call(shard, 'list', list, deadlineMs)) }
   })
   const { tasks, next } = merge(parts, query.limit)
-  const nextToken = next && writeToken({ ...token, shard: next.shard, after: positionText(next) })
+  const nextToken = next && writeToken({ ...token, shard: next.shard, after: formatPosition(next) })
   return { tasks: tasks.map((found) => foundToWire(found, full)), nextPageToken: nextToken ?? '' }
 }
 

@@ -7,12 +7,12 @@ import { hasEnded, type LogLine, type TaskRecord, terminalStates } from '#machin
 import { apiLimits } from '#proto'
 import type { ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
-import { answerMs } from '../request/status.ts'
+import { responseMarginMs } from '../request/status.ts'
 import { checkSpan } from '../request/validate.ts'
 import { foundToWire, locateTask, readTask } from './task-calls.ts'
 
 /** The interval of polling for new lines. The shard ends a wait early only when the task ends. */
-const lookMs = 250
+const pollIntervalMs = 250
 
 /** The last task version and the last log line that the client has seen. */
 interface Cursor {
@@ -31,22 +31,22 @@ export const taskLogMethods: Methods<'TaskService', ServiceContext> = {
   async GetTaskLog(context, request, call) {
     const v = new Violations()
     const { key } = locateTask(context, v, request)
-    const seen = cursorOf(v, request.cursor)
+    const seen = parseCursor(v, request.cursor)
     const range = { unset: 0, min: 0, max: apiLimits.waitMsMax }
     const waitMs = checkSpan(v, { field: 'wait', value: request.wait }, range)
     v.check()
     const { clock } = context
-    const untilMs = clock.monotonicMs() + Math.min(waitMs, call.timeoutMs - answerMs)
+    const untilMs = clock.monotonicMs() + Math.min(waitMs, call.timeoutMs - responseMarginMs)
     let read = await readTask(context, request, call)
     while (read.task.version === seen.version && !hasEnded(read.task)) {
-      const maxMs = Math.min(lookMs, untilMs - clock.monotonicMs())
+      const maxMs = Math.min(pollIntervalMs, untilMs - clock.monotonicMs())
       if (maxMs <= 0 || call.hasHungUp?.() === true) break
       read = await readTask(context, request, call, {
         wait: { key, states: terminalStates, maxMs },
       })
     }
     const { task } = read
-    const lines = linesOf(task).filter(
+    const lines = collectLogLines(task).filter(
       ({ token, number }) => token > seen.token || (token === seen.token && number > seen.line),
     )
     const { token, number } = lines.at(-1) ?? { token: seen.token, number: seen.line }
@@ -65,14 +65,14 @@ export const taskLogMethods: Methods<'TaskService', ServiceContext> = {
   },
 }
 
-function cursorOf(v: Violations, text: string): Cursor {
+function parseCursor(v: Violations, text: string): Cursor {
   const match = /^(\d{1,15})\.(\d{1,16})\.(\d{1,15})$/.exec(text)
   if (match === null && text !== '') v.add('cursor', 'is not one that this method gave out')
   const [version = 0, token = 0, line = 0] = match?.slice(1).map(Number) ?? []
   return { version, token, line }
 }
 
-function linesOf(task: TaskRecord): FoundLine[] {
+function collectLogLines(task: TaskRecord): FoundLine[] {
   const { attempts, lease } = task
   // A cancelled task keeps its lease until the handler stops (LEASE-7), but that attempt is already
   // in `attempts`. Do not list its lines twice.

@@ -10,7 +10,7 @@ import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { taskToWire } from '#engine/shard/task-output'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { apiCodec } from '#proto'
-import { definitionOf } from './task-input.ts'
+import { parseTaskDefinition } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
 
 const nowMs = 1_800_000_000_000
@@ -20,7 +20,7 @@ const received = (task: object): WireTask => codec.decode(codec.encode(task))
 
 function definitionFrom(task: object): TaskDefinition {
   const v = new Violations()
-  const definition = definitionOf(received(task), { violations: v, path: '', nowMs })
+  const definition = parseTaskDefinition(received(task), { violations: v, path: '', nowMs })
   v.check()
   return definition
 }

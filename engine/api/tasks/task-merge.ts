@@ -8,7 +8,7 @@ import { plainDefinition, type TaskDefinition } from '#machine'
 import { camelCase } from '#proto'
 import { maskPaths, mergeMasked } from '../request/field-mask.ts'
 import type { InputContext } from '../request/validate.ts'
-import { definitionOf, isPlain } from './task-input.ts'
+import { parseTaskDefinition, isPlain } from './task-input.ts'
 
 /** Returns the updated definition, or throws INVALID_ARGUMENT with every violation. */
 export function mergeTask(
@@ -43,7 +43,7 @@ export function mergeTask(
   const whole = { ...merged, ...Object.fromEntries(full.filter(([field]) => named.has(field))) }
   // Keep the per-state retention that the task inherited at creation. No update can change it.
   whole.inheritedRetentions = before.extra?.retentions ?? []
-  const parsed = definitionOf(whole, { ...options, violations: v, path: 'task.' })
+  const parsed = parseTaskDefinition(whole, { ...options, violations: v, path: 'task.' })
   v.check()
   const definition = named.has('jitter') ? parsed : withJitter(parsed, before.extra?.jitterMs ?? 0)
   const isTimed = named.has('scheduleTime') || named.has('delay')

@@ -9,10 +9,10 @@ import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { CallContext, ServiceContext } from '../request/context.ts'
-import { assertInForce } from '../request/shard-calls.ts'
+import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { connectionsOf } from './message-input.ts'
 import {
-  checkOpen,
+  assertNotDraining,
   checkReferences,
   inputRules,
   type InputRules,
@@ -20,7 +20,7 @@ import {
   resolveSecrets,
 } from './task-defaults.ts'
 import { checkContent, checkContentType, checkTarget, isJson } from './task-input.ts'
-import { secretsOf } from './webhook-references.ts'
+import { listSecretReferences } from './webhook-references.ts'
 
 export type Overrides = MessageOutputs['TaskOverrides']
 
@@ -69,20 +69,20 @@ export async function admitOverrides(
   if (connections[0])
     await resolveReferences(context, [{ namespace, queue: '', connections }], call)
   checkOverrides(v, overrides, inputRules(context, namespace))
-  const secrets = secretsOf(overrides ?? {})
+  const secrets = listSecretReferences(overrides ?? {})
   await resolveSecrets(context, { namespace, secrets }, { violations: v, path }, call)
   v.check()
-  if (overrides?.host) assertInForce(context, 'failureCauses', `${path}host`)
+  if (overrides?.host) assertFeatureEnabled(context, 'failureCauses', `${path}host`)
   if (!overrides?.queue) return
   const destination = { namespace, queue: overrides.queue }
   await resolveReferences(context, [destination], call)
   checkReferences(context, destination, { violations: v, path })
   v.check()
-  checkOpen(context, [destination])
+  assertNotDraining(context, [destination])
 }
 
 /** Encodes the overrides for storage in the details of a long-running operation. */
-export function storedOverrides(overrides: Overrides | null): { overrides?: Uint8Array } {
+export function encodeOverrides(overrides: Overrides | null): { overrides?: Uint8Array } {
   return overrides === null ? {} : { overrides: apiCodec('TaskOverrides').encode(overrides) }
 }
 
@@ -99,12 +99,13 @@ export function withStoredOverrides(
 export function withOverrides(definition: TaskDefinition, overrides: Overrides): TaskDefinition {
   const spec = decodeSpec(definition.spec)
   const { target, host } = overrides
-  const changed = target === null ? rehosted(spec.target, host) : retargeted(spec.target, target)
+  const changed =
+    target === null ? overrideHost(spec.target, host) : overrideTarget(spec.target, target)
   const content = {
     ...spec,
     target: changed,
     payload: overrides.overridePayload ? overrides.payload : spec.payload,
-    contentType: overrides.contentType || typeAfter(spec.contentType, overrides),
+    contentType: overrides.contentType || chooseContentType(spec.contentType, overrides),
     labels: { ...spec.labels, ...overrides.labels },
     metadata: { ...spec.metadata, ...overrides.metadata },
   }
@@ -119,7 +120,7 @@ export function withOverrides(definition: TaskDefinition, overrides: Overrides):
  * Chooses the content type for an overridden payload. The old type is kept if it still fits,
  * because detecting it anew would turn XML or form data into plain text.
  */
-function typeAfter(before: string, { payload, overridePayload }: Overrides): string {
+function chooseContentType(before: string, { payload, overridePayload }: Overrides): string {
   if (!overridePayload || payload.length === 0) return before
   const wasJson = /[/+]json\s*(?:;|$)/i.test(before)
   if (isJson(payload)) return wasJson ? before : 'application/json'
@@ -127,14 +128,14 @@ function typeAfter(before: string, { payload, overridePayload }: Overrides): str
   return wasJson ? 'text/plain; charset=utf-8' : before
 }
 
-function rehosted(target: Spec['target'], host: string): Spec['target'] {
+function overrideHost(target: Spec['target'], host: string): Spec['target'] {
   const { webhook } = target
   if (host === '' || !webhook) return target
   return { webhook: { ...webhook, url: withHost(webhook.url, host) } }
 }
 
 /** Applies a target override. Webhook options and headers that it leaves unset are kept. */
-function retargeted(before: Spec['target'], target: WireTarget): Spec['target'] {
+function overrideTarget(before: Spec['target'], target: WireTarget): Spec['target'] {
   const now = checkTarget({ target }, { violations: new Violations(), path, nowMs: 0 })
   if (before.webhook && now.webhook) {
     const { method, ...given } = now.webhook

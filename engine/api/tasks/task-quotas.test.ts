@@ -8,8 +8,8 @@ import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { sumOfUsage } from '#engine/shard/query/usage'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { sumUsage } from '#engine/shard/query/usage'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { quotaLimits, TaskQuotas } from './task-quotas.ts'
@@ -123,12 +123,12 @@ test('usage tells what the quotas are about', async (t) => {
 
 test('far from its bound a count serves for a second; near to it every call counts', async () => {
   const store = new SoloTable()
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const context = { store, view: new ResourceView(store), clock, random }
   let asked = 0
   const quotas = new TaskQuotas(context, () => {
     asked += 1
-    return Promise.resolve(sumOfUsage([]))
+    return Promise.resolve(sumUsage([]))
   })
   await quotas.admit([{ namespace: 'default', queue: '' }], { timeoutMs: 1_000 })
   assert.equal(asked, 0, 'without bounds it costs nothing')
@@ -162,7 +162,7 @@ test('tasks made too fast are refused with the time to wait; repetitions pass', 
 })
 
 test('a node lets its part of a rate through; a large call is paid for afterwards', () => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const rates = new WriteRates(clock, () => 4)
   const take = (count: number): void => rates.take([{ namespace: 'default', perSecond: 40, count }])
   take(25)

@@ -59,45 +59,45 @@ export class TaskQuotas {
 
   /** Throws if the tasks would exceed a quota. The shards are queried only if there is a quota. */
   async admit(tasks: readonly NewTask[], call: CallContext): Promise<void> {
-    const bounds = this.boundsOf(tasks)
+    const bounds = this.collectBounds(tasks)
     await this.check(bounds, call)
-    this.rates.take(this.ratesOf(tasks))
-    this.use(bounds)
+    this.rates.take(this.countWritesByNamespace(tasks))
+    this.addToCachedUsage(bounds)
   }
 
   /** Throws if growing a payload by `payloadBytes` would exceed the namespace's quota. */
   async admitPayload(namespace: string, payloadBytes: number, call: CallContext): Promise<void> {
     if (payloadBytes <= 0) return
-    const bounds = this.boundsOf([{ namespace, queue: '', payloadBytes }])
+    const bounds = this.collectBounds([{ namespace, queue: '', payloadBytes }])
     const own = bounds.filter(({ limit }) => limit === 'max_payload_bytes')
     await this.check(own, call)
-    this.use(own)
+    this.addToCachedUsage(own)
   }
 
   private async check(bounds: readonly Bound[], call: CallContext): Promise<void> {
     for (const bound of bounds) {
-      const used = await this.usedBy(bound, call)
-      if (used + bound.adds > bound.max) throw exhausted(bound, used)
+      const used = await this.readUsage(bound, call)
+      if (used + bound.adds > bound.max) throw quotaExceededError(bound, used)
     }
   }
 
-  private use(bounds: readonly Bound[]): void {
+  private addToCachedUsage(bounds: readonly Bound[]): void {
     for (const bound of bounds) {
-      const counted = this.counted.get(nameOf(bound))
+      const counted = this.counted.get(toCacheKey(bound))
       if (counted !== undefined) counted.used += bound.adds
     }
   }
 
   /** Charges changes to existing tasks against the write rate, whether or not they then succeed. */
   admitChanges(namespace: string, count = 1): void {
-    this.rates.take([this.rateOf(namespace, count)])
+    this.rates.take([this.toRatedWrites(namespace, count)])
   }
 
-  private boundsOf(tasks: readonly NewTask[]): Bound[] {
+  private collectBounds(tasks: readonly NewTask[]): Bound[] {
     const found = new Map<string, Bound>()
     const add = (bound: Omit<Bound, 'adds'>, adds: number): void => {
       if (bound.max === 0 || adds === 0) return
-      const name = nameOf(bound)
+      const name = toCacheKey(bound)
       found.set(name, { ...bound, adds: (found.get(name)?.adds ?? 0) + adds })
     }
     const { view } = this.context
@@ -116,19 +116,19 @@ export class TaskQuotas {
     return [...found.values()]
   }
 
-  private ratesOf(tasks: readonly NewTask[]): RatedWrites[] {
+  private countWritesByNamespace(tasks: readonly NewTask[]): RatedWrites[] {
     const counts = new Map<string, number>()
     for (const { namespace } of tasks) counts.set(namespace, (counts.get(namespace) ?? 0) + 1)
-    return [...counts].map(([namespace, count]) => this.rateOf(namespace, count))
+    return [...counts].map(([namespace, count]) => this.toRatedWrites(namespace, count))
   }
 
-  private rateOf(namespace: string, count: number): RatedWrites {
+  private toRatedWrites(namespace: string, count: number): RatedWrites {
     const { quotas } = this.context.view.namespace(namespace)?.message ?? {}
     return { namespace, count, perSecond: quotas?.maxWritesPerSecond ?? 0 }
   }
 
-  private async usedBy(bound: Bound, call: CallContext): Promise<number> {
-    const name = nameOf(bound)
+  private async readUsage(bound: Bound, call: CallContext): Promise<number> {
+    const name = toCacheKey(bound)
     const nowMs = this.context.clock.monotonicMs()
     const before = this.counted.get(name)
     if (before !== undefined && nowMs - before.atMs < quotaLimits.countAgeMaxMs) {
@@ -146,11 +146,14 @@ export class TaskQuotas {
   }
 }
 
-function nameOf({ limit, namespace, queue }: Omit<Bound, 'adds' | 'max'>): string {
+function toCacheKey({ limit, namespace, queue }: Omit<Bound, 'adds' | 'max'>): string {
   return `${limit} ${joinKey(namespace, queue)}`
 }
 
-function exhausted({ limit, namespace, queue, max, adds }: Bound, used: number): SchedulerError {
+function quotaExceededError(
+  { limit, namespace, queue, max, adds }: Bound,
+  used: number,
+): SchedulerError {
   const [is, whose] = {
     max_tasks: ['tasks wait in', `queue ${joinKey(namespace, queue)}`],
     max_live_tasks: ['tasks live in', `namespace ${namespace}`],

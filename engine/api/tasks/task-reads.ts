@@ -13,9 +13,9 @@ import type { ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { isStale, type Located, onEveryShard, readShard } from '../request/shard-calls.ts'
-import { answerMs } from '../request/status.ts'
+import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
-import { filterOf } from './filter-input.ts'
+import { parseTaskFilter } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { explainWait } from './group-explain.ts'
 import {
@@ -27,10 +27,10 @@ import {
   readTask,
   type ReadTask,
 } from './task-calls.ts'
-import { blockReason, explain, pauseOf, type WorkerInterests } from './task-explain.ts'
+import { blockReason, explain, findPause, type WorkerInterests } from './task-explain.ts'
 
 /** How long one read waits at the shard's leader. It is below the timeout of inter-node calls. */
-const waitLookMs = 2_000
+const waitPerReadMs = 2_000
 
 /** The maximum number of tasks, with their payloads, to read from a shard in one call. */
 const readPerCallMax = 100
@@ -69,7 +69,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
         await read(shard, names.slice(at, at + readPerCallMax))
       }
     }
-    return { results: withinMessage(results) }
+    return { results: limitResponseSize(results) }
   },
 
   /** Lists a task's attempts, newest first. */
@@ -113,10 +113,10 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     v.check()
     const states: readonly string[] = [...named, ...terminalStates]
     const { clock } = context
-    const untilMs = clock.monotonicMs() + Math.min(timeoutMs, call.timeoutMs - answerMs)
+    const untilMs = clock.monotonicMs() + Math.min(timeoutMs, call.timeoutMs - responseMarginMs)
     for (;;) {
       const leftMs = untilMs - clock.monotonicMs()
-      const maxMs = Math.max(0, Math.min(waitLookMs, leftMs))
+      const maxMs = Math.max(0, Math.min(waitPerReadMs, leftMs))
       const read = await readTask(context, request, call, { wait: { key, states, maxMs } })
       const timedOut = !states.includes(visibleState(read.task, read.clockMs))
       if (timedOut && untilMs > clock.monotonicMs() && call.hasHungUp?.() !== true) continue
@@ -127,7 +127,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
   async ExplainTask(context, request, call) {
     const read = await readTask(context, request, call, { explains: true })
     const workers = read.hold?.reason === 'NO_WORKER' ? await context.workers() : []
-    const pause = pauseOf(context, read.task)
+    const pause = findPause(context, read.task)
     const explanations = explain(read.task, { ...read, pause, workers })
     explanations.push(...(await explainWait(context, read, call)))
     return { task: withBlockReason(context, read, false), explanations }
@@ -136,7 +136,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
   async CountTasks(context, request, call) {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const given = filterOf({ v, field: 'filter' }, request.filter)
+    const given = parseTaskFilter({ v, field: 'filter' }, request.filter)
     v.check()
     const filter = await resolveFilter(context, namespace, given, call)
     const answers = await onEveryShard(context, call, (shard, deadlineMs) =>
@@ -160,7 +160,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
 
 function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean): Output<'Task'> {
   const { task, clockMs, hold } = read
-  const reason = blockReason(task, { clockMs, hold, pause: pauseOf(context, task) })
+  const reason = blockReason(task, { clockMs, hold, pause: findPause(context, task) })
   const wire = foundToWire(read, full)
   return reason === undefined ? wire : { ...wire, blockedBy: [`BLOCK_REASON_${reason}`] }
 }
@@ -169,7 +169,9 @@ function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean)
  * Replaces the tasks that do not fit in the response with errors that say to request them again.
  * Clients would reject an oversized response.
  */
-function withinMessage(results: readonly Output<'BatchTaskResult'>[]): Output<'BatchTaskResult'>[] {
+function limitResponseSize(
+  results: readonly Output<'BatchTaskResult'>[],
+): Output<'BatchTaskResult'>[] {
   let bytes = 0
   return results.map((result) => {
     if (bytes >= apiLimits.pageBytesMax) {

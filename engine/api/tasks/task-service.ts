@@ -7,28 +7,28 @@ import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { WriteRequest } from '#engine/scheduler/local-shard'
-import { payloadLengthOf } from '#engine/shard/codec/spec-parts'
+import { readPayloadLength } from '#engine/shard/codec/spec-parts'
 import { taskToWire } from '#engine/shard/task-output'
-import { idOf, initialTask, type TaskDefinition, type TaskRecord } from '#machine'
+import { idOf, buildInitialTask, type TaskDefinition, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
   deadlineOf,
-  guardsOf,
+  buildCommandGuards,
   isRefused,
   parseEtag,
   readShard,
-  writeOf,
+  buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { checkRequestId, required, tooMany } from '../request/validate.ts'
-import { distinct } from '../request/warnings.ts'
-import { newTask, type NewTask, referencesOf } from './new-task.ts'
+import { dedupeWarnings } from '../request/warnings.ts'
+import { buildNewTask, type NewTask, collectReferences } from './new-task.ts'
 import { findAdditions } from './task-additions.ts'
 import {
-  accepted,
-  bytesOfCommand,
-  changeReply,
+  requireAccepted,
+  estimateCommandBytes,
+  buildChangeReply,
   failedItem,
   foundToWire,
   locateTask,
@@ -38,7 +38,7 @@ import {
   writeTask,
 } from './task-calls.ts'
 import {
-  checkOpen,
+  assertNotDraining,
   checkReferences,
   inherit,
   inputRules,
@@ -46,13 +46,13 @@ import {
   resolveSecrets,
   type TaskReferences,
 } from './task-defaults.ts'
-import { momentOf } from './task-input.ts'
+import { readRequestTime } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
 import { taskWarnings } from './task-warnings.ts'
 import { addedSecrets } from './webhook-references.ts'
 
 /** A batch that exceeds a quota is checked for retried tasks only if it is at most this large. */
-const repetitionsLookedAt = 100
+const retryCheckBatchMax = 100
 
 interface Creations {
   readonly shard: RaftGroupId
@@ -70,11 +70,11 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
     const task = required(v, 'task', request.task)
-    const references = referencesOf(task, '')
-    const moment = momentOf(context)
+    const references = collectReferences(task, '')
+    const moment = readRequestTime(context)
     await resolveReferences(context, [references], call)
     const origin = { position: 0, serial: 0, path: 'task.', requestId, references, ...moment }
-    const created = newTask(context, task, origin, v)
+    const created = buildNewTask(context, task, origin, v)
     v.check()
     const { warnings } = created
     if (request.validateOnly) return { task: null, existing: false, deleted: false, warnings }
@@ -99,11 +99,11 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       )
     }
     v.check()
-    const allReferences = tasks.map((task) => referencesOf(task, request.namespace))
+    const allReferences = tasks.map((task) => collectReferences(task, request.namespace))
     await resolveReferences(context, allReferences, call)
     const results = Array.from<Output<'BatchCreateTasksResult'>>({ length: tasks.length })
     const valid: NewTask[] = []
-    const { nowMs, latestMs } = momentOf(context)
+    const { nowMs, latestMs } = readRequestTime(context)
     for (const [position, references] of allReferences.entries()) {
       const task = defined(tasks[position], 'references are those of a task')
       const own = new Violations()
@@ -112,8 +112,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       const serial = ownId === '' ? position : 0
       const path = `tasks[${position}].`
       const origin = { position, serial, path, requestId, references, nowMs, latestMs }
-      const created = newTask(context, task, origin, own)
-      if (own.any) results[position] = failed(task.taskId, own.toError())
+      const created = buildNewTask(context, task, origin, own)
+      if (own.any) results[position] = buildFailedResult(task.taskId, own.toError())
       else valid.push(created)
     }
     await admit(context, valid, call)
@@ -124,23 +124,28 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       )
       for (const [at, { origin, name }] of group.entries()) {
         const result = defined(written[at], 'each task has a result')
-        results[origin.position] = 'task' in result ? result : failed(name.id, result.error)
+        results[origin.position] =
+          'task' in result ? result : buildFailedResult(name.id, result.error)
       }
     })
     await Promise.all(writes)
     const succeededCount = results.filter(({ error }) => error === null).length
-    return { results, succeededCount, warnings: distinct(valid.flatMap((one) => one.warnings)) }
+    return {
+      results,
+      succeededCount,
+      warnings: dedupeWarnings(valid.flatMap((one) => one.warnings)),
+    }
   },
 
   async UpdateTask(context, request, call) {
     const v = new Violations()
-    const { requestHash } = guardsOf(context, v, 'update', request)
+    const { requestHash } = buildCommandGuards(context, v, 'update', request)
     const changes: WireTask = request.task ?? {}
     const name = locateTask(context, v, changes, 'task.')
     const etag = parseEtag(v, 'task.etag', changes.etag)
     v.check()
     const { namespace, key } = name
-    const to = referencesOf(changes, namespace)
+    const to = collectReferences(changes, namespace)
     // A task that moves to another queue is checked like one that is created there.
     if (to.queue !== '' || to.connections.length > 0) {
       await resolveReferences(context, [to], call)
@@ -151,7 +156,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     for (let attempt = 1; ; attempt += 1) {
       const read = await readTask(context, changes, call)
       const current = read.task.definition
-      const payloadBytes = payloadLengthOf(current.spec)
+      const payloadBytes = readPayloadLength(current.spec)
       const before = foundToWire(read, true)
       const definition = mergeTask(before, {
         current,
@@ -159,7 +164,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
         mask: request.updateMask?.paths ?? [],
         jitter: { stableKey: key, random: context.random },
         inherit: (task) => inherit(context, namespace, task),
-        ...momentOf(context),
+        ...readRequestTime(context),
         ...inputRules(context, namespace, payloadBytes),
       })
       if (to.secrets.length > 0) {
@@ -170,15 +175,15 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
         v.check()
       }
       const { queue, spec } = definition
-      if (queue !== current.queue) checkOpen(context, [{ namespace, queue }])
+      if (queue !== current.queue) assertNotDraining(context, [{ namespace, queue }])
       const warnings = taskWarnings('task.', changes, definition)
       if (request.validateOnly) return { task: null, inFlightAttempt: null, warnings }
-      await context.quotas.admitPayload(namespace, payloadLengthOf(spec) - payloadBytes, call)
+      await context.quotas.admitPayload(namespace, readPayloadLength(spec) - payloadBytes, call)
       const expectedVersion = etag ?? read.task.version
       const command = { type: 'UpdateTask', key, expectedVersion, definition, requestHash } as const
       const written = await writeTask(context, name, command, call)
       const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === undefined
-      if (!lostRace || attempt >= updateTriesMax) return { ...changeReply(written), warnings }
+      if (!lostRace || attempt >= updateTriesMax) return { ...buildChangeReply(written), warnings }
     }
   },
 }
@@ -190,7 +195,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
  */
 async function admit(context: TaskContext, tasks: NewTask[], call: CallContext): Promise<void> {
   const admitAll = (references: readonly TaskReferences[]): Promise<void> => {
-    checkOpen(context, references)
+    assertNotDraining(context, references)
     return context.quotas.admit(references, call)
   }
   try {
@@ -198,7 +203,7 @@ async function admit(context: TaskContext, tasks: NewTask[], call: CallContext):
   } catch (error) {
     const code = error instanceof SchedulerError ? error.code : undefined
     const isClosed = code === 'OVERLOADED' || code === 'QUEUE_DRAINING'
-    if (!isClosed || tasks.length > repetitionsLookedAt) throw error
+    if (!isClosed || tasks.length > retryCheckBatchMax) throw error
     const fresh = await findAdditions(context, tasks, call)
     if (fresh.filter(({ isDuplicate }) => !isDuplicate).length === tasks.length) throw error
     await admitAll(fresh)
@@ -211,7 +216,7 @@ async function create(
   { shard, tasks, returnTasks }: Creations,
   call: CallContext,
 ): Promise<Result[]> {
-  const write = creationsOf(tasks, returnTasks)
+  const write = buildCreateRequest(tasks, returnTasks)
   const answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
   const results: Result[] = []
   for (const [at, task] of tasks.entries()) {
@@ -219,7 +224,7 @@ async function create(
     try {
       const outcome = answer.outcomes[at]
       const isKept = task.keepsExisting && isRefused(outcome, 'TASK_EXISTS')
-      const { existingTask: holder, repeated } = isKept ? kept : accepted(outcome, name.key)
+      const { existingTask: holder, repeated } = isKept ? kept : requireAccepted(outcome, name.key)
       const existing = repeated || holder !== undefined
       const taskId = holder === undefined ? name.id : idOf(holder)
       if (!returnTasks) {
@@ -234,7 +239,8 @@ async function create(
           : await afterWrite(readShard(context, shard, { tasks: [holder] }, call))
       const record = read === undefined ? answer.tasks[at] : read.tasks[0]
       const shown =
-        record ?? asCreated(holder ?? name.key, task.command.definition, context.clock.wallMs())
+        record ??
+        rebuildCreatedTask(holder ?? name.key, task.command.definition, context.clock.wallMs())
       const wire = taskToWire(shown, { shard, clockMs: (read ?? answer).clockMs, full: false })
       results.push({ taskId, task: wire, existing, deleted: record === undefined, error: null })
     } catch (error) {
@@ -246,18 +252,18 @@ async function create(
 
 const kept = { existingTask: undefined, repeated: true } as const
 
-function creationsOf(tasks: readonly NewTask[], returnTasks: boolean): WriteRequest {
+function buildCreateRequest(tasks: readonly NewTask[], returnTasks: boolean): WriteRequest {
   const commands = tasks.map(({ command }) => command)
   let bytes = 0
-  for (const command of commands) bytes += command.key.length + bytesOfCommand(command)
-  return writeOf(commands, bytes, returnTasks ? commands.map(({ key }) => key) : [])
+  for (const command of commands) bytes += command.key.length + estimateCommandBytes(command)
+  return buildWriteRequest(commands, bytes, returnTasks ? commands.map(({ key }) => key) : [])
 }
 
 /** Rebuilds a task as it was at creation, to answer a retry that arrives after its deletion. */
-function asCreated(key: string, definition: TaskDefinition, atMs: number): TaskRecord {
-  return initialTask({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
+function rebuildCreatedTask(key: string, definition: TaskDefinition, atMs: number): TaskRecord {
+  return buildInitialTask({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
 }
 
-function failed(taskId: string, error: unknown): Output<'BatchCreateTasksResult'> {
+function buildFailedResult(taskId: string, error: unknown): Output<'BatchCreateTasksResult'> {
   return { ...failedItem(taskId, error), existing: false }
 }

@@ -15,7 +15,7 @@ import {
   changeRecords,
   type CommandFor,
   deletionMemory,
-  failureOf,
+  buildFailure,
   isDeleted,
   type Listed,
   reasonOf,
@@ -24,27 +24,27 @@ import {
 import type { OperationStep, OperationSteps } from '../operations/operation-runner.ts'
 import {
   checkBulk,
-  operationOfRequest,
-  type Started,
+  findOperationByRequestId,
+  type NewOperation,
   startOperation,
 } from '../operations/operation-service.ts'
-import { selectionOf } from '../operations/selection.ts'
+import { describeSelection } from '../operations/selection.ts'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import {
   type FamilyOrder,
-  hasPutOff,
+  hasDeferredTasks,
   listInOrder,
   waitersFirst,
   waitersLast,
 } from './family-order.ts'
 import { withBufferedRuns } from './buffered-run-pages.ts'
-import { filterOf, timeFields } from './filter-input.ts'
+import { parseTaskFilter, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { checkDifferences } from './redrive-differences.ts'
-import { cancellation } from './task-actions.ts'
-import { admitOverrides, storedOverrides, withStoredOverrides } from './task-overrides.ts'
+import { buildCancelCommand } from './task-actions.ts'
+import { admitOverrides, encodeOverrides, withStoredOverrides } from './task-overrides.ts'
 
 /** The maximum number of records that one page scans, whether or not they match. */
 const scanPerPageMax = 5_000
@@ -54,9 +54,9 @@ const scanPerPageMax = 5_000
 const triesPerPageMax = 5
 
 export const bulkTaskMethods: Methods<'OperationService'> = {
-  BulkCancelTasks: starter('OPERATION_KIND_CANCEL_TASKS', 'cancels tasks'),
-  BulkDeleteTasks: starter('OPERATION_KIND_DELETE_TASKS', 'deletes tasks that have ended'),
-  BulkRunTasks: starter('OPERATION_KIND_RUN_TASKS', 'makes tasks due now'),
+  BulkCancelTasks: createBulkMethod('OPERATION_KIND_CANCEL_TASKS', 'cancels tasks'),
+  BulkDeleteTasks: createBulkMethod('OPERATION_KIND_DELETE_TASKS', 'deletes tasks that have ended'),
+  BulkRunTasks: createBulkMethod('OPERATION_KIND_RUN_TASKS', 'makes tasks due now'),
 
   async BulkUpdateTaskLabels(context, request, call) {
     const v = new Violations()
@@ -67,34 +67,41 @@ export const bulkTaskMethods: Methods<'OperationService'> = {
     }
     v.check()
     const labels = { setLabels, removeLabels }
-    const start = starter('OPERATION_KIND_UPDATE_TASK_LABELS', 'changes labels of tasks', labels)
+    const start = createBulkMethod(
+      'OPERATION_KIND_UPDATE_TASK_LABELS',
+      'changes labels of tasks',
+      labels,
+    )
     return await start(context, request, call)
   },
 }
 
 export const bulkDeadLetterMethods: Methods<'QueueService'> = {
-  RedriveDeadLetters: deadLetterStarter('OPERATION_KIND_REDRIVE', 'redrives dead letters'),
-  PurgeDeadLetters: deadLetterStarter('OPERATION_KIND_PURGE_DEAD_LETTERS', 'deletes dead letters'),
+  RedriveDeadLetters: createDeadLetterMethod('OPERATION_KIND_REDRIVE', 'redrives dead letters'),
+  PurgeDeadLetters: createDeadLetterMethod(
+    'OPERATION_KIND_PURGE_DEAD_LETTERS',
+    'deletes dead letters',
+  ),
 }
 
 type DeadLetterRequest = RequestOf<'PurgeDeadLetters'> &
   Partial<Pick<RequestOf<'RedriveDeadLetters'>, 'overrides' | 'onDifference'>>
 
-function starter(kind: OperationKind, what: string, more: Started['details'] = {}) {
+function createBulkMethod(kind: OperationKind, what: string, more: NewOperation['details'] = {}) {
   return async (context: ServiceContext, request: RequestOf<'BulkRunTasks'>, call: CallContext) => {
     const v = new Violations()
     const namespace = checkBulk(v, request)
     if (request.filter === null) v.add('filter', 'is required; an empty one means every task')
-    const given = strictFilterOf(v, request.filter)
+    const given = parseBulkFilter(v, request.filter)
     v.check()
     const details = { ...more, filter: await resolveFilter(context, namespace, given, call) }
-    const selection = selectionOf('TaskFilter', request.filter)
+    const selection = describeSelection('TaskFilter', request.filter)
     const started = { kind, what, selection, namespace, details }
     return await startOperation(context, started, request.options, call)
   }
 }
 
-function deadLetterStarter(kind: OperationKind, what: string) {
+function createDeadLetterMethod(kind: OperationKind, what: string) {
   return async (context: ServiceContext, request: DeadLetterRequest, call: CallContext) => {
     const v = new Violations()
     const namespace = checkBulk(v, request)
@@ -102,7 +109,7 @@ function deadLetterStarter(kind: OperationKind, what: string) {
     if (request.filter === null && queueId === '') {
       v.add('filter', 'is required without a queue_id; an empty one means every dead letter')
     }
-    const given = strictFilterOf(v, request.filter)
+    const given = parseBulkFilter(v, request.filter)
     if (given.states !== undefined) v.add('filter.states', 'must be empty: dead letters are FAILED')
     if (queueId !== '' && given.queues?.includes(queueId) === false) {
       v.add('filter.queues', `does not include the queue_id "${queueId}"; give only one of them`)
@@ -113,11 +120,11 @@ function deadLetterStarter(kind: OperationKind, what: string) {
     const filter = await resolveFilter(context, namespace, failed, call)
     // Skip the check for a retried request. It must return its existing operation, whatever has
     // happened to the tasks since.
-    const isNew = operationOfRequest(context, options?.requestId ?? '', call) === undefined
+    const isNew = findOperationByRequestId(context, options?.requestId ?? '', call) === undefined
     const redrive = overrides && isNew && { namespace, filter, overrides, onDifference }
     const warnings = redrive ? await checkDifferences(context, redrive, call) : []
-    const details = { filter, ...storedOverrides(overrides) }
-    const selection = selectionOf('TaskFilter', { ...request.filter, ...inQueue })
+    const details = { filter, ...encodeOverrides(overrides) }
+    const selection = describeSelection('TaskFilter', { ...request.filter, ...inQueue })
     const started = { kind, what, selection, namespace, details }
     return { ...(await startOperation(context, started, options, call)), warnings }
   }
@@ -127,8 +134,8 @@ function deadLetterStarter(kind: OperationKind, what: string) {
  * Parses a filter, and rejects a time range without bounds. The caller evidently meant to narrow
  * the selection, and would change more tasks than intended.
  */
-function strictFilterOf(v: Violations, wire: MessageOutputs['TaskFilter'] | null): TaskFilter {
-  const filter = filterOf({ v, field: 'filter' }, wire)
+function parseBulkFilter(v: Violations, wire: MessageOutputs['TaskFilter'] | null): TaskFilter {
+  const filter = parseTaskFilter({ v, field: 'filter' }, wire)
   for (const name of timeFields) {
     if (filter[name] === undefined || Object.keys(filter[name]).length > 0) continue
     v.add(`filter.${snakeCase(name)}`, 'has neither from nor until: give one, or leave it out')
@@ -140,16 +147,16 @@ export function taskSteps(context: ShardContext): OperationSteps {
   return {
     OPERATION_KIND_CANCEL_TASKS: cancelStep(context),
     OPERATION_KIND_PURGE_QUEUE: cancelStep(context),
-    OPERATION_KIND_DELETE_TASKS: stepOf(context, deleteCommand, isDeleted),
-    OPERATION_KIND_PURGE_DEAD_LETTERS: stepOf(context, deleteCommand, isDeleted),
-    OPERATION_KIND_RUN_TASKS: stepOf(context, runCommand),
-    OPERATION_KIND_REDRIVE: stepOf(context, redriveCommand, undefined, waitersLast),
+    OPERATION_KIND_DELETE_TASKS: createTaskStep(context, deleteCommand, isDeleted),
+    OPERATION_KIND_PURGE_DEAD_LETTERS: createTaskStep(context, deleteCommand, isDeleted),
+    OPERATION_KIND_RUN_TASKS: createTaskStep(context, runCommand),
+    OPERATION_KIND_REDRIVE: createTaskStep(context, redriveCommand, undefined, waitersLast),
     OPERATION_KIND_UPDATE_TASK_LABELS: labelsStep(context),
   }
 }
 
 export function cancelStep(context: ShardContext): OperationStep {
-  return stepOf(context, cancelCommand, (task) => task?.state === 'CANCELLED', waitersFirst)
+  return createTaskStep(context, cancelCommand, (task) => task?.state === 'CANCELLED', waitersFirst)
 }
 
 /**
@@ -159,12 +166,13 @@ export function cancelStep(context: ShardContext): OperationStep {
 function labelsStep(context: ShardContext): OperationStep {
   return (request, cursor, options) => {
     const isDone = (task?: TaskRecord): boolean =>
-      task !== undefined && newLabelsOf(decodeSpec(task.definition.spec), request) === undefined
-    return stepOf(context, labelsCommand, isDone)(request, cursor, options)
+      task !== undefined &&
+      computeNewLabels(decodeSpec(task.definition.spec), request) === undefined
+    return createTaskStep(context, labelsCommand, isDone)(request, cursor, options)
   }
 }
 
-function stepOf(
+function createTaskStep(
   context: ShardContext,
   commandFor: CommandFor<TaskRecord>,
   isDone?: BulkKind<TaskRecord>['isDone'],
@@ -181,7 +189,7 @@ function stepOf(
         commandFor(task, page.request, context.clock.wallMs()) !== undefined
       // Process tasks in dependency order only once all nodes support it, or if that has already
       // begun. An older node could not resume the operation from such a cursor.
-      const isOrdered = context.router.allows('familyOrder') || hasPutOff(page.afterId)
+      const isOrdered = context.router.allows('familyOrder') || hasDeferredTasks(page.afterId)
       return isOrdered
         ? listInOrder({ list, needsChange, order }, page.afterId)
         : list(page.afterId)
@@ -238,24 +246,28 @@ async function relabel(
     page.tally.unchanged += keys.length - existing.length
     keys = await change(existing)
   }
-  page.tally.failures.push(...keys.map((key) => failureOf(key, 'it was refused: VERSION_MISMATCH')))
+  page.tally.failures.push(
+    ...keys.map((key) => buildFailure(key, 'it was refused: VERSION_MISMATCH')),
+  )
 }
 
 /** Counts the tasks that would get too many labels as failed, and returns the others. */
 function enforceLabelLimit(page: BulkPage, tasks: readonly TaskRecord[]): TaskRecord[] {
   const { labelCountMax } = apiLimits
   return tasks.filter(({ key, definition }) => {
-    const count = Object.keys(newLabelsOf(decodeSpec(definition.spec), page.request) ?? {}).length
+    const count = Object.keys(
+      computeNewLabels(decodeSpec(definition.spec), page.request) ?? {},
+    ).length
     if (count <= labelCountMax) return true
     const message = `it would have ${count} labels, and at most ${labelCountMax} are allowed`
-    page.tally.failures.push(failureOf(key, message))
+    page.tally.failures.push(buildFailure(key, message))
     return false
   })
 }
 
 export const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
   if (task.endedAtMs !== 0) return undefined
-  return cancellation(task.key, unconditional, reasonOf(request))
+  return buildCancelCommand(task.key, unconditional, reasonOf(request))
 }
 
 /** Only tasks that have ended are deleted; the others must be cancelled first. */
@@ -287,7 +299,7 @@ export const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => 
 const labelsCommand: CommandFor<TaskRecord> = (task, request) => {
   if (task.endedAtMs !== 0) return undefined
   const spec = decodeSpec(task.definition.spec)
-  const labels = newLabelsOf(spec, request)
+  const labels = computeNewLabels(spec, request)
   if (labels === undefined) return undefined
   const definition = withSpec(task.definition, { ...spec, labels })
   const { key, version: expectedVersion } = task
@@ -295,7 +307,7 @@ const labelsCommand: CommandFor<TaskRecord> = (task, request) => {
 }
 
 /** Computes the task's labels after the operation, or returns undefined if they do not change. */
-function newLabelsOf(spec: Spec, { details }: OperationRequest): Spec['labels'] | undefined {
+function computeNewLabels(spec: Spec, { details }: OperationRequest): Spec['labels'] | undefined {
   const set = (details['setLabels'] ?? {}) as Spec['labels']
   const removed = new Set((details['removeLabels'] ?? []) as readonly string[])
   const remaining = Object.entries(spec.labels).filter(([name]) => !removed.has(name))

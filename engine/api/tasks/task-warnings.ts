@@ -3,8 +3,8 @@
 
 import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
 import type { RetryPolicy, TaskDefinition } from '#machine'
-import { unused, type Warning } from '../request/warnings.ts'
-import { spanWords } from '../service/time-words.ts'
+import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
+import { describeDuration } from '../service/time-words.ts'
 
 type Named = Pick<WireTask, 'retryPolicy' | 'attemptTimeout' | 'callbacks'>
 
@@ -23,26 +23,28 @@ export function taskWarnings(
   if (!policy && !attemptTimeout && callbacks.length === 0) return []
   const { retry, attemptTimeoutMs, guarantee, startDeadlineMs, extra } = definition
   const warnings = policy
-    ? ofTarget(`${path}retry_policy`, policy, extra?.handler !== undefined)
+    ? checkOptionsForTarget(`${path}retry_policy`, policy, extra?.handler !== undefined)
     : []
   if (guarantee === 'AT_LEAST_ONCE') {
     warnings.push(...ageWarnings(path, named, retry, attemptTimeoutMs))
   } else if ((policy?.maxAttempts ?? 0) > 1) {
     const why = 'with AT_MOST_ONCE, which ends the task at its first failure; use AT_LEAST_ONCE'
-    warnings.push(unused(`${path}retry_policy.max_attempts`, why))
+    warnings.push(unusedOptionWarning(`${path}retry_policy.max_attempts`, why))
   } else if (policy?.waits?.length) {
-    warnings.push(unused(`${path}retry_policy.waits`, 'with AT_MOST_ONCE, which never retries'))
+    warnings.push(
+      unusedOptionWarning(`${path}retry_policy.waits`, 'with AT_MOST_ONCE, which never retries'),
+    )
   }
   const listed = policy?.waits?.length ?? 0
   if (guarantee === 'AT_LEAST_ONCE' && retry.maxAttempts > 0 && retry.maxAttempts <= listed) {
     const why = `from its wait ${retry.maxAttempts} on, since max_attempts ends the task`
-    warnings.push(unused(`${path}retry_policy.waits`, why))
+    warnings.push(unusedOptionWarning(`${path}retry_policy.waits`, why))
   }
   for (const [at, { events = [] }] of callbacks.entries()) {
     const isOnlyMissed = events.every((event) => event === 'CALLBACK_EVENT_MISSED')
     if (!isOnlyMissed || isOccurrence || startDeadlineMs > 0) continue
     const why = 'since only a task with a start_deadline can be MISSED; set one'
-    warnings.push(unused(`${path}callbacks[${at}]`, why))
+    warnings.push(unusedOptionWarning(`${path}callbacks[${at}]`, why))
   }
   return warnings
 }
@@ -56,8 +58,8 @@ export function ageWarnings(
 ): Warning[] {
   const { maxAgeMs, maxAttempts } = retry
   if (maxAgeMs === 0 || maxAttempts === 1) return []
-  const cut = (field: string, what: string): Warning[] => {
-    const age = `retry_policy.max_age (${spanWords(maxAgeMs)})`
+  const warnCutShort = (field: string, what: string): Warning[] => {
+    const age = `retry_policy.max_age (${describeDuration(maxAgeMs)})`
     return [
       { code: 'RETRIES_CUT_SHORT', field: path + field, message: `${what} ${age}; raise that` },
     ]
@@ -65,18 +67,23 @@ export function ageWarnings(
   const { retryPolicy: policy } = named
   const wanted = maxAttempts || 2
   const hasOwnWaits = policy?.rules?.some(({ backoff }) => backoff) === true
-  const fitting = policy && !hasOwnWaits ? attemptsWithin(retry, wanted) : wanted
+  const fitting = policy && !hasOwnWaits ? countAttemptsWithinAge(retry, wanted) : wanted
   if (fitting === 1)
-    return cut('retry_policy', 'never retries, since its first wait is longer than')
+    return warnCutShort('retry_policy', 'never retries, since its first wait is longer than')
   if (fitting < wanted) {
-    return cut('retry_policy.max_attempts', `is never reached: only ${fitting} attempts fit into`)
+    return warnCutShort(
+      'retry_policy.max_attempts',
+      `is never reached: only ${fitting} attempts fit into`,
+    )
   }
   const isTooLong = named.attemptTimeout && policy?.maxAge && attemptTimeoutMs >= maxAgeMs
-  return isTooLong ? cut('attempt_timeout', 'leaves no time to retry a timeout within') : []
+  return isTooLong
+    ? warnCutShort('attempt_timeout', 'leaves no time to retry a timeout within')
+    : []
 }
 
 /** Counts how many attempts fit in `maxAgeMs` if each fails at once and each wait is minimal. */
-function attemptsWithin(retry: RetryPolicy, wanted: number): number {
+function countAttemptsWithinAge(retry: RetryPolicy, wanted: number): number {
   const { minBackoffMs, maxBackoffMs, multiplierPercent, jitterPercent, maxAgeMs } = retry
   let [count, ageMs, waitMs] = [1, 0, minBackoffMs]
   for (; count < wanted; count += 1) {
@@ -89,19 +96,24 @@ function attemptsWithin(retry: RetryPolicy, wanted: number): number {
 }
 
 /** Warns about retry options that do not apply to the task's kind of target. */
-function ofTarget(field: string, policy: WireRetryPolicy, isForWorker: boolean): Warning[] {
+function checkOptionsForTarget(
+  field: string,
+  policy: WireRetryPolicy,
+  isForWorker: boolean,
+): Warning[] {
   const warnings: Warning[] = []
   const obeyed = 'for a worker, whose own delay is always obeyed; bound it in the handler'
   if (isForWorker && policy.ignoreRetryAfter)
-    warnings.push(unused(`${field}.ignore_retry_after`, obeyed))
-  if (isForWorker && policy.maxRetryAfter) warnings.push(unused(`${field}.max_retry_after`, obeyed))
+    warnings.push(unusedOptionWarning(`${field}.ignore_retry_after`, obeyed))
+  if (isForWorker && policy.maxRetryAfter)
+    warnings.push(unusedOptionWarning(`${field}.max_retry_after`, obeyed))
   for (const [at, rule] of (policy.rules ?? []).entries()) {
     const { httpStatuses = [], errorTypes = [], kinds = [] } = rule
     if (kinds.length + (isForWorker ? errorTypes : httpStatuses).length > 0) continue
     const why = isForWorker
       ? 'for a worker, which has no HTTP status; name error_types or kinds'
       : 'for this target, since only workers have error types; name http_statuses or kinds'
-    warnings.push(unused(`${field}.rules[${at}]`, why))
+    warnings.push(unusedOptionWarning(`${field}.rules[${at}]`, why))
   }
   return warnings
 }

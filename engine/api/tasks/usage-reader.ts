@@ -1,6 +1,6 @@
 // Sums the usage of a namespace or queue over all shards.
 
-import { sumOfUsage, type Usage, type UsageQuery } from '#engine/shard/query/usage'
+import { sumUsage, type Usage, type UsageQuery } from '#engine/shard/query/usage'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 
@@ -11,6 +11,6 @@ export function usageReader(context: ShardContext): UsageReader {
     const parts = await onEveryShard(context, call, (shard, deadlineMs) =>
       context.router.call(shard, 'usage', { ...query, stale: false }, deadlineMs),
     )
-    return sumOfUsage(parts)
+    return sumUsage(parts)
   }
 }

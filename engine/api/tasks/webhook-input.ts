@@ -21,12 +21,12 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
   }
   const field = `${path}target.webhook`
   // The URL can be missing if an update sets one webhook field on a task that had no webhook.
-  const fault = urlFault(webhook.url || '')
+  const fault = findUrlError(webhook.url || '')
   if (fault !== undefined) v.add(`${field}.url`, fault)
   checkOptions(v, field, webhook)
   const headers = webhook.headers ?? noHeaders
   checkHeaders(v, `${field}.headers`, headers)
-  const method = methodOf(webhook.method)
+  const method = parseHttpMethod(webhook.method)
   if (httpMethods[method] === undefined) {
     v.add(`${field}.method`, `${webhook.method} is unknown: use one of ${methodNames}`)
   }
@@ -35,13 +35,13 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
     v.add(`${path}payload`, 'has to be valid UTF-8, since target.webhook.template_payload is set')
   }
   const plain = { url: webhook.url ?? '', method, headers }
-  const more = moreOf(webhook)
+  const more = pickRareOptions(webhook)
   if (responseBytesMax === 0 && more === undefined) return plain
   return { ...plain, ...more, responseBytesMax }
 }
 
 /** Returns the rarely used webhook options, or undefined if none of them is set. */
-function moreOf(webhook: WireWebhook): Partial<SpecWebhook> | undefined {
+function pickRareOptions(webhook: WireWebhook): Partial<SpecWebhook> | undefined {
   const { signingSecret = '', credential = '', unsigned = false, templatePayload = false } = webhook
   if (!signingSecret && !credential && !unsigned && !templatePayload) return undefined
   return { signingSecret, credential, unsigned, templatePayload }
@@ -54,7 +54,7 @@ const unspecifiedMethods: readonly unknown[] = [undefined, '', 0, 'HTTP_METHOD_U
  * Returns the method's index in `httpMethods`. The default is POST, and an unknown method gives an
  * index outside the list.
  */
-function methodOf(method: string | number | undefined): number {
+function parseHttpMethod(method: string | number | undefined): number {
   if (unspecifiedMethods.includes(method)) return 1
   if (typeof method === 'number') return method
   return httpMethods.indexOf(method?.replace('HTTP_METHOD_', '') as 'POST')
@@ -65,7 +65,7 @@ function methodOf(method: string | number | undefined): number {
 const knownUrls = new Set<string>()
 const knownUrlsMax = 10_000
 
-function urlFault(url: string): string | undefined {
+function findUrlError(url: string): string | undefined {
   if (knownUrls.has(url)) return undefined
   if (url === '') return 'is required'
   if (url.length > apiLimits.urlCharsMax) {
@@ -94,7 +94,7 @@ export function checkHeaders(v: Violations, field: string, headers: SpecWebhook[
     }
     // Reject a reserved header, since silently dropping it would surprise the receiver.
     if (isReservedHeader(name.toLowerCase())) {
-      v.add(`${field}[${JSON.stringify(name)}]`, adviceFor(name.toLowerCase()))
+      v.add(`${field}[${JSON.stringify(name)}]`, explainReservedHeader(name.toLowerCase()))
     }
     const value = headers[name] ?? ''
     // Allow only printable characters and tabs, since a line break would inject another header.
@@ -107,7 +107,7 @@ export function checkHeaders(v: Violations, field: string, headers: SpecWebhook[
   }
 }
 
-function adviceFor(reserved: string): string {
+function explainReservedHeader(reserved: string): string {
   return reserved === 'content-type'
     ? "is not given here: say it as the task's content_type"
     : 'is set by schedd itself; leave it out, or take another name'

@@ -13,7 +13,7 @@ export interface SecretReference {
 const none: readonly SecretReference[] = []
 
 /** Lists the references of the task's target and of its callbacks. */
-export function secretsOf({ target, callbacks }: WireTask): readonly SecretReference[] {
+export function listSecretReferences({ target, callbacks }: WireTask): readonly SecretReference[] {
   const webhook = target?.webhook
   const isPlain = !webhook?.credential && !webhook?.signingSecret
   if (isPlain && !callbacks?.length) return none
@@ -31,10 +31,10 @@ export function addedSecrets(
   now: WireTask,
   before: object | null | undefined,
 ): readonly SecretReference[] {
-  const known = secretsOf(before ?? {})
+  const known = listSecretReferences(before ?? {})
   const isKnown = ({ kind, id }: SecretReference): boolean =>
     known.some((one) => one.kind === kind && one.id === id)
-  return secretsOf(now).filter((secret) => !isKnown(secret))
+  return listSecretReferences(now).filter((secret) => !isKnown(secret))
 }
 
 function secretsIn(webhook: WireWebhook | null | undefined, field: string): SecretReference[] {

@@ -47,15 +47,15 @@ export class WriteRates {
     const taken = rated.map((of) => {
       const here = of.perSecond / Math.max(1, this.nodeCount())
       const full = Math.max(1, (here * writeRateLimits.burstMs) / 1_000)
-      const bucket = this.filled(of.namespace, here, full)
+      const bucket = this.refillBucket(of.namespace, here, full)
       const missing = Math.min(of.count, full) - bucket.tokens
-      if (missing > 0) throw tooFast(of, Math.ceil((missing / here) * 1_000))
+      if (missing > 0) throw rateExceededError(of, Math.ceil((missing / here) * 1_000))
       return { bucket, count: of.count }
     })
     for (const { bucket, count } of taken) bucket.tokens -= count
   }
 
-  private filled(namespace: string, perSecond: number, full: number): Bucket {
+  private refillBucket(namespace: string, perSecond: number, full: number): Bucket {
     const nowMs = this.clock.monotonicMs()
     const before = this.buckets.get(namespace)
     if (before !== undefined) {
@@ -71,7 +71,10 @@ export class WriteRates {
   }
 }
 
-function tooFast({ namespace, perSecond }: RatedWrites, retryAfterMs: number): SchedulerError {
+function rateExceededError(
+  { namespace, perSecond }: RatedWrites,
+  retryAfterMs: number,
+): SchedulerError {
   const limit = 'max_writes_per_second'
   return new SchedulerError(
     'OVERLOADED',

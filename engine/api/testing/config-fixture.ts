@@ -18,7 +18,10 @@ export async function apply(
   return (await fixture.ask<{ changes: Change[] }>('ConfigService/ApplyResources', request)).changes
 }
 
-export async function exported(fixture: ScheduleFixture, more: object = {}): Promise<object[]> {
+export async function exportAllPages(
+  fixture: ScheduleFixture,
+  more: object = {},
+): Promise<object[]> {
   const resources: object[] = []
   let pageToken = ''
   do {
@@ -32,14 +35,14 @@ export async function exported(fixture: ScheduleFixture, more: object = {}): Pro
   return resources
 }
 
-export const told = (changes: readonly Change[]): string[] =>
+export const summarizeChanges = (changes: readonly Change[]): string[] =>
   changes.map(({ resourceId, action, error }) => {
     const failed = error === null ? '' : ` ${error.message}`
     return `${resourceId} ${action.replace('CHANGE_ACTION_', '')}${failed}`
   })
 
 /** Returns the fields named in the validation error that the promise rejects with. */
-export async function wrongOf(promise: Promise<unknown>): Promise<string[]> {
+export async function collectInvalidFields(promise: Promise<unknown>): Promise<string[]> {
   try {
     await promise
   } catch (error) {
@@ -63,7 +66,7 @@ const services = {
  * Returns a function through which the SDK calls the fixture as it would call a node. `before` is
  * called with each request.
  */
-export function asking(
+export function createSdkCaller(
   fixture: ScheduleFixture,
   before: (request: object) => void = () => {},
 ): Parameters<typeof applyResources>[0] {

@@ -230,7 +230,7 @@ export class NotificationFixture {
   }
 
   /** Works like `after`, but formats each message as `status subject,subject`. */
-  async toldAfter(ms: number): Promise<string[]> {
+  async summariesAfter(ms: number): Promise<string[]> {
     return (await this.after(ms)).map(
       ({ status, resolution, subjects }) =>
         `${resolution ?? status} ${subjects.map(({ id }) => id).join()}`,

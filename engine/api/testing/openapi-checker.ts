@@ -35,10 +35,10 @@ export interface OpenApi {
   }
 }
 
-export type Located = Operation & { readonly verb: string; readonly path: string }
+export type RoutedOperation = Operation & { readonly verb: string; readonly path: string }
 
 export class OpenApiChecker {
-  readonly operations: readonly Located[]
+  readonly operations: readonly RoutedOperation[]
   private readonly document: OpenApi
   private readonly ajv = new Ajv2020({ inlineRefs: false, code: { optimize: false } })
 
@@ -50,12 +50,12 @@ export class OpenApiChecker {
     formats.default(this.ajv).addFormat('uint64', true)
     for (const side of ['request', 'answer']) {
       for (const [name, schema] of Object.entries(this.document.components.schemas)) {
-        this.ajv.addSchema(strict(schema, side), `${side}-${name}`)
+        this.ajv.addSchema(toStrictSchema(schema, side), `${side}-${name}`)
       }
     }
   }
 
-  operation(id: string): Located {
+  operation(id: string): RoutedOperation {
     const found = this.operations.find(({ operationId }) => operationId === id)
     if (found === undefined) throw new Error(`the document has no operation ${id}`)
     return found
@@ -73,12 +73,12 @@ export class OpenApiChecker {
   answerProblems(id: string, status: number, json: unknown): string[] {
     const listed = this.operation(id).responses[status]
     if (listed === undefined) return [`the status ${status} is not listed`]
-    const shared = listed.$ref && this.document.components.responses[nameIn(listed)]
+    const shared = listed.$ref && this.document.components.responses[parseRefName(listed)]
     return this.problems('answer', shared || listed, json)
   }
 
   private problems(side: string, described: Content | undefined, json: unknown): string[] {
-    const name = nameIn(described?.content?.['application/json'].schema ?? {})
+    const name = parseRefName(described?.content?.['application/json'].schema ?? {})
     if (this.ajv.validate(`${side}-${name}`, json)) return []
     return (this.ajv.errors ?? []).map(({ instancePath, message, params }) => {
       return `${name}${instancePath} ${message} ${JSON.stringify(params)}`
@@ -86,11 +86,11 @@ export class OpenApiChecker {
   }
 }
 
-export const nameIn = ({ $ref = '' }: Reference): string => $ref.replace(/.*\//, '')
+export const parseRefName = ({ $ref = '' }: Reference): string => $ref.replace(/.*\//, '')
 
-function strict(schema: Readonly<Record<string, unknown>>, side: string): object {
+function toStrictSchema(schema: Readonly<Record<string, unknown>>, side: string): object {
   const text = JSON.stringify(schema, (key, value: { readonly writeOnly?: boolean }) => {
-    if (key === '$ref') return `${side}-${nameIn({ $ref: value as string })}`
+    if (key === '$ref') return `${side}-${parseRefName({ $ref: value as string })}`
     return side === 'answer' && value.writeOnly === true ? false : value
   })
   const closed = schema['type'] === 'object' ? { additionalProperties: false } : {}

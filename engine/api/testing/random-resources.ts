@@ -59,7 +59,7 @@ class Generator {
 
   queue(queueId: string): Arbitrary<object> {
     const { fc, text, texts } = this
-    const definition = this.some({
+    const definition = this.optionalFields({
       description: text,
       labels: texts,
       rateLimit: this.limit(),
@@ -69,7 +69,7 @@ class Generator {
       startDeadline: this.span(1, 600),
       jitter: this.jitter(),
       retention: this.retention(),
-      deadLetterPolicy: this.some({
+      deadLetterPolicy: this.optionalFields({
         retention: this.span(0, 600),
         maxCount: fc.nat(1_000).map(String),
         onFull: fc
@@ -104,7 +104,7 @@ class Generator {
 
   calendar(calendarId: string): Arbitrary<object> {
     const { fc, text } = this
-    const definition = this.some({
+    const definition = this.optionalFields({
       description: text,
       days: fc.constant([{ date: '2031-05-01', name: 'Tag der Arbeit' }]),
       annualDays: fc.subarray(['01-01', '12-25']),
@@ -123,7 +123,7 @@ class Generator {
       options: { db: '3' },
     }
     const kind = isNats(connectionId) ? nats : redis
-    const definition = this.some({ description: text, credential: id })
+    const definition = this.optionalFields({ description: text, credential: id })
     return fc
       .tuple(definition, fc.boolean())
       .map(([of, tls]) => ({ connection: { connectionId, ...of, ...kind, tls } }))
@@ -131,7 +131,7 @@ class Generator {
 
   schedule(scheduleId: string, names: Names): Arbitrary<object> {
     const { fc, text, texts } = this
-    const definition = this.some({
+    const definition = this.optionalFields({
       description: text,
       labels: texts,
       metadata: fc.dictionary(this.id, text, { maxKeys: 2 }),
@@ -140,7 +140,7 @@ class Generator {
         .map((n) => `OVERLAP_POLICY_${n}`),
       maxConcurrentRuns: fc.nat(9),
       bufferLimit: fc.nat(9),
-      catchup: this.some({
+      catchup: this.optionalFields({
         mode: fc.constantFrom('SKIP', 'ONCE', 'ALL').map((name) => `CATCHUP_MODE_${name}`),
         window: this.span(10, 600),
         maxCatchupRuns: fc.nat(9),
@@ -148,7 +148,7 @@ class Generator {
       }),
       jitter: this.jitter(),
       maxRuns: fc.nat(9).map(String),
-      pausePolicy: this.some({
+      pausePolicy: this.optionalFields({
         afterConsecutiveFailures: fc.nat(9),
         resumeAfter: this.span(1, 60),
       }),
@@ -178,7 +178,7 @@ class Generator {
     const uses = fc
       .subarray([...calendars])
       .map((ids) => ids.map((calendarId) => ({ calendarId, mode: 'CALENDAR_MODE_NEXT_DAY' })))
-    const rest = this.some({
+    const rest = this.optionalFields({
       calendars: uses,
       excludeCron: fc.constant(['0 0 1 1 *']),
       endTime: fc.constant(toTimestamp(nowMs + 400 * 86_400_000)),
@@ -197,7 +197,7 @@ class Generator {
 
   private template({ queues, connections }: Names): Arbitrary<object> {
     const { fc, text, texts, id } = this
-    const webhook = this.some({
+    const webhook = this.optionalFields({
       headers: fc.dictionary(id, this.id, { maxKeys: 2 }),
       signingSecret: id,
       credential: id,
@@ -214,7 +214,7 @@ class Generator {
     return fc
       .tuple(
         fc.oneof(...targets),
-        this.some({
+        this.optionalFields({
           queue: fc.constantFrom('default', ...queues),
           payload: fc.uint8Array({ maxLength: 9 }).map((bytes) => Buffer.from(bytes)),
           contentType: fc.constant('application/x-own'),
@@ -232,7 +232,7 @@ class Generator {
 
   private limit(): Arbitrary<object> {
     const { fc } = this
-    return this.some({
+    return this.optionalFields({
       maxDispatchesPerSecond: fc.integer({ min: 1, max: 99 }).map((count) => count / 2),
       maxBurstSize: fc.nat(9),
       maxConcurrentDispatches: fc.nat(9),
@@ -241,7 +241,7 @@ class Generator {
 
   private retryPolicy(): Arbitrary<object> {
     const { fc } = this
-    return this.some({
+    return this.optionalFields({
       maxAttempts: fc.nat(9),
       maxAge: this.span(1, 600),
       minBackoff: this.span(1, 9),
@@ -256,7 +256,10 @@ class Generator {
   }
 
   private retention(): Arbitrary<object> {
-    return this.some({ maxAge: this.span(0, 600), maxCount: this.fc.nat(999).map(String) })
+    return this.optionalFields({
+      maxAge: this.span(0, 600),
+      maxCount: this.fc.nat(999).map(String),
+    })
   }
 
   private jitter(): Arbitrary<object> {
@@ -275,7 +278,7 @@ class Generator {
   }
 
   /** Returns an arbitrary for a record in which every field is optional. */
-  private some(parts: Parts): Arbitrary<Record<string, unknown>> {
+  private optionalFields(parts: Parts): Arbitrary<Record<string, unknown>> {
     return this.fc.record(parts, { requiredKeys: [] })
   }
 }

@@ -18,7 +18,7 @@ export interface World {
 export type Action = readonly [weight: number, act: (world: World) => Promise<unknown>]
 
 export const runActions: readonly Action[] = [
-  [12, work],
+  [12, advanceRun],
   [5, failRuns],
   [2, stopHandler],
   [1, expireRun],
@@ -47,7 +47,7 @@ function pickTime({ prng, model }: World): number | undefined {
 }
 
 /** Advances a random run by one step: it is leased, starts a member, or ends. */
-async function work(world: World): Promise<void> {
+async function advanceRun(world: World): Promise<void> {
   const { prng, model, fixture } = world
   const run = pickAny(prng, model.runs)
   if (run === undefined) return
@@ -153,7 +153,7 @@ async function bulkDelete(world: World): Promise<void> {
   const fate = world.prng.pick(['COMPLETED', 'FAILED', 'EXPIRED'])
   const request = { filter: { ...filter, states: [`TASK_STATE_${fate}`] } }
   await runOperation(fixture, 'OperationService/BulkDeleteTasks', request)
-  for (const timeMs of times) if (model.fates.get(timeMs) === fate) model.forget(timeMs)
+  for (const timeMs of times) if (model.outcomes.get(timeMs) === fate) model.forget(timeMs)
 }
 
 async function redrive({ prng, model, fixture }: World): Promise<void> {

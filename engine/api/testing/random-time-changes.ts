@@ -7,7 +7,7 @@ import type { TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
 import { lifeOf, type ScheduleRecord } from '#machine'
 import { startAtLevel } from './run-actions.ts'
-import { at, make } from './schedule-requests.ts'
+import { at, createTestSchedule } from './schedule-requests.ts'
 
 const hourMs = 3_600_000
 /** No two of these zones are a whole day apart. */
@@ -21,7 +21,7 @@ export async function playTimeChanges(t: TestContext, seed: number): Promise<voi
   const changesZoneOnly = prng.pick([true, false])
   const drawCron = (): string => `0 ${prng.range(4, 24)} ${isMonthly ? prng.range(1, 29) : '*'} * *`
   let spec = { cron: [drawCron()], timeZone: prng.pick(zones), startTime: at(1_000) }
-  await make(fixture, { spec, overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
+  await createTestSchedule(fixture, { spec, overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   const read = (): ScheduleRecord =>
     fixture.shard.replica.machine.readSchedule('default/s') as ScheduleRecord
   const log = [`PLAN_SEED=${seed}`, JSON.stringify(spec)]

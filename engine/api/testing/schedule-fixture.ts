@@ -15,7 +15,7 @@ import { commandLevel, oldestLevel } from '#engine/cluster/metadata/feature-leve
 import { Router } from '#engine/cluster/router'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { ScheduleDriver } from '#engine/scheduler/schedules/schedule-driver'
-import { calendarsOf, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
+import { createCalendarLookup, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { restartSoloShard, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
@@ -40,7 +40,7 @@ const sessionId = 7
 const turnsMax = 1_000
 
 /** Stubs for the cluster operations, such as draining a node. The fixture has no other nodes. */
-const aloneInTheCluster = {
+const clusterStubs = {
   cluster: {
     call: () => Promise.reject(new Error('there is no cluster')),
     tryCall: () => Promise.resolve(undefined),
@@ -55,7 +55,7 @@ export class ScheduleFixture {
   readonly sessionId: number = sessionId
   readonly warnings: string[] = []
   /** The types of the events that were sent to the metadata group. */
-  readonly told: string[] = []
+  readonly emittedEvents: string[] = []
   /**
    * Set this to false to simulate a rolling upgrade, in which an older node may become the shard's
    * leader.
@@ -63,7 +63,7 @@ export class ScheduleFixture {
   allowsNewFields = true
   /** Sets the payload size limit of the node that serves the calls. */
   set payloadBytesMax(bytes: number) {
-    this.handlers = handlersOf({ ...this.context, payloadBytesMax: () => bytes })
+    this.handlers = createHandlers({ ...this.context, payloadBytesMax: () => bytes })
   }
   private readonly context: ResourceServicesContext
   private readonly t: TestContext
@@ -104,8 +104,8 @@ export class ScheduleFixture {
       testConnection: () => Promise.reject(new Error('this process connects to no brokers')),
     }
     this.context = context
-    this.handlers = handlersOf(context)
-    const calendars = calendarsOf(() => view)
+    this.handlers = createHandlers(context)
+    const calendars = createCalendarLookup(() => view)
     this.driver = new ScheduleDriver({
       machine: () => shard.replica.machine,
       clock,
@@ -118,10 +118,10 @@ export class ScheduleFixture {
       this.warnings.push(message)
     }
     const leading = { store, clock, warn, leads: () => true }
-    const steps = operationSteps({ ...context, ...aloneInTheCluster })
+    const steps = operationSteps({ ...context, ...clusterStubs })
     this.runner = new OperationRunner({ ...leading, steps, leads: () => this.runsOperations })
     const emit = ({ type }: LoggedEvent): void => {
-      this.told.push(type)
+      this.emittedEvents.push(type)
     }
     this.queueWatch = new QueueWatch({ ...leading, view, router, shardCount, emit })
     this.trimmer = new Trimmer({ ...leading, view, router, shardCount, emit })
@@ -269,7 +269,7 @@ export class ScheduleFixture {
   }
 }
 
-function handlersOf(context: ResourceServicesContext): Readonly<Record<string, Handler>> {
+function createHandlers(context: ResourceServicesContext): Readonly<Record<string, Handler>> {
   return {
     ...resourceHandlers(context),
     ...taskService(context),

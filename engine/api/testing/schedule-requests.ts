@@ -8,7 +8,7 @@ import { ScheduleFixture } from './schedule-fixture.ts'
 export const url = 'https://example.com/hook'
 export const minuteMs = 60_000
 
-export interface Told {
+export interface ScheduleResponse {
   readonly scheduleId: string
   readonly state: string
   readonly etag: string
@@ -37,7 +37,7 @@ export interface Told {
   }
 }
 
-export interface TaskTold {
+export interface TaskResponse {
   readonly taskId: string
   readonly state: string
   readonly skipReason: string
@@ -56,22 +56,27 @@ export const template: { readonly target: object; readonly payload: Buffer } = {
   payload: Buffer.from('what'),
 }
 
-export interface Made {
-  readonly schedule: Told
+export interface CreatedSchedule {
+  readonly schedule: ScheduleResponse
   readonly existing: boolean
 }
 
-export function make(fixture: ScheduleFixture, schedule: object, more: object = {}): Promise<Made> {
+export function createTestSchedule(
+  fixture: ScheduleFixture,
+  schedule: object,
+  more: object = {},
+): Promise<CreatedSchedule> {
   const whole = { scheduleId: 's', spec: everyMinute, taskTemplate: template, ...schedule }
-  return fixture.schedules<Made>('CreateSchedule', { schedule: whole, ...more })
+  return fixture.schedules<CreatedSchedule>('CreateSchedule', { schedule: whole, ...more })
 }
 
-export async function get(fixture: ScheduleFixture, scheduleId = 's'): Promise<Told> {
-  return (await fixture.schedules<{ schedule: Told }>('GetSchedule', { scheduleId })).schedule
+export async function get(fixture: ScheduleFixture, scheduleId = 's'): Promise<ScheduleResponse> {
+  return (await fixture.schedules<{ schedule: ScheduleResponse }>('GetSchedule', { scheduleId }))
+    .schedule
 }
 
 export interface Page {
-  readonly tasks: TaskTold[]
+  readonly tasks: TaskResponse[]
   readonly nextPageToken: string
 }
 
@@ -112,6 +117,6 @@ export function at(ms: number): WireTimestamp {
   return toTimestamp(ms) as WireTimestamp
 }
 
-export async function taskOf(fixture: ScheduleFixture, taskId: string): Promise<TaskTold> {
-  return (await fixture.ask<{ task: TaskTold }>('TaskService/GetTask', { taskId })).task
+export async function fetchTask(fixture: ScheduleFixture, taskId: string): Promise<TaskResponse> {
+  return (await fixture.ask<{ task: TaskResponse }>('TaskService/GetTask', { taskId })).task
 }

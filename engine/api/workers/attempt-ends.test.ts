@@ -20,7 +20,7 @@ import { ConnectedWorker } from './connected-worker.ts'
 import { WorkerGateway } from './gateway.ts'
 import { workersHere } from './list-workers.ts'
 import { checkHello } from './worker-hello.ts'
-import { completed, failed } from './worker-reports.ts'
+import { buildSuccessReport, buildFailureReport } from './worker-reports.ts'
 import { workerMethods } from './worker-service.ts'
 
 const dayMs = 86_400_000
@@ -95,8 +95,8 @@ test('a polled attempt times out, with its backoff, whether its worker says so o
     token: Number(leaseToken),
   })
   const results = [
-    { ...held(fails), report: failed({ message: 'aborted' }, new Violations(), 1) },
-    { ...held(succeeds), report: completed({}, 1) },
+    { ...held(fails), report: buildFailureReport({ message: 'aborted' }, new Violations(), 1) },
+    { ...held(succeeds), report: buildSuccessReport({}, 1) },
   ]
   await shard.matcher.touch({ sessions: [], touches: [], results }, 30_000)
   assert.equal(task('succeeds').state, 'COMPLETED')
@@ -196,7 +196,7 @@ for (const reportsStops of [true, false]) {
     await until(() => sent.length === 1)
     await cancel('a')
     await until(() => {
-      matcher.revoked([info.sessionId])
+      matcher.notifyRevoked([info.sessionId])
       return sent.length === 2
     })
     // The renewal is ordered after anything that the gateway has already sent to the shard.
@@ -227,7 +227,7 @@ test('ATTEMPT-2: what a worker held before its restart never counts as not begun
     remote,
   })
   await new WorkerGateway({ ...gateway.options, router }).resume(worker, [])
-  worker.doubtful.add(soloRaftGroup)
+  worker.shardsWithUnknownLeases.add(soloRaftGroup)
   for (let renewals = 0; renewals < 3; renewals += 1) await gateway.renew(worker)
   await until(() => task('a').lease === undefined)
   assert.equal(task('a').endReason, 'OUTCOME_UNKNOWN')
@@ -291,7 +291,7 @@ test("LEASE-9: a worker's late success counts only if the worker vouches for it"
     token: Number(report.leaseToken),
     byReceiver: true,
   } as const
-  await gateway.report(undefined, asReceiver, completed({}, 1))
+  await gateway.report(undefined, asReceiver, buildSuccessReport({}, 1))
   assert.equal(task('a').state, 'RETRYING')
   const late = { report, completed: { acceptLate: true, data: Buffer.from('7') } }
   await ask('CompleteTask', late)

@@ -12,11 +12,11 @@ import type { Methods } from '../request/methods.ts'
 import { checkPaging, decodeToken, encodeToken, fingerprint } from '../request/paging.ts'
 import { readShard } from '../request/shard-calls.ts'
 import { readAwaited } from '../tasks/awaited-tasks.ts'
-import { filterOf } from '../tasks/filter-input.ts'
+import { parseTaskFilter } from '../tasks/filter-input.ts'
 import { notFound } from '../tasks/task-calls.ts'
 import type { WorkerGateway } from './gateway.ts'
-import { staleLease } from './poll-stream.ts'
-import { heldOf } from './worker-service.ts'
+import { staleLeaseError } from './poll-stream.ts'
+import { parseLeaseReference } from './worker-service.ts'
 
 interface AwaitedContext extends ShardContext {
   readonly gateway: WorkerGateway
@@ -26,11 +26,11 @@ interface AwaitedContext extends ShardContext {
 export const awaitedMethods: Methods<'WorkerService', AwaitedContext> = {
   async ListAwaitedTasks(context, request, call) {
     const v = new Violations()
-    const held = heldOf(context, v, request)
+    const held = parseLeaseReference(context, v, request)
     const { key, shard, byReceiver = false } = held
     const { pageSize: limit, pageToken } = checkPaging(v, request)
     const filter = wholeMessage('TaskFilter', { states: request.states })
-    const { states = [] } = filterOf({ v, field: 'request' }, filter)
+    const { states = [] } = parseTaskFilter({ v, field: 'request' }, filter)
     const queryId = fingerprint([key, states])
     const isOwn = ([id, cursor]: readonly string[]): boolean =>
       id === queryId && typeof cursor === 'string'
@@ -42,7 +42,7 @@ export const awaitedMethods: Methods<'WorkerService', AwaitedContext> = {
     // Otherwise a worker could pose as the receiver of a webhook.
     const isHeld =
       task.lease?.token === held.token && (byReceiver || task.lease.worker !== undefined)
-    if (!isHeld) throw staleLease(held, task)
+    if (!isHeld) throw staleLeaseError(held, task)
     const query = { task, shard, stage: 'before', states, limit, after } as const
     const { tasks, clockMs, next } = await readAwaited(context, query, call)
     const view = { shard, clockMs, full: true }

@@ -55,20 +55,20 @@ export class ConnectedWorker {
   readonly interests: readonly Interest[]
   readonly leases = new Map<string, WorkerLease>()
   /** Shards that may have granted leases unknown to this node, because a response was lost. */
-  readonly doubtful = new Set<RaftGroupId>()
+  readonly shardsWithUnknownLeases = new Set<RaftGroupId>()
   /**
    * Shards whose leases could not be reconciled when the worker reconnected. An unknown lease there
    * may be from the earlier connection, so its handler may have run.
    */
-  readonly unresumed = new Set<RaftGroupId>()
+  readonly unreconciledShards = new Set<RaftGroupId>()
   readonly stream: WorkerStream
   credits = 0
   isDraining = false
   /** The number of handlers that are ignoring a request to stop, as of the last keepalive. */
   overdueCount = 0
   /** The monotonic time of the worker's last message. */
-  heardAtMs: number
-  heardWallMs: number
+  lastMessageAtMs: number
+  lastMessageWallMs: number
   /** The credits that are reserved for lease requests in flight (WORKER-1). */
   reservedCredits = 0
   /** Leases unknown to this node that a shard has reported once. */
@@ -79,8 +79,8 @@ export class ConnectedWorker {
     this.info = info
     this.interests = queues.map((queue) => ({ namespace, queue, handlers }))
     this.stream = stream
-    this.heardAtMs = stream.nowMs
-    this.heardWallMs = info.connectedAtMs
+    this.lastMessageAtMs = stream.nowMs
+    this.lastMessageWallMs = info.connectedAtMs
   }
 
   get name(): string {
@@ -110,7 +110,7 @@ export class ConnectedWorker {
 
   /** The shards where the worker has a session to renew. */
   shards(): ReadonlySet<RaftGroupId> {
-    const shards = new Set(this.doubtful)
+    const shards = new Set(this.shardsWithUnknownLeases)
     for (const { shard } of this.leases.values()) shards.add(shard)
     return shards
   }

@@ -20,7 +20,7 @@ import { type Command, occurrenceKey, type TaskRecord } from '#machine'
 import { ConnectedWorker } from './connected-worker.ts'
 import { WorkerGateway } from './gateway.ts'
 import { checkHello } from './worker-hello.ts'
-import { notBegun } from './worker-reports.ts'
+import { buildNotStartedReport } from './worker-reports.ts'
 
 const key = 'default/a'
 
@@ -148,7 +148,7 @@ test('an attempt times out by the time that has passed, not by a clock that was 
   assert.equal(sent.length, 1, 'only the assignment')
   assert.equal(task().state, 'CLAIMED')
   clock.pass(anyDefinition.attemptTimeoutMs + 1)
-  worker.heardAtMs = clock.monotonicMs()
+  worker.lastMessageAtMs = clock.monotonicMs()
   fixture.scheduler.pump()
   await until(() => sent.some(({ revocation }) => revocation !== undefined))
   assert.equal(sent.at(-1)?.revocation?.reason, 'REVOCATION_REASON_TIMED_OUT')
@@ -167,13 +167,13 @@ test('what was granted too long ago goes back, and no worker begins it (WORKER-3
   worker.addCredits(1)
   const last = replica.appliedIndex
   await until(() => {
-    gateway.hasRoom()
+    gateway.dispatchAll()
     return fixture.core.lastIndex > last
   })
   const tooOld = fixture.core.lastIndex
   // Delay the grant by more than a quarter of the time for which the worker may rely on its lease.
   clock.pass(ttlMs * 0.3)
-  worker.heardAtMs = clock.monotonicMs()
+  worker.lastMessageAtMs = clock.monotonicMs()
   log.letThrough()
   await until(() => sent.length === 1)
   const { leaseToken, attemptNumber } = sent[0]?.assignment?.attempt ?? {}
@@ -196,15 +196,18 @@ test('a worker is asked once to make room for a later occurrence', async (t) => 
   const run = (): TaskRecord => replica.machine.readTask(occurrenceKey(key, first)) as TaskRecord
   clock.pass(1)
   await propose(fixture, occurrence(second))
-  matcher.revoked([run().lease?.sessionId ?? 0])
+  matcher.notifyRevoked([run().lease?.sessionId ?? 0])
   await until(() => sent.some(({ revocation }) => revocation !== undefined))
   assert.equal(sent.at(-1)?.revocation?.reason, 'REVOCATION_REASON_REPLACED')
   assert.equal(run().state, 'CLAIMED', 'the lease stands')
-  matcher.revoked([run().lease?.sessionId ?? 0])
+  matcher.notifyRevoked([run().lease?.sessionId ?? 0])
   await looked(fixture, 3)
   assert.equal(sent.filter(({ revocation }) => revocation !== undefined).length, 1)
   const token = run().lease?.token ?? 0
-  const report = { ...notBegun(clock.wallMs(), 'stopped'), outcome: 'FAILED_RETRYABLE' as const }
+  const report = {
+    ...buildNotStartedReport(clock.wallMs(), 'stopped'),
+    outcome: 'FAILED_RETRYABLE' as const,
+  }
   await gateway.report(worker, { key: run().key, token }, report)
   assert.equal(run().endReason, 'REPLACED')
   assert.notEqual(replica.machine.readTask(occurrenceKey(key, second)), undefined)
@@ -220,6 +223,6 @@ test('a worker that does not read is given nothing more', async (t) => {
   await looked(fixture, 3)
   assert.equal(sent.length, 0)
   fixture.isBacklogged = false
-  gateway.hasRoom()
+  gateway.dispatchAll()
   await until(() => sent.length === 1)
 })

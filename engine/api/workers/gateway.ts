@@ -31,7 +31,7 @@ import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { PollingWorkers } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts'
-import { notBegun, vanished } from './worker-reports.ts'
+import { buildNotStartedReport, buildLostLeaseReport } from './worker-reports.ts'
 
 /**
  * A grant that took longer than this fraction of the worker's TTL to arrive is released instead of
@@ -112,7 +112,7 @@ export class WorkerGateway {
       before.stream.send({ goAway: { reason, grace: toDuration(0) } })
       before.stream.end()
     }
-    const names = worker.interests.map(nameOf)
+    const names = worker.interests.map(toInterestKey)
     for (const raftGroup of this.allShards()) this.link(raftGroup).start(names)
     this.scheduleCheck()
   }
@@ -141,7 +141,7 @@ export class WorkerGateway {
   private interests(): Map<string, Interest> {
     const all = new Map<string, Interest>()
     for (const worker of this.workers.values()) {
-      for (const interest of worker.interests) all.set(nameOf(interest), interest)
+      for (const interest of worker.interests) all.set(toInterestKey(interest), interest)
     }
     return all
   }
@@ -157,7 +157,7 @@ export class WorkerGateway {
   // ---- assignments
 
   /** Requests tasks from all shards that have some waiting. Call it when a worker gains credits. */
-  hasRoom(): void {
+  dispatchAll(): void {
     for (const link of [...this.links.values()]) this.dispatch(link)
   }
 
@@ -172,7 +172,7 @@ export class WorkerGateway {
 
   private async leaseAll(link: ShardLink): Promise<void> {
     for (;;) {
-      const orders = this.ordersFor(link)
+      const orders = this.buildOrders(link)
       if (orders.length === 0) return
       this.links.delete(link.group)
       this.links.set(link.group, link)
@@ -184,14 +184,14 @@ export class WorkerGateway {
    * Builds a lease request ("order") for each worker that can take tasks from the shard. The first
    * worker rotates, so that none is always preferred.
    */
-  private ordersFor(link: ShardLink): Order[] {
+  private buildOrders(link: ShardLink): Order[] {
     const all = [...this.workers.values()]
     const orders: Order[] = []
     this.turn += 1
     for (let i = 0; i < all.length && orders.length < linkLimits.ordersPerCallMax; i += 1) {
       const worker = all[(this.turn + i) % all.length] as ConnectedWorker
       if (worker.room === 0) continue
-      const interests = worker.interests.filter((one) => link.hasWorkFor(nameOf(one)))
+      const interests = worker.interests.filter((one) => link.hasWorkFor(toInterestKey(one)))
       if (interests.length === 0) continue
       const { sessionId, workerId, ttlMs } = worker.info
       const count = Math.min(worker.room, linkLimits.orderMax)
@@ -204,7 +204,7 @@ export class WorkerGateway {
         count,
         ...(worker.info.reportsTimeouts && { mayOverrun: true }),
       }
-      orders.push({ worker, order, names: interests.map(nameOf) })
+      orders.push({ worker, order, names: interests.map(toInterestKey) })
     }
     return orders
   }
@@ -223,7 +223,7 @@ export class WorkerGateway {
     } catch (error) {
       // The shard may have granted the leases despite the error. Mark it, so that session renewals
       // find and release them (WORKER-2).
-      for (const { worker } of orders) worker.doubtful.add(link.group)
+      for (const { worker } of orders) worker.shardsWithUnknownLeases.add(link.group)
       throw error
     } finally {
       for (const { worker, order } of orders) worker.reservedCredits -= order.count
@@ -241,7 +241,7 @@ export class WorkerGateway {
     const { token } = lease
     const isHere = this.workers.get(worker.name) === worker && !worker.isDraining
     if (!isHere || lateMs > worker.info.ttlMs * lateShare) {
-      const report = notBegun(
+      const report = buildNotStartedReport(
         this.options.clock.wallMs(),
         'its worker had gone, or it came too late',
       )
@@ -250,7 +250,9 @@ export class WorkerGateway {
     }
     worker.credits -= 1
     worker.hold({ key, token, shard: link.group })
-    worker.stream.send({ assignment: assignmentOf(task, link.group, clockMs, this.options.tracer) })
+    worker.stream.send({
+      assignment: buildAssignment(task, link.group, clockMs, this.options.tracer),
+    })
   }
 
   // ---- results and renewals
@@ -269,7 +271,7 @@ export class WorkerGateway {
       const result = { key, token, report, ...(byReceiver === true ? { byReceiver } : {}) }
       const touched = await this.link(this.shardOf(key)).touch({ type: 'result', result })
       worker?.drop(key, token)
-      if (worker === undefined) this.pollers.ended(held)
+      if (worker === undefined) this.pollers.recordLeaseEnd(held)
       return touched
     } catch (error) {
       if (lease !== undefined) lease.isReporting = false
@@ -285,10 +287,10 @@ export class WorkerGateway {
 
   private async renewAt(worker: ConnectedWorker, link: ShardLink): Promise<void> {
     const before = [...worker.leases.values()].filter(({ shard }) => shard === link.group)
-    const { isGood, leases } = await link.touch(this.renewal(worker))
+    const { isGood, leases } = await link.touch(this.buildRenewal(worker))
     if (!isGood) {
       for (const lease of before) this.revoke(worker, lease, { reason: 'LEASE_LOST' })
-      worker.doubtful.delete(link.group)
+      worker.shardsWithUnknownLeases.delete(link.group)
       return
     }
     let isDoubtful = link.isLeasing
@@ -299,19 +301,19 @@ export class WorkerGateway {
         continue
       }
       const nowMs = this.options.clock.wallMs()
-      const report = worker.unresumed.has(link.group)
-        ? vanished(nowMs)
-        : notBegun(nowMs, 'the grant was confirmed too late')
+      const report = worker.unreconciledShards.has(link.group)
+        ? buildLostLeaseReport(nowMs)
+        : buildNotStartedReport(nowMs, 'the grant was confirmed too late')
       link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
     }
-    if (!isDoubtful) worker.doubtful.delete(link.group)
+    if (!isDoubtful) worker.shardsWithUnknownLeases.delete(link.group)
   }
 
   /**
    * Builds a session renewal. It includes the TTL, since an earlier connection may have set
    * another.
    */
-  private renewal({ info }: ConnectedWorker): Touch {
+  private buildRenewal({ info }: ConnectedWorker): Touch {
     const session = { id: info.sessionId, ttlMs: sessionLifeMs(info.ttlMs) }
     return { type: 'session', session }
   }
@@ -336,10 +338,10 @@ export class WorkerGateway {
     const shard = link.group
     let session: Touched
     try {
-      session = await link.touch(this.renewal(worker))
+      session = await link.touch(this.buildRenewal(worker))
     } catch (error) {
       // The shard's leases are unknown for now. A later renewal reconciles them.
-      worker.unresumed.add(shard)
+      worker.unreconciledShards.add(shard)
       if (held.size === 0) return []
       throw error
     }
@@ -348,8 +350,8 @@ export class WorkerGateway {
     for (const { key, token } of standing) {
       if (held.get(key) === token) worker.hold({ key, token, shard })
       else {
-        const result = { key, token, report: vanished(this.options.clock.wallMs()) }
-        link.touch({ type: 'result', result }).catch(() => worker.unresumed.add(shard))
+        const result = { key, token, report: buildLostLeaseReport(this.options.clock.wallMs()) }
+        link.touch({ type: 'result', result }).catch(() => worker.unreconciledShards.add(shard))
       }
     }
     return [...held]
@@ -376,8 +378,8 @@ export class WorkerGateway {
       // This worker does not report stopped handlers, so the lease would last until the attempt
       // times out. Release it on the worker's behalf. If that report is lost, the next renewal
       // finds the lease.
-      worker.doubtful.add(lease.shard)
-      const report = notBegun(this.options.clock.wallMs(), 'it was cancelled')
+      worker.shardsWithUnknownLeases.add(lease.shard)
+      const report = buildNotStartedReport(this.options.clock.wallMs(), 'it was cancelled')
       this.report(undefined, { key, token }, report).catch(() => {})
     }
     const taskId = idOf(key)
@@ -399,19 +401,19 @@ export class WorkerGateway {
   private dropSilent(): void {
     const nowMs = this.options.clock.monotonicMs()
     for (const worker of [...this.workers.values()]) {
-      if (nowMs - worker.heardAtMs <= worker.info.ttlMs) continue
+      if (nowMs - worker.lastMessageAtMs <= worker.info.ttlMs) continue
       this.remove(worker)
       worker.stream.end()
     }
-    this.hasRoom()
+    this.dispatchAll()
   }
 }
 
-function nameOf({ namespace, queue, handlers }: Interest): string {
+function toInterestKey({ namespace, queue, handlers }: Interest): string {
   return `${joinKey(namespace, queue)}/${[...handlers].sort().join(',')}`
 }
 
-export function assignmentOf(
+export function buildAssignment(
   task: TaskRecord,
   shard: number,
   clockMs: number,

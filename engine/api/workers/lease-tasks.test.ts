@@ -28,7 +28,7 @@ test('PAUSE-3: what one call leases of several shards is one order until it is a
     replicasOf: (raftGroup) => [raftGroup === soloRaftGroup ? soloNode : otherNode],
     remote: async () => {
       // By now the first shard has given its task.
-      ordered.push([...router.orders][0])
+      ordered.push([...router.leaseRequests][0])
       clock.pass(100)
       throw new SchedulerError('NO_LEADER', 'it has none at the moment')
     },
@@ -41,7 +41,7 @@ test('PAUSE-3: what one call leases of several shards is one order until it is a
   assert.equal(leased.length, 1)
   assert.ok(ordered.length > 1, 'the other shard was asked again')
   assert.equal(new Set(ordered).size, 1)
-  assert.equal(router.orders.size, 0)
+  assert.equal(router.leaseRequests.size, 0)
 })
 
 test('a worker that lost its rights while it waited is given nothing', async (t) => {

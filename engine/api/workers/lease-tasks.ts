@@ -18,14 +18,14 @@ import { contentBytes, joinKey, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
-import { answerMs } from '../request/status.ts'
+import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
-import { assignmentOf, type WorkerGateway } from './gateway.ts'
+import { buildAssignment, type WorkerGateway } from './gateway.ts'
 import type { PollingWorker } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits } from './shard-link.ts'
-import { checkInterests, checkWorkerId, sessionOf } from './worker-hello.ts'
-import { notBegun } from './worker-reports.ts'
+import { checkInterests, checkWorkerId, deriveSessionId } from './worker-hello.ts'
+import { buildNotStartedReport } from './worker-reports.ts'
 
 type LeaseRequest = Partial<MessageOutputs['LeaseTasksRequest']>
 
@@ -38,7 +38,7 @@ export const leaseTtlSpan = {
 /** A worker without a free slot sends this value as `max_tasks`. */
 const noTasks = -1
 
-interface Wanted {
+interface LeaseQuery {
   readonly worker: PollingWorker
   readonly interests: readonly Interest[]
   readonly sessions: readonly number[]
@@ -59,34 +59,42 @@ export async function leaseTasks(
   request: LeaseRequest,
   call: CallContext,
 ): Promise<Output<'WorkerAssignment'>[]> {
-  const wanted = wantedOf(gateway, request, call)
+  const wanted = parseLeaseRequest(gateway, request, call)
   const { worker, ttlMs } = wanted
-  const leased = await gateway.pollers.during(worker, ttlMs, () => poll(gateway, wanted, call))
+  const leased = await gateway.pollers.trackPoll(worker, ttlMs, () => poll(gateway, wanted, call))
   // If the caller has disconnected, release the leases, unless the call has a request id. In that
   // case a retry may already have received them.
   if (!wanted.hasHungUp() || wanted.isRepeatable) return leased.map(({ assignment }) => assignment)
-  const report = notBegun(gateway.options.clock.wallMs(), 'its worker had hung up')
+  const report = buildNotStartedReport(gateway.options.clock.wallMs(), 'its worker had hung up')
   await Promise.all(leased.map((held) => gateway.report(undefined, held, report)))
   return []
 }
 
-async function poll(gateway: WorkerGateway, wanted: Wanted, call: CallContext): Promise<Leased[]> {
+async function poll(
+  gateway: WorkerGateway,
+  wanted: LeaseQuery,
+  call: CallContext,
+): Promise<Leased[]> {
   if (wanted.sessions.length === 0) return []
-  const found = wanted.isRepeatable ? await leasedBefore(gateway, wanted) : []
+  const found = wanted.isRepeatable ? await findEarlierLeases(gateway, wanted) : []
   if (found.length > 0) return found
   const { clock } = gateway.options
   for (;;) {
-    const leased = await gateway.options.router.order(async () => {
+    const leased = await gateway.options.router.trackLeaseRequest(async () => {
       call.assertStillMay?.()
       return await leaseNow(gateway, wanted)
     })
     const leftMs = wanted.untilMs - clock.monotonicMs()
     if (leased.length > 0 || leftMs <= 0 || gateway.isStopping || wanted.hasHungUp()) return leased
-    await anyWork(gateway, wanted, leftMs)
+    await waitForWork(gateway, wanted, leftMs)
   }
 }
 
-function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallContext): Wanted {
+function parseLeaseRequest(
+  gateway: WorkerGateway,
+  request: LeaseRequest,
+  call: CallContext,
+): LeaseQuery {
   const v = new Violations()
   const namespace = checkNamespace(v, 'namespace', request.namespace)
   const workerId = checkWorkerId(v, 'worker_id', request.workerId)
@@ -122,11 +130,11 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
       labels,
     },
     interests: queues.map((queue) => ({ namespace, queue, handlers })),
-    sessions: Array.from({ length: count }, (_, at) => sessionOf(`${base}\n${at}`)),
+    sessions: Array.from({ length: count }, (_, at) => deriveSessionId(`${base}\n${at}`)),
     ttlMs,
     mayOverrun: request.reportsTimeouts || undefined,
     isRepeatable: requestId !== '',
-    untilMs: Math.min(nowMs + waitMs, deadlineMs - answerMs),
+    untilMs: Math.min(nowMs + waitMs, deadlineMs - responseMarginMs),
     deadlineMs,
     hasHungUp: call.hasHungUp ?? (() => false),
   }
@@ -138,7 +146,7 @@ const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 /**
  * Leases tasks from one shard after another, starting at a random shard, until there are enough.
  */
-async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[]> {
+async function leaseNow(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {
   const { router, random, nodeId } = gateway.options
   const shards = gateway.allShards()
   const first = random(0, shards.length)
@@ -172,7 +180,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
       )
       for (const task of tasks) {
         spend(task.lease?.sessionId ?? 0)
-        assignments.push(leasedOf(gateway, task, raftGroup, clockMs))
+        assignments.push(toLeased(gateway, task, raftGroup, clockMs))
         bytesMax -= contentBytes(task) + itemBytes
       }
     } catch (error) {
@@ -187,17 +195,17 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
   return assignments
 }
 
-function leasedOf(
+function toLeased(
   gateway: WorkerGateway,
   task: TaskRecord,
   shard: number,
   clockMs: number,
 ): Leased {
-  const assignment = assignmentOf(task, shard, clockMs, gateway.options.tracer)
+  const assignment = buildAssignment(task, shard, clockMs, gateway.options.tracer)
   return { key: task.key, token: task.lease?.token ?? 0, assignment }
 }
 
-async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[]> {
+async function findEarlierLeases(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {
   const { router } = gateway.options
   const sessions = wanted.sessions.map((id) => ({ id }))
   const found = await Promise.all(
@@ -222,7 +230,7 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Lea
         lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
       return records.flatMap((task) =>
         task !== undefined && isStillHeld(task) && isOwn(task)
-          ? [leasedOf(gateway, task, raftGroup, clockMs)]
+          ? [toLeased(gateway, task, raftGroup, clockMs)]
           : [],
       )
     }),
@@ -231,7 +239,11 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Lea
 }
 
 /** Resolves when any shard has matching tasks waiting, or when one poll interval has passed. */
-async function anyWork(gateway: WorkerGateway, wanted: Wanted, leftMs: number): Promise<void> {
+async function waitForWork(
+  gateway: WorkerGateway,
+  wanted: LeaseQuery,
+  leftMs: number,
+): Promise<void> {
   const { router, clock } = gateway.options
   const waitMs = Math.max(1, Math.min(leftMs, linkLimits.pollMs))
   const { interests } = wanted
@@ -243,7 +255,7 @@ async function anyWork(gateway: WorkerGateway, wanted: Wanted, leftMs: number): 
           raftGroup,
           'awaitWork',
           request,
-          clock.monotonicMs() + waitMs + linkLimits.againMs,
+          clock.monotonicMs() + waitMs + linkLimits.retryDelayMs,
         )
       } catch {
         await pause(clock, waitMs)

@@ -9,7 +9,7 @@ import { joinKey } from '#machine'
 import type { ApiNode } from '../cluster/api-node.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
-import { pageOfMessages } from '../request/resource-calls.ts'
+import { paginateMessages } from '../request/resource-calls.ts'
 import { checkNamespaceOrAll } from '../service/checks.ts'
 import type { WorkerInfo } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
@@ -33,7 +33,14 @@ export function workersHere({
   options: { nodeId },
 }: WorkerGateway): ListedWorker[] {
   const connected = [...workers.values()].map((worker) => {
-    const { info, credits, leases, heardWallMs, isDraining, overdueCount } = worker
+    const {
+      info,
+      credits,
+      leases,
+      lastMessageWallMs: heardWallMs,
+      isDraining,
+      overdueCount,
+    } = worker
     const { sessionId: _1, ttlMs: _2, reportsStops: _3, reportsTimeouts: _4, ...listed } = info
     const state = { inFlightCount: leases.size, seenAtMs: heardWallMs, draining: isDraining }
     return { ...listed, ...state, credits, overdueCount, nodeId }
@@ -43,7 +50,7 @@ export function workersHere({
   return [...connected, ...polling]
 }
 
-export async function allWorkers(
+export async function listAllWorkers(
   node: Pick<ApiNode, 'nodeIds' | 'cluster'>,
 ): Promise<ListedWorker[]> {
   const answers = node.nodeIds().map((id) => node.cluster.tryCall(id, 'workers', {}))
@@ -58,11 +65,11 @@ export const workerListMethods: Methods<'WorkerService', ApiNode> = {
     const selector = parseSelector(v, 'label_selector', request.labelSelector)
     v.check()
     const { queues } = request
-    const found = (await allWorkers(node))
+    const found = (await listAllWorkers(node))
       .filter((worker) => namespace === '-' || worker.namespace === namespace)
       .filter((worker) => queues.length === 0 || worker.queues.some((one) => queues.includes(one)))
       .filter(({ labels }) => labelsMatch(selector, labels))
-    const page = pageOfMessages(
+    const page = paginateMessages(
       found,
       paging,
       (one) => `${joinKey(one.namespace, one.workerId)}/${one.nodeId}`,

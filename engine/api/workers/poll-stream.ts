@@ -10,18 +10,23 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import { stopOf } from '#engine/scheduler/stop-reasons'
+import { findStopReason } from '#engine/scheduler/stop-reasons'
 import type { HeldTask } from '#engine/scheduler/work-calls'
 import { idOf, joinKey, type TaskRecord } from '#machine'
 import { type MessageOutputs, statusObject } from '#proto'
 import { assertDecoded } from '../request/bounded-requests.ts'
 import type { Demand } from '../request/context.ts'
-import { richStatusOf } from '../request/status.ts'
+import { toRichStatus } from '../request/status.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
-import { checkHello, missingQueues, type WireHello } from './worker-hello.ts'
-import { recordLastProgress, touchOf } from './worker-progress.ts'
-import { completed, failed, notBegun, snoozed } from './worker-reports.ts'
+import { checkHello, warnOfMissingQueues, type WireHello } from './worker-hello.ts'
+import { recordLastProgress, buildProgressTouch } from './worker-progress.ts'
+import {
+  buildSuccessReport,
+  buildFailureReport,
+  buildNotStartedReport,
+  buildSnoozeReport,
+} from './worker-reports.ts'
 
 export const streamLimits = {
   /** The node stops reading a worker's stream while this many of its reports are unanswered. */
@@ -89,11 +94,11 @@ export class PollStream {
         throw invalid('hello', 'has to come first, and only then')
       }
       this.greeted = true
-      this.greet(message.hello).catch((error: unknown) => this.finish(error as Error))
+      this.handleHello(message.hello).catch((error: unknown) => this.finish(error as Error))
       return
     }
-    worker.heardAtMs = this.gateway.options.clock.monotonicMs()
-    worker.heardWallMs = this.gateway.options.clock.wallMs()
+    worker.lastMessageAtMs = this.gateway.options.clock.monotonicMs()
+    worker.lastMessageWallMs = this.gateway.options.clock.wallMs()
     if (message.credit) this.credit(worker, message.credit.count ?? 0)
     else if (message.report) this.report(worker, message.report)
     else if (message.keepalive) {
@@ -103,7 +108,7 @@ export class PollStream {
     else throw invalid('message', 'is not one that this version knows; hello comes only once')
   }
 
-  private async greet(hello: WireHello): Promise<void> {
+  private async handleHello(hello: WireHello): Promise<void> {
     const { clock } = this.gateway.options
     // Read no further messages until the welcome has been sent.
     this.call.pause()
@@ -113,10 +118,10 @@ export class PollStream {
     const end = (): void => this.finish()
     const isBacklogged = (): boolean => this.call.writableNeedDrain
     const worker = new ConnectedWorker(info, { send: this.send, end, isBacklogged, nowMs })
-    this.call.on('drain', () => this.gateway.hasRoom())
+    this.call.on('drain', () => this.gateway.dispatchAll())
     const lost = await this.gateway.resume(worker, held)
     if (this.isOver) return
-    worker.heardAtMs = clock.monotonicMs()
+    worker.lastMessageAtMs = clock.monotonicMs()
     this.worker = worker
     this.gateway.add(worker)
     const { ttlMs, sessionId } = info
@@ -126,7 +131,7 @@ export class PollStream {
         leaseTtl: toDuration(ttlMs),
         keepaliveInterval: toDuration(Math.floor(ttlMs / 4)),
         lostLeases: lost.map(({ key, token }) => ({ taskId: idOf(key), leaseToken: `${token}` })),
-        warnings: missingQueues(this.gateway.options.view, info.namespace, info.queues),
+        warnings: warnOfMissingQueues(this.gateway.options.view, info.namespace, info.queues),
       },
     })
     this.call.resume()
@@ -135,7 +140,7 @@ export class PollStream {
   private credit(worker: ConnectedWorker, count: number): void {
     if (!Number.isInteger(count) || count < 1) throw invalid('credit.count', 'must be at least 1')
     worker.addCredits(count)
-    this.gateway.hasRoom()
+    this.gateway.dispatchAll()
   }
 
   private keepalive(worker: ConnectedWorker, sequence: string): void {
@@ -169,7 +174,7 @@ export class PollStream {
       .then(
         () => this.send({ reportResult: { sequence, error: null } }),
         (error: unknown) => {
-          const status = statusObject(richStatusOf(error))
+          const status = statusObject(toRichStatus(error))
           this.send({ reportResult: { sequence, error: status } })
         },
       )
@@ -185,32 +190,32 @@ export class PollStream {
     const held = { key: joinKey(namespace, taskId), token: Number(leaseToken) }
     const { gateway } = this
     if (message.started || message.progress) {
-      const touch = touchOf(held, message.progress, gateway.options.clock.wallMs())
+      const touch = buildProgressTouch(held, message.progress, gateway.options.clock.wallMs())
       const link = gateway.link(gateway.shardOf(held.key))
       const { isGood, task } = await link.touch({ type: 'touch', touch })
       // A cancelled handler may still send progress while it stops (LEASE-7).
-      if (!isGood && task?.lease?.token !== held.token) throw staleLease(held, task)
+      if (!isGood && task?.lease?.token !== held.token) throw staleLeaseError(held, task)
       return
     }
     const v = new Violations()
-    const report = outcomeOf(message, v, gateway.options.clock.wallMs())
+    const report = parseOutcome(message, v, gateway.options.clock.wallMs())
     v.check()
     recordLastProgress(gateway, held, message.report?.lastProgress)
     const { isGood, task } = await gateway.report(worker, held, report)
-    if (!isGood) throw staleLease(held, task)
+    if (!isGood) throw staleLeaseError(held, task)
   }
 }
 
-function outcomeOf(message: WireReport, v: Violations, nowMs: number): AttemptReport {
-  if (message.completed) return completed(message.completed, nowMs)
-  if (message.failed) return failed(message.failed, v, nowMs)
-  if (message.snoozed) return snoozed(message.snoozed, v, nowMs)
-  if (message.released) return notBegun(nowMs, 'the worker gave it back')
+function parseOutcome(message: WireReport, v: Violations, nowMs: number): AttemptReport {
+  if (message.completed) return buildSuccessReport(message.completed, nowMs)
+  if (message.failed) return buildFailureReport(message.failed, v, nowMs)
+  if (message.snoozed) return buildSnoozeReport(message.snoozed, v, nowMs)
+  if (message.released) return buildNotStartedReport(nowMs, 'the worker gave it back')
   throw invalid('report.outcome', 'is required: say what became of the attempt')
 }
 
-export function staleLease({ key, token }: HeldTask, task?: TaskRecord): SchedulerError {
-  const reason = stopOf(task, token)?.reason ?? 'LEASE_LOST'
+export function staleLeaseError({ key, token }: HeldTask, task?: TaskRecord): SchedulerError {
+  const reason = findStopReason(task, token)?.reason ?? 'LEASE_LOST'
   const why =
     reason === 'TIMED_OUT' ? 'its attempt timed out' : 'someone else has the task, or it has ended'
   const attempt = task?.attempts.find((one) => one.token === token)

@@ -34,7 +34,7 @@ interface Poller {
   seenAtMs: number
   openCount: number
   /** The monotonic time of the worker's last call. `PolledLease.untilMs` is monotonic too. */
-  heardAtMs: number
+  lastCallAtMs: number
 }
 
 interface PolledLease {
@@ -54,18 +54,18 @@ export class PollingWorkers {
   }
 
   /** Runs `poll`, and records the worker as active meanwhile. It then records the new leases. */
-  async during<Leased extends HeldTask>(
+  async trackPoll<Leased extends HeldTask>(
     worker: PollingWorker,
     ttlMs: number,
     poll: () => Promise<readonly Leased[]>,
   ): Promise<readonly Leased[]> {
     const name = joinKey(worker.namespace, worker.workerId)
-    const fresh = { connectedAtMs: this.clock.wallMs(), seenAtMs: 0, openCount: 0, heardAtMs: 0 }
+    const fresh = { connectedAtMs: this.clock.wallMs(), seenAtMs: 0, openCount: 0, lastCallAtMs: 0 }
     const poller = this.pollers.get(name) ?? { worker, ...fresh }
     putLast(this.pollers, name, poller, workersMax)
     poller.worker = worker
     poller.openCount += 1
-    this.heard(poller)
+    this.recordActivity(poller)
     try {
       const leased = await poll()
       const untilMs = this.clock.monotonicMs() + ttlMs
@@ -75,22 +75,22 @@ export class PollingWorkers {
       return leased
     } finally {
       poller.openCount -= 1
-      this.heard(poller)
+      this.recordActivity(poller)
     }
   }
 
-  renewed({ key, token }: HeldTask, ttlMs: number): void {
+  recordRenewal({ key, token }: HeldTask, ttlMs: number): void {
     const lease = this.leases.get(key)
     if (lease?.token !== token) return
     lease.untilMs = this.clock.monotonicMs() + ttlMs
-    this.heard(lease.poller)
+    this.recordActivity(lease.poller)
   }
 
-  ended({ key, token }: HeldTask): void {
+  recordLeaseEnd({ key, token }: HeldTask): void {
     const lease = this.leases.get(key)
     if (lease?.token !== token) return
     this.leases.delete(key)
-    this.heard(lease.poller)
+    this.recordActivity(lease.poller)
   }
 
   list(): SeenPoller[] {
@@ -102,7 +102,7 @@ export class PollingWorkers {
     }
     for (const [name, poller] of this.pollers) {
       const isBusy = poller.openCount > 0 || counts.has(poller)
-      if (!isBusy && nowMs - poller.heardAtMs > lingerMs) this.pollers.delete(name)
+      if (!isBusy && nowMs - poller.lastCallAtMs > lingerMs) this.pollers.delete(name)
     }
     return [...this.pollers.values()].map((poller) => {
       const { worker, connectedAtMs, seenAtMs } = poller
@@ -110,8 +110,8 @@ export class PollingWorkers {
     })
   }
 
-  private heard(poller: Poller): void {
-    poller.heardAtMs = this.clock.monotonicMs()
+  private recordActivity(poller: Poller): void {
+    poller.lastCallAtMs = this.clock.monotonicMs()
     poller.seenAtMs = this.clock.wallMs()
   }
 }

@@ -39,7 +39,7 @@ export const linkLimits = {
   touchTimeoutMs: 10_000,
   leaseTimeoutMs: 5_000,
   /** The delay before a failed poll is retried. */
-  againMs: 200,
+  retryDelayMs: 200,
 } as const
 
 export type Touch =
@@ -145,7 +145,7 @@ export class ShardLink {
         this.onPolled(answer, names)
       } catch {
         after = undefined
-        await pause(clock, linkLimits.againMs)
+        await pause(clock, linkLimits.retryDelayMs)
       }
     }
   }

@@ -58,7 +58,7 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
     capacity,
     labels,
     clientVersion: clientVersion.slice(0, clientVersionCharsMax),
-    sessionId: sessionOf(joinKey(namespace, workerId)),
+    sessionId: deriveSessionId(joinKey(namespace, workerId)),
     address,
     connectedAtMs: nowMs,
     reportsStops: hello.reportsStops === true || hello.reportsTimeouts === true,
@@ -99,7 +99,7 @@ export function checkInterests(
  * Warns about queues that do not exist. That is not an error, because a queue may be created later,
  * possibly by its first task.
  */
-export function missingQueues(
+export function warnOfMissingQueues(
   view: ResourceView | undefined,
   namespace: string,
   queues: readonly string[],
@@ -122,6 +122,6 @@ export function missingQueues(
  * Derives a session id from a name. It is the same on every node, so a worker that reconnects to
  * another node keeps its leases.
  */
-export function sessionOf(name: string): number {
+export function deriveSessionId(name: string): number {
   return workerSessionsFrom + (hash53(name) % workerSessionsFrom)
 }

@@ -4,7 +4,7 @@
 
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { HeldTask, TouchedTask } from '#engine/scheduler/work-calls'
-import { cutText, limits, logLevels, type LogLine, newestLines } from '#machine'
+import { cutText, limits, logLevels, type LogLine, keepNewestLines } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { WorkerGateway } from './gateway.ts'
 
@@ -12,19 +12,21 @@ type WireProgress = Partial<MessageOutputs['AttemptProgress']>
 
 const progressBytesMax = 1_024
 
-export function touchOf(
+export function buildProgressTouch(
   { key, token, byReceiver }: HeldTask,
   report: WireProgress | null | undefined,
   nowMs: number,
 ): TouchedTask {
   const touch = { key, token, started: true, ...(byReceiver && { byReceiver }) }
   if (!report) return touch
-  const [done, total] = [amountOf(report.done), amountOf(report.total)]
+  const [done, total] = [sanitizeAmount(report.done), sanitizeAmount(report.total)]
   // Keep one line more than fits. The state machine then sees the overflow and drops the older
   // stored lines too, which avoids a gap in the middle of the log.
-  const lines = (report.log ?? []).slice(-limits.logLinesMax).map((line) => lineOf(line, nowMs))
-  const log = newestLines(lines, limits.logCharsMax + limits.logLineCharsMax)
-  const progress = truncated(report.progress ?? '')
+  const lines = (report.log ?? [])
+    .slice(-limits.logLinesMax)
+    .map((line) => parseLogLine(line, nowMs))
+  const log = keepNewestLines(lines, limits.logCharsMax + limits.logLineCharsMax)
+  const progress = truncateProgress(report.progress ?? '')
   if (done === 0 && total === 0 && log.length === 0) return { ...touch, progress }
   const isOnlyLog = progress === '' && done === 0 && total === 0
   return { ...touch, ...(!isOnlyLog && { progress }), output: { done, total, log } }
@@ -40,7 +42,10 @@ export function recordLastProgress(
   report: WireProgress | null | undefined,
 ): void {
   if (!report) return
-  const touch = { ...touchOf(held, report, gateway.options.clock.wallMs()), started: false }
+  const touch = {
+    ...buildProgressTouch(held, report, gateway.options.clock.wallMs()),
+    started: false,
+  }
   // Errors can be ignored: the outcome's report fails with them, and the worker resends both.
   gateway
     .link(gateway.shardOf(held.key))
@@ -48,11 +53,11 @@ export function recordLastProgress(
     .catch(() => {})
 }
 
-function amountOf(value = 0): number {
+function sanitizeAmount(value = 0): number {
   return Number.isFinite(value) && value > 0 ? value : 0
 }
 
-function lineOf(line: MessageOutputs['LogLine'], nowMs: number): LogLine {
+function parseLogLine(line: MessageOutputs['LogLine'], nowMs: number): LogLine {
   const atMs = timestampMs(line.time) ?? nowMs
   return {
     number: line.lineNumber,
@@ -62,7 +67,7 @@ function lineOf(line: MessageOutputs['LogLine'], nowMs: number): LogLine {
   }
 }
 
-function truncated(progress: string): string {
+function truncateProgress(progress: string): string {
   if (Buffer.byteLength(progress) <= progressBytesMax) return progress
   const bytes = Buffer.from(progress).subarray(0, progressBytesMax)
   // In stream mode, the decoder drops a multi-byte character that was cut in the middle.

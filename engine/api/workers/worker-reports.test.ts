@@ -5,38 +5,47 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { Violations } from '#engine/kernel/violations'
 import { apiLimits } from '#proto'
-import { touchOf } from './worker-progress.ts'
-import { completed, failed } from './worker-reports.ts'
+import { buildProgressTouch } from './worker-progress.ts'
+import { buildSuccessReport, buildFailureReport } from './worker-reports.ts'
 
 test('done is done: a long result is cut and marked, never refused', () => {
   const max = apiLimits.responseBytesMax
-  const whole = completed({ data: Buffer.alloc(max, 'x') }, 0)
+  const whole = buildSuccessReport({ data: Buffer.alloc(max, 'x') }, 0)
   assert.equal(whole.response.length, max)
   assert.equal(whole.details?.truncated, false)
-  const long = completed({ data: Buffer.alloc(max + 1, 'x'), contentType: 'y'.repeat(999) }, 0)
+  const long = buildSuccessReport(
+    { data: Buffer.alloc(max + 1, 'x'), contentType: 'y'.repeat(999) },
+    0,
+  )
   assert.equal(long.outcome, 'SUCCEEDED')
   assert.equal(long.response.length, max)
   assert.equal(long.details?.truncated, true)
   assert.equal(long.details?.contentType.length, apiLimits.contentTypeCharsMax)
   // The worker has already truncated this result.
-  assert.equal(completed({ data: Buffer.from('x'), truncated: true }, 0).details?.truncated, true)
+  assert.equal(
+    buildSuccessReport({ data: Buffer.from('x'), truncated: true }, 0).details?.truncated,
+    true,
+  )
 })
 
 test('a handler that returns nothing has no result that claims to be JSON', () => {
-  assert.equal(completed({}, 0).details?.contentType, '')
-  assert.equal(completed({ data: Buffer.from('1') }, 0).details?.contentType, 'application/json')
+  assert.equal(buildSuccessReport({}, 0).details?.contentType, '')
+  assert.equal(
+    buildSuccessReport({ data: Buffer.from('1') }, 0).details?.contentType,
+    'application/json',
+  )
 })
 
 test('a long type of an error is cut: the failure counts, and its task goes on', () => {
   const violations = new Violations()
-  const report = failed({ errorType: 'E'.repeat(200) }, violations, 0)
+  const report = buildFailureReport({ errorType: 'E'.repeat(200) }, violations, 0)
   violations.check()
   assert.equal(report.details?.errorType, 'E'.repeat(apiLimits.errorTypeCharsMax))
 })
 
 test('a long word of progress is cut between characters: the lease is renewed with it', () => {
   const truncatedProgress = (progress: string) =>
-    touchOf({ key: 'a', token: 1 }, { progress }, 0).progress
+    buildProgressTouch({ key: 'a', token: 1 }, { progress }, 0).progress
   assert.equal(truncatedProgress('half'), 'half')
   assert.equal(truncatedProgress(`x${'ä'.repeat(600)}`), `x${'ä'.repeat(511)}`)
 })

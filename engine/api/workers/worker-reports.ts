@@ -4,7 +4,7 @@
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { timedOut } from '#engine/scheduler/attempt-timeouts'
+import { buildTimeoutReport } from '#engine/scheduler/attempt-timeouts'
 import { apiLimits } from '#proto'
 import type { RequestOf } from '../request/methods.ts'
 
@@ -23,13 +23,13 @@ const cutNote = 'retry_after was cut to 366 days'
 
 const nothing = new Uint8Array(0)
 
-function ended(nowMs: number): Omit<AttemptReport, 'outcome'> {
+function buildBaseReport(nowMs: number): Omit<AttemptReport, 'outcome'> {
   const empty = { status: 0, error: '', response: nothing, retryAfterMs: 0 }
   return { ...empty, startedAtMs: nowMs, endedAtMs: nowMs }
 }
 
 /** Reports a success. An oversized result is truncated, not rejected, since the work is done. */
-export function completed(report: WireCompleted, nowMs: number): AttemptReport {
+export function buildSuccessReport(report: WireCompleted, nowMs: number): AttemptReport {
   const { data = nothing, contentType = '', truncated = false } = report
   const max = apiLimits.responseBytesMax
   const unnamedType = data.length > 0 ? 'application/json' : ''
@@ -41,20 +41,25 @@ export function completed(report: WireCompleted, nowMs: number): AttemptReport {
   } as const
   const response = data.subarray(0, max)
   const acceptsLate = report.acceptLate === true
-  return { ...ended(nowMs), outcome: 'SUCCEEDED', response, details, acceptsLate }
+  return { ...buildBaseReport(nowMs), outcome: 'SUCCEEDED', response, details, acceptsLate }
 }
 
-export function failed(report: WireFailed, v: Violations, nowMs: number): AttemptReport {
+export function buildFailureReport(
+  report: WireFailed,
+  v: Violations,
+  nowMs: number,
+): AttemptReport {
   const { message = '', stack = '', permanent = false, retryAfter } = report
   const errorType = (report.errorType ?? '').slice(0, errorTypeCharsMax)
   const askedMs = durationMs(retryAfter) ?? 0
   if (!(askedMs >= 0)) v.add('failed.retry_after', 'must not be negative')
   const retryAfterMs = Math.min(askedMs, snoozeMsMax)
-  if (report.interrupted && !permanent) return { ...interrupted(message, nowMs), retryAfterMs }
+  if (report.interrupted && !permanent)
+    return { ...buildInterruptedReport(message, nowMs), retryAfterMs }
   const text = message === '' ? 'the worker reported a failure without a message' : message
   const bytes = Buffer.from(stack)
   const failure: AttemptReport = {
-    ...ended(nowMs),
+    ...buildBaseReport(nowMs),
     outcome: permanent ? 'FAILED_PERMANENT' : 'FAILED_RETRYABLE',
     // An excessive retry_after is capped and noted. Rejecting the report would make the task retry
     // at once instead.
@@ -68,10 +73,14 @@ export function failed(report: WireFailed, v: Violations, nowMs: number): Attemp
       contentType: stack === '' ? '' : 'text/plain',
     },
   }
-  return report.timedOut && !permanent ? timedOut(nowMs, failure) : failure
+  return report.timedOut && !permanent ? buildTimeoutReport(nowMs, failure) : failure
 }
 
-export function snoozed(report: WireSnoozed, v: Violations, nowMs: number): AttemptReport {
+export function buildSnoozeReport(
+  report: WireSnoozed,
+  v: Violations,
+  nowMs: number,
+): AttemptReport {
   const delayMs = durationMs(report.delay)
   const untilMs = timestampMs(report.until)
   if ((delayMs === undefined) === (untilMs === undefined)) {
@@ -83,7 +92,7 @@ export function snoozed(report: WireSnoozed, v: Violations, nowMs: number): Atte
     v.add(field, 'must be 1 second to 366 days from now')
   }
   return {
-    ...ended(nowMs),
+    ...buildBaseReport(nowMs),
     outcome: 'SNOOZED',
     backoffMs,
     resetsAttempts: report.resetAttempts === true,
@@ -92,23 +101,23 @@ export function snoozed(report: WireSnoozed, v: Violations, nowMs: number): Atte
 }
 
 /** Reports that a webhook's receiver is still working, and will report within `withinMs`. */
-export function accepted(nowMs: number, withinMs: number): AttemptReport {
-  return { ...ended(nowMs), outcome: 'ACCEPTED', backoffMs: withinMs }
+export function buildAcceptedReport(nowMs: number, withinMs: number): AttemptReport {
+  return { ...buildBaseReport(nowMs), outcome: 'ACCEPTED', backoffMs: withinMs }
 }
 
 /** Reports that the attempt ended without its handler ever being called. */
-export function notBegun(nowMs: number, why: string): AttemptReport {
-  return { ...ended(nowMs), outcome: 'NOT_SENT', error: `never begun: ${why}` }
+export function buildNotStartedReport(nowMs: number, why: string): AttemptReport {
+  return { ...buildBaseReport(nowMs), outcome: 'NOT_SENT', error: `never begun: ${why}` }
 }
 
 /** Reports an unknown outcome, because the worker reconnected without this lease. */
-export function vanished(nowMs: number): AttemptReport {
+export function buildLostLeaseReport(nowMs: number): AttemptReport {
   const error = 'the worker connected again and holds the lease no more'
-  return { ...ended(nowMs), outcome: 'BROKEN_OFF', error, details: lostDetails }
+  return { ...buildBaseReport(nowMs), outcome: 'BROKEN_OFF', error, details: lostDetails }
 }
 
 /** Reports that the worker's shutdown interrupted the handler, which may have done some work. */
-function interrupted(message: string, nowMs: number): AttemptReport {
+function buildInterruptedReport(message: string, nowMs: number): AttemptReport {
   const error = `outcome unknown: cut off, since the worker stops${message && `: ${message}`}`
   const report = {
     outcome: 'BROKEN_OFF',
@@ -116,7 +125,7 @@ function interrupted(message: string, nowMs: number): AttemptReport {
     details: lostDetails,
     isInterrupted: true,
   } as const
-  return { ...ended(nowMs), ...report }
+  return { ...buildBaseReport(nowMs), ...report }
 }
 
 const lostDetails = {

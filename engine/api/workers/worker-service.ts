@@ -10,7 +10,7 @@ import { defaultNamespace } from '#engine/kernel/default-names'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import { stopOf } from '#engine/scheduler/stop-reasons'
+import { findStopReason } from '#engine/scheduler/stop-reasons'
 import type { HeldTask, TouchedTask } from '#engine/scheduler/work-calls'
 import { taskToWire } from '#engine/shard/task-output'
 import { idOf, joinKey, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
@@ -21,12 +21,18 @@ import { notFound } from '../tasks/task-calls.ts'
 import { checkTaskId } from '../tasks/task-input.ts'
 import type { WorkerGateway } from './gateway.ts'
 import { leaseTasks, leaseTtlSpan } from './lease-tasks.ts'
-import { staleLease } from './poll-stream.ts'
+import { staleLeaseError } from './poll-stream.ts'
 import { sessionLifeMs, silenceMs } from './session-life.ts'
 import type { Touched } from './shard-link.ts'
-import { missingQueues, sessionOf } from './worker-hello.ts'
-import { recordLastProgress, touchOf } from './worker-progress.ts'
-import { accepted, completed, failed, notBegun, snoozed } from './worker-reports.ts'
+import { warnOfMissingQueues, deriveSessionId } from './worker-hello.ts'
+import { recordLastProgress, buildProgressTouch } from './worker-progress.ts'
+import {
+  buildAcceptedReport,
+  buildSuccessReport,
+  buildFailureReport,
+  buildNotStartedReport,
+  buildSnoozeReport,
+} from './worker-reports.ts'
 
 type ReportRequest = Pick<RequestOf<'ReleaseTask'>, 'report'> & { readonly requestId?: string }
 type AttemptName = NonNullable<ReportRequest['report']>
@@ -45,7 +51,7 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
 
   LeaseTasks: async ({ gateway }, request, call) => ({
     assignments: await leaseTasks(gateway, request, call),
-    warnings: missingQueues(
+    warnings: warnOfMissingQueues(
       gateway.options.view,
       request.namespace || defaultNamespace,
       request.queues,
@@ -53,50 +59,52 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
   }),
 
   CompleteTask: (context, request) =>
-    end(context, request, (_, nowMs) => completed(request.completed ?? {}, nowMs)),
+    endAttempt(context, request, (_, nowMs) => buildSuccessReport(request.completed ?? {}, nowMs)),
 
   FailTask: (context, request) =>
-    end(context, request, (v, nowMs) => {
+    endAttempt(context, request, (v, nowMs) => {
       if (!request.failed) v.add('failed', 'is required: say what went wrong')
-      return failed(request.failed ?? {}, v, nowMs)
+      return buildFailureReport(request.failed ?? {}, v, nowMs)
     }),
 
   SnoozeTask: (context, request) =>
-    end(context, request, (v, nowMs) => {
+    endAttempt(context, request, (v, nowMs) => {
       if (!request.snoozed) v.add('snoozed', 'is required: say until when')
-      return snoozed(request.snoozed ?? {}, v, nowMs)
+      return buildSnoozeReport(request.snoozed ?? {}, v, nowMs)
     }),
 
   async ReleaseTask(context, request) {
-    await end(context, request, (_, nowMs) => notBegun(nowMs, 'the worker gave it back'))
+    await endAttempt(context, request, (_, nowMs) =>
+      buildNotStartedReport(nowMs, 'the worker gave it back'),
+    )
     return {}
   },
 }
 
-async function end(
+async function endAttempt(
   context: WorkerContext,
   request: ReportRequest,
   reportOf: (v: Violations, nowMs: number) => AttemptReport,
 ): Promise<Output<'CompleteTaskResponse'>> {
   const v = new Violations()
-  const held = heldOf(context, v, request)
+  const held = parseLeaseReference(context, v, request)
   const report = reportOf(v, context.gateway.options.clock.wallMs())
   v.check()
   recordLastProgress(context.gateway, held, request.report?.lastProgress)
   const touched = await context.gateway.report(undefined, held, report)
   if (touched.task === undefined) throw notFound(held.key)
-  if (!touched.isGood) throw staleLease(held, touched.task)
+  if (!touched.isGood) throw staleLeaseError(held, touched.task)
   const { task, clockMs } = touched
   return { task: taskToWire(task, { shard: held.shard, clockMs, full: false }) }
 }
 
-export function heldOf(
+export function parseLeaseReference(
   context: WorkerContext,
   v: Violations,
   { report, requestId }: ReportRequest,
 ): Held {
   checkRequestId(v, requestId)
-  if (report?.reportToken) return heldByReceiver(context, v, report)
+  if (report?.reportToken) return parseReportToken(context, v, report)
   const namespace = checkNamespace(v, 'report.namespace', report?.namespace)
   const taskId = checkTaskId(v, 'report.task_id', report?.taskId)
   const token = Number(report?.leaseToken ?? 0)
@@ -107,8 +115,8 @@ export function heldOf(
   return { key, token, shard: context.gateway.shardOf(key) }
 }
 
-function heldByReceiver(context: WorkerContext, v: Violations, report: AttemptName): Held {
-  const named = context.reportTokens.open(report.reportToken)
+function parseReportToken(context: WorkerContext, v: Violations, report: AttemptName): Held {
+  const named = context.reportTokens.verify(report.reportToken)
   if (named === undefined) {
     v.add(
       'report.report_token',
@@ -130,11 +138,11 @@ async function heartbeat(
   call: CallContext,
 ): Promise<Output<'HeartbeatTaskResponse'>> {
   const v = new Violations()
-  const held = heldOf(context, v, request)
+  const held = parseLeaseReference(context, v, request)
   const span = held.byReceiver === true ? reportSpan : ttlSpan
   const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, span)
   v.check()
-  const touch = touchOf(held, request.progress, context.gateway.options.clock.wallMs())
+  const touch = buildProgressTouch(held, request.progress, context.gateway.options.clock.wallMs())
   if (held.byReceiver === true) return await receiverHeartbeat(context, held, ttlMs, touch)
   const { key, token, shard } = held
   const { router, clock } = context.gateway.options
@@ -143,10 +151,10 @@ async function heartbeat(
   const [task] = tasks
   if (task === undefined) throw notFound(key)
   const { lease } = task
-  if (lease?.token !== token) return afterLease(context, held, task)
+  if (lease?.token !== token) return answerEndedLease(context, held, task)
   const link = context.gateway.link(shard)
   const { sessionId: id } = lease
-  const ofStream = id === sessionOf(siblingKey(key, lease.worker ?? ''))
+  const ofStream = id === deriveSessionId(siblingKey(key, lease.worker ?? ''))
   if (ofStream && ttlMs > 0) {
     throw invalid('lease_ttl', 'belongs to the stream that the task was assigned on; leave it out')
   }
@@ -156,14 +164,14 @@ async function heartbeat(
     link.touch({ type: 'touch', touch }),
   ])
   if (!renewed.isGood || touched.task?.lease?.token !== token) {
-    return afterLease(context, held, touched.task)
+    return answerEndedLease(context, held, touched.task)
   }
   // A heartbeat never extends the attempt's timeout, so cap the TTL at the time left. The shard's
   // clock does not advance while it is idle, so use this node's clock if that is later.
   const nowMs = Math.max(touched.clockMs, clock.wallMs())
   const leftMs = Math.max(0, lease.deadlineMs - nowMs)
   const trustMs = silenceMs(Math.min(renewed.ttlMs, leftMs))
-  context.gateway.pollers.renewed(held, Math.min(renewed.ttlMs, timeoutAtMs(lease) - nowMs))
+  context.gateway.pollers.recordRenewal(held, Math.min(renewed.ttlMs, timeoutAtMs(lease) - nowMs))
   return heartbeatAnswer(touched.task, token, trustMs)
 }
 
@@ -179,22 +187,22 @@ async function receiverHeartbeat(
   const attempt = { key, token, byReceiver: true } as const
   const touches = [link.touch({ type: 'touch', touch })]
   if (ttlMs > 0) {
-    const report = accepted(context.gateway.options.clock.wallMs(), ttlMs)
+    const report = buildAcceptedReport(context.gateway.options.clock.wallMs(), ttlMs)
     touches.push(link.touch({ type: 'result', result: { ...attempt, report } }))
   }
   const { task, clockMs, isGood } = (await Promise.all(touches)).at(-1) as Touched
-  if (!isGood || task?.lease === undefined) return afterLease(context, held, task)
+  if (!isGood || task?.lease === undefined) return answerEndedLease(context, held, task)
   return heartbeatAnswer(task, token, task.lease.deadlineMs - clockMs)
 }
 
 /** Answers a heartbeat for an ended lease. It throws STALE_LEASE unless the task was cancelled. */
-function afterLease(
+function answerEndedLease(
   context: WorkerContext,
   held: Held,
   task: TaskRecord | undefined,
 ): Output<'HeartbeatTaskResponse'> {
-  context.gateway.pollers.ended(held)
-  if (task?.state !== 'CANCELLED') throw staleLease(held, task)
+  context.gateway.pollers.recordLeaseEnd(held)
+  if (task?.state !== 'CANCELLED') throw staleLeaseError(held, task)
   return heartbeatAnswer(task, held.token, undefined)
 }
 
@@ -203,7 +211,7 @@ function heartbeatAnswer(
   token: number,
   ttlMs: number | undefined,
 ): Output<'HeartbeatTaskResponse'> {
-  const reason = stopOf(task, token)?.reason
+  const reason = findStopReason(task, token)?.reason
   return {
     cancelRequested: task.state === 'CANCELLED',
     leaseTtl: ttlMs === undefined ? null : toDuration(ttlMs),

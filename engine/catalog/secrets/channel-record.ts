@@ -4,7 +4,7 @@
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceRecord } from '../resource-table.ts'
 import type { Keyring } from './keyring.ts'
-import { decrypted, encodeEncrypted, publicPartOf } from './secret-records.ts'
+import { decryptMaterial, encodeEncrypted, publicPartOf } from './secret-records.ts'
 
 export type ChannelMessage = MessageOutputs['NotificationChannel']
 
@@ -16,13 +16,13 @@ export function encodeChannel(keyring: Keyring, key: string, channel: ChannelMes
   return encodeEncrypted(keyring, { kind: 'channel', key }, { open, material })
 }
 
-export function shownChannel(record: ResourceRecord): ChannelMessage {
+export function decodePublicChannel(record: ResourceRecord): ChannelMessage {
   return channelCodec.decode(publicPartOf(record))
 }
 
 /** Decrypts the channel, including its secrets. Throws a DecryptionError if that fails. */
-export function channelOf(keyring: Keyring, record: ResourceRecord): ChannelMessage {
-  return channelCodec.decode(decrypted(keyring, record))
+export function decryptChannel(keyring: Keyring, record: ResourceRecord): ChannelMessage {
+  return channelCodec.decode(decryptMaterial(keyring, record))
 }
 
 /** Clears the secret fields, which the API marks as INPUT_ONLY. */

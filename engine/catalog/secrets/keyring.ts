@@ -50,10 +50,10 @@ export class Keyring {
   encrypt(name: string, plain: Uint8Array): Encrypted {
     const keyId = this.#current
     const key = this.#keys.get(keyId ?? '')
-    if (keyId === undefined || key === undefined) throw this.lacksKey()
+    if (keyId === undefined || key === undefined) throw this.createMissingKeyError()
     const nonce = drawBytes(this.#random, nonceBytes)
     const encryptor = createCipheriv(cipher, key, nonce)
-    encryptor.setAAD(bindingOf(name))
+    encryptor.setAAD(toAssociatedData(name))
     const sealed = Buffer.concat([encryptor.update(plain), encryptor.final()])
     return { keyId, nonce, sealed, tag: encryptor.getAuthTag() }
   }
@@ -68,7 +68,7 @@ export class Keyring {
       )
     }
     const decryptor = createDecipheriv(cipher, key, nonce, { authTagLength: 16 })
-    decryptor.setAAD(bindingOf(name))
+    decryptor.setAAD(toAssociatedData(name))
     decryptor.setAuthTag(tag)
     try {
       return Buffer.concat([decryptor.update(sealed), decryptor.final()])
@@ -81,15 +81,15 @@ export class Keyring {
   /** Derives a key for another purpose from the current key. Returns undefined if there is none. */
   derive(purpose: string): Uint8Array | undefined {
     const key = this.#keys.get(this.#current ?? '')
-    return key === undefined ? undefined : derived(key, purpose)
+    return key === undefined ? undefined : deriveKey(key, purpose)
   }
 
   /** Derives one key for the purpose from the current key, and one from each old key. */
   deriveAll(purpose: string): Uint8Array[] {
-    return [...this.#keys.values()].map((key) => derived(key, purpose))
+    return [...this.#keys.values()].map((key) => deriveKey(key, purpose))
   }
 
-  lacksKey(): SchedulerError {
+  createMissingKeyError(): SchedulerError {
     return new SchedulerError(
       'NOT_CONFIGURED',
       'this node has no key to encrypt secrets with: give all nodes the same file in ' +
@@ -118,10 +118,10 @@ export class Keyring {
 }
 
 /** Returns the associated data that binds a ciphertext to its resource's name (EGRESS-4). */
-function bindingOf(name: string): Uint8Array {
+function toAssociatedData(name: string): Uint8Array {
   return Buffer.from(name)
 }
 
-function derived(key: Uint8Array, purpose: string): Uint8Array {
+function deriveKey(key: Uint8Array, purpose: string): Uint8Array {
   return createHmac('sha256', key).update(purpose).digest()
 }

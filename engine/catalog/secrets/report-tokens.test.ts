@@ -15,10 +15,10 @@ const tokensOf = (keyFile: string | undefined, ...oldKeyFiles: string[]): Report
 const attempt = { key: 'default/order.5@2026-01-01T00:00:00Z', token: 77 }
 
 test('a token names its attempt, at every node that has the key, and no other attempt (EGRESS-6)', () => {
-  const text = tokensOf('a').of(attempt) ?? ''
+  const text = tokensOf('a').create(attempt) ?? ''
   assert.match(text, /^[\x21-\x7e]+$/, 'it fits into a header')
-  assert.deepEqual(tokensOf('a').open(text), attempt)
-  assert.deepEqual(tokensOf('b', 'a').open(text), attempt, 'the key was changed since')
+  assert.deepEqual(tokensOf('a').verify(text), attempt)
+  assert.deepEqual(tokensOf('b', 'a').verify(text), attempt, 'the key was changed since')
   const forged = [
     text.replace('/77/', '/78/'),
     text.replace('order.5', 'order.6'),
@@ -28,10 +28,10 @@ test('a token names its attempt, at every node that has the key, and no other at
     '',
     'x',
   ]
-  for (const one of forged) assert.equal(tokensOf('a').open(one), undefined, one)
-  assert.equal(tokensOf('b').open(text), undefined)
+  for (const one of forged) assert.equal(tokensOf('a').verify(one), undefined, one)
+  assert.equal(tokensOf('b').verify(text), undefined)
 })
 
 test('without a key there are no tokens', () => {
-  assert.equal(tokensOf(undefined).of(attempt), undefined)
+  assert.equal(tokensOf(undefined).create(attempt), undefined)
 })

@@ -34,25 +34,25 @@ export class ReportTokens {
   }
 
   /** Creates the token for an attempt. Returns undefined if the node has no key file. */
-  of({ key, token }: ReportedAttempt): string | undefined {
+  create({ key, token }: ReportedAttempt): string | undefined {
     if (this.#current === undefined) return undefined
     const text = `${key}/${token}`
-    return `${text}/${macOf(this.#current, text)}`
+    return `${text}/${computeMac(this.#current, text)}`
   }
 
   /** Returns the token's attempt, or undefined if the token is invalid or its key was retired. */
-  open(text: string): ReportedAttempt | undefined {
+  verify(text: string): ReportedAttempt | undefined {
     const match = /^([^/]+\/[^/]+)\/(\d{1,16})\/([\w-]+)$/.exec(text)
     if (match === null) return undefined
     const [, key = '', token = '', mac = ''] = match
     if (mac.length !== macChars) return undefined
     const isRight = this.#all.some((hmac) =>
-      timingSafeEqual(Buffer.from(macOf(hmac, `${key}/${token}`)), Buffer.from(mac)),
+      timingSafeEqual(Buffer.from(computeMac(hmac, `${key}/${token}`)), Buffer.from(mac)),
     )
     return isRight ? { key, token: Number(token) } : undefined
   }
 }
 
-function macOf(hmac: Hmac, text: string): string {
+function computeMac(hmac: Hmac, text: string): string {
   return hmac.digest(text, noBytes, 'base64url').slice(0, macChars)
 }

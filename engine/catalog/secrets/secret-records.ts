@@ -23,7 +23,8 @@ const signingCodec = internalCodec<{ secrets: readonly SigningSecret[] }>('Signi
 const credentialCodec = apiCodec('Credential')
 const secretCodec = apiCodec('WebhookSecret')
 
-const nameOf = ({ kind, key }: Pick<ResourceRecord, 'kind' | 'key'>): string => `${kind} ${key}`
+const toResourceName = ({ kind, key }: Pick<ResourceRecord, 'kind' | 'key'>): string =>
+  `${kind} ${key}`
 
 export function encodeSecret(
   keyring: Keyring,
@@ -50,32 +51,35 @@ export function encodeEncrypted(
   name: Pick<ResourceRecord, 'kind' | 'key'>,
   { open, material }: { readonly open: Uint8Array; readonly material: Uint8Array },
 ): Uint8Array {
-  return recordCodec.encode({ open, ...keyring.encrypt(nameOf(name), material) })
+  return recordCodec.encode({ open, ...keyring.encrypt(toResourceName(name), material) })
 }
 
 export function publicPartOf(record: ResourceRecord): Uint8Array {
   return recordCodec.decode(record.value).open
 }
 
-export function shownSecret(record: ResourceRecord): WebhookSecretMessage {
+export function decodePublicSecret(record: ResourceRecord): WebhookSecretMessage {
   return secretCodec.decode(publicPartOf(record))
 }
 
-export function shownCredential(record: ResourceRecord): CredentialMessage {
+export function decodePublicCredential(record: ResourceRecord): CredentialMessage {
   return credentialCodec.decode(publicPartOf(record))
 }
 
 /** Decrypts a record's signing secrets. Throws a DecryptionError if that fails. */
-export function signingSecretsOf(
+export function decryptSigningSecrets(
   keyring: Keyring,
   record: ResourceRecord,
 ): readonly SigningSecret[] {
-  return signingCodec.decode(decrypted(keyring, record)).secrets
+  return signingCodec.decode(decryptMaterial(keyring, record)).secrets
 }
 
 /** Decrypts a credential, including its secret fields. Throws a DecryptionError if that fails. */
-export function credentialOf(keyring: Keyring, record: ResourceRecord): CredentialMessage {
-  return credentialCodec.decode(decrypted(keyring, record))
+export function decryptCredentialRecord(
+  keyring: Keyring,
+  record: ResourceRecord,
+): CredentialMessage {
+  return credentialCodec.decode(decryptMaterial(keyring, record))
 }
 
 /** Counts a namespace's secrets and credentials, which must be deleted before the namespace. */
@@ -85,8 +89,8 @@ export function secretCount(table: ResourceReader, namespace: string): number {
 }
 
 /** Decrypts a record's material. Throws a DecryptionError if that fails. */
-export function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
-  return keyring.decrypt(nameOf(record), recordCodec.decode(record.value))
+export function decryptMaterial(keyring: Keyring, record: ResourceRecord): Uint8Array {
+  return keyring.decrypt(toResourceName(record), recordCodec.decode(record.value))
 }
 
 /** Returns the id of the key that the material is encrypted with. */
@@ -94,24 +98,24 @@ export function encryptionKeyIdOf(record: ResourceRecord): string {
   return recordCodec.decode(record.value).keyId
 }
 
-export function encryptedRecords(table: ResourceReader): ResourceRecord[] {
+export function listEncryptedRecords(table: ResourceReader): ResourceRecord[] {
   return (['secret', 'credential', 'channel'] as const).flatMap((kind) => table.list(kind))
 }
 
 /** Returns the sorted ids of the keys that stored records need and the keyring lacks. */
-export function missingKeyIds(keyring: Keyring, table: ResourceReader): string[] {
-  const ids = new Set(encryptedRecords(table).map(keyIdOf))
+export function findMissingKeyIds(keyring: Keyring, table: ResourceReader): string[] {
+  const ids = new Set(listEncryptedRecords(table).map(keyIdOf))
   return [...ids].filter((id) => !keyring.has(id)).sort()
 }
 
 const keyIdOf = memoized(encryptionKeyIdOf)
 
 /** Re-encrypts the record under the current key. Throws a DecryptionError. */
-export function reencrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
+export function reencryptRecord(keyring: Keyring, record: ResourceRecord): Uint8Array {
   const { open } = recordCodec.decode(record.value)
   return recordCodec.encode({
     open,
-    ...keyring.encrypt(nameOf(record), decrypted(keyring, record)),
+    ...keyring.encrypt(toResourceName(record), decryptMaterial(keyring, record)),
   })
 }
 

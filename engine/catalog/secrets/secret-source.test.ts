@@ -9,7 +9,7 @@ import { ConfigError } from '#engine/kernel/config'
 import { apiCodec } from '#proto'
 import { type ResourceKind, ResourceTable } from '../resource-table.ts'
 import { DecryptionError, Keyring } from './keyring.ts'
-import { encodeCredential, encodeSecret, shownCredential } from './secret-records.ts'
+import { encodeCredential, encodeSecret, decodePublicCredential } from './secret-records.ts'
 import { StoredSecrets } from './secret-source.ts'
 import { makeSigningSecret } from './signing-key.ts'
 
@@ -59,7 +59,7 @@ test('a credential is encrypted at rest, shown without its material, and decrypt
     !Buffer.from(record.value).includes(password),
     'the record does not hold it in the open',
   )
-  assert.deepEqual(shownCredential(record).basic, { username: 'me', password: '' })
+  assert.deepEqual(decodePublicCredential(record).basic, { username: 'me', password: '' })
   assert.deepEqual(secrets.credential('default', 'mail'), {
     allowedHosts: ['*.example.com'],
     material: { type: 'basic', username: 'me', password },

@@ -8,14 +8,18 @@ import type { ResourceReader } from '../resource-store.ts'
 import type { ResourceRecord } from '../resource-table.ts'
 import { DecryptionError, type Keyring } from './keyring.ts'
 import { ReportTokens } from './report-tokens.ts'
-import { type CredentialMessage, credentialOf, signingSecretsOf } from './secret-records.ts'
+import {
+  type CredentialMessage,
+  decryptCredentialRecord,
+  decryptSigningSecrets,
+} from './secret-records.ts'
 import { parseSigningKey, type SigningKey } from './signing-key.ts'
 
 export type { SigningKey } from './signing-key.ts'
 
 export interface SecretSource {
   /** Returns a credential, or undefined if it does not exist. It can throw a DecryptionError. */
-  credential(namespace: string, id: string): OpenCredential | undefined
+  credential(namespace: string, id: string): DecryptedCredential | undefined
   /**
    * Returns a secret's unexpired keys, the newest first, or undefined if the secret does not exist.
    * It can throw a DecryptionError.
@@ -23,7 +27,7 @@ export interface SecretSource {
   signingKeys(namespace: string, id: string): readonly SigningKey[] | undefined
 }
 
-export type OpenCredential = {
+export type DecryptedCredential = {
   /** The hosts that it may be sent to, such as `*.example.com`. An empty list allows all. */
   readonly allowedHosts: readonly string[]
   readonly material: CredentialMaterial
@@ -48,7 +52,7 @@ export class StoredSecrets implements SecretSource {
   readonly reportTokens: ReportTokens
   readonly #clock: Clock
   readonly #table: () => ResourceReader
-  readonly #credentialOf: (record: ResourceRecord) => OpenCredential
+  readonly #credentialOf: (record: ResourceRecord) => DecryptedCredential
   readonly #keysOf: (record: ResourceRecord) => CachedKeys
 
   /** `table` is a function, because the metadata group may start later. */
@@ -60,7 +64,7 @@ export class StoredSecrets implements SecretSource {
     this.#keysOf = memoized((record) => decryptKeys(parts.keyring, record))
   }
 
-  credential(namespace: string, id: string): OpenCredential | undefined {
+  credential(namespace: string, id: string): DecryptedCredential | undefined {
     const record = this.#table().get('credential', joinKey(namespace, id))
     return record && this.#credentialOf(record)
   }
@@ -82,15 +86,15 @@ function dropExpired(cached: CachedKeys, nowMs: number): void {
 }
 
 function decryptKeys(keyring: Keyring, record: ResourceRecord): CachedKeys {
-  const keys = signingSecretsOf(keyring, record).map(({ text, untilMs }) => ({
+  const keys = decryptSigningSecrets(keyring, record).map(({ text, untilMs }) => ({
     key: parseSigningKey(text),
     untilMs: untilMs === 0 ? Infinity : untilMs,
   }))
   return { keys, current: [], untilMs: 0 }
 }
 
-function decryptCredential(keyring: Keyring, record: ResourceRecord): OpenCredential {
-  const credential = credentialOf(keyring, record)
+function decryptCredential(keyring: Keyring, record: ResourceRecord): DecryptedCredential {
+  const credential = decryptCredentialRecord(keyring, record)
   const type = materialTypes.find((name) => credential[name])
   if (type === undefined) {
     throw new DecryptionError(

@@ -6,10 +6,10 @@ import { createHmac, createPublicKey, verify } from 'node:crypto'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import {
-  fingerprintOf,
+  computeFingerprint,
   makeSigningSecret,
   parseSigningKey,
-  receiverKeyOf,
+  deriveVerificationKey,
   SigningKeyError,
 } from './signing-key.ts'
 
@@ -30,8 +30,8 @@ test('signs as the published vectors of Standard Webhooks say', () => {
     ed25519,
     'v1a,hnO3f9T8Ytu9HwrXslvumlUpqtNVqkhqw/enGzPCXe5BdqzCInXqYXFymVJaA7AZdpXwVLPo3mNl8EM+m7TBAg==',
   )
-  assert.equal(receiverKeyOf(pair), publicKey)
-  assert.equal(receiverKeyOf(symmetric), symmetric)
+  assert.equal(deriveVerificationKey(pair), publicKey)
+  assert.equal(deriveVerificationKey(symmetric), symmetric)
 })
 
 test('secrets of all lengths and bodies of all sizes give what createHmac gives', () => {
@@ -51,7 +51,7 @@ test('secrets of all lengths and bodies of all sizes give what createHmac gives'
 
 test('a pair that is made here signs what its public half verifies', () => {
   const text = makeSigningSecret('ED25519', createPrng(1).range)
-  const raw = Buffer.from(receiverKeyOf(text).slice('whpk_'.length), 'base64')
+  const raw = Buffer.from(deriveVerificationKey(text).slice('whpk_'.length), 'base64')
   const key = createPublicKey({
     key: Buffer.concat([Buffer.from('302a300506032b6570032100', 'hex'), raw]),
     format: 'der',
@@ -69,9 +69,9 @@ test('a pair that is made here signs what its public half verifies', () => {
 
 test('fingerprints are of what the receiver holds', () => {
   const text = makeSigningSecret('HMAC_SHA256', createPrng(1).range)
-  assert.match(fingerprintOf(text), /^[0-9a-f]{8}$/)
-  assert.equal(fingerprintOf(pair), fingerprintOf(publicKey))
-  assert.notEqual(fingerprintOf(text), fingerprintOf(symmetric))
+  assert.match(computeFingerprint(text), /^[0-9a-f]{8}$/)
+  assert.equal(computeFingerprint(pair), computeFingerprint(publicKey))
+  assert.notEqual(computeFingerprint(text), computeFingerprint(symmetric))
 })
 
 test('what is no secret is refused, and not repeated in the message', () => {

@@ -42,8 +42,8 @@ const base64Form = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}
 
 /** Parses a secret. It throws a {@link SigningKeyError}, whose message never quotes the text. */
 export function parseSigningKey(text: string): SigningKey {
-  if (text.startsWith(secretPrefixes.HMAC_SHA256)) return hmacKey(text)
-  if (text.startsWith(secretPrefixes.ED25519)) return ed25519Key(text)
+  if (text.startsWith(secretPrefixes.HMAC_SHA256)) return parseHmacKey(text)
+  if (text.startsWith(secretPrefixes.ED25519)) return parseEd25519Key(text)
   throw new SigningKeyError('must begin with whsec_ or whsk_, followed by base64')
 }
 
@@ -51,19 +51,19 @@ export function parseSigningKey(text: string): SigningKey {
 export function makeSigningSecret(algorithm: SigningAlgorithm, random: RandomInt): string {
   const isHmac = algorithm === 'HMAC_SHA256'
   const drawn = drawBytes(random, isHmac ? hmacBytesMade : seedBytes)
-  const bytes = isHmac ? drawn : Buffer.concat([drawn, publicBytes(keyOfSeed(drawn))])
+  const bytes = isHmac ? drawn : Buffer.concat([drawn, exportPublicBytes(createKeyFromSeed(drawn))])
   return secretPrefixes[algorithm] + bytes.toString('base64')
 }
 
 /** Returns the receiver's verification key: the HMAC secret itself, or the Ed25519 public key. */
-export function receiverKeyOf(text: string): string {
+export function deriveVerificationKey(text: string): string {
   if (!text.startsWith(secretPrefixes.ED25519)) return text
-  return publicPrefix + publicBytes(privateKeyOf(text)).toString('base64')
+  return publicPrefix + exportPublicBytes(parsePrivateKey(text)).toString('base64')
 }
 
 /** Returns the first 8 hexadecimal digits of the SHA-256 of the verification key's bytes. */
-export function fingerprintOf(text: string): string {
-  const shown = receiverKeyOf(text)
+export function computeFingerprint(text: string): string {
+  const shown = deriveVerificationKey(text)
   const bytes = Buffer.from(shown.slice(shown.indexOf('_') + 1), 'base64')
   return createHash('sha256').update(bytes).digest('hex').slice(0, 8)
 }
@@ -72,14 +72,14 @@ export function drawBytes(random: RandomInt, count: number): Buffer {
   return Buffer.from(Array.from({ length: count }, () => random(0, 256)))
 }
 
-function decoded(text: string, prefix: string): Buffer {
+function decodeKeyBytes(text: string, prefix: string): Buffer {
   const base64 = text.slice(prefix.length)
   if (!base64Form.test(base64)) throw new SigningKeyError(`must have valid base64 after ${prefix}`)
   return Buffer.from(base64, 'base64')
 }
 
-function hmacKey(text: string): SigningKey {
-  const key = decoded(text, secretPrefixes.HMAC_SHA256)
+function parseHmacKey(text: string): SigningKey {
+  const key = decodeKeyBytes(text, secretPrefixes.HMAC_SHA256)
   if (key.length < hmacBytesMin || key.length > hmacBytesMax) {
     const range = `${hmacBytesMin} to ${hmacBytesMax}`
     throw new SigningKeyError(`holds ${key.length} bytes: a whsec_ secret has ${range}`)
@@ -92,8 +92,8 @@ function hmacKey(text: string): SigningKey {
   }
 }
 
-function ed25519Key(text: string): SigningKey {
-  const key = privateKeyOf(text)
+function parseEd25519Key(text: string): SigningKey {
+  const key = parsePrivateKey(text)
   return {
     algorithm: 'ED25519',
     text,
@@ -108,23 +108,23 @@ function ed25519Key(text: string): SigningKey {
 const keyFrame = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /** Parses a private key of 32 bytes, or of 64 with the public key appended, as most tools write. */
-function privateKeyOf(text: string): KeyObject {
-  const bytes = decoded(text, secretPrefixes.ED25519)
+function parsePrivateKey(text: string): KeyObject {
+  const bytes = decodeKeyBytes(text, secretPrefixes.ED25519)
   if (bytes.length !== seedBytes && bytes.length !== 2 * seedBytes) {
     throw new SigningKeyError(`holds ${bytes.length} bytes: a whsk_ key has 32, or 64 as a pair`)
   }
-  const key = keyOfSeed(bytes.subarray(0, seedBytes))
+  const key = createKeyFromSeed(bytes.subarray(0, seedBytes))
   const rest = bytes.subarray(seedBytes)
-  if (rest.length > 0 && !publicBytes(key).equals(rest)) {
+  if (rest.length > 0 && !exportPublicBytes(key).equals(rest)) {
     throw new SigningKeyError('is not a key pair: its public key does not match its private key')
   }
   return key
 }
 
-function keyOfSeed(seed: Uint8Array): KeyObject {
+function createKeyFromSeed(seed: Uint8Array): KeyObject {
   return createPrivateKey({ key: Buffer.concat([keyFrame, seed]), format: 'der', type: 'pkcs8' })
 }
 
-function publicBytes(key: KeyObject): Buffer {
+function exportPublicBytes(key: KeyObject): Buffer {
   return createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(-seedBytes)
 }

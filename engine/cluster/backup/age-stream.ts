@@ -14,7 +14,7 @@ export class AgeError extends Error {
 }
 
 /** Encrypts to `recipients`, or decrypts with `identities`. The stream has backpressure. */
-export async function* throughAge(
+export async function* pipeThroughAge(
   keys: AgeKeys,
   input: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

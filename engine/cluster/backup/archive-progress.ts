@@ -16,16 +16,19 @@ export interface Span {
 }
 
 /** The progress of all Raft groups. Its property names are stored and sent between nodes. */
-export interface ArchiveReach {
+export interface ArchiveProgressReport {
   /** Identifies the archive by its backup location and the id of the backup schedule. */
   readonly archive: string
   readonly spans: readonly (readonly [group: number, span: Span])[]
 }
 
-export type ExchangeReach = (peer: NodeId, own: ArchiveReach) => Promise<ArchiveReach | undefined>
+export type ExchangeProgress = (
+  peer: NodeId,
+  own: ArchiveProgressReport,
+) => Promise<ArchiveProgressReport | undefined>
 
 /** Merges two spans that overlap or are adjacent. If there is a gap, only the later one is kept. */
-export function joined(one: Span, other: Span): Span {
+export function mergeSpans(one: Span, other: Span): Span {
   const [earlier, later] = one.last <= other.last ? [one, other] : [other, one]
   const after = later.after > earlier.last ? later.after : Math.min(one.after, other.after)
   return { after, last: later.last, completeMs: Math.max(one.completeMs, other.completeMs) }
@@ -40,13 +43,13 @@ export class ArchiveProgress {
   constructor(store: StateStore) {
     this.store = store
     const text = readValue(store, 'archived')
-    const stored = text === undefined ? undefined : (JSON.parse(text) as ArchiveReach)
+    const stored = text === undefined ? undefined : (JSON.parse(text) as ArchiveProgressReport)
     this.archive = stored?.archive ?? ''
     this.spans = new Map(stored?.spans)
     this.saved = new Map(this.spans)
   }
 
-  get reach(): ArchiveReach {
+  get report(): ArchiveProgressReport {
     return { archive: this.archive, spans: [...this.spans] }
   }
 
@@ -63,19 +66,19 @@ export class ArchiveProgress {
   }
 
   /** Switches to `archive`, and discards the progress if it belonged to a different one. */
-  follow(archive: string): void {
+  switchTo(archive: string): void {
     if (archive === this.archive) return
     this.archive = archive
     this.spans = new Map()
   }
 
   /** Merges reported progress, and returns the Raft groups whose span has advanced. */
-  learn({ archive, spans }: ArchiveReach): number[] {
+  merge({ archive, spans }: ArchiveProgressReport): number[] {
     if (archive !== this.archive) return []
     const advanced: number[] = []
     for (const [raftGroup, span] of spans) {
       const before = this.spans.get(raftGroup)
-      const now = joined(before ?? span, span)
+      const now = mergeSpans(before ?? span, span)
       this.spans.set(raftGroup, now)
       if (now.last !== before?.last || now.completeMs !== before.completeMs)
         advanced.push(raftGroup)
@@ -85,7 +88,7 @@ export class ArchiveProgress {
 
   /** Saves the progress. It skips the write if only times have changed. */
   async save(): Promise<void> {
-    const { reach } = this
+    const { report: reach } = this
     if (reach.spans.every(([raftGroup, { last }]) => last === this.saved.get(raftGroup)?.last))
       return
     await writeValues(this.store, { archived: JSON.stringify(reach) })

@@ -17,18 +17,18 @@ import {
   type RunWithEntries,
   type Segment,
   type SegmentHeader,
-  type SegmentPlace,
-  segmentPlace,
+  type SegmentPath,
+  buildSegmentPath,
   unwrapKey,
 } from './archive-segment.ts'
 import type { Manifest } from './backup-folder.ts'
-import { type BackupStore, pathOf } from './backup-store.ts'
+import { type BackupStore, formatBackupPath } from './backup-store.ts'
 import { BackupDamageError, type PartSummary } from './part-file.ts'
 
 /** The number of segments read concurrently. Most are small, and each costs a round trip. */
 const readAheadMax = 8
 
-interface SurveyedSegment extends SegmentPlace {
+interface SurveyedSegment extends SegmentPath {
   readonly header: SegmentHeader
 }
 
@@ -62,12 +62,12 @@ export async function surveyArchive(
 ): Promise<ArchiveSurvey | undefined> {
   const segments: SurveyedSegment[] = []
   const problems: string[] = []
-  const look = (place: SegmentPlace): Promise<SurveyedSegment | BackupDamageError> =>
+  const readHeader = (place: SegmentPath): Promise<SurveyedSegment | BackupDamageError> =>
     readSegment(store, place).then(
       ({ header }) => ({ ...place, header }),
       (error: unknown) => (error instanceof BackupDamageError ? error : Promise.reject(error)),
     )
-  for await (const found of readAhead(await placesAfter(store, manifest), look)) {
+  for await (const found of readAhead(await listSegmentsAfter(store, manifest), readHeader)) {
     if (found instanceof BackupDamageError) problems.push(found.message)
     else segments.push(found)
   }
@@ -77,7 +77,7 @@ export async function surveyArchive(
     ({ group }) => group,
   )
   const raftGroups = manifest.parts.map((part) =>
-    reachOf(manifest, part, runs.get(part.group) ?? []),
+    computeReach(manifest, part, runs.get(part.group) ?? []),
   )
   for (const [raftGroup, { last, highest, completeMs }] of raftGroups.entries()) {
     if (highest === last) continue
@@ -89,11 +89,11 @@ export async function surveyArchive(
   return { segments, groups: raftGroups, endMs, problems }
 }
 
-async function placesAfter(store: BackupStore, manifest: Manifest): Promise<SegmentPlace[]> {
+async function listSegmentsAfter(store: BackupStore, manifest: Manifest): Promise<SegmentPath[]> {
   const { scheduleId, createdMs } = manifest
   if (scheduleId === undefined) return []
-  const first = segmentPlace(scheduleId, createdMs - namingSlackMs)
-  const places: SegmentPlace[] = []
+  const first = buildSegmentPath(scheduleId, createdMs - namingSlackMs)
+  const places: SegmentPath[] = []
   for (const folder of await store.folders()) {
     if (!isArchiveFolder(folder, scheduleId) || folder < first.folder) continue
     for (const { name } of await store.files(folder)) {
@@ -104,7 +104,11 @@ async function placesAfter(store: BackupStore, manifest: Manifest): Promise<Segm
 }
 
 /** Computes how far the runs continue a snapshot without a gap (ARCHIVE-6). */
-function reachOf({ createdMs }: Manifest, part: PartSummary, runs: readonly Run[]): RaftGroupReach {
+function computeReach(
+  { createdMs }: Manifest,
+  part: PartSummary,
+  runs: readonly Run[],
+): RaftGroupReach {
   let [last, highest, completeMs] = [part.index, part.index, createdMs]
   for (const run of runs.toSorted((a, b) => a.after - b.after)) {
     highest = Math.max(highest, run.last)
@@ -137,7 +141,7 @@ export class ArchiveReader {
    * Yields the runs that follow the given log index of each Raft group in `from`. There are no gaps
    * between the runs, but they may overlap, so an entry may be yielded twice.
    */
-  async *continuing(from: ReadonlyMap<number, number>): AsyncGenerator<ArchivedRun> {
+  async *readRunsAfter(from: ReadonlyMap<number, number>): AsyncGenerator<ArchivedRun> {
     const reached = new Map(from)
     const taken = new Set<Run>()
     const take = (run: Run): boolean => {
@@ -153,19 +157,19 @@ export class ArchiveReader {
     // repeat until a pass finds nothing new.
     for (let count = -1; count < taken.size; ) {
       count = taken.size
-      yield* this.runsWhere(take)
+      yield* this.readRunsWhere(take)
     }
   }
 
   /** Calls `isWanted` for every run in segment order, and then reads and yields the wanted ones. */
-  async *runsWhere(isWanted: (run: Run) => boolean): AsyncGenerator<ArchivedRun> {
+  async *readRunsWhere(isWanted: (run: Run) => boolean): AsyncGenerator<ArchivedRun> {
     const wanted = this.survey.segments
       .map((segment) => ({ segment, picks: segment.header.runs.map(isWanted) }))
       .filter(({ picks }) => picks.includes(true))
     const read = async ({ segment, picks }: (typeof wanted)[number]): Promise<ArchivedRun[]> => {
-      const path = pathOf(this.store, segment.folder, segment.name)
+      const path = formatBackupPath(this.store, segment.folder, segment.name)
       const { header, open } = await readSegment(this.store, segment)
-      const runs = open(await this.keyOf(header, path)).filter((_, at) => picks[at])
+      const runs = open(await this.unwrapSegmentKey(header, path)).filter((_, at) => picks[at])
       return runs.map((run) => ({ ...run, cutMs: header.cutMs, path }))
     }
     for await (const runs of readAhead(wanted, read)) yield* runs
@@ -174,15 +178,18 @@ export class ArchiveReader {
   /** Throws unless this build, with these keys, can read all segments. */
   async assertReadable(): Promise<void> {
     for (const { folder, name, header } of this.survey.segments) {
-      const path = pathOf(this.store, folder, name)
+      const path = formatBackupPath(this.store, folder, name)
       if (header.level > commandLevel) {
         throw new Error(`${path} was written by a newer schedd; restore with that version`)
       }
-      await this.keyOf(header, path)
+      await this.unwrapSegmentKey(header, path)
     }
   }
 
-  private keyOf({ encryption }: SegmentHeader, path: string): Promise<Buffer> | undefined {
+  private unwrapSegmentKey(
+    { encryption }: SegmentHeader,
+    path: string,
+  ): Promise<Buffer> | undefined {
     if (encryption === undefined) return undefined
     if (this.identities === undefined) throw new Error(`${path} is encrypted: give --identity`)
     const { wrappedKey } = encryption
@@ -196,8 +203,11 @@ export class ArchiveReader {
   }
 }
 
-async function readSegment(store: BackupStore, { folder, name }: SegmentPlace): Promise<Segment> {
-  return decodeSegment(await buffer(store.read(folder, name)), pathOf(store, folder, name))
+async function readSegment(store: BackupStore, { folder, name }: SegmentPath): Promise<Segment> {
+  return decodeSegment(
+    await buffer(store.read(folder, name)),
+    formatBackupPath(store, folder, name),
+  )
 }
 
 /** Reads items in concurrent batches, and yields the results in the order of `items`. */

@@ -16,8 +16,8 @@ import type { LogIndex, Term } from '#base/brand'
 import type { RandomInt } from '#base/prng'
 import { drawBytes } from '#engine/catalog/secrets/signing-key'
 import type { Entry } from '#raft/core'
-import { throughAge } from './age-stream.ts'
-import { flaw } from './part-file.ts'
+import { pipeThroughAge } from './age-stream.ts'
+import { createDamageError } from './part-file.ts'
 
 const magic = Buffer.from('SCHEDLOG\x01', 'latin1')
 const headerAt = magic.length + 4
@@ -65,15 +65,15 @@ export async function newSegmentKey(
   random: RandomInt,
 ): Promise<SegmentKey> {
   const key = drawBytes(random, 32)
-  const wrapped = await buffer(throughAge({ recipients }, only(key)))
+  const wrapped = await buffer(pipeThroughAge({ recipients }, toStream(key)))
   return { key, wrappedKey: wrapped.toString('base64'), random }
 }
 
 export function unwrapKey(wrappedKey: string, identities: readonly string[]): Promise<Buffer> {
-  return buffer(throughAge({ identities }, only(Buffer.from(wrappedKey, 'base64'))))
+  return buffer(pipeThroughAge({ identities }, toStream(Buffer.from(wrappedKey, 'base64'))))
 }
 
-async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+async function* toStream(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes
 }
 
@@ -130,10 +130,10 @@ export interface Segment {
 export function decodeSegment(file: Buffer, path: string): Segment {
   const end = file.length - 4
   if (end < headerAt || crc32(file.subarray(0, end)) !== file.readUInt32BE(end)) {
-    throw flaw(path, 'it fails its checksum')
+    throw createDamageError(path, 'it fails its checksum')
   }
   if (!file.subarray(0, magic.length).equals(magic)) {
-    throw flaw(path, 'it is not an archive segment that this version can read')
+    throw createDamageError(path, 'it is not an archive segment that this version can read')
   }
   const bodyAt = headerAt + file.readUInt32BE(magic.length)
   const headerBytes = file.subarray(headerAt, bodyAt)
@@ -147,7 +147,7 @@ export function decodeSegment(file: Buffer, path: string): Segment {
     try {
       decryptor.final()
     } catch {
-      throw flaw(path, 'it was changed after its encryption')
+      throw createDamageError(path, 'it was changed after its encryption')
     }
     return decodeRuns(header, body)
   }
@@ -174,7 +174,7 @@ function decodeRuns({ runs }: SegmentHeader, body: Buffer): RunWithEntries[] {
 
 // ----------------------------------------------------------------------------------------- names
 
-export interface SegmentPlace {
+export interface SegmentPath {
   readonly folder: string
   readonly name: string
 }
@@ -186,7 +186,7 @@ export const namingSlackMs: number = 5 * 60_000
  * Builds a segment's folder and file name, both of which sort by time. An example is
  * `archive-1a2b3c4d-20261127T13/20261127T132600.123Z-node-2-9f3a11c0.log`.
  */
-export function segmentPlace(scheduleId: string, atMs: number, writer = ''): SegmentPlace {
+export function buildSegmentPath(scheduleId: string, atMs: number, writer = ''): SegmentPath {
   const time = new Date(atMs).toISOString().replaceAll(/[-:]/g, '')
   return { folder: `archive-${scheduleId}-${time.slice(0, 11)}`, name: `${time}-${writer}.log` }
 }

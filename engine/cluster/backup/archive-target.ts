@@ -12,12 +12,18 @@ import {
   newSegmentKey,
   type RunWithEntries,
   type SegmentKey,
-  segmentPlace,
+  buildSegmentPath,
 } from './archive-segment.ts'
-import { ignoreDamage, type Manifest, readBegun, readManifest, timeOfId } from './backup-folder.ts'
+import {
+  ignoreDamage,
+  type Manifest,
+  readStartMarker,
+  readManifest,
+  parseBackupTime,
+} from './backup-folder.ts'
 import type { BackupStore } from './backup-store.ts'
 
-export interface SegmentOrder {
+export interface SegmentRequest {
   readonly schedule: BackupSchedule
   readonly recipients: readonly string[]
   readonly node: number
@@ -35,24 +41,24 @@ export class ArchiveTarget {
   private prepared = ''
   private key: SegmentKey | undefined
 
-  async lookAtBase(store: BackupStore, id: string): Promise<void> {
+  async loadBaseManifest(store: BackupStore, id: string): Promise<void> {
     if (id === '' || (this.base?.id === id && this.base.manifest !== undefined)) return
     this.base = { id, manifest: await readManifest(store, id).catch(ignoreDamage) }
   }
 
-  async write(store: BackupStore, order: SegmentOrder): Promise<void> {
+  async write(store: BackupStore, order: SegmentRequest): Promise<void> {
     const { schedule, recipients, node, random, cutMs, runs } = order
     const ids = [schedule.succeededId, schedule.running?.backupId ?? ''].filter((id) => id !== '')
     // Readers only look for segments from the backup's time on, so do not use an earlier name even
     // if this node's clock is behind.
-    const namedMs = Math.max(cutMs, ...ids.map(timeOfId))
+    const namedMs = Math.max(cutMs, ...ids.map(parseBackupTime))
     const writer = `node-${node}-${drawHex(random, 4)}`
-    const { folder, name } = segmentPlace(schedule.scheduleId, namedMs, writer)
+    const { folder, name } = buildSegmentPath(schedule.scheduleId, namedMs, writer)
     const wanted = [folder, ...recipients].join()
     const isPrepared = this.prepared === wanted
     this.prepared = ''
     if (!isPrepared) {
-      await assertSeesOneOf(store, ids)
+      await assertBackupVisible(store, ids)
       await store.prepare(folder)
       this.key = recipients.length > 0 ? await newSegmentKey(recipients, random) : undefined
     }
@@ -62,8 +68,9 @@ export class ArchiveTarget {
 }
 
 /** Throws unless this node can see one of these backups at the location (ARCHIVE-3). */
-async function assertSeesOneOf(store: BackupStore, ids: readonly string[]): Promise<void> {
-  for (const id of ids) if ((await readBegun(store, id).catch(ignoreDamage)) !== undefined) return
+async function assertBackupVisible(store: BackupStore, ids: readonly string[]): Promise<void> {
+  for (const id of ids)
+    if ((await readStartMarker(store, id).catch(ignoreDamage)) !== undefined) return
   throw new Error(
     `this node sees no current backup at ${store.location}; if the others do, check its mount`,
   )

@@ -18,7 +18,11 @@ import type { StateHashRing } from '#engine/shard/state-hash-ring'
 import type { Entry } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
-import { ArchiveProgress, type ArchiveReach, type ExchangeReach } from './archive-progress.ts'
+import {
+  ArchiveProgress,
+  type ArchiveProgressReport,
+  type ExchangeProgress,
+} from './archive-progress.ts'
 import type { RunWithEntries } from './archive-segment.ts'
 import { ArchiveTarget } from './archive-target.ts'
 import type { PartSummary } from './part-file.ts'
@@ -68,7 +72,7 @@ export interface ArchiverOptions {
   readonly schedule: () => BackupSchedule | undefined
   readonly replicas: () => readonly ArchivedReplica[]
   readonly peers: () => readonly NodeId[]
-  readonly exchange: ExchangeReach
+  readonly exchange: ExchangeProgress
   readonly openStore: OpenStore
   /** Overrides `archiveLimits.nodeBytesMax` in tests. */
   readonly nodeBytesMax?: number | undefined
@@ -83,7 +87,7 @@ export class Archiver {
   /** For each Raft group, the index up to which the log was released because of the size limit. */
   private readonly givenUp = new Map<number, number>()
   /** For each Raft group, when another node last reported progress. */
-  private readonly heardMs = new Map<number, number>()
+  private readonly peerProgressMs = new Map<number, number>()
   private latestRound = Promise.resolve()
   private hasAsked = false
   private failedMs = -Infinity
@@ -115,10 +119,10 @@ export class Archiver {
   }
 
   /** Merges a peer's archive progress into this node's, and returns the result. */
-  hear(theirs: ArchiveReach): ArchiveReach {
+  mergePeerProgress(theirs: ArchiveProgressReport): ArchiveProgressReport {
     const nowMs = this.options.clock.monotonicMs()
-    for (const raftGroup of this.progress.learn(theirs)) this.heardMs.set(raftGroup, nowMs)
-    return this.progress.reach
+    for (const raftGroup of this.progress.merge(theirs)) this.peerProgressMs.set(raftGroup, nowMs)
+    return this.progress.report
   }
 
   /**
@@ -175,58 +179,59 @@ export class Archiver {
   private startRound(): Promise<void> {
     this.roundBegunMs = this.options.clock.monotonicMs()
     this.nextRoundMs = this.roundBegunMs + archiveLimits.roundMs
-    this.latestRound = this.round({ isLast: false })
+    this.latestRound = this.runRound({ isLast: false })
     return this.latestRound
   }
 
   /** Archives the remaining entries, so that a cluster that shuts down cleanly loses nothing. */
   async stop(): Promise<void> {
     if (!this.options.config().continuous) return
-    const last = this.latestRound.then(() => this.round({ isLast: true }))
+    const last = this.latestRound.then(() => this.runRound({ isLast: true }))
     await Promise.race([last, pause(this.options.clock, stopGraceMs)])
   }
 
   private enforceBound(): void {
     const { replicas, warn } = this.options
-    if (this.excess() === undefined) return
+    if (this.measureOversizedLog() === undefined) return
     // First release entries that are already archived, and only kept until that progress is saved.
-    for (const { handle } of replicas()) this.giveUp(handle, this.progress.spanOf(handle.id)?.last)
-    const bytes = this.excess()
+    for (const { handle } of replicas())
+      this.stopKeepingUpTo(handle, this.progress.spanOf(handle.id)?.last)
+    const bytes = this.measureOversizedLog()
     if (bytes === undefined) return
-    for (const { handle } of replicas()) this.giveUp(handle, handle.appliedMeta()?.index)
+    for (const { handle } of replicas()) this.stopKeepingUpTo(handle, handle.appliedMeta()?.index)
     warn('the archive is too far behind: this node discards unarchived log entries', { bytes })
   }
 
   /** Returns the size of the log kept for the archive if it exceeds a limit, and else undefined. */
-  private excess(): number | undefined {
+  private measureOversizedLog(): number | undefined {
     const { replicas, nodeBytesMax = archiveLimits.nodeBytesMax } = this.options
     const kept = replicas().map(({ handle }) =>
-      bytesOf(handle.appliedEntries(this.keptAfter(handle.id), Infinity)),
+      sumEntryBytes(handle.appliedEntries(this.keptAfter(handle.id), Infinity)),
     )
     const bytes = kept.reduce((sum, one) => sum + one, 0)
     const fits = bytes <= nodeBytesMax && kept.every((one) => one <= archiveLimits.groupBytesMax)
     return fits ? undefined : bytes
   }
 
-  private giveUp({ id }: RaftGroupHandle, index = 0): void {
+  private stopKeepingUpTo({ id }: RaftGroupHandle, index = 0): void {
     this.givenUp.set(id, Math.max(index, this.givenUp.get(id) ?? 0))
   }
 
   /**
    * Writes one segment and shares the progress with the peers. It logs errors and never rejects.
    */
-  private async round({ isLast }: { readonly isLast: boolean }): Promise<void> {
+  private async runRound({ isLast }: { readonly isLast: boolean }): Promise<void> {
     const { self, clock, random, config, schedule: scheduleNow, openStore, warn } = this.options
     const { location, encryptTo: recipients } = config()
     const schedule = scheduleNow()
     if (schedule === undefined || location === undefined) return
     const archive = `${location} ${schedule.scheduleId}`
-    if (archive !== this.progress.reach.archive) this.target = new ArchiveTarget()
-    this.progress.follow(archive)
+    if (archive !== this.progress.report.archive) this.target = new ArchiveTarget()
+    this.progress.switchTo(archive)
     try {
       if (!this.hasAsked) await this.exchange()
       const store = openStore(location)
-      await this.target.lookAtBase(store, schedule.succeededId)
+      await this.target.loadBaseManifest(store, schedule.succeededId)
       const runs = await this.takeRuns({ isLast })
       if (runs.length === 0) return
       const cutMs = clock.wallMs()
@@ -234,7 +239,7 @@ export class Archiver {
       const spans = runs.map(
         ({ group, after, last, completeMs = 0 }) => [group, { after, last, completeMs }] as const,
       )
-      this.progress.learn({ archive, spans })
+      this.progress.merge({ archive, spans })
       await this.exchange()
     } catch (error) {
       this.failedMs = clock.monotonicMs()
@@ -247,19 +252,19 @@ export class Archiver {
 
   private async exchange(): Promise<void> {
     const { peers, exchange } = this.options
-    const answers = await Promise.all(peers().map((peer) => exchange(peer, this.progress.reach)))
-    for (const answer of answers) if (answer !== undefined) this.hear(answer)
+    const answers = await Promise.all(peers().map((peer) => exchange(peer, this.progress.report)))
+    for (const answer of answers) if (answer !== undefined) this.mergePeerProgress(answer)
     this.hasAsked = true
   }
 
   private async takeRuns({ isLast }: { readonly isLast: boolean }): Promise<RunWithEntries[]> {
     const { clock, replicas } = this.options
-    const completeOf = ({ handle }: ArchivedReplica): number =>
+    const completeUntilMs = ({ handle }: ArchivedReplica): number =>
       this.progress.spanOf(handle.id)?.completeMs ?? 0
     // The Raft group that is furthest behind goes first, in case the segment gets full.
     const own = replicas()
-      .filter(({ handle }) => this.isOwnTurn(handle, isLast))
-      .sort((a, b) => completeOf(a) - completeOf(b))
+      .filter(({ handle }) => this.shouldArchive(handle, isLast))
+      .sort((a, b) => completeUntilMs(a) - completeUntilMs(b))
     const askedMs = clock.wallMs()
     const areCurrent = isLast ? [] : await Promise.all(own.map((one) => this.isCurrent(one.handle)))
     const runs: RunWithEntries[] = []
@@ -271,7 +276,7 @@ export class Archiver {
       const last = entries.at(-1)?.index ?? applied
       const completeMs = areCurrent[at] === true && last === applied ? askedMs : undefined
       if (entries.length === 0 && completeMs === undefined) continue
-      bytesLeft = last === applied ? bytesLeft - bytesOf(entries) : 0
+      bytesLeft = last === applied ? bytesLeft - sumEntryBytes(entries) : 0
       const found = stateHashes?.at(last)
       const stateHash = found && ([found.high, found.low] as const)
       runs.push({
@@ -287,10 +292,10 @@ export class Archiver {
     return runs
   }
 
-  private isOwnTurn(handle: RaftGroupHandle, isLast: boolean): boolean {
+  private shouldArchive(handle: RaftGroupHandle, isLast: boolean): boolean {
     const nowMs = this.options.clock.monotonicMs()
-    const quietMs = nowMs - (this.heardMs.get(handle.id) ?? nowMs)
-    if (!this.heardMs.has(handle.id)) this.heardMs.set(handle.id, nowMs)
+    const quietMs = nowMs - (this.peerProgressMs.get(handle.id) ?? nowMs)
+    if (!this.peerProgressMs.has(handle.id)) this.peerProgressMs.set(handle.id, nowMs)
     const span = this.progress.spanOf(handle.id)
     const lacksNext = span !== undefined && handle.firstIndex > span.last + 1
     // A failed write restarts the wait. After an outage of the location, a replica that still has
@@ -312,6 +317,6 @@ export class Archiver {
   }
 }
 
-function bytesOf(entries: readonly Entry[]): number {
+function sumEntryBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, { payload }) => sum + payload.length + entryOverheadBytes, 0)
 }

@@ -5,12 +5,17 @@
 //   BACKUP-3. Marker and manifest are checksummed; the manifest has each part's size and checksum.
 
 import { crc32 } from 'node:zlib'
-import { type BackupStore, isRefusedFile, MissingFileError, pathOf } from './backup-store.ts'
+import {
+  type BackupStore,
+  isRefusedFile,
+  MissingFileError,
+  formatBackupPath,
+} from './backup-store.ts'
 import { isProbeName } from './location-probe.ts'
 import {
   BackupDamageError,
   computeChecksum,
-  flaw,
+  createDamageError,
   isPartName,
   partName,
   type PartReading,
@@ -25,7 +30,7 @@ const verifiedName = 'verified.json'
 /** The size limit for reading a manifest. It is ten times what 1,024 shards need. */
 const manifestBytesMax = 4 << 20
 
-export interface Begun {
+export interface StartMarker {
   readonly backupId: string
   readonly clusterName: string
   readonly shards: number
@@ -39,20 +44,20 @@ export interface Begun {
   readonly recipients?: readonly string[] | undefined
 }
 
-export interface Manifest extends Begun {
+export interface Manifest extends StartMarker {
   readonly completedMs: number
   /** The parts of the metadata group and of every shard, in order of their ids. */
   readonly parts: readonly PartSummary[]
 }
 
 /** Builds an id such as `20261127T132600Z-1a2b3c4d`. Ids sort by time. */
-export function backupIdOf(createdMs: number, suffix: string): string {
+export function formatBackupId(createdMs: number, suffix: string): string {
   const time = new Date(createdMs).toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '')
   return `${time}-${suffix}`
 }
 
 /** Parses the start time out of a backup's id, in milliseconds rounded down to a second. */
-export function timeOfId(id: string): number {
+export function parseBackupTime(id: string): number {
   return Date.parse(id.replace(/^(....)(..)(..T..)(..)(..Z).*/, '$1-$2-$3:$4:$5'))
 }
 
@@ -62,7 +67,7 @@ export function isBackupId(text: string): boolean {
 }
 
 /** Creates the backup's folder and writes its start marker. It is idempotent. */
-export async function beginBackup(store: BackupStore, begun: Begun): Promise<void> {
+export async function beginBackup(store: BackupStore, begun: StartMarker): Promise<void> {
   await store.prepare(begun.backupId)
   await writeChecked(store, begun.backupId, begunName, begun)
 }
@@ -70,8 +75,11 @@ export async function beginBackup(store: BackupStore, begun: Begun): Promise<voi
 /**
  * Reads the start marker. Returns undefined if this machine sees no such backup at the location.
  */
-export async function readBegun(store: BackupStore, id: string): Promise<Begun | undefined> {
-  return (await readChecked(store, id, begunName)) as Begun | undefined
+export async function readStartMarker(
+  store: BackupStore,
+  id: string,
+): Promise<StartMarker | undefined> {
+  return (await readChecked(store, id, begunName)) as StartMarker | undefined
 }
 
 /** Checks that all parts exist, and then writes the manifest that completes it (BACKUP-2). */
@@ -119,7 +127,7 @@ export async function assertPartsPresent(store: BackupStore, manifest: Manifest)
     const [found, wanted] = [sizes.get(fileOf(part)), storedBytesOf(part)]
     if (found === wanted) continue
     const what = found === undefined ? 'it is not there' : `it has ${found} of ${wanted} bytes`
-    throw flaw(pathOf(store, backupId, fileOf(part)), what)
+    throw createDamageError(formatBackupPath(store, backupId, fileOf(part)), what)
   }
 }
 
@@ -134,16 +142,20 @@ export async function verifyPart(
   { identities, take }: PartReading = {},
 ): Promise<void> {
   const place = { store, backupId, file: fileOf(part) }
-  const path = pathOf(store, backupId, place.file)
-  if (!isPartName(place.file)) throw flaw(path, 'its name is not that of a backup file')
+  const path = formatBackupPath(store, backupId, place.file)
+  if (!isPartName(place.file))
+    throw createDamageError(path, 'its name is not that of a backup file')
   if (part.encrypted !== undefined && identities === undefined && take === undefined) {
     if ((await computeChecksum(place)).sha256 === part.encrypted.sha256) return
-    throw flaw(path, 'its SHA-256 is not the one in the manifest')
+    throw createDamageError(path, 'its SHA-256 is not the one in the manifest')
   }
   const found = await readPart(place, { identities: part.encrypted && identities, take })
   for (const field of ['group', 'index', 'term', 'rows', 'checksum', 'bytes'] as const) {
     if (found[field] === part[field]) continue
-    throw flaw(path, `its ${field} is ${found[field]}, the manifest says ${part[field]}`)
+    throw createDamageError(
+      path,
+      `its ${field} is ${found[field]}, the manifest says ${part[field]}`,
+    )
   }
 }
 
@@ -184,12 +196,12 @@ function writeChecked(store: BackupStore, id: string, name: string, value: objec
 }
 
 async function readChecked(store: BackupStore, id: string, name: string) {
-  const path = pathOf(store, id, name)
+  const path = formatBackupPath(store, id, name)
   let bytes = Buffer.alloc(0)
   try {
     for await (const chunk of store.read(id, name)) {
       bytes = Buffer.concat([bytes, chunk])
-      if (bytes.length > manifestBytesMax) throw flaw(path, 'it is too long')
+      if (bytes.length > manifestBytesMax) throw createDamageError(path, 'it is too long')
     }
   } catch (error) {
     if (error instanceof MissingFileError) return undefined
@@ -202,7 +214,7 @@ async function readChecked(store: BackupStore, id: string, name: string) {
     throw new BackupDamageError(`${path} is damaged: it is not valid JSON`, { cause: error })
   }
   const { crc, ...body } = parsed
-  if (crc !== crc32(JSON.stringify(body))) throw flaw(path, 'it fails its checksum')
+  if (crc !== crc32(JSON.stringify(body))) throw createDamageError(path, 'it fails its checksum')
   if (body['format'] !== format) {
     throw new BackupDamageError(
       `${path} has format ${String(body['format'])}, this build reads ${format}`,

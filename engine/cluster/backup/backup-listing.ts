@@ -4,7 +4,7 @@ import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import {
   ignoreDamage,
-  readBegun,
+  readStartMarker,
   readManifest,
   readVerified,
   storedBytesOf,
@@ -23,7 +23,7 @@ export async function describeBackup(
     readManifest(store, backupId).catch(ignoreDamage),
     readVerified(store, backupId),
   ])
-  const begun = manifest ?? (await readBegun(store, backupId).catch(ignoreDamage))
+  const begun = manifest ?? (await readStartMarker(store, backupId).catch(ignoreDamage))
   if (begun === undefined) return undefined
   const parts = manifest?.parts ?? []
   return {

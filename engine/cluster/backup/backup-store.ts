@@ -33,7 +33,10 @@ export class MissingFileError extends Error {
 }
 
 /** Formats the full path of a folder or file, for messages. */
-export function pathOf({ location }: Pick<BackupStore, 'location'>, ...names: string[]): string {
+export function formatBackupPath(
+  { location }: Pick<BackupStore, 'location'>,
+  ...names: string[]
+): string {
   return [location.replace(/\/+$/, ''), ...names].join('/')
 }
 

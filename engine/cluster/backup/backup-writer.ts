@@ -8,8 +8,8 @@ import { type Clock, pause } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
-import { readBegun, readManifest } from './backup-folder.ts'
-import { pathOf } from './backup-store.ts'
+import { readStartMarker, readManifest } from './backup-folder.ts'
+import { formatBackupPath } from './backup-store.ts'
 import { answerProbe } from './location-probe.ts'
 import type { OpenStore } from './open-store.ts'
 import { partName, type PartSummary, writePart } from './part-file.ts'
@@ -24,7 +24,7 @@ const readIndexTimeoutMs = 5_000
 /** A job that is not polled for this long stops: it was cancelled or given to another node. */
 const abandonedMs = 60_000
 
-export interface PartOrder {
+export interface PartRequest {
   readonly group: number
   readonly location: string
   readonly backupId: string
@@ -73,8 +73,8 @@ export class BackupWriter {
   }
 
   /** Starts writing a part, or returns its progress. A failure is reported once. */
-  order(order: PartOrder, source: BackupSource): PartState {
-    const path = pathOf(order, order.backupId, order.file ?? partName(order.group))
+  startOrPoll(order: PartRequest, source: BackupSource): PartState {
+    const path = formatBackupPath(order, order.backupId, order.file ?? partName(order.group))
     this.forgetOld()
     let job = this.jobs.get(path)
     if (job === undefined) {
@@ -98,30 +98,30 @@ export class BackupWriter {
       await answerProbe(this.openStore(location), backupId, this.self)
       return {}
     } catch (error) {
-      return { problem: this.problemOf(error) }
+      return { problem: this.formatProblem(error) }
     }
   }
 
-  private problemOf(error: unknown): string {
+  private formatProblem(error: unknown): string {
     return `node ${this.self}: ${error instanceof Error ? error.message : String(error)}`
   }
 
-  private async run(job: Job, order: PartOrder, source: BackupSource): Promise<void> {
+  private async run(job: Job, order: PartRequest, source: BackupSource): Promise<void> {
     try {
       job.part = await this.write(job, order, source)
     } catch (error) {
-      job.problem = this.problemOf(error)
+      job.problem = this.formatProblem(error)
     }
     job.endedMs = this.clock.monotonicMs()
   }
 
-  private async write(job: Job, order: PartOrder, source: BackupSource): Promise<PartSummary> {
+  private async write(job: Job, order: PartRequest, source: BackupSource): Promise<PartSummary> {
     const { location, backupId, bytesPerSecond, group, file = partName(group) } = order
     const store = this.openStore(location, backupRetryMs)
-    const begun = await readBegun(store, backupId)
+    const begun = await readStartMarker(store, backupId)
     if (begun === undefined) {
       throw new Error(
-        `${pathOf(store, backupId)} is not there: the location has to be one directory or bucket ` +
+        `${formatBackupPath(store, backupId)} is not there: the location has to be one directory or bucket ` +
           'that every node can write',
       )
     }

@@ -46,14 +46,14 @@ export class DirectoryStore implements BackupStore {
    * that is not mounted, and a backup written there would be lost.
    */
   prepare(backupId: string): Promise<void> {
-    return this.call(async () => {
+    return this.runSerially(async () => {
       const found = await stat(this.location).catch(() => undefined)
       if (!found?.isDirectory()) {
         throw new Error(
           `${this.location} is not a directory on this node; create or mount it first`,
         )
       }
-      await mkdir(join(this.location, backupId)).catch(ignoring('EEXIST'))
+      await mkdir(join(this.location, backupId)).catch(ignoreCodes('EEXIST'))
       await syncFolder(this.location)
     })
   }
@@ -65,21 +65,23 @@ export class DirectoryStore implements BackupStore {
     try {
       let unsyncedBytes = 0
       for await (const chunk of chunks) {
-        await this.call(() => this.assertRoom(chunk.length).then(() => file.writeFile(chunk)))
+        await this.runSerially(() =>
+          this.assertRoom(chunk.length).then(() => file.writeFile(chunk)),
+        )
         unsyncedBytes += chunk.length
         if (unsyncedBytes < unsyncedBytesMax) continue
-        await this.call(() => file.datasync())
+        await this.runSerially(() => file.datasync())
         unsyncedBytes = 0
       }
-      await this.call(() => file.sync())
+      await this.runSerially(() => file.sync())
     } catch (error) {
       await this.close(file)
-        .then(() => this.call(() => rm(temporary)))
+        .then(() => this.runSerially(() => rm(temporary)))
         .catch(() => {})
       throw error
     }
     await this.close(file)
-    await this.call(async () => {
+    await this.runSerially(async () => {
       await rename(temporary, join(folder, name))
       await syncFolder(folder)
     })
@@ -87,11 +89,11 @@ export class DirectoryStore implements BackupStore {
 
   async *read(backupId: string, name: string): AsyncGenerator<Uint8Array> {
     const path = join(this.location, backupId, name)
-    const file = await this.open(path, 'r').catch(ignoring('ENOENT'))
+    const file = await this.open(path, 'r').catch(ignoreCodes('ENOENT'))
     if (file === undefined) throw new MissingFileError(`${path} is not there`)
     try {
       for (let size = 16 << 10; ; size = readBytes) {
-        const { buffer, bytesRead } = await this.call(() => file.read(Buffer.alloc(size)))
+        const { buffer, bytesRead } = await this.runSerially(() => file.read(Buffer.alloc(size)))
         if (bytesRead === 0) return
         yield buffer.subarray(0, bytesRead)
       }
@@ -101,22 +103,26 @@ export class DirectoryStore implements BackupStore {
   }
 
   async folders(): Promise<string[]> {
-    const entries = await this.call(() => readdir(this.location, { withFileTypes: true }))
+    const entries = await this.runSerially(() => readdir(this.location, { withFileTypes: true }))
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)
   }
 
   async files(backupId: string): Promise<StoredFile[]> {
     const folder = join(this.location, backupId)
     const files: StoredFile[] = []
-    for (const name of (await this.call(() => readdir(folder).catch(ignoring('ENOENT')))) ?? []) {
-      const found = await this.call(() => stat(join(folder, name)).catch(ignoring('ENOENT')))
+    for (const name of (await this.runSerially(() =>
+      readdir(folder).catch(ignoreCodes('ENOENT')),
+    )) ?? []) {
+      const found = await this.runSerially(() =>
+        stat(join(folder, name)).catch(ignoreCodes('ENOENT')),
+      )
       if (found?.isFile()) files.push({ name, bytes: found.size })
     }
     return files
   }
 
   remove(backupId: string, name: string): Promise<void> {
-    return this.call(() => rm(join(this.location, backupId, name), { force: true }))
+    return this.runSerially(() => rm(join(this.location, backupId, name), { force: true }))
   }
 
   async discardUnfinished(backupId: string): Promise<void> {
@@ -124,7 +130,7 @@ export class DirectoryStore implements BackupStore {
       if (temporaryName.test(name)) await this.remove(backupId, name)
     }
     const folder = join(this.location, backupId)
-    await this.call(() => rmdir(folder).catch(ignoring('ENOENT', 'ENOTEMPTY', 'EEXIST')))
+    await this.runSerially(() => rmdir(folder).catch(ignoreCodes('ENOENT', 'ENOTEMPTY', 'EEXIST')))
   }
 
   /** Throws if writing `bytes` would leave less than the reserve free (BACKUP-9). */
@@ -142,7 +148,7 @@ export class DirectoryStore implements BackupStore {
   private async open(path: string, flags: 'r' | 'w'): Promise<FileHandle> {
     let opening: Promise<FileHandle> | undefined
     try {
-      return await this.call(() => (opening = open(path, flags)))
+      return await this.runSerially(() => (opening = open(path, flags)))
     } catch (error) {
       // The open may still succeed after the timeout, and the file must then be closed.
       opening?.then((file) => this.close(file)).catch(() => {})
@@ -151,14 +157,14 @@ export class DirectoryStore implements BackupStore {
   }
 
   private close(file: FileHandle): Promise<void> {
-    return this.call(() => file.close(), { mustRun: true })
+    return this.runSerially(() => file.close(), { mustRun: true })
   }
 
   /**
    * Runs a file system call after the directory's earlier calls have ended (BACKUP-10). A call that
    * times out in the queue is skipped, unless `mustRun` is set.
    */
-  private call<T>(act: () => Promise<T>, { mustRun = false } = {}): Promise<T> {
+  private runSerially<T>(act: () => Promise<T>, { mustRun = false } = {}): Promise<T> {
     const { location } = this
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     let isLate = false
@@ -178,7 +184,7 @@ export class DirectoryStore implements BackupStore {
   }
 }
 
-function ignoring(...codes: string[]): (error: NodeJS.ErrnoException) => undefined {
+function ignoreCodes(...codes: string[]): (error: NodeJS.ErrnoException) => undefined {
   return (error) => {
     if (!codes.includes(error.code ?? '')) throw error
   }

@@ -3,7 +3,7 @@
 //   BACKUP-19. A backup fails if a live node cannot see its folder or cannot write there. If a
 //       network share were not mounted, the backup could otherwise succeed on one node's own disk.
 
-import { type BackupStore, MissingFileError, pathOf } from './backup-store.ts'
+import { type BackupStore, MissingFileError, formatBackupPath } from './backup-store.ts'
 
 const probeName = 'probe'
 
@@ -31,7 +31,7 @@ export async function answerProbe(store: BackupStore, backupId: string, node: nu
   } catch (error) {
     if (!(error instanceof MissingFileError)) throw error
     throw new Error(
-      `${pathOf(store, backupId)} is not there: the location has to be one directory or bucket ` +
+      `${formatBackupPath(store, backupId)} is not there: the location has to be one directory or bucket ` +
         'that every node can write; check the mount on every node',
     )
   }

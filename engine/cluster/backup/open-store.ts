@@ -1,6 +1,6 @@
 // Chooses the store for a backup location.
 
-import { bucketOf, type S3Config } from '#engine/kernel/backup-config'
+import { parseBucketLocation, type S3Config } from '#engine/kernel/backup-config'
 import type { BackupStore } from './backup-store.ts'
 import { DirectoryStore } from './directory-store.ts'
 import { S3Client } from './s3-client.ts'
@@ -14,7 +14,7 @@ export type OpenStore = (location: string, retryForMs?: number) => BackupStore
 
 /** Opens a directory or bucket without contacting it. Throws if no S3 endpoint is configured. */
 export function openBackupStore(location: string, s3: S3Config, retryForMs = 0): BackupStore {
-  const found = bucketOf(location)
+  const found = parseBucketLocation(location)
   if (found === undefined) return new DirectoryStore(location)
   const client = new S3Client(found.bucket, s3, process.env, retryForMs)
   return new S3Store(location, found.prefix, client)

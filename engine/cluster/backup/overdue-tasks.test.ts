@@ -6,10 +6,10 @@ import { test } from 'node:test'
 import type { RaftGroupId } from '#base/brand'
 import { decodeTask, encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { emptyShardMeta, initialTask, type TaskRecord } from '#machine'
+import { emptyShardMeta, buildInitialTask, type TaskRecord } from '#machine'
 import { keys, type Row } from '#storage'
-import { membershipOf } from '../membership/member-record.ts'
-import { createOverdueEnder, withOverdueEnded } from './overdue-tasks.ts'
+import { createMembership } from '../membership/member-record.ts'
+import { createOverdueRewriter, mixCutoffIntoHash } from './overdue-tasks.ts'
 
 const raftGroup = 1 as RaftGroupId
 const backedUpMs = 10_000
@@ -18,16 +18,16 @@ const untilMs = 20_000
 function taskDue(fireAtMs: number, more: Partial<TaskRecord> = {}): TaskRecord {
   const definition = { ...anyDefinition, fireAtMs }
   const made = { key: `default/${fireAtMs}`, definition, requests: [], origin: undefined }
-  return { ...initialTask(made, { number: 1, atMs: 1 }), ...more }
+  return { ...buildInitialTask(made, { number: 1, atMs: 1 }), ...more }
 }
 
 test('only what became due in between misses its start', () => {
   const shard = { ...emptyShardMeta, clockMs: backedUpMs }
   const head = {
     key: keys.rowOfKey(keys.metaKey(raftGroup)),
-    value: encodeMeta({ shard, membership: membershipOf([]) }),
+    value: encodeMeta({ shard, membership: createMembership([]) }),
   }
-  const end = createOverdueEnder(raftGroup, untilMs)
+  const end = createOverdueRewriter(raftGroup, untilMs)
   assert.equal(end(head), head)
   const cases: readonly (readonly [TaskRecord, boolean])[] = [
     [taskDue(backedUpMs), false],
@@ -52,7 +52,7 @@ test('only what became due in between misses its start', () => {
 
 test('replicas that were given other times have other digests', () => {
   const stateHashOf = (ms: number): string => {
-    const { stateHashHigh, stateHashLow } = withOverdueEnded(emptyShardMeta, ms)
+    const { stateHashHigh, stateHashLow } = mixCutoffIntoHash(emptyShardMeta, ms)
     return `${stateHashHigh} ${stateHashLow}`
   }
   assert.equal(stateHashOf(untilMs), stateHashOf(untilMs))

@@ -14,7 +14,7 @@ const startDeadlineMs = 1
  * Returns a function that rewrites the rows of one shard's snapshot, so that tasks due by `untilMs`
  * expire. It must be called with the rows in order.
  */
-export function createOverdueEnder(raftGroup: RaftGroupId, untilMs: number): (row: Row) => Row {
+export function createOverdueRewriter(raftGroup: RaftGroupId, untilMs: number): (row: Row) => Row {
   let clockMs: number | undefined
   return (row) => {
     const parsed = keys.parseKey(keys.liveKey(raftGroup, row.key))
@@ -36,7 +36,7 @@ export function createOverdueEnder(raftGroup: RaftGroupId, untilMs: number): (ro
  * Mixes `untilMs` into the shard's state hash. Nodes that were restored with different times have
  * different tasks, and this makes their hashes differ too.
  */
-export function withOverdueEnded(shard: ShardMeta, untilMs: number): ShardMeta {
+export function mixCutoffIntoHash(shard: ShardMeta, untilMs: number): ShardMeta {
   assert(untilMs > 0, 'a time is after 1970')
   const stateHash = { high: shard.stateHashHigh, low: shard.stateHashLow }
   mix(stateHash, untilMs)

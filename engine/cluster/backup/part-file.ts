@@ -8,8 +8,8 @@
 
 import { createHash } from 'node:crypto'
 import { chunkBytesMax, RangeReader, RangeStreamError, type Row } from '#storage'
-import { AgeError, throughAge } from './age-stream.ts'
-import { type BackupStore, MissingFileError, pathOf } from './backup-store.ts'
+import { AgeError, pipeThroughAge } from './age-stream.ts'
+import { type BackupStore, MissingFileError, formatBackupPath } from './backup-store.ts'
 
 const magic = Buffer.from('SCHEDBAK', 'latin1')
 const version = 1
@@ -30,7 +30,7 @@ export interface PartSummary {
   readonly encrypted?: { readonly bytes: number; readonly sha256: string }
 }
 
-export interface PartPlace {
+export interface PartLocation {
   readonly store: BackupStore
   readonly backupId: string
   readonly file: string
@@ -53,13 +53,13 @@ export interface PartContent {
   readonly wrote: (bytes: number) => Promise<void>
 }
 
-export async function writePart(place: PartPlace, content: PartContent): Promise<PartSummary> {
+export async function writePart(place: PartLocation, content: PartContent): Promise<PartSummary> {
   const { store, backupId, file } = place
   const { recipients, writer } = content
-  const path = pathOf(store, backupId, file)
+  const path = formatBackupPath(store, backupId, file)
   const reader = new RangeReader()
   let bytes = headBytes
-  async function* framed(): AsyncGenerator<Uint8Array> {
+  async function* frameChunks(): AsyncGenerator<Uint8Array> {
     yield Buffer.concat([magic, Buffer.from([version])])
     for await (const chunk of content.chunks) {
       reader.accept(chunk)
@@ -69,13 +69,15 @@ export async function writePart(place: PartPlace, content: PartContent): Promise
       bytes += lengthBytes + chunk.length
       await content.wrote(bytes)
     }
-    if (reader.end === undefined) throw flaw(path, 'it is truncated')
+    if (reader.end === undefined) throw createDamageError(path, 'it is truncated')
   }
   const isEncrypted = recipients.length > 0
   const checksum = new FileChecksum()
-  const stored = isEncrypted ? checksum.of(throughAge({ recipients }, framed())) : framed()
+  const stored = isEncrypted
+    ? checksum.of(pipeThroughAge({ recipients }, frameChunks()))
+    : frameChunks()
   await store.write(backupId, file, stored, writer)
-  const summary = summaryOf(reader, bytes, path)
+  const summary = summarizePart(reader, bytes, path)
   return {
     ...summary,
     ...(file === partName(summary.group) ? {} : { file }),
@@ -91,41 +93,48 @@ export interface PartReading {
 }
 
 /** Reads and checks a whole part. Throws {@link BackupDamageError} at the first damage. */
-export async function readPart(place: PartPlace, reading: PartReading = {}): Promise<PartSummary> {
+export async function readPart(
+  place: PartLocation,
+  reading: PartReading = {},
+): Promise<PartSummary> {
   const { identities, take } = reading
-  const path = pathOf(place.store, place.backupId, place.file)
-  const stored = bytesOf(place)
-  await using file = new PartFileReader(identities ? decrypted(stored, identities, path) : stored)
+  const path = formatBackupPath(place.store, place.backupId, place.file)
+  const stored = readStoredBytes(place)
+  await using file = new PartFileReader(identities ? decryptPart(stored, identities, path) : stored)
   const readExactly = async (length: number): Promise<Buffer> => {
     const read = await file.read(length)
-    if (read.length < length) throw flaw(path, 'it is truncated')
+    if (read.length < length) throw createDamageError(path, 'it is truncated')
     return read
   }
   const reader = new RangeReader()
   let bytes = headBytes
   const head = await readExactly(headBytes)
-  if (!head.subarray(0, magic.length).equals(magic)) throw flaw(path, 'it is not a backup file')
+  if (!head.subarray(0, magic.length).equals(magic))
+    throw createDamageError(path, 'it is not a backup file')
   if (head[magic.length] !== version) {
-    throw flaw(path, `it has version ${head[magic.length]}, this build reads ${version}`)
+    throw createDamageError(
+      path,
+      `it has version ${head[magic.length]}, this build reads ${version}`,
+    )
   }
   while (reader.end === undefined) {
     const length = (await readExactly(lengthBytes)).readUInt32BE()
-    if (length > chunkBytesMax) throw flaw(path, 'a chunk is too long')
-    const rows = accepted(reader, await readExactly(length), path)
+    if (length > chunkBytesMax) throw createDamageError(path, 'a chunk is too long')
+    const rows = decodeChunk(reader, await readExactly(length), path)
     bytes += lengthBytes + length
     await take?.(rows)
   }
   const bytesRead = (await file.read(1)).length
-  if (bytesRead !== 0) throw flaw(path, 'it has extra bytes after its end')
-  return summaryOf(reader, bytes, path)
+  if (bytesRead !== 0) throw createDamageError(path, 'it has extra bytes after its end')
+  return summarizePart(reader, bytes, path)
 }
 
 /** Computes the size and SHA-256 of a file as it is stored, without decrypting it. */
 export async function computeChecksum(
-  place: PartPlace,
+  place: PartLocation,
 ): Promise<{ bytes: number; sha256: string }> {
   const checksum = new FileChecksum()
-  for await (const chunk of bytesOf(place)) checksum.add(chunk)
+  for await (const chunk of readStoredBytes(place)) checksum.add(chunk)
   return checksum.result()
 }
 
@@ -148,11 +157,15 @@ export function isPartName(name: string): boolean {
   return /^shard-\d{5}(\.node-\d+)?\.part(\.age)?$/.test(name)
 }
 
-export function flaw(path: string, what: string): BackupDamageError {
+export function createDamageError(path: string, what: string): BackupDamageError {
   return new BackupDamageError(`${path} is damaged: ${what}`)
 }
 
-async function* bytesOf({ store, backupId, file }: PartPlace): AsyncGenerator<Uint8Array> {
+async function* readStoredBytes({
+  store,
+  backupId,
+  file,
+}: PartLocation): AsyncGenerator<Uint8Array> {
   try {
     yield* store.read(backupId, file)
   } catch (error) {
@@ -160,31 +173,32 @@ async function* bytesOf({ store, backupId, file }: PartPlace): AsyncGenerator<Ui
   }
 }
 
-async function* decrypted(
+async function* decryptPart(
   stored: AsyncIterable<Uint8Array>,
   identities: readonly string[],
   path: string,
 ): AsyncGenerator<Uint8Array> {
   try {
-    yield* throughAge({ identities }, stored)
+    yield* pipeThroughAge({ identities }, stored)
   } catch (error) {
     if (!(error instanceof AgeError)) throw error
-    if (!error.message.includes('identity')) throw flaw(path, `decryption failed: ${error.message}`)
+    if (!error.message.includes('identity'))
+      throw createDamageError(path, `decryption failed: ${error.message}`)
     throw new Error(`${path} does not open with this key: ${error.message}`, { cause: error })
   }
 }
 
-function accepted(reader: RangeReader, chunk: Buffer, path: string): readonly Row[] {
+function decodeChunk(reader: RangeReader, chunk: Buffer, path: string): readonly Row[] {
   try {
     return reader.accept(chunk)
   } catch (error) {
-    if (error instanceof RangeStreamError) throw flaw(path, error.message)
+    if (error instanceof RangeStreamError) throw createDamageError(path, error.message)
     throw error
   }
 }
 
-function summaryOf({ header, end }: RangeReader, bytes: number, path: string): PartSummary {
-  if (header === undefined || end === undefined) throw flaw(path, 'it is truncated')
+function summarizePart({ header, end }: RangeReader, bytes: number, path: string): PartSummary {
+  if (header === undefined || end === undefined) throw createDamageError(path, 'it is truncated')
   const { group, index, term } = header
   return { group, index, term, rows: end.rows, checksum: end.checksum, bytes }
 }

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { backupIdOf, beginBackup, completeBackup } from './backup-folder.ts'
+import { formatBackupId, beginBackup, completeBackup } from './backup-folder.ts'
 import { DirectoryStore } from './directory-store.ts'
 import { partName } from './part-file.ts'
-import { expiredOf, pruneBackups } from './retention.ts'
+import { findExpiredBackups, pruneBackups } from './retention.ts'
 
 const hourMs = 3_600_000
 const hourly = { everyMs: hourMs, offsetMs: 0 }
@@ -24,7 +24,7 @@ function locationFor(t: TestContext) {
     { suffix = scheduleId, isComplete = true } = {},
   ) {
     const createdMs = hour * hourMs
-    const backupId = backupIdOf(createdMs, suffix)
+    const backupId = formatBackupId(createdMs, suffix)
     const begun = {
       backupId,
       clusterName: 'c',
@@ -71,7 +71,7 @@ test("only the schedule's own backups are deleted (BACKUP-13)", async (t) => {
 
 test('leftovers of crashes go, and the backup under way stays', async (t) => {
   const { add, prune, path, names } = locationFor(t)
-  mkdirSync(path(backupIdOf(hourMs, scheduleId)))
+  mkdirSync(path(formatBackupId(hourMs, scheduleId)))
   const good = await add(2)
   writeFileSync(path(good, 'shard-00000.part.node-3.tmp'), '')
   writeFileSync(path(good, partName(0, { node: 2 })), '')
@@ -107,7 +107,7 @@ test('the newest ones stay, and the last of each recent day (BACKUP-14)', () => 
       const day = Math.floor(newest.hour / 24) - back
       kept.add(Math.max(...past.filter((hour) => Math.floor(hour / 24) === day)))
     }
-    const expired = expiredOf(backups, newest, { keepLast, keepDays, ...hourly }).map(
+    const expired = findExpiredBackups(backups, newest, { keepLast, keepDays, ...hourly }).map(
       ({ hour }) => hour,
     )
     assert.deepEqual(
@@ -123,6 +123,6 @@ test('backups that begin new chains count as one with that of their due time', (
   const [newest] = backups
   assert.ok(newest)
   const rule = { keepLast: 2, keepDays: 0, everyMs: 6 * hourMs, offsetMs: hourMs }
-  const expired = expiredOf(backups, newest, rule).map(({ hour }) => hour)
+  const expired = findExpiredBackups(backups, newest, rule).map(({ hour }) => hour)
   assert.deepEqual(expired, [6, 1])
 })

@@ -7,13 +7,18 @@
 //       with all its files, and that one is never deleted.
 //   ARCHIVE-10. The archived log is kept from the time of the oldest retained backup onwards.
 
-import { isArchiveFolder, isSegmentName, namingSlackMs, segmentPlace } from './archive-segment.ts'
+import {
+  isArchiveFolder,
+  isSegmentName,
+  namingSlackMs,
+  buildSegmentPath,
+} from './archive-segment.ts'
 import {
   assertPartsPresent,
   ignoreDamage,
   listBackups,
   type Manifest,
-  readBegun,
+  readStartMarker,
   readManifest,
   removeBackup,
   removeStrayParts,
@@ -32,7 +37,7 @@ export interface Retention {
   readonly offsetMs: number
 }
 
-export interface PruneOrder extends Retention {
+export interface PruneRequest extends Retention {
   readonly scheduleId: string
   /** The last backup that has ended. A later one may be under way. */
   readonly endedId: string
@@ -41,8 +46,8 @@ export interface PruneOrder extends Retention {
 }
 
 /** Applies the retention. It continues after a failed deletion, and then throws the first error. */
-export async function pruneBackups(store: BackupStore, order: PruneOrder): Promise<void> {
-  const { complete, incomplete } = await ownBackups(store, order)
+export async function pruneBackups(store: BackupStore, order: PruneRequest): Promise<void> {
+  const { complete, incomplete } = await listOwnBackups(store, order)
   const failures: unknown[] = []
   const note = (error: unknown): void => void failures.push(error)
   for (const id of incomplete) await removeBackup(store, id).catch(note)
@@ -50,7 +55,7 @@ export async function pruneBackups(store: BackupStore, order: PruneOrder): Promi
   if (newest !== undefined) {
     await assertPartsPresent(store, newest)
     await removeStrayParts(store, newest).catch(note)
-    const expired = expiredOf(complete, newest, order)
+    const expired = findExpiredBackups(complete, newest, order)
     for (const { backupId } of expired.toReversed()) await removeBackup(store, backupId).catch(note)
     const kept = complete.filter((backup) => !expired.includes(backup))
     const oldestMs = Math.min(...kept.map(({ createdMs }) => createdMs))
@@ -63,7 +68,7 @@ export async function pruneBackups(store: BackupStore, order: PruneOrder): Promi
  * Deletes the archive's hourly folders that a backup from `oldestMs` does not need (ARCHIVE-10).
  */
 async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: number) {
-  const needed = segmentPlace(scheduleId, oldestMs - namingSlackMs).folder
+  const needed = buildSegmentPath(scheduleId, oldestMs - namingSlackMs).folder
   for (const folder of (await store.folders()).sort()) {
     if (!isArchiveFolder(folder, scheduleId) || folder >= needed) continue
     const names = (await store.files(folder)).map(({ name }) => name).filter(isSegmentName)
@@ -82,17 +87,18 @@ async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: nu
  * schedule's intervals and not backups: an unreliable location can cause many extra backups in one
  * interval, which must not push the older ones out.
  */
-export function expiredOf<B extends Pick<Manifest, 'createdMs'>>(
+export function findExpiredBackups<B extends Pick<Manifest, 'createdMs'>>(
   backups: readonly B[],
   newest: B,
   { keepLast, keepDays, everyMs, offsetMs }: Retention,
 ): B[] {
   const dayOf = (backup: B | undefined): number => Math.floor((backup?.createdMs ?? 0) / dayMs)
   const older = backups.slice(backups.indexOf(newest))
-  const dueOf = ({ createdMs }: B): number => Math.floor((createdMs - offsetMs) / everyMs)
-  const lastDue = new Set([...new Set(older.map(dueOf))].slice(0, keepLast))
+  const toIntervalNumber = ({ createdMs }: B): number =>
+    Math.floor((createdMs - offsetMs) / everyMs)
+  const lastDue = new Set([...new Set(older.map(toIntervalNumber))].slice(0, keepLast))
   return older.filter((backup, at) => {
-    if (lastDue.has(dueOf(backup))) return false
+    if (lastDue.has(toIntervalNumber(backup))) return false
     const isLastOfDay = dayOf(backup) !== dayOf(older[at - 1])
     return !isLastOfDay || dayOf(newest) - dayOf(backup) > keepDays
   })
@@ -102,14 +108,17 @@ export function expiredOf<B extends Pick<Manifest, 'createdMs'>>(
  * Lists the schedule's complete and incomplete backups, newest first. A backup with an unreadable
  * marker or manifest is left out, so that an operator can inspect it.
  */
-async function ownBackups(store: BackupStore, { scheduleId, endedId, succeededId }: PruneOrder) {
+async function listOwnBackups(
+  store: BackupStore,
+  { scheduleId, endedId, succeededId }: PruneRequest,
+) {
   const complete: Manifest[] = []
   const incomplete: string[] = []
   for (const id of await listBackups(store)) {
     if (!id.endsWith(`-${scheduleId}`) || (id > endedId && id !== succeededId)) continue
     try {
       const manifest = await readManifest(store, id)
-      const marker = manifest ?? (await readBegun(store, id))
+      const marker = manifest ?? (await readStartMarker(store, id))
       // A crash can leave a folder without a marker.
       if (marker !== undefined && marker.scheduleId !== scheduleId) continue
       if (manifest !== undefined) complete.push(manifest)

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises'
 import { AwsV4Signer } from 'aws4fetch'
 import { nextTurn, pause, systemClock } from '#base/clock'
 import { endpointProblem, type S3Config } from '#engine/kernel/backup-config'
-import { textOf } from './s3-xml.ts'
+import { readElementText } from './s3-xml.ts'
 
 const triesMin = 4
 /** The delay before the first retry. Each further retry waits three times as long. */
@@ -99,7 +99,10 @@ export class S3Client {
 
   /** Rejects with {@link S3Error} if the server refuses. */
   async send(request: S3Request): Promise<S3Answer> {
-    const headers = { ...(await headersOf(request)), ...encryptionHeaders(request, this.config) }
+    const headers = {
+      ...(await buildContentHeaders(request)),
+      ...encryptionHeaders(request, this.config),
+    }
     const way = this.config.proxy === undefined ? '' : ' through backup.s3.proxy'
     const place = `${this.endpoint.origin}${way}`
     const what = `${request.method} s3://${this.bucket}/${request.key} at ${place}`
@@ -110,7 +113,7 @@ export class S3Client {
       if (!(answer instanceof Error) && !isRefusal(request, answer)) return answer
       const leftMs = untilMs - systemClock.monotonicMs()
       if ((tries >= triesMin && leftMs <= 0) || !isTransient(answer)) {
-        throw errorOf(what, answer, tries)
+        throw buildRequestError(what, answer, tries)
       }
       const delayMs = Math.min(retryDelayMs * 3 ** (tries - 1), retryDelayMsMax)
       const askedMs = Math.min(retryAfterMs(answer), leftMs)
@@ -196,7 +199,7 @@ export class S3Client {
 /**
  * Builds the checksum and range headers. Buckets with Object Lock require MD5 as well as SHA-256.
  */
-async function headersOf({ body, range }: S3Request): Promise<Record<string, string>> {
+async function buildContentHeaders({ body, range }: S3Request): Promise<Record<string, string>> {
   const [sha256, md5] = [createHash('sha256'), createHash('md5')]
   const bytes = body ?? new Uint8Array(0)
   for (let at = 0; at < bytes.length; at += hashedBytesMax) {
@@ -235,7 +238,7 @@ function isTransient(answer: S3Answer | Error): boolean {
   return answer.status >= 500 || [200, 408, 429].includes(answer.status)
 }
 
-function errorOf(what: string, answer: S3Answer | Error, tries: number): Error {
+function buildRequestError(what: string, answer: S3Answer | Error, tries: number): Error {
   if (answer instanceof Error) {
     const reason = answer.message || (answer as NodeJS.ErrnoException).code
     return new Error(`${what} failed ${tries} times: ${reason}`, { cause: answer })
@@ -243,8 +246,11 @@ function errorOf(what: string, answer: S3Answer | Error, tries: number): Error {
   // Quote only the code and message. The rest may echo the request's headers, with the session
   // token.
   const xml = answer.body.toString()
-  const code = textOf(xml, 'Code')
-  const reason = `${answer.status} ${code} ${textOf(xml, 'Message')}`.slice(0, reasonCharsMax)
+  const code = readElementText(xml, 'Code')
+  const reason = `${answer.status} ${code} ${readElementText(xml, 'Message')}`.slice(
+    0,
+    reasonCharsMax,
+  )
   const remedy = Object.hasOwn(remedies, code) ? `; ${remedies[code]}` : ''
   return new S3Error(code, `${what} was refused: ${reason.trim().replace(/\.$/, '')}${remedy}`)
 }

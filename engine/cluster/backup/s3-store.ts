@@ -5,11 +5,11 @@ import {
   type BackupStore,
   type Chunks,
   MissingFileError,
-  pathOf,
+  formatBackupPath,
   type StoredFile,
 } from './backup-store.ts'
 import { answerBytesMax, type S3Client, S3Error } from './s3-client.ts'
-import { elementsOf, escapeXml, textOf } from './s3-xml.ts'
+import { findElements, escapeXml, readElementText } from './s3-xml.ts'
 
 /** The size of every piece of an upload except the last. Some servers require equal pieces. */
 export const uploadPieceBytes: number = 16 << 20
@@ -33,12 +33,12 @@ export class S3Store implements BackupStore {
   async prepare(): Promise<void> {}
 
   async write(backupId: string, name: string, chunks: Chunks): Promise<void> {
-    const key = this.keyOf(backupId, name)
+    const key = this.toObjectKey(backupId, name)
     let uploadId: string | undefined
     const tags: string[] = []
     let bytes = 0
     try {
-      for await (const { body, isLast } of piecesOf(chunks)) {
+      for await (const { body, isLast } of splitIntoPieces(chunks)) {
         if (isLast && uploadId === undefined) {
           await this.client.send({ method: 'PUT', key, body, isCreation: true })
           return
@@ -53,7 +53,7 @@ export class S3Store implements BackupStore {
       await this.completeUpload(key, uploadId ?? '', tags).catch(async (error: unknown) => {
         // If the upload is unknown but the object exists, an earlier try succeeded and its response
         // was lost.
-        ignoring('NoSuchUpload')(error)
+        ignoreCode('NoSuchUpload')(error)
         const stored = (await this.files(backupId)).find((file) => file.name === name)
         if (stored?.bytes !== bytes) throw error
       })
@@ -65,16 +65,16 @@ export class S3Store implements BackupStore {
   }
 
   async *read(backupId: string, name: string): AsyncGenerator<Uint8Array> {
-    const key = this.keyOf(backupId, name)
+    const key = this.toObjectKey(backupId, name)
     for (let at = 0, size = 1; at < size; ) {
       const range = `bytes=${at}-${at + answerBytesMax - 1}`
       const workBytes = name.endsWith('.json') ? 0 : answerBytesMax
       const answer = await this.client
         .send({ method: 'GET', key, range, workBytes })
-        .catch(ignoring('InvalidRange'))
+        .catch(ignoreCode('InvalidRange'))
         .catch((error: unknown) => {
           if (!(error instanceof S3Error) || error.code !== 'NoSuchKey') throw error
-          throw new MissingFileError(`${pathOf(this, backupId, name)} is not there`)
+          throw new MissingFileError(`${formatBackupPath(this, backupId, name)} is not there`)
         })
       if (answer === undefined || answer.body.length === 0) return
       size = Number(/\/(\d+)$/.exec(String(answer.headers['content-range']))?.[1] ?? 0)
@@ -85,20 +85,20 @@ export class S3Store implements BackupStore {
 
   async folders(): Promise<string[]> {
     const found = await this.list(this.prefix, 'CommonPrefixes')
-    return found.map((xml) => textOf(xml, 'Prefix').slice(this.prefix.length, -1))
+    return found.map((xml) => readElementText(xml, 'Prefix').slice(this.prefix.length, -1))
   }
 
   async files(backupId: string): Promise<StoredFile[]> {
-    const prefix = this.keyOf(backupId, '')
+    const prefix = this.toObjectKey(backupId, '')
     return (await this.list(prefix, 'Contents')).map((xml) => ({
-      name: textOf(xml, 'Key').slice(prefix.length),
-      bytes: Number(textOf(xml, 'Size')),
+      name: readElementText(xml, 'Key').slice(prefix.length),
+      bytes: Number(readElementText(xml, 'Size')),
     }))
   }
 
   async remove(backupId: string, name: string): Promise<void> {
-    const key = this.keyOf(backupId, name)
-    await this.client.send({ method: 'DELETE', key }).catch(ignoring('NoSuchKey'))
+    const key = this.toObjectKey(backupId, name)
+    await this.client.send({ method: 'DELETE', key }).catch(ignoreCode('NoSuchKey'))
   }
 
   /**
@@ -106,23 +106,23 @@ export class S3Store implements BackupStore {
    * died while writing leaves an upload behind.
    */
   async discardUnfinished(backupId: string): Promise<void> {
-    const prefix = this.keyOf(backupId, '')
-    const uploadsOf = async (filter: object): Promise<string[]> => {
+    const prefix = this.toObjectKey(backupId, '')
+    const listUploads = async (filter: object): Promise<string[]> => {
       const query = { uploads: '', ...filter }
       const { body } = await this.client.send({ method: 'GET', key: '', query })
-      return elementsOf(body.toString(), 'Upload')
+      return findElements(body.toString(), 'Upload')
     }
-    const below = await uploadsOf({ prefix })
+    const below = await listUploads({ prefix })
     // MinIO treats the prefix as a whole object key and finds nothing. So also try without a
     // prefix, which works if the credentials may list all uploads.
-    const all = below.length > 0 ? below : await uploadsOf({}).catch(() => [])
+    const all = below.length > 0 ? below : await listUploads({}).catch(() => [])
     for (const upload of all) {
-      const key = textOf(upload, 'Key')
-      if (key.startsWith(prefix)) await this.abortUpload(key, textOf(upload, 'UploadId'))
+      const key = readElementText(upload, 'Key')
+      if (key.startsWith(prefix)) await this.abortUpload(key, readElementText(upload, 'UploadId'))
     }
   }
 
-  private keyOf(backupId: string, name: string): string {
+  private toObjectKey(backupId: string, name: string): string {
     return `${this.prefix}${backupId}/${name}`
   }
 
@@ -135,9 +135,9 @@ export class S3Store implements BackupStore {
       if (!xml.includes('<ListBucketResult')) {
         throw new Error(`the server of ${this.location} does not answer as S3; check the endpoint`)
       }
-      found.push(...elementsOf(xml, element))
-      if (textOf(xml, 'IsTruncated') !== 'true') return found
-      next = { 'continuation-token': textOf(xml, 'NextContinuationToken') }
+      found.push(...findElements(xml, element))
+      if (readElementText(xml, 'IsTruncated') !== 'true') return found
+      next = { 'continuation-token': readElementText(xml, 'NextContinuationToken') }
     }
     throw new Error(`${this.location} holds too much to list; give backups a prefix of their own`)
   }
@@ -145,7 +145,7 @@ export class S3Store implements BackupStore {
   private async beginUpload(key: string): Promise<string> {
     const query = { uploads: '' }
     const { body } = await this.client.send({ method: 'POST', key, query, isCreation: true })
-    return textOf(body.toString(), 'UploadId')
+    return readElementText(body.toString(), 'UploadId')
   }
 
   private async completeUpload(key: string, uploadId: string, tags: string[]): Promise<void> {
@@ -159,7 +159,7 @@ export class S3Store implements BackupStore {
 
   private async abortUpload(key: string, uploadId: string): Promise<void> {
     const query = { uploadId }
-    await this.client.send({ method: 'DELETE', key, query }).catch(ignoring('NoSuchUpload'))
+    await this.client.send({ method: 'DELETE', key, query }).catch(ignoreCode('NoSuchUpload'))
   }
 }
 
@@ -167,10 +167,12 @@ export class S3Store implements BackupStore {
  * Splits the input into upload pieces. The buffer is reused, so a piece is valid only until the
  * next is requested. Even empty input yields a last piece.
  */
-async function* piecesOf(chunks: Chunks): AsyncGenerator<{ body: Uint8Array; isLast: boolean }> {
+async function* splitIntoPieces(
+  chunks: Chunks,
+): AsyncGenerator<{ body: Uint8Array; isLast: boolean }> {
   // Allocate only what is needed if the size is known. For the small files of continuous backup, a
   // full buffer would cost more than their encryption and hashing.
-  const bytes = Array.isArray(chunks) ? lengthOf(chunks) : Infinity
+  const bytes = Array.isArray(chunks) ? sumLengths(chunks) : Infinity
   const piece = Buffer.allocUnsafe(Math.min(bytes, uploadPieceBytes))
   let filled = 0
   for await (const chunk of chunks) {
@@ -188,11 +190,11 @@ async function* piecesOf(chunks: Chunks): AsyncGenerator<{ body: Uint8Array; isL
   yield { body: piece.subarray(0, filled), isLast: true }
 }
 
-function lengthOf(chunks: readonly Uint8Array[]): number {
+function sumLengths(chunks: readonly Uint8Array[]): number {
   return chunks.reduce((sum, { length }) => sum + length, 0)
 }
 
-function ignoring(code: string): (error: unknown) => undefined {
+function ignoreCode(code: string): (error: unknown) => undefined {
   return (error) => {
     if (!(error instanceof S3Error) || error.code !== code) throw error
   }

@@ -4,25 +4,25 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { elementsOf, escapeXml, textOf } from './s3-xml.ts'
+import { findElements, escapeXml, readElementText } from './s3-xml.ts'
 
 test('any texts come back from their elements', () => {
   const property = fc.property(fc.array(fc.string()), (texts) => {
     const xml = texts.map((text) => `<C><Keys/><Key>${escapeXml(text)}</Key></C>`).join('\n')
     assert.deepEqual(
-      elementsOf(xml, 'C').map((one) => textOf(one, 'Key')),
+      findElements(xml, 'C').map((one) => readElementText(one, 'Key')),
       texts,
     )
   })
   fc.assert(property, { seed: 1, numRuns: 500 })
-  assert.equal(textOf('<E>&quot;&#34;&#x22;&#034;&amp;lt;</E>', 'E'), '""""&lt;')
+  assert.equal(readElementText('<E>&quot;&#34;&#x22;&#034;&amp;lt;</E>', 'E'), '""""&lt;')
 })
 
 test('no answer makes the reader throw', () => {
   const piece = fc.constantFrom('<K>', '</K>', '<', '&', '&#', '&#x', '9999999;', 'fffff', ';', 'a')
   const property = fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
     const xml = `<K>${pieces.join('')}</K>`
-    assert.ok(textOf(xml, 'K').length < xml.length)
+    assert.ok(readElementText(xml, 'K').length < xml.length)
   })
   fc.assert(property, { seed: 2, numRuns: 3_000 })
 })

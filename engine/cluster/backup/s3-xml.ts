@@ -10,7 +10,7 @@ const entities: Readonly<Record<string, string>> = {
 }
 
 /** Returns the raw content of every element with this name. */
-export function elementsOf(xml: string, name: string): string[] {
+export function findElements(xml: string, name: string): string[] {
   const [start, end] = [`<${name}>`, `</${name}>`]
   const found: string[] = []
   for (let at = xml.indexOf(start); at !== -1; ) {
@@ -23,12 +23,12 @@ export function elementsOf(xml: string, name: string): string[] {
 }
 
 /** Returns the unescaped text of the first element with this name, or '' if there is none. */
-export function textOf(xml: string, name: string): string {
-  const [raw = ''] = elementsOf(xml, name)
-  return raw.replaceAll(/&(amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});/g, decoded)
+export function readElementText(xml: string, name: string): string {
+  const [raw = ''] = findElements(xml, name)
+  return raw.replaceAll(/&(amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});/g, decodeEntity)
 }
 
-function decoded(whole: string, entity: string): string {
+function decodeEntity(whole: string, entity: string): string {
   if (!entity.startsWith('#')) return entities[entity] ?? whole
   const code = Number(entity.replace('#', '0'))
   return code <= 0x10ffff ? String.fromCodePoint(code) : whole

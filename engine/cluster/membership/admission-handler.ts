@@ -11,7 +11,7 @@ import { version } from '#engine/kernel/version'
 import type { MetadataClient } from '../metadata/metadata-client.ts'
 import type { AdmissionCommand } from '../metadata/topology-commands.ts'
 import { admissionOf, type AdmissionOutcome, type Topology } from '../metadata/topology.ts'
-import { versionRefusal } from '../metadata/version-in-force.ts'
+import { checkNodeVersion } from '../metadata/version-in-force.ts'
 import { callPeer } from '../transport/peer-call.ts'
 import type { PeerAddress, PeerNetwork } from '../transport/peer-transport.ts'
 import type { WireCall } from '../transport/wire.ts'
@@ -43,7 +43,7 @@ export async function serveCheckIn(
   // The transport has checked `from` against the certificate (TLS-1).
   if (node !== from) throw new SchedulerError('INTERNAL', `node ${from} can not ask for ${node}`)
   // Check the version here, because a joining node checks in before any ping has shown it.
-  const refusal = versionRefusal(metadata, node, checkIn.version ?? '0.5.0')
+  const refusal = checkNodeVersion(metadata, node, checkIn.version ?? '0.5.0')
   if (refusal !== undefined) throw new SchedulerError('NODE_TOO_OLD', refusal)
   const propose = async (command: AdmissionCommand): Promise<AdmissionOutcome> => {
     const outcome = await metadata.propose(command, timeoutMs)
@@ -57,7 +57,7 @@ export async function serveCheckIn(
   const replaced = replaces === undefined ? {} : { replaces }
   const atMs = metadata.wallMs()
   const invited =
-    joinToken === undefined ? {} : { invited: { secretHash: hashOfToken(joinToken), atMs } }
+    joinToken === undefined ? {} : { invited: { secretHash: hashJoinToken(joinToken), atMs } }
   let answer = await propose({ type, node, incarnation, ...replaced, ...invited })
   for (const { group, number } of lost) {
     if (answer.admission !== 'welcome') break
@@ -77,7 +77,7 @@ function isIrreplaceable(state: Topology, node: number, incarnation: number): bo
 }
 
 /** Hashes a join token. The metadata group stores only the hash. */
-export function hashOfToken(token: string): string {
+export function hashJoinToken(token: string): string {
   return createHash('sha256').update(token).digest('hex')
 }
 
@@ -90,7 +90,7 @@ export type SendCheckIn = (
  * Creates a sender that tries the peers in turn. Each check-in starts with a different peer, since
  * the previous one may hang.
  */
-export function checkInSender(asking: {
+export function createCheckInSender(asking: {
   readonly transport: PeerNetwork
   readonly node: NodeId
   readonly incarnation: number

@@ -11,7 +11,7 @@ import { DiskFailure, type StateStore } from '#storage'
 import type { AdmissionOutcome } from '../metadata/topology.ts'
 import { awaitAdmission, PeerIncarnations } from './admission.ts'
 import { MemberRecords } from './member-record.ts'
-import { ownIncarnation, readmittedAt, readValue } from './node-identity.ts'
+import { getOrCreateIncarnation, readmittedAt, readValue } from './node-identity.ts'
 import { DataLossError } from './restore-raft-group.ts'
 
 const node = (id: number): NodeId => id as NodeId
@@ -22,9 +22,9 @@ const neverFails = (error: unknown): void => {
 
 test('a directory has one incarnation, for good; two have two', async (t) => {
   const [one, other] = [await temporaryStore(t), await temporaryStore(t)]
-  const drawn = await ownIncarnation(one, randomInt)
-  assert.equal(await ownIncarnation(one, randomInt), drawn)
-  assert.notEqual(await ownIncarnation(other, randomInt), drawn)
+  const drawn = await getOrCreateIncarnation(one, randomInt)
+  assert.equal(await getOrCreateIncarnation(one, randomInt), drawn)
+  assert.notEqual(await getOrCreateIncarnation(other, randomInt), drawn)
 })
 
 test('a peer is remembered at its first word, and nobody else in its place', async (t) => {
@@ -190,7 +190,7 @@ test('an admitted incarnation overrides the stored one, also after a restart', a
   const peers = new PeerIncarnations(store, neverFails)
   assert.equal(await peers.admit(node(2), 11), undefined)
   const admissions = [{ node: 2, incarnation: 12, retired: [11] }]
-  await peers.learn(admissions, node(1))
+  await peers.adopt(admissions, node(1))
   for (const memory of [peers, new PeerIncarnations(store, neverFails)]) {
     assert.match((await memory.admit(node(2), 11)) ?? '', /other data/)
     assert.equal(await memory.admit(node(2), 12), undefined)

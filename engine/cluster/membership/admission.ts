@@ -16,7 +16,7 @@ import type { MemberRecords } from './member-record.ts'
 import { readNumber, readValue, writeValues } from './node-identity.ts'
 import {
   acceptTombstone,
-  assertWanted,
+  assertNotRemovedByPeers,
   type Introduction,
   replacedError,
   tombstoneIn,
@@ -65,7 +65,7 @@ export class PeerIncarnations {
   }
 
   /** Adopts the incarnations that the metadata group has admitted. */
-  async learn(admissions: readonly NodeAdmission[], self: NodeId): Promise<void> {
+  async adopt(admissions: readonly NodeAdmission[], self: NodeId): Promise<void> {
     for (const { node, incarnation } of admissions) {
       const peer = node as NodeId
       if (peer === self || readNumber(this.store, peerName(peer)) === incarnation) continue
@@ -92,7 +92,7 @@ export interface AdmissionOptions {
   readonly say: (message: string) => void
 }
 
-const onlyHere =
+const noOtherCopyAdvice =
   'It does not start, since no other node has its data: with one replica of a shard nothing ' +
   'can be rebuilt. Give it its old data directory back (docs/operate/recovery.md, ' +
   '"A node that lost its data")'
@@ -104,7 +104,7 @@ const onlyHere =
  */
 export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
   const { clock, store, self, peers, introduce, readmit, say } = options
-  if (readValue(store, 'admitted') !== undefined) return await assertWanted(options)
+  if (readValue(store, 'admitted') !== undefined) return await assertNotRemovedByPeers(options)
   let missing = [...peers]
   let replaces = 0
   // A joining node must be admitted by the metadata group. Store that fact, since the join token
@@ -118,20 +118,20 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
       const answers = await Promise.all(missing.map(introduce))
       const tombstone = answers.map(tombstoneIn).find((each) => each !== undefined)
       if (tombstone !== undefined) throw await acceptTombstone(store, self, tombstone)
-      refusal = refusalIn(answers, { asked: missing, self })
+      refusal = findRefusal(answers, { asked: missing, self })
       missing = missing.filter((_, i) => answers[i] === undefined)
       // Store the refusal before requesting readmission. The peers accept this disk afterwards, so
       // a node that crashed in between would otherwise start under its old member ids.
       if (refusal !== undefined && readmit !== undefined) await writeValues(store, { refused: 1 })
       if (refusal !== undefined) say(`${refusal}; requesting readmission from the metadata group`)
-      else if (logsNow && missing.length > 0) say(waitsFor(missing))
+      else if (logsNow && missing.length > 0) say(describeMissingPeers(missing))
     }
     if (refusal !== undefined) {
       if (readmit === undefined)
-        throw new DataLossError(`${refusal}. ${onlyHere}`, { isFinal: true })
+        throw new DataLossError(`${refusal}. ${noOtherCopyAdvice}`, { isFinal: true })
       const outcome = await readmit(replaces)
-      if (logsNow && outcome !== undefined) say(whyNotIn(self, outcome.admission))
-      if (await isReadmitted(options, outcome)) return
+      if (logsNow && outcome !== undefined) say(describeAdmission(self, outcome.admission))
+      if (await handleReadmission(options, outcome)) return
       replaces = outcome?.current ?? replaces
       if (logsNow && outcome === undefined) {
         say('waiting for a majority of the metadata group to readmit this node')
@@ -142,7 +142,7 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
   await writeValues(store, { admitted: 1 })
 }
 
-function refusalIn(
+function findRefusal(
   answers: readonly Introduction[],
   { asked, self }: { readonly asked: readonly NodeId[]; readonly self: NodeId },
 ): string | undefined {
@@ -153,7 +153,7 @@ function refusalIn(
   return undefined
 }
 
-function whyNotIn(self: NodeId, admission: AdmissionOutcome['admission']): string {
+function describeAdmission(self: NodeId, admission: AdmissionOutcome['admission']): string {
   if (admission === 'unknown') {
     return `the cluster knows no node ${self}: add it by "schedctl node add"`
   }
@@ -166,7 +166,7 @@ function whyNotIn(self: NodeId, admission: AdmissionOutcome['admission']): strin
   return `the metadata group is admitting node ${self} (${admission})`
 }
 
-function waitsFor(missing: readonly NodeId[]): string {
+function describeMissingPeers(missing: readonly NodeId[]): string {
   return (
     `waits for node ${missing.join(', ')}: a node with an empty data directory takes part only ` +
     'after every other node of the configuration has met it'
@@ -177,15 +177,18 @@ function waitsFor(missing: readonly NodeId[]): string {
  * Handles the response to a readmission request. If the node was admitted, it durably records that
  * and the loss of all its former replicas (NODE-3), and returns true.
  */
-async function isReadmitted(
+async function handleReadmission(
   { records, self }: AdmissionOptions,
   outcome: AdmissionOutcome | undefined,
 ): Promise<boolean> {
   if (outcome?.admission === 'replaced') throw replacedError(self)
   if (outcome?.admission === 'irreplaceable') {
-    throw new DataLossError(`node ${self} comes with an empty data directory. ${onlyHere}`, {
-      isFinal: true,
-    })
+    throw new DataLossError(
+      `node ${self} comes with an empty data directory. ${noOtherCopyAdvice}`,
+      {
+        isFinal: true,
+      },
+    )
   }
   if (outcome?.admission !== 'welcome') return false
   const reason = 'the node came with an empty data directory'
@@ -194,6 +197,6 @@ async function isReadmitted(
     number: number - 1,
     reason,
   }))
-  await records.lose(lost, { admitted: 1, admittedAt: outcome.index })
+  await records.markLost(lost, { admitted: 1, admittedAt: outcome.index })
   return true
 }

@@ -5,10 +5,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { temporaryStore } from '#engine/testing/solo-shard'
-import { type MemberRecord, MemberRecords, membershipOf, planMember } from './member-record.ts'
+import { type MemberRecord, MemberRecords, createMembership, planMember } from './member-record.ts'
 
 const raftGroup = 3 as RaftGroupId
-const members = membershipOf([3, 1, 2] as NodeId[])
+const members = createMembership([3, 1, 2] as NodeId[])
 
 function record(state: 'live' | 'lost', number: number): MemberRecord {
   return { state, number, reason: '', bootstrap: undefined }
@@ -47,13 +47,13 @@ test('records are node metadata: begun, lost, and begun again', async (t) => {
     reason: '',
     bootstrap: members,
   })
-  await records.lose([{ group: raftGroup, number: 0, reason: 'rot' }])
+  await records.markLost([{ group: raftGroup, number: 0, reason: 'rot' }])
   assert.deepEqual(records.find(raftGroup), {
     number: 0,
     state: 'lost',
     reason: 'rot',
     bootstrap: undefined,
   })
-  await records.begin(raftGroup, 1, membershipOf([]))
-  assert.deepEqual(records.find(raftGroup)?.bootstrap, membershipOf([]))
+  await records.begin(raftGroup, 1, createMembership([]))
+  assert.deepEqual(records.find(raftGroup)?.bootstrap, createMembership([]))
 })

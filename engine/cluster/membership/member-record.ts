@@ -53,7 +53,7 @@ export class MemberRecords {
   }
 
   /** Records the losses and `values` atomically (NODE-3). */
-  async lose(
+  async markLost(
     lost: readonly {
       readonly group: RaftGroupId
       readonly number: number
@@ -80,11 +80,11 @@ function put(
 function fromStored(stored: StoredRecord): MemberRecord {
   const { number, state, reason = '', voters, learners = [] } = stored
   const bootstrap =
-    voters === undefined ? undefined : membershipOf(voters as NodeId[], learners as NodeId[])
+    voters === undefined ? undefined : createMembership(voters as NodeId[], learners as NodeId[])
   return { number, state, reason, bootstrap }
 }
 
-export function membershipOf(
+export function createMembership(
   voters: readonly NodeId[],
   learners: readonly NodeId[] = [],
 ): Membership {
@@ -101,7 +101,7 @@ export function membershipOf(
 /**
  * The initial membership of a member that joins an existing Raft group and learns it from the log.
  */
-export const noMembership: Membership = membershipOf([])
+export const noMembership: Membership = createMembership([])
 
 export type MemberPlan =
   /** The replica is intact, and continues under its number. */

@@ -59,7 +59,7 @@ export class MembershipDriver {
     const here = new Set<number>()
     for (const handle of handles) {
       here.add(handle.id)
-      if (handle.isLeader) this.look(handle, nowMs)
+      if (handle.isLeader) this.takeNextStep(handle, nowMs)
       else this.last.delete(handle.id)
     }
     for (const replica of this.options.leaving()) {
@@ -77,7 +77,7 @@ export class MembershipDriver {
     this.options.propose({ type, group, node }, reportTimeoutMs).then(done, done)
   }
 
-  private look(handle: DrivenRaftGroup, nowMs: number): void {
+  private takeNextStep(handle: DrivenRaftGroup, nowMs: number): void {
     const wanted = this.options.wanted(handle.id)
     if (wanted.voters.length === 0) return
     const step = nextStep(handle.status(), wanted, this.options.shareMachine)

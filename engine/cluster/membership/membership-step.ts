@@ -62,7 +62,7 @@ export function nextStep(
   const missing = all.find((node) => !present.includes(node))
   if (missing !== undefined) return change([{ node: missing, action: 'addLearner' }])
   if (promotion !== undefined) return promotion
-  return dismiss(view, wanted)
+  return removeExtraVoter(view, wanted)
 }
 
 /** Plans to promote a learner that has caught up, in place of a voter that is no longer wanted. */
@@ -79,16 +79,16 @@ function promote(
     return peer?.recentActive === true && peer.match + promotionLagMax >= lastIndex
   })
   if (ready === undefined) return wait('catchingUp')
-  const former = formerOf(ready, extraVoters(view, wanted), shareMachine)
-  const left = former === undefined ? [] : [leaving(former, wanted)]
-  return guarded(view, [{ node: ready, action: 'addVoter' }, ...left])
+  const former = chooseReplacedVoter(ready, extraVoters(view, wanted), shareMachine)
+  const left = former === undefined ? [] : [demoteOrRemove(former, wanted)]
+  return changeIfQuorumIsLive(view, [{ node: ready, action: 'addVoter' }, ...left])
 }
 
 /**
  * Chooses the voter that `member` replaces. It prefers one on the same node (TOPOLOGY-7), and then
  * one on the same machine (TOPOLOGY-21).
  */
-function formerOf(
+function chooseReplacedVoter(
   member: NodeId,
   extra: readonly NodeId[],
   shareMachine: ShareMachine,
@@ -104,21 +104,23 @@ function extraVoters({ membership }: RaftGroupView, wanted: WantedMembers): read
   return membership.voters.filter((node) => !wanted.voters.includes(node))
 }
 
-function dismiss(view: RaftGroupView, wanted: WantedMembers): MembershipStep {
+function removeExtraVoter(view: RaftGroupView, wanted: WantedMembers): MembershipStep {
   const [extra] = extraVoters(view, wanted)
-  return extra === undefined ? wait('settled') : guarded(view, [leaving(extra, wanted)])
+  return extra === undefined
+    ? wait('settled')
+    : changeIfQuorumIsLive(view, [demoteOrRemove(extra, wanted)])
 }
 
 type Change = MembershipChange['changes'][number]
 
-function leaving(node: NodeId, wanted: WantedMembers): Change {
+function demoteOrRemove(node: NodeId, wanted: WantedMembers): Change {
   return { node, action: wanted.learners.includes(node) ? 'addLearner' : 'remove' }
 }
 
 /**
  * Returns the change if both the old and new voters have a live quorum, else a wait (TOPOLOGY-5).
  */
-function guarded(view: RaftGroupView, changes: readonly Change[]): MembershipStep {
+function changeIfQuorumIsLive(view: RaftGroupView, changes: readonly Change[]): MembershipStep {
   const before = view.membership.voters
   const touched = changes.map(({ node }) => node)
   const added = changes.filter(({ action }) => action === 'addVoter').map(({ node }) => node)

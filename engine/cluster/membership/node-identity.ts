@@ -57,7 +57,10 @@ export async function writeValues(
 }
 
 /** Returns the id of this data directory. The first call generates and stores it. */
-export async function ownIncarnation(store: StateStore, random: RandomInt): Promise<number> {
+export async function getOrCreateIncarnation(
+  store: StateStore,
+  random: RandomInt,
+): Promise<number> {
   const known = readNumber(store, 'incarnation')
   if (known !== undefined) return known
   const drawn = random(1, 2 ** 48 - 1)

@@ -9,10 +9,10 @@ import { temporaryStore } from '#engine/testing/solo-shard'
 import { emptyTopology, type Topology } from '../metadata/topology.ts'
 import {
   assertNotGone,
-  assertWanted,
+  assertNotRemovedByPeers,
   type Introduction,
   RemovedError,
-  tombstoneFor,
+  findTombstone,
 } from './removal-tombstone.ts'
 import { DataLossError } from './restore-raft-group.ts'
 
@@ -26,13 +26,13 @@ test('NODE-5: removed and replaced nodes get a tombstone, others do not', () => 
     // The 0 appears after a recovery, when the node had no admitted data directory for a while.
     admissions: [{ node: 2, incarnation: 21, retired: [0, 20] }],
   }
-  assert.equal(tombstoneFor(state, 4, 40), 'removed')
-  assert.equal(tombstoneFor(state, 2, 20), 'replaced')
-  assert.equal(tombstoneFor(state, 2, 21), undefined)
-  assert.equal(tombstoneFor(state, 2, 22), undefined, 'a new disk may ask to be taken in')
-  assert.equal(tombstoneFor(state, 2, 0), undefined, 'it has not said which it is')
-  assert.equal(tombstoneFor(state, 3, 20), undefined)
-  assert.equal(tombstoneFor(undefined, 4, 40), undefined)
+  assert.equal(findTombstone(state, 4, 40), 'removed')
+  assert.equal(findTombstone(state, 2, 20), 'replaced')
+  assert.equal(findTombstone(state, 2, 21), undefined)
+  assert.equal(findTombstone(state, 2, 22), undefined, 'a new disk may ask to be taken in')
+  assert.equal(findTombstone(state, 2, 0), undefined, 'it has not said which it is')
+  assert.equal(findTombstone(state, 3, 20), undefined)
+  assert.equal(findTombstone(undefined, 4, 40), undefined)
 })
 
 test('one peer that knows better keeps it out, also when nobody answers later', async (t) => {
@@ -47,7 +47,7 @@ test('one peer that knows better keeps it out, also when nobody answers later', 
       return peer === 3 ? silence : { refusal: 'gone', tombstone }
     }
     assertNotGone(store, self)
-    await assert.rejects(assertWanted({ clock, store, self, peers, introduce }), error)
+    await assert.rejects(assertNotRemovedByPeers({ clock, store, self, peers, introduce }), error)
     assert.throws(() => assertNotGone(store, self), error)
   }
 })
@@ -56,8 +56,8 @@ test('a node whose peers do not answer still starts', async (t) => {
   const store = await temporaryStore(t)
   const introduce = async (peer: NodeId): Promise<Introduction> =>
     peer === 2 ? { refusal: 'it has forgotten you' } : undefined
-  await assertWanted({ clock, store, self, peers, introduce })
+  await assertNotRemovedByPeers({ clock, store, self, peers, introduce })
   const silence = new Promise<undefined>(() => {})
-  await assertWanted({ clock, store, self, peers, introduce: () => silence })
+  await assertNotRemovedByPeers({ clock, store, self, peers, introduce: () => silence })
   assertNotGone(store, self)
 })

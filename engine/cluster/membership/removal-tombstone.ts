@@ -22,7 +22,7 @@ export const tombstoneWaitMs = 500
  * Returns the tombstone of a node or its incarnation, if any. Incarnation 0 means unknown and never
  * counts as replaced, although a forced recovery also lists 0 as retired.
  */
-export function tombstoneFor(
+export function findTombstone(
   state: Topology | undefined,
   node: number,
   incarnation: number,
@@ -77,7 +77,7 @@ export function assertNotGone(store: StateStore, self: NodeId): void {
 }
 
 /** Throws if any peer that answers in time reports a tombstone. */
-export async function assertWanted(asked: {
+export async function assertNotRemovedByPeers(asked: {
   readonly clock: Clock
   readonly store: StateStore
   readonly self: NodeId

@@ -5,7 +5,7 @@
 //       new member.
 
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
-import { lastInstall } from '#engine/shard/shard-snapshot'
+import { readLastInstalledIndex } from '#engine/shard/shard-snapshot'
 import type { Membership, RestoredState, SnapshotMeta } from '#raft/core'
 import type { DamagedRaftGroup, RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
@@ -30,7 +30,7 @@ const remedy =
   '"A node with damaged data")'
 
 /** Creates the error for damaged replicas that no peer can rebuild (NODE-1). */
-export function unrebuildable(losses: readonly DamagedRaftGroup[]): DataLossError {
+export function createUnrebuildableError(losses: readonly DamagedRaftGroup[]): DataLossError {
   const reasons = losses.map(({ group, reason }) => `group ${group}: ${reason}`)
   return new DataLossError(`${reasons.join('; ')}. ${remedy}`, { isFinal: true })
 }
@@ -91,10 +91,10 @@ export async function restoreRaftGroup(options: RestoreOptions): Promise<Restore
     )
   }
   const state = { hardState, applied: durable.index, membership: durable.membership }
-  if (durable.index <= last && termIn(snapshot, entries, durable.index) === durable.term) {
+  if (durable.index <= last && findTerm(snapshot, entries, durable.index) === durable.term) {
     return { ...state, snapshot, entries }
   }
-  if (lastInstall(store, group) !== durable.index) {
+  if (readLastInstalledIndex(store, group) !== durable.index) {
     throw new DataLossError(
       `the state of group ${group} has entry ${durable.index} of term ${durable.term}, but the ` +
         `log, which ends at ${last}, does not: a part of the log was lost`,
@@ -106,7 +106,7 @@ export async function restoreRaftGroup(options: RestoreOptions): Promise<Restore
   return { ...state, snapshot: durable, entries: [] }
 }
 
-function termIn(
+function findTerm(
   snapshot: SnapshotMeta,
   entries: RecoveredRaftGroup['entries'],
   index: LogIndex,

@@ -6,7 +6,7 @@ import type { StateStore } from '#storage'
 import type { PeerAddress } from '../transport/peer-transport.ts'
 import { readValue, writeValues } from './node-identity.ts'
 
-export function unlistedPeers(store: StateStore): PeerAddress[] {
+export function readUnlistedPeers(store: StateStore): PeerAddress[] {
   return JSON.parse(readValue(store, 'unlistedPeers') ?? '[]') as PeerAddress[]
 }
 
@@ -16,6 +16,6 @@ export async function rememberUnlistedPeers(
 ): Promise<void> {
   const others = all.filter((peer) => !listed.some(({ node }) => node === peer.node))
   const text = JSON.stringify(others)
-  if (text === JSON.stringify(unlistedPeers(store))) return
+  if (text === JSON.stringify(readUnlistedPeers(store))) return
   await writeValues(store, { unlistedPeers: text })
 }

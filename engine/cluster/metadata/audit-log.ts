@@ -91,12 +91,12 @@ export class AuditLog {
 
   append(index: number, records: readonly AuditRecord[]): void {
     for (const [place, record] of records.entries()) {
-      this.recent.push({ index, place, record: withoutHeaderValue(record) })
+      this.recent.push({ index, place, record: redactHeaderValue(record) })
     }
   }
 
   /** Returns the keys of rows beyond the retention limits. Call it before a flush. */
-  async outdated(nowMs: number): Promise<readonly Uint8Array[]> {
+  async findExpiredKeys(nowMs: number): Promise<readonly Uint8Array[]> {
     const { keptMax, keptBytesMax, removedPerFlushMax: limitRows } = auditLimits
     const found: Uint8Array[] = []
     let { count, bytes } = this.totals
@@ -116,7 +116,7 @@ export class AuditLog {
   }
 
   /** Redacts the next batch of old rows (AUDIT-2). Call it before a flush. */
-  async hidden(): Promise<RedactedRows> {
+  async redactNextBatch(): Promise<RedactedRows> {
     if (this.isRedacted) return { rows: [], to: undefined }
     const rows: [Uint8Array, Uint8Array][] = []
     const { until } = keys.auditRange(this.group)
@@ -130,7 +130,7 @@ export class AuditLog {
         const parsed = keys.parseKey(key)
         if (parsed?.type === 'audit') last = parsed.index
         const record = unpack(value) as AuditRecord
-        const without = withoutHeaderValue(record)
+        const without = redactHeaderValue(record)
         if (without !== record) rows.push([key, pack(without)])
       }
     }
@@ -155,9 +155,9 @@ export class AuditLog {
       bytes += value.length - (this.store.get(key)?.length ?? 0)
       batch.put(key, value)
     }
-    const rewritten = new Map(hidden.rows.map(([key, value]) => [hexOf(key), value.length]))
+    const rewritten = new Map(hidden.rows.map(([key, value]) => [toHex(key), value.length]))
     for (const key of outdated) {
-      bytes -= rewritten.get(hexOf(key)) ?? this.store.get(key)?.length ?? 0
+      bytes -= rewritten.get(toHex(key)) ?? this.store.get(key)?.length ?? 0
       count -= 1
       batch.del(key)
     }
@@ -190,7 +190,7 @@ export class AuditLog {
     for await (const row of this.rowsBefore(before)) {
       if (row === undefined || records.length >= query.limit) return { records, next: before }
       before = { index: row.index, place: row.place }
-      if (query.matches(row.record)) records.push(withoutHeaderValue(row.record))
+      if (query.matches(row.record)) records.push(redactHeaderValue(row.record))
     }
     return { records, next: undefined }
   }
@@ -229,7 +229,7 @@ export const removedValue = '(removed: it could be read here; rotate this creden
  * Redacts the value of a `header` credential, which older versions logged. Returns `record` itself
  * if there is nothing to redact.
  */
-function withoutHeaderValue(record: AuditRecord): AuditRecord {
+function redactHeaderValue(record: AuditRecord): AuditRecord {
   if (!record.method.endsWith('Credential') || !record.change.includes('"header"')) return record
   const change = JSON.parse(record.change) as { credential?: { header?: { value?: string } } }
   const header = change.credential?.header
@@ -238,7 +238,7 @@ function withoutHeaderValue(record: AuditRecord): AuditRecord {
   return { ...record, change: JSON.stringify(change) }
 }
 
-const hexOf = (key: Uint8Array): string => Buffer.from(key).toString('hex')
+const toHex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 
 function isBefore(a: AuditPosition, b: AuditPosition): boolean {
   return a.index === b.index ? a.place < b.place : a.index < b.index

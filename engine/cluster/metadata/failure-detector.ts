@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '#base/clock'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { LoggedEvent } from '#engine/shard/event-log'
-import { metadataEvent, type NodeHealth, type NodeLevel } from './journal.ts'
+import { createMetadataEvent, type NodeHealth, type NodeLevel } from './journal.ts'
 import type { MetadataClient } from './metadata-client.ts'
 
 /** A new leader waits this long before it judges nodes, so that all can answer a ping first. */
@@ -15,9 +15,11 @@ const settleMs = 5_000
 const intervalMs = 1_000
 const timeoutMs = 5_000
 
-/** A clock counts as skewed above this offset, until the offset is back below `clockWellMs`. */
+/**
+ * A clock counts as skewed above this offset, until the offset is back below `clockRecoveredMs`.
+ */
 export const clockOffMs = 200
-const clockWellMs = 100
+const clockRecoveredMs = 100
 
 export interface FailureDetectorOptions {
   readonly client: Pick<MetadataClient, 'propose'>
@@ -69,15 +71,15 @@ export class FailureDetector {
     // would block all newer features.
     const { events, health } =
       nowMs < this.settledMs
-        ? { events: [], health: { ...this.options.health(), levels: this.levels() } }
-        : this.look(clock.wallMs())
+        ? { events: [], health: { ...this.options.health(), levels: this.collectLevels() } }
+        : this.checkNodes(clock.wallMs())
     if (isDeepStrictEqual(health, { levels: [], ...this.options.health() })) return
     await client
       .propose({ type: 'Note', events, audits: [], signs: health }, timeoutMs)
       .catch(retryAtNextRun)
   }
 
-  private look(atMs: number): { events: LoggedEvent[]; health: NodeHealth } {
+  private checkNodes(atMs: number): { events: LoggedEvent[]; health: NodeHealth } {
     const { nodes, isAlive, offsetMs, health } = this.options
     const { down, skewed } = health()
     const events: LoggedEvent[] = []
@@ -89,21 +91,21 @@ export class FailureDetector {
       if (isDown) downNow.push(node)
       if (isDown !== wasDown) {
         const message = `node ${node} ${isDown ? 'is not heard' : 'is heard again'}`
-        events.push(metadataEvent(isDown ? 'NODE_DOWN' : 'NODE_UP', atMs, { message }))
+        events.push(createMetadataEvent(isDown ? 'NODE_DOWN' : 'NODE_UP', atMs, { message }))
       }
       const offset = offsetMs(node) ?? 0
       const wasOff = skewed.includes(node)
-      const isOff = Math.abs(offset) > (wasOff ? clockWellMs : clockOffMs)
+      const isOff = Math.abs(offset) > (wasOff ? clockRecoveredMs : clockOffMs)
       if (isOff) skewedNow.push(node)
       if (isOff && !wasOff) {
         const message = `the clock of node ${node} is off by ${Math.round(offset)} ms`
-        events.push(metadataEvent('CLOCK_SKEW', atMs, { message }))
+        events.push(createMetadataEvent('CLOCK_SKEW', atMs, { message }))
       }
     }
-    return { events, health: { down: downNow, skewed: skewedNow, levels: this.levels() } }
+    return { events, health: { down: downNow, skewed: skewedNow, levels: this.collectLevels() } }
   }
 
-  private levels(): readonly NodeLevel[] {
+  private collectLevels(): readonly NodeLevel[] {
     const { nodes, levelOf, health } = this.options
     const before = new Map((health().levels ?? []).map(({ node, level }) => [node, level]))
     return nodes().flatMap((node) => {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   allowsAt,
-  clusterLevelOf,
+  computeClusterLevel,
   assertKnown,
   commandLevel,
   isKnown,
@@ -59,8 +59,8 @@ test('TOPOLOGY-13: a down node counts with its last level, a removed one does no
 })
 
 test('a new cluster has the features of its founder before the other nodes have reported', () => {
-  assert.equal(clusterLevelOf(known({ levels: { 1: commandLevel } })), commandLevel)
-  assert.equal(clusterLevelOf(known({ levels: { 1: commandLevel }, finalized: 9 })), 9)
+  assert.equal(computeClusterLevel(known({ levels: { 1: commandLevel } })), commandLevel)
+  assert.equal(computeClusterLevel(known({ levels: { 1: commandLevel }, finalized: 9 })), 9)
 })
 
 test('TOPOLOGY-18: what is newer than what was finalized waits, and so does nothing else', () => {
@@ -70,7 +70,7 @@ test('TOPOLOGY-18: what is newer than what was finalized waits, and so does noth
   assertKnown(known({ finalized: commandLevel }), 'ics_url')
   assert.deepEqual(
     [6, 7, commandLevel].map((finalized) =>
-      allowsAt(clusterLevelOf(known({ finalized })), 'localDays'),
+      allowsAt(computeClusterLevel(known({ finalized })), 'localDays'),
     ),
     [false, true, true],
   )
@@ -79,11 +79,11 @@ test('TOPOLOGY-18: what is newer than what was finalized waits, and so does noth
 test('FORMAT-1: the packed state waits for the finalization, and for every node', () => {
   const older = { levels: { 1: commandLevel, 2: commandLevel, 3: 7 } }
   const packs = [{ finalized: 7 }, older, {}].map((one) =>
-    allowsAt(clusterLevelOf(known(one)), 'packedState'),
+    allowsAt(computeClusterLevel(known(one)), 'packedState'),
   )
   assert.deepEqual(packs, [false, false, true])
   const thirds = [{ finalized: 8 }, older, {}].map((one) =>
-    allowsAt(clusterLevelOf(known(one)), 'stateFormat3'),
+    allowsAt(computeClusterLevel(known(one)), 'stateFormat3'),
   )
   assert.deepEqual(thirds, [false, false, true])
 })

@@ -50,7 +50,7 @@ export interface KnownLevels {
 }
 
 /** Returns the highest level that is in force. */
-export function clusterLevelOf(known: KnownLevels): number {
+export function computeClusterLevel(known: KnownLevels): number {
   let level = commandLevel
   while (level > oldestLevel && !isInForce(known, level)) level -= 1
   return level
@@ -74,12 +74,12 @@ export function receivingNodes({
   state,
   isAlive,
 }: Pick<KnownLevels, 'state' | 'isAlive'>): number[] {
-  const mayMeetIt = (node: number): boolean =>
+  const mayReceive = (node: number): boolean =>
     // A node that has not joined yet starts from the existing state. A dead node that is being
     // removed receives nothing.
     invitationOf(state, node) === undefined &&
     (isAlive(node) || drainOf(state, node)?.leaves !== true)
-  return state.nodes.map(({ id }) => id).filter(mayMeetIt)
+  return state.nodes.map(({ id }) => id).filter(mayReceive)
 }
 
 /** Returns the nodes that might receive a feature of this level without supporting it. */

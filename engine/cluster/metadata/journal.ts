@@ -31,7 +31,7 @@ export interface Note {
   readonly signs?: NodeHealth
 }
 
-export function metadataEvent(
+export function createMetadataEvent(
   type: ClusterEventType,
   atMs: number,
   of: { readonly key?: string; readonly message: string; readonly shard?: number },
@@ -42,33 +42,33 @@ export function metadataEvent(
 }
 
 /** Returns the pause and resume events of a change. `before` has its queues' previous records. */
-export function resourceEvents(
+export function derivePauseEvents(
   { changes, atMs }: ChangeResources,
   before: ReadonlyMap<string, ResourceRecord | undefined>,
 ): LoggedEvent[] {
   const events: LoggedEvent[] = []
   for (const { kind, key, value } of changes) {
     if (value === undefined) continue
-    if (kind === 'clusterPause') events.push(clusterEvent(value, atMs))
+    if (kind === 'clusterPause') events.push(createClusterPauseEvent(value, atMs))
     if (kind !== 'queue') continue
     const was = before.get(key)
-    const wasPaused = was !== undefined && queueOf(was.value).state === 'QUEUE_STATE_PAUSED'
-    const { state, pause } = queueOf(value)
+    const wasPaused = was !== undefined && decodeQueue(was.value).state === 'QUEUE_STATE_PAUSED'
+    const { state, pause } = decodeQueue(value)
     const isPaused = state === 'QUEUE_STATE_PAUSED'
     if (wasPaused === isPaused) continue
     const type = isPaused ? 'QUEUE_PAUSED' : 'QUEUE_RESUMED'
-    events.push(metadataEvent(type, atMs, { key, message: pause?.reason ?? '' }))
+    events.push(createMetadataEvent(type, atMs, { key, message: pause?.reason ?? '' }))
   }
   return events
 }
 
-function clusterEvent(value: Uint8Array, atMs: number): LoggedEvent {
+function createClusterPauseEvent(value: Uint8Array, atMs: number): LoggedEvent {
   const { pause, resumedMs } = decodeClusterPause({ value })
   return resumedMs > 0
-    ? metadataEvent('CLUSTER_RESUMED', atMs, { message: '' })
-    : metadataEvent('CLUSTER_PAUSED', atMs, { message: pause.reason })
+    ? createMetadataEvent('CLUSTER_RESUMED', atMs, { message: '' })
+    : createMetadataEvent('CLUSTER_PAUSED', atMs, { message: pause.reason })
 }
 
-function queueOf(value: Uint8Array) {
+function decodeQueue(value: Uint8Array) {
   return apiCodec('Queue').decode(value)
 }

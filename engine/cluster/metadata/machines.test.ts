@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { placeShards } from './placement.ts'
-import { moved, nextMove, replacementFor } from './rebalance.ts'
+import { placementAfterMove, nextMove, chooseReplacement } from './rebalance.ts'
 import {
   emptyTopology,
   machineCount,
-  metadataMembers,
+  chooseMetadataMembers,
   nodesOfShard,
   type Topology,
 } from './topology.ts'
@@ -32,7 +32,10 @@ function rebalanced(start: Topology, check: (state: Topology) => void = () => {}
     const move = nextMove(state, everybody)
     if (move === undefined) return state
     assert.ok(count < 200, 'the moves end')
-    state = { ...state, placement: state.placement.with(move.group - 1, moved(state, move)) }
+    state = {
+      ...state,
+      placement: state.placement.with(move.group - 1, placementAfterMove(state, move)),
+    }
   }
 }
 
@@ -55,21 +58,21 @@ test('a cluster is founded and grows without two replicas on a machine (TOPOLOGY
 test('a replica on a machine that is down waits for it, or for a new one (TOPOLOGY-19)', () => {
   const lost = { group: 1, from: 5 }
   const isUp = (node: number): boolean => node !== 5 && node !== 6
-  assert.equal(replacementFor(clusterOf('aabbcc', [[1, 3, 5]]), lost, isUp), undefined)
-  assert.equal(replacementFor(clusterOf('aabbccd', [[1, 3, 5]]), lost, isUp), 7)
-  assert.equal(replacementFor(clusterOf('aabbcc', [[1, 3, 5]]), lost, everybody), 6)
+  assert.equal(chooseReplacement(clusterOf('aabbcc', [[1, 3, 5]]), lost, isUp), undefined)
+  assert.equal(chooseReplacement(clusterOf('aabbccd', [[1, 3, 5]]), lost, isUp), 7)
+  assert.equal(chooseReplacement(clusterOf('aabbcc', [[1, 3, 5]]), lost, everybody), 6)
 })
 
 test('replicas that share a machine can be replaced there, and a rebalance parts them', () => {
   const crowded = [[1, 2, 4]]
-  assert.equal(replacementFor(clusterOf('aaabb', crowded), { group: 1, from: 2 }, everybody), 3)
+  assert.equal(chooseReplacement(clusterOf('aaabb', crowded), { group: 1, from: 2 }, everybody), 3)
   assertApart(rebalanced(clusterOf('aaabbc', crowded)))
 })
 
 test('from three machines on, each has at most one vote in the metadata (TOPOLOGY-20)', () => {
   fc.assert(
     fc.property(hostLists, (hosts) => {
-      const { voters, learners } = metadataMembers(clusterOf(hosts).nodes)
+      const { voters, learners } = chooseMetadataMembers(clusterOf(hosts).nodes)
       assert.equal(new Set([...voters, ...learners]).size, hosts.length)
       const machines = new Set(hosts).size
       if (machines < 3) return
@@ -77,5 +80,5 @@ test('from three machines on, each has at most one vote in the metadata (TOPOLOG
       assert.equal(new Set(voters.map((id) => hosts[id - 1])).size, voters.length)
     }),
   )
-  assert.deepEqual(metadataMembers(clusterOf('aaa').nodes).voters, [1, 2, 3])
+  assert.deepEqual(chooseMetadataMembers(clusterOf('aaa').nodes).voters, [1, 2, 3])
 })

@@ -92,7 +92,7 @@ export class MetadataClient implements ResourceStore {
       try {
         if (handle.isLeader) return await this.proposeHere(body, leftMs)
         const leader = nodeOf(handle.leader)
-        if (leader === 0) throw noLeader()
+        if (leader === 0) throw createNoLeaderError()
         return unpack(await askLeader(leader, body, leftMs)) as MetadataOutcome
       } catch (error) {
         const again = error instanceof SchedulerError && error.tryAgain === 'yes'
@@ -104,7 +104,7 @@ export class MetadataClient implements ResourceStore {
 
   /** Handles a proposal forwarded by another node. */
   async serve(body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
-    if (!this.options.handle.isLeader) throw noLeader(nodeOf(this.options.handle.leader))
+    if (!this.options.handle.isLeader) throw createNoLeaderError(nodeOf(this.options.handle.leader))
     return pack(await this.proposeHere(body, timeoutMs))
   }
 
@@ -113,16 +113,16 @@ export class MetadataClient implements ResourceStore {
       const deadlineMs = this.options.clock.monotonicMs() + timeoutMs
       this.options.handle.propose(body, deadlineMs, (outcome) => {
         if (outcome.type === 'applied') resolve(outcome.result as MetadataOutcome)
-        else reject(errorOf(outcome))
+        else reject(toProposalError(outcome))
       })
     })
   }
 }
 
-function errorOf(outcome: Exclude<ProposalOutcome, { type: 'applied' }>): SchedulerError {
+function toProposalError(outcome: Exclude<ProposalOutcome, { type: 'applied' }>): SchedulerError {
   switch (outcome.type) {
     case 'refused':
-      return noLeader(nodeOf(outcome.leader))
+      return createNoLeaderError(nodeOf(outcome.leader))
     case 'dropped':
       return new SchedulerError(
         'PROPOSAL_DROPPED',
@@ -137,7 +137,7 @@ function errorOf(outcome: Exclude<ProposalOutcome, { type: 'applied' }>): Schedu
   }
 }
 
-function noLeader(leader: number = 0): SchedulerError {
+function createNoLeaderError(leader: number = 0): SchedulerError {
   const metadata = leader === 0 ? {} : { leader: String(leader) }
   const code = leader === 0 ? 'NO_LEADER' : 'NOT_LEADER'
   return new SchedulerError(code, 'the metadata group is led by another node, or by none', {

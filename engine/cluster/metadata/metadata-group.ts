@@ -16,14 +16,19 @@ import {
 import type { RaftGroupHandle, Host } from '#raft/host'
 import type { StateStore } from '#storage'
 import { FailureDetector } from './failure-detector.ts'
-import { assertKnown, clusterLevelOf, type KnownLevels, receivingNodes } from './feature-levels.ts'
+import {
+  assertKnown,
+  computeClusterLevel,
+  type KnownLevels,
+  receivingNodes,
+} from './feature-levels.ts'
 import type { ReportedRaftGroupStatus } from './raft-group-status.ts'
 import { JournalWriter } from './journal-writer.ts'
-import { metadataEvent } from './journal.ts'
+import { createMetadataEvent } from './journal.ts'
 import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts'
 import { encodeMetadataCommand, MetadataMachine } from './metadata-machine.ts'
 import { initialTopology } from './placement.ts'
-import { isFitIn, type Replacement, Replacer } from './replacer.ts'
+import { createFitnessCheck, type Replacement, Replacer } from './replacer.ts'
 import { metadataGroupId, type Topology } from './topology.ts'
 import { versionInForce } from './version-in-force.ts'
 
@@ -70,7 +75,7 @@ export class MetadataGroup {
    * Caches the cluster's feature level, which every shard proposal needs, until the next metadata
    * entry or background tick.
    */
-  private allowed: { readonly atIndex: number; readonly level: number } | undefined
+  private cachedLevel: { readonly atIndex: number; readonly level: number } | undefined
   /** True once the replica has every write from before this process started, or gave up waiting. */
   isCurrent = false
   /**
@@ -129,7 +134,7 @@ export class MetadataGroup {
       state: () => machine.state,
       isAlive,
       afterMs: options.cluster.replaceAfterMs,
-      isFit: (node) => isFitIn(machine.state, options.isAlive)(node),
+      isFit: (node) => createFitnessCheck(machine.state, options.isAlive)(node),
       status: options.reportedRaftGroupStatus,
       propose: (command, timeoutMs) => client.propose(command, timeoutMs),
       onReplaced: (move) => this.recordReplacement(move),
@@ -150,10 +155,10 @@ export class MetadataGroup {
   /** The feature level that shards may use (TOPOLOGY-17). */
   get clusterLevel(): number {
     const atIndex = this.machine.appliedIndex
-    if (this.allowed?.atIndex !== atIndex) {
-      this.allowed = { atIndex, level: clusterLevelOf(this.levels) }
+    if (this.cachedLevel?.atIndex !== atIndex) {
+      this.cachedLevel = { atIndex, level: computeClusterLevel(this.levels) }
     }
-    return this.allowed.level
+    return this.cachedLevel.level
   }
 
   get levels(): KnownLevels {
@@ -167,7 +172,7 @@ export class MetadataGroup {
   backgroundJobs(): BackgroundJob[] {
     const { handle, machine } = this
     return [
-      { name: 'expire the cached feature level', run: () => (this.allowed = undefined) },
+      { name: 'expire the cached feature level', run: () => (this.cachedLevel = undefined) },
       {
         name: 'bootstrap the cluster',
         everyMs: bootstrapEveryMs,
@@ -208,13 +213,13 @@ export class MetadataGroup {
   recordLeader(shard: RaftGroupId, term: number): void {
     const { self, clock } = this.options
     const message = `node ${self} leads shard ${shard} in term ${term}`
-    this.journal.event(metadataEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))
+    this.journal.event(createMetadataEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))
   }
 
   private recordReplacement({ group, from, to }: Replacement): void {
     const { clock, warn } = this.options
     const message = `node ${from} stays away: node ${to} gets its replica of shard ${group}`
     warn(message, { group, from, to })
-    this.journal.event(metadataEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))
+    this.journal.event(createMetadataEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))
   }
 }

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { Packr } from 'msgpackr'
 import { AuditService } from '#engine/api/audit/audit-service'
 import { EventService } from '#engine/api/events/event-service'
-import { clusterPauseOf, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
+import { readClusterPause, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
 import { Holds } from '#engine/catalog/holds'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { auditKeptDaysDefault } from '#engine/kernel/config'
@@ -113,7 +113,7 @@ test('queue and node events are recorded and survive a restart', async (t) => {
   assert.deepEqual(await list({}), told)
   const { pause } = apiCodec('Queue').decode(apiCodec('Queue').encode({ pause: { reason: 'x' } }))
   for (const resumedMs of [0, 7]) {
-    const before = clusterPauseOf(stand.machine.resources)
+    const before = readClusterPause(stand.machine.resources)
     const changes = [putClusterPause(before, { pause: pause as PauseInfo, resumedMs })]
     const set = { changes, requestHash: 0, atMs: 1_000 }
     await client.propose({ type: 'ChangeResources', set }, 1_000)

@@ -13,13 +13,13 @@ import {
 } from '#engine/catalog/resource-table'
 import { EventLog } from '#engine/shard/event-log'
 import { asMembership } from '#engine/shard/replica'
-import { installStream, snapshotOf, stageStream } from '#engine/shard/shard-snapshot'
+import { installStream, openShardSnapshot, stageStream } from '#engine/shard/shard-snapshot'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateStore } from '#storage'
 import { AuditLog, type AuditTotals } from './audit-log.ts'
-import { allHealthy, type NodeHealth, type Note, resourceEvents } from './journal.ts'
+import { allHealthy, type NodeHealth, type Note, derivePauseEvents } from './journal.ts'
 import { applyTopology, type TopologyCommand } from './topology-commands.ts'
 import { type AdmissionOutcome, emptyTopology, metadataGroupId, type Topology } from './topology.ts'
 
@@ -41,7 +41,7 @@ interface Stored extends SnapshotMeta {
 }
 
 /** Builds the stored state of a restored cluster. Only resources and the audit log are kept. */
-export function restoredMetadata(
+export function buildRestoredMetadata(
   bytes: Uint8Array,
   { meta, state }: { readonly meta: SnapshotMeta; readonly state: Topology },
   change: (resources: StoredResources) => StoredResources,
@@ -52,12 +52,12 @@ export function restoredMetadata(
 }
 
 /** Returns the stored state with its log position and membership replaced by `meta`. */
-export function movedMetadata(bytes: Uint8Array, meta: SnapshotMeta): Uint8Array {
+export function setMetadataPosition(bytes: Uint8Array, meta: SnapshotMeta): Uint8Array {
   return pack({ ...(unpack(bytes) as Stored), ...meta } satisfies Stored)
 }
 
 /** Reads the topology from disk. Returns undefined if the metadata group has never flushed. */
-export function storedTopology(store: Pick<StateStore, 'get'>): Topology | undefined {
+export function readStoredTopology(store: Pick<StateStore, 'get'>): Topology | undefined {
   return load(store)?.state
 }
 
@@ -66,7 +66,7 @@ function load(store: Pick<StateStore, 'get'>): Stored | undefined {
   return bytes && (unpack(bytes) as Stored)
 }
 
-function metaOf({ index, term, membership }: Stored): SnapshotMeta {
+function toSnapshotMeta({ index, term, membership }: Stored): SnapshotMeta {
   return { index, term, membership: asMembership(membership) }
 }
 
@@ -134,7 +134,7 @@ export class MetadataMachine implements StateMachine {
 
   /** The position and membership from which the log resumes at a start. */
   get durable(): SnapshotMeta {
-    return metaOf(this.current)
+    return toSnapshotMeta(this.current)
   }
 
   bind(handle: RaftGroupHandle): void {
@@ -179,7 +179,7 @@ export class MetadataMachine implements StateMachine {
     const before = new Map(queues.map(({ key }) => [key, this.resources.get('queue', key)]))
     const outcome = this.resources.apply(set)
     if (outcome.ok && !outcome.repeated) {
-      const events = resourceEvents(set, before)
+      const events = derivePauseEvents(set, before)
       if (events.length > 0) this.events.append(index, events)
     }
     return outcome
@@ -202,8 +202,8 @@ export class MetadataMachine implements StateMachine {
   }
 
   private async flushNow(handle: RaftGroupHandle, onDurable: () => void): Promise<void> {
-    const outdated = await this.audits.outdated(this.options.wallMs())
-    const hidden = await this.audits.hidden()
+    const outdated = await this.audits.findExpiredKeys(this.options.wallMs())
+    const hidden = await this.audits.redactNextBatch()
     const meta = handle.appliedMeta()
     // There is no position while a snapshot is being installed, and a flush must not overwrite it.
     if (meta === undefined) return
@@ -211,7 +211,7 @@ export class MetadataMachine implements StateMachine {
     const { membership } = meta
     const audits = this.audits.flushInto(batch, { outdated, hidden }, this.current.index)
     this.events.flushInto(batch, this.current.index)
-    const resources = this.resources.stored()
+    const resources = this.resources.toStored()
     const stored: Stored = { ...this.current, membership, resources, audits }
     batch.put(keys.metaKey(metadataGroupId), pack(stored))
     await this.store.write(batch)
@@ -227,7 +227,8 @@ export class MetadataMachine implements StateMachine {
     let cut: SnapshotCut | undefined
     await this.flush(() => {
       const stored = load(store)
-      cut = stored && snapshotOf({ store, group: metadataGroupId, meta: metaOf(stored) })
+      cut =
+        stored && openShardSnapshot({ store, group: metadataGroupId, meta: toSnapshotMeta(stored) })
     })
     return cut
   }

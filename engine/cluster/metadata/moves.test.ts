@@ -14,7 +14,7 @@ import {
   isLeaving,
   type Topology,
   type TopologyChange,
-  wantedIn,
+  getWantedMembers,
 } from './topology.ts'
 
 const addressesOf = (id: number) => ({ client: `c:${id}`, peer: `p:${id}`, admin: `a:${id}` })
@@ -43,7 +43,7 @@ function directory(state = start) {
       const before = them.state.placement[0] ?? []
       return them.apply({ type: 'PlaceShard', group: 1, before, nodes })
     },
-    voters: (raftGroup: number) => wantedIn(them.state, raftGroup as RaftGroupId).voters,
+    voters: (raftGroup: number) => getWantedMembers(them.state, raftGroup as RaftGroupId).voters,
   }
   return them
 }
@@ -77,7 +77,7 @@ function leave(them: ReturnType<typeof directory>, node: number): void {
 test('an added node is in no group before it shows what it was given, in time', () => {
   const them = directory()
   them.apply(add(4))
-  assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId).learners, [])
+  assert.deepEqual(getWantedMembers(them.state, 0 as RaftGroupId).learners, [])
   assert.equal(them.place([1, 2, 4]), 'refused')
   for (const wrong of [come(4, 'other'), come(4, secretHash, 1_000)]) {
     assert.equal((them.apply(wrong) as { admission: string }).admission, 'uninvited')
@@ -87,7 +87,7 @@ test('an added node is in no group before it shows what it was given, in time', 
   them.apply(come(4))
   assert.equal(invitationOf(them.state, 4), undefined)
   // The metadata group keeps an odd number of voters, so the fourth node is a learner.
-  assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId).learners, [member(4, 1)])
+  assert.deepEqual(getWantedMembers(them.state, 0 as RaftGroupId).learners, [member(4, 1)])
 })
 
 test('ids and addresses are given once, also when their node is gone (TOPOLOGY-11)', () => {

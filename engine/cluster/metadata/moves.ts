@@ -14,14 +14,14 @@ import {
   type ClusterNode,
   done,
   type Founders,
-  hasTraceOf,
+  isRemovalPending,
   type Invitation,
   invitationOf,
   isInMetadataGroup,
   isLeaving,
   isSame,
   type LeavingReplica,
-  numberIn,
+  getMemberNumber,
   refused,
   type ReplicaId,
   type Topology,
@@ -63,12 +63,12 @@ export type MoveCommand =
   /** Sets the desired number of replicas. A later rebalance adds or removes them. */
   | { readonly type: 'SetReplicationFactor'; readonly factor: number }
 
-export function replicaGone(state: Topology, replica: ReplicaId): TopologyChange {
+export function applyReplicaGone(state: Topology, replica: ReplicaId): TopologyChange {
   const leaving = (state.leaving ?? []).filter((each) => !(each.hasLeft && isSame(each, replica)))
   return done({ ...state, leaving })
 }
 
-export function replicaLeft(state: Topology, replica: ReplicaId): TopologyChange {
+export function applyReplicaLeft(state: Topology, replica: ReplicaId): TopologyChange {
   // Ignore a duplicate report, or one from a leader with a stale topology.
   if (!isLeaving(state, replica)) return done(state)
   const others = (state.leaving ?? []).filter((each) => !isSame(each, replica))
@@ -153,13 +153,13 @@ export function placeShard(
   const added = nodes.filter((node) => !current.includes(node))
   const left = current.filter((node) => !nodes.includes(node))
   // A leaving replica must be gone before its node gets a new one (TOPOLOGY-10).
-  if (added.some((node) => hasTraceOf(state, { group, node }))) return refused(state)
+  if (added.some((node) => isRemovalPending(state, { group, node }))) return refused(state)
   const placement = state.placement.map((each, at) => (at === group - 1 ? nodes : each))
   const leaving = [...(state.leaving ?? []), ...left.map((node) => ({ group, node }))]
   // A leaving node's number is remembered; a joining node gets the next one (TOPOLOGY-10).
   let members = state.members ?? []
   for (const node of [...left, ...added]) {
-    const number = numberIn(state, group, node) + (added.includes(node) ? 1 : 0)
+    const number = getMemberNumber(state, group, node) + (added.includes(node) ? 1 : 0)
     members = withNumber(members, { group, node, number })
   }
   const founders = withFounders(state.founders ?? [], { group, nodes: current })

@@ -3,7 +3,7 @@
 
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type NodeId, nodeOf, numberOf } from '#base/brand'
+import { type NodeId, nodeOf, memberNumberOf } from '#base/brand'
 import type { Exposure } from '#engine/kernel/exposures'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
@@ -118,18 +118,18 @@ export function raftGroupReport(
       const isSelf = nodeOf(member) === self
       return {
         node: nodeOf(member),
-        number: numberOf(member),
+        number: memberNumberOf(member),
         votes: votes.has(member),
         match: isSelf ? status.lastIndex : (peer?.match ?? 0),
         heard: isSelf || peer?.recentActive === true,
         takesSnapshot: peer?.state === 'snapshot',
       }
     }),
-    ...(shard === undefined ? {} : { tasks: shardReport(shard) }),
+    ...(shard === undefined ? {} : { tasks: buildShardReport(shard) }),
   }
 }
 
-function shardReport({ replica }: LocalShard): ShardReport {
+function buildShardReport({ replica }: LocalShard): ShardReport {
   const { machine } = replica
   const { activity, namespaceActivity } = replica.rates
   let live = 0
@@ -156,7 +156,7 @@ export function clockLagMs({ clockMs, dueMs }: ShardReport, wallMs: number): num
 }
 
 /** Measures the file system's free space, and the size of all files below `path`. */
-export async function diskReport(path: string): Promise<DiskReport> {
+export async function measureDisk(path: string): Promise<DiskReport> {
   const { bsize, bavail } = await statfs(path)
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())

@@ -33,7 +33,7 @@ export function placeShards(
     const chosen: PlacedNode[] = []
     while (chosen.length < replicas) {
       const candidates = nodes.filter((node) => mayHold(node, chosen))
-      chosen.push(bestNode(candidates, chosen, held) as PlacedNode)
+      chosen.push(chooseBestNode(candidates, chosen, held) as PlacedNode)
     }
     chosen.sort((a, b) => (led.get(a.id) ?? 0) - (led.get(b.id) ?? 0) || a.id - b.id)
     const leader = chosen[0] as PlacedNode
@@ -59,16 +59,20 @@ export function mayHold(node: PlacedNode, placed: readonly PlacedNode[], from = 
  * machine, and then the zone, with the fewest of the shard's replicas, and then the node with the
  * fewest replicas overall (`held`).
  */
-export function bestNode<Node extends PlacedNode>(
+export function chooseBestNode<Node extends PlacedNode>(
   candidates: readonly Node[],
   taken: readonly PlacedNode[],
   held: ReadonlyMap<number, number>,
 ): Node | undefined {
-  const beside = (node: PlacedNode): { zone: number; host: number } => ({
+  const countNeighbours = (node: PlacedNode): { zone: number; host: number } => ({
     zone: taken.filter(({ zone }) => zone === node.zone).length,
     host: taken.filter((other) => hostOf(other) === hostOf(node)).length,
   })
-  const ranked = candidates.map((node) => ({ node, ...beside(node), held: held.get(node.id) ?? 0 }))
+  const ranked = candidates.map((node) => ({
+    node,
+    ...countNeighbours(node),
+    held: held.get(node.id) ?? 0,
+  }))
   ranked.sort(
     (a, b) =>
       a.host - b.host ||

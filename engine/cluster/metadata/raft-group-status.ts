@@ -3,7 +3,7 @@
 
 import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import type { RaftGroupReport, NodeReport } from './node-status.ts'
-import { type Topology, wantedIn } from './topology.ts'
+import { type Topology, getWantedMembers } from './topology.ts'
 
 /** The leaders' reports, keyed by Raft group. A group is missing if no leader answered. */
 export type ReportedRaftGroupStatus = ReadonlyMap<number, RaftGroupReport>
@@ -25,7 +25,7 @@ export async function reportedRaftGroupStatus(
 }
 
 /** Returns whether the Raft group's voters are exactly those that the topology assigns to it. */
-export function isAsWanted(
+export function hasWantedVoters(
   state: Topology,
   raftGroup: number,
   status: ReportedRaftGroupStatus,
@@ -34,7 +34,7 @@ export function isAsWanted(
   if (report === undefined || report.isChanging) return false
   const voting = report.members.filter(({ votes }) => votes)
   const members = voting.map(({ node, number }) => memberId(node as NodeId, number))
-  const { voters } = wantedIn(state, raftGroup as RaftGroupId)
+  const { voters } = getWantedMembers(state, raftGroup as RaftGroupId)
   return members.length === voters.length && voters.every((voter) => members.includes(voter))
 }
 

@@ -5,7 +5,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { placeShards } from './placement.ts'
-import { moved, nextCorrection, nextMove, nextPreference, replacementFor } from './rebalance.ts'
+import {
+  placementAfterMove,
+  nextCorrection,
+  nextMove,
+  findLeaderChange,
+  chooseReplacement,
+} from './rebalance.ts'
 import { emptyTopology, type Topology } from './topology.ts'
 
 const everybody = (): boolean => true
@@ -42,7 +48,7 @@ test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-1
         moves += 1
         assert.ok(moves <= 3 * shards * 3, 'they end')
         const before = zonesOf(state, state.placement[move.group - 1] ?? [])
-        state = placed(state, move.group, moved(state, move))
+        state = placed(state, move.group, placementAfterMove(state, move))
         const after = state.placement[move.group - 1] ?? []
         assert.equal(new Set(after).size, 3)
         assert.ok(zonesOf(state, after) >= before, 'no shard is spread less')
@@ -50,13 +56,13 @@ test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-1
       }
       const possible = Math.min(3, new Set(zones).size)
       for (const nodes of state.placement) assert.equal(zonesOf(state, nodes), possible)
-      for (let next = nextPreference(state, everybody); next !== undefined; ) {
+      for (let next = findLeaderChange(state, everybody); next !== undefined; ) {
         const { group, node } = next
         const others = (state.placement[group - 1] ?? []).filter((other) => other !== node)
         state = placed(state, group, [node, ...others])
         moves += 1
         assert.ok(moves <= 6 * shards * 3 + 100, 'leaderships come to rest')
-        next = nextPreference(state, everybody)
+        next = findLeaderChange(state, everybody)
       }
     }),
   )
@@ -79,7 +85,7 @@ test('each shard gets as many replicas as it should have, well spread (TOPOLOGY-
         const move = nextCorrection(state, everybody)
         if (move === undefined) break
         assert.ok(count < 4 * shards, 'one replica of one shard at a time, and no more than needed')
-        const nodes = moved(state, move)
+        const nodes = placementAfterMove(state, move)
         const difference = nodes.length - (state.placement[move.group - 1] ?? []).length
         assert.equal(Math.abs(difference), 1)
         state = placed(state, move.group, nodes)
@@ -108,7 +114,7 @@ test('an excess replica is removed from a down node first, from the leader last'
 test('a fourth node in a zone of its own gets its share', () => {
   let state: Topology = clusterOf([0, 1, 2, 3], placeShards(clusterOf([0, 1, 2], []).nodes, 16, 3))
   for (let move = nextMove(state, everybody); move !== undefined; ) {
-    state = placed(state, move.group, moved(state, move))
+    state = placed(state, move.group, placementAfterMove(state, move))
     move = nextMove(state, everybody)
   }
   const counts = [1, 2, 3, 4].map((id) => state.placement.filter((p) => p.includes(id)).length)
@@ -117,10 +123,10 @@ test('a fourth node in a zone of its own gets its share', () => {
 
 test('a replacement goes to a zone without a replica', () => {
   const state = clusterOf([0, 1, 2, 2, 0], [[1, 2, 3]])
-  assert.equal(replacementFor(state, { group: 1, from: 3 }, everybody), 4)
-  assert.equal(replacementFor(state, { group: 1, from: 1 }, everybody), 5)
+  assert.equal(chooseReplacement(state, { group: 1, from: 3 }, everybody), 4)
+  assert.equal(chooseReplacement(state, { group: 1, from: 1 }, everybody), 5)
   assert.equal(
-    replacementFor(state, { group: 1, from: 1 }, (id) => id < 4),
+    chooseReplacement(state, { group: 1, from: 1 }, (id) => id < 4),
     undefined,
   )
 })

@@ -6,9 +6,9 @@
 //       many machines. Otherwise it keeps the spread, and goes to a node with at least two fewer
 //       replicas.
 
-import { bestNode, mayHold } from './placement.ts'
+import { chooseBestNode, mayHold } from './placement.ts'
 import {
-  hasTraceOf,
+  isRemovalPending,
   machineCount,
   nodesOfShard,
   type PlacedNode,
@@ -36,13 +36,13 @@ const nothingIsBusy: IsBusy = () => false
  * Chooses the node that should take over the replica on `from`, or hold an additional one if `from`
  * is 0. Returns undefined if no node is eligible.
  */
-export function replacementFor(
+export function chooseReplacement(
   state: Topology,
   { group, from }: { readonly group: number; readonly from: number },
   isFit: IsFit,
 ): number | undefined {
-  const { staying, others } = choiceFor(state, { group, from }, isFit)
-  return bestNode(others, staying, heldCounts(state))?.id
+  const { staying, others } = listCandidates(state, { group, from }, isFit)
+  return chooseBestNode(others, staying, countReplicasByNode(state))?.id
 }
 
 /** Returns the next move, or undefined if no move would improve the placement. */
@@ -57,10 +57,10 @@ export function nextMove(
     .map((_, position) => position + 1)
     .filter((raftGroup) => !isBusy(raftGroup))
   for (const raftGroup of raftGroups) {
-    const move = spreading(state, raftGroup, isFit)
+    const move = findSpreadingMove(state, raftGroup, isFit)
     if (move !== undefined) return move
   }
-  return levelling(state, raftGroups, isFit)
+  return findLevellingMove(state, raftGroups, isFit)
 }
 
 /** Finds a move that brings a shard's replica count closer to the replication factor. */
@@ -75,11 +75,11 @@ export function nextCorrection(
     if (isBusy(raftGroup)) continue
     const reason = `shard ${raftGroup} has ${nodes.length} of ${wanted} replicas`
     if (nodes.length > wanted) {
-      return { group: raftGroup, from: leastNeeded(state, raftGroup, isFit), to: 0, reason }
+      return { group: raftGroup, from: chooseReplicaToDrop(state, raftGroup, isFit), to: 0, reason }
     }
     const to =
       nodes.length < wanted
-        ? replacementFor(state, { group: raftGroup, from: 0 }, isFit)
+        ? chooseReplacement(state, { group: raftGroup, from: 0 }, isFit)
         : undefined
     if (to !== undefined) return { group: raftGroup, from: 0, to, reason }
   }
@@ -91,12 +91,12 @@ export function nextCorrection(
  * replicas, the best remaining spread, a node that is not the preferred leader, and the fullest
  * node.
  */
-function leastNeeded(state: Topology, raftGroup: number, isFit: IsFit): number {
+function chooseReplicaToDrop(state: Topology, raftGroup: number, isFit: IsFit): number {
   const placed = nodesOfShard(state, raftGroup)
-  const held = heldCounts(state)
+  const held = countReplicasByNode(state)
   const [leader] = state.placement[raftGroup - 1] ?? []
   const ranked = placed.map(({ id }) => {
-    const { zones, hosts } = spreadOf(placed.filter((other) => other.id !== id))
+    const { zones, hosts } = measureSpread(placed.filter((other) => other.id !== id))
     const ranks = [isFit(id) ? 1 : 0, -hosts, -zones, id === leader ? 1 : 0, -(held.get(id) ?? 0)]
     return { id, ranks: [...ranks, id] }
   })
@@ -108,7 +108,10 @@ function leastNeeded(state: Topology, raftGroup: number, isFit: IsFit): number {
 }
 
 /** Returns the shard's nodes after a move. The new node takes the old one's position. */
-export function moved(state: Topology, { group, from, to }: ReplicaMove): readonly number[] {
+export function placementAfterMove(
+  state: Topology,
+  { group, from, to }: ReplicaMove,
+): readonly number[] {
   const before = state.placement[group - 1] ?? []
   if (from === 0) return [...before, to]
   if (to === 0) return before.filter((node) => node !== from)
@@ -118,7 +121,7 @@ export function moved(state: Topology, { group, from, to }: ReplicaMove): readon
 /**
  * Finds a shard whose preferred leader should change, to even out leaders or leave an unfit node.
  */
-export function nextPreference(
+export function findLeaderChange(
   state: Topology,
   isFit: IsFit,
 ): { readonly group: number; readonly node: number } | undefined {
@@ -137,14 +140,18 @@ export function nextPreference(
   return undefined
 }
 
-function spreading(state: Topology, raftGroup: number, isFit: IsFit): ReplicaMove | undefined {
+function findSpreadingMove(
+  state: Topology,
+  raftGroup: number,
+  isFit: IsFit,
+): ReplicaMove | undefined {
   const placed = nodesOfShard(state, raftGroup)
-  const now = spreadOf(placed)
+  const now = measureSpread(placed)
   for (const { id: from } of placed) {
-    const { staying, others } = choiceFor(state, { group: raftGroup, from }, isFit)
-    const best = bestNode(others, staying, heldCounts(state))
+    const { staying, others } = listCandidates(state, { group: raftGroup, from }, isFit)
+    const best = chooseBestNode(others, staying, countReplicasByNode(state))
     if (best === undefined) continue
-    const then = spreadOf([...staying, best])
+    const then = measureSpread([...staying, best])
     const move = (where: string): ReplicaMove => {
       return { group: raftGroup, from, to: best.id, reason: `shard ${raftGroup} is then ${where}` }
     }
@@ -154,22 +161,22 @@ function spreading(state: Topology, raftGroup: number, isFit: IsFit): ReplicaMov
   return undefined
 }
 
-function levelling(
+function findLevellingMove(
   state: Topology,
   raftGroups: readonly number[],
   isFit: IsFit,
 ): ReplicaMove | undefined {
-  const held = heldCounts(state)
+  const held = countReplicasByNode(state)
   const fullest = [...held].sort((a, b) => b[1] - a[1] || a[0] - b[0])
   for (const [from, count] of fullest) {
     for (const raftGroup of raftGroups) {
       const placed = nodesOfShard(state, raftGroup)
       if (!placed.some(({ id }) => id === from)) continue
-      const now = spreadOf(placed)
-      const { staying, others } = choiceFor(state, { group: raftGroup, from }, isFit)
+      const now = measureSpread(placed)
+      const { staying, others } = listCandidates(state, { group: raftGroup, from }, isFit)
       const emptier = others.filter(({ id }) => count - (held.get(id) ?? 0) >= 2)
       const asWell = emptier.filter((node) => {
-        const then = spreadOf([...staying, node])
+        const then = measureSpread([...staying, node])
         return then.zones >= now.zones && then.hosts >= now.hosts
       })
       asWell.sort((a, b) => (held.get(a.id) ?? 0) - (held.get(b.id) ?? 0) || a.id - b.id)
@@ -183,7 +190,7 @@ function levelling(
 }
 
 /** Returns the shard's nodes except `from`, and the nodes that could take its place. */
-function choiceFor(
+function listCandidates(
   state: Topology,
   { group, from }: { readonly group: number; readonly from: number },
   isFit: IsFit,
@@ -193,17 +200,17 @@ function choiceFor(
     staying: placed.filter(({ id }) => id !== from),
     others: state.nodes
       .filter((node) => !placed.includes(node) && mayHold(node, placed, from))
-      .filter(({ id }) => isFit(id) && !hasTraceOf(state, { group, node: id })),
+      .filter(({ id }) => isFit(id) && !isRemovalPending(state, { group, node: id })),
   }
 }
 
-function heldCounts(state: Topology): ReadonlyMap<number, number> {
+function countReplicasByNode(state: Topology): ReadonlyMap<number, number> {
   const held = new Map(state.nodes.map(({ id }) => [id, 0]))
   for (const node of state.placement.flat()) held.set(node, (held.get(node) ?? 0) + 1)
   return held
 }
 
-function spreadOf(nodes: readonly PlacedNode[]): {
+function measureSpread(nodes: readonly PlacedNode[]): {
   readonly zones: number
   readonly hosts: number
 } {

@@ -9,7 +9,7 @@ import {
   admissionOf,
   done,
   type NodeAdmission,
-  numberIn,
+  getMemberNumber,
   type Topology,
   type TopologyChange,
   withEntry,
@@ -17,7 +17,7 @@ import {
 } from './topology.ts'
 
 /** An abandoned node and the id of its data directory, which is 0 if unknown. */
-export interface GivenUp {
+export interface AbandonedNode {
   readonly node: number
   readonly incarnation: number
 }
@@ -29,36 +29,36 @@ export interface RecoverGroup {
   readonly node: number
   /** The survivor's new member number. */
   readonly number: number
-  readonly lost: readonly GivenUp[]
+  readonly lost: readonly AbandonedNode[]
 }
 
 export function recoverRaftGroup(state: Topology, command: RecoverGroup): TopologyChange {
   const { group, node, number, lost } = command
-  if (numberIn(state, group, node) >= number) return done(state)
+  if (getMemberNumber(state, group, node) >= number) return done(state)
   // A node that has returned with an empty disk is already a new member.
   const away = lost.filter(({ node: id, incarnation }) => {
     const admitted = admissionOf(state, id)?.incarnation ?? 0
     return admitted === 0 || admitted === incarnation
   })
   const raised = away.map(({ node: id }) => {
-    return { group, node: id, number: numberIn(state, group, id) + 1 }
+    return { group, node: id, number: getMemberNumber(state, group, id) + 1 }
   })
   const members = withNumber(state.members, ...raised, { group, node, number })
   const placement = state.placement.map((nodes, position) =>
-    position === group - 1 ? withFirst(nodes, node, lost) : nodes,
+    position === group - 1 ? placeSurvivorFirst(nodes, node, lost) : nodes,
   )
   const leaving = (state.leaving ?? []).filter((each) => each.group !== group || each.node !== node)
-  const admissions = away.reduce(withoutData, state.admissions ?? [])
+  const admissions = away.reduce(retireIncarnation, state.admissions ?? [])
   return done({ ...state, members, placement, leaving, admissions })
 }
 
 /**
  * Puts `node` first, as the preferred leader. If it had no replica, it replaces an abandoned node.
  */
-function withFirst(
+function placeSurvivorFirst(
   nodes: readonly number[],
   node: number,
-  lost: readonly GivenUp[],
+  lost: readonly AbandonedNode[],
 ): readonly number[] {
   if (nodes.includes(node)) return [node, ...nodes.filter((other) => other !== node)]
   const replaced = nodes.findIndex((other) => lost.some((one) => one.node === other))
@@ -66,7 +66,7 @@ function withFirst(
 }
 
 /** Retires an abandoned node's data directory, so that it is never admitted again (TOPOLOGY-4). */
-function withoutData(known: readonly NodeAdmission[], { node, incarnation }: GivenUp) {
+function retireIncarnation(known: readonly NodeAdmission[], { node, incarnation }: AbandonedNode) {
   const before = known.find((each) => each.node === node)
   if (before?.incarnation === 0) return known
   const retired = [incarnation, ...(before?.retired ?? [])].filter((each) => each !== 0)

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createTicker } from '#engine/testing/job-ticker'
-import { nextTurn, StandingClock } from '#engine/testing/solo-raft-group'
+import { nextTurn, FrozenClock } from '#engine/testing/solo-raft-group'
 import type { MetadataCommand } from './metadata-machine.ts'
 import type { RaftGroupReport } from './node-status.ts'
 import { placeShards } from './placement.ts'
-import { isFitIn, replacementsMax, Replacer } from './replacer.ts'
+import { createFitnessCheck, replacementsMax, Replacer } from './replacer.ts'
 import { applyTopology } from './topology-commands.ts'
-import { emptyTopology, numberIn, type Topology } from './topology.ts'
+import { emptyTopology, getMemberNumber, type Topology } from './topology.ts'
 
 const afterMs = 60_000
 const everybody = [1, 2, 3, 4, 5]
@@ -32,7 +32,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     replicationFactor: 3,
     placement: placeShards(nodes, shards, 3),
   }
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const alive = new Set(ids)
   /** The nodes that are cut off only from the metadata leader. */
   const heardByOthers = new Set<number>()
@@ -41,7 +41,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   let voters: { node: number; number: number }[][] = []
   const settle = (): void => {
     voters = state.placement.map((placed, i) =>
-      placed.map((node) => ({ node, number: numberIn(state, i + 1, node) })),
+      placed.map((node) => ({ node, number: getMemberNumber(state, i + 1, node) })),
     )
   }
   settle()
@@ -91,7 +91,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     leads: () => them.leads,
     state: () => state,
     isAlive,
-    isFit: (node) => isFitIn(state, isAlive)(node),
+    isFit: (node) => createFitnessCheck(state, isAlive)(node),
     status: async () => new Map(state.placement.map((_, i) => [i + 1, reportOf(i + 1)])),
     propose: async (command) => them.apply(command),
     onReplaced: ({ group, from, to }) => told.push(`${group}: ${from} to ${to}`),

@@ -9,8 +9,14 @@ import type { Clock } from '#base/clock'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import { hasMajority, type ReportedRaftGroupStatus } from './raft-group-status.ts'
 import type { Propose } from './metadata-machine.ts'
-import { type IsFit, moved, replacementFor } from './rebalance.ts'
-import { drainOf, invitationOf, isInMetadataGroup, numberIn, type Topology } from './topology.ts'
+import { type IsFit, placementAfterMove, chooseReplacement } from './rebalance.ts'
+import {
+  drainOf,
+  invitationOf,
+  isInMetadataGroup,
+  getMemberNumber,
+  type Topology,
+} from './topology.ts'
 
 const checkEveryMs = 1_000
 /**
@@ -44,8 +50,8 @@ export interface Replacement {
 export class Replacer {
   private readonly options: ReplacerOptions
   /** For each node that is down, since when this leader has continuously seen it down. */
-  private readonly awaySince = new Map<number, number>()
-  private lookedMs = Number.NEGATIVE_INFINITY
+  private readonly downSince = new Map<number, number>()
+  private checkedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ReplacerOptions) {
     this.options = options
@@ -62,8 +68,8 @@ export class Replacer {
       {
         name: 'replace nodes that stay down',
         everyMs: checkEveryMs,
-        isEnabled: () => leads() && this.gone().length > 0,
-        run: () => this.replace(this.gone()).catch(retryAtNextRun),
+        isEnabled: () => leads() && this.findNodesToReplace().length > 0,
+        run: () => this.replace(this.findNodesToReplace()).catch(retryAtNextRun),
       },
     ]
   }
@@ -71,10 +77,10 @@ export class Replacer {
   private noteDowntimes(): void {
     const { state, isAlive, leads, clock } = this.options
     const nowMs = clock.monotonicMs()
-    if (!leads() || nowMs - this.lookedMs > lapseMsMax) this.awaySince.clear()
-    this.lookedMs = nowMs
+    if (!leads() || nowMs - this.checkedMs > lapseMsMax) this.downSince.clear()
+    this.checkedMs = nowMs
     if (!leads()) return
-    const { awaySince } = this
+    const { downSince: awaySince } = this
     const nodes = state().nodes.map(({ id }) => id)
     for (const node of awaySince.keys()) if (!nodes.includes(node)) awaySince.delete(node)
     for (const node of nodes) {
@@ -84,12 +90,12 @@ export class Replacer {
   }
 
   /** Returns the nodes that have been down long enough, except drained and not yet joined ones. */
-  private gone(): readonly number[] {
+  private findNodesToReplace(): readonly number[] {
     const { state, afterMs } = this.options
     const nodes = state().nodes.map(({ id }) => id)
     return nodes.filter((node) => {
-      const sinceMs = this.awaySince.get(node)
-      if (sinceMs === undefined || this.lookedMs - sinceMs < afterMs) return false
+      const sinceMs = this.downSince.get(node)
+      if (sinceMs === undefined || this.checkedMs - sinceMs < afterMs) return false
       return drainOf(state(), node) === undefined && invitationOf(state(), node) === undefined
     })
   }
@@ -100,14 +106,14 @@ export class Replacer {
     const living = all.filter(isAlive)
     if (2 * living.length <= all.length || !canMoveAny(state(), gone, isFit)) return
     const status = await fetchStatus(living)
-    let room = replacementsMax - this.filling(status)
+    let room = replacementsMax - this.countCatchingUp(status)
     for (let raftGroup = 1; raftGroup <= state().shards; raftGroup += 1) {
       if (room <= 0 || !this.options.leads()) return
       // Read the topology again for each move. Otherwise all moves would pick the same node.
-      const move = replacementIn(state(), raftGroup, { gone, status, isFit })
+      const move = planReplacement(state(), raftGroup, { gone, status, isFit })
       if (move === undefined) continue
       const before = state().placement[raftGroup - 1] ?? []
-      const nodes = moved(state(), { ...move, reason: '' })
+      const nodes = placementAfterMove(state(), { ...move, reason: '' })
       const outcome = await propose(
         { type: 'PlaceShard', group: raftGroup, before, nodes },
         proposeTimeoutMs,
@@ -119,7 +125,7 @@ export class Replacer {
   }
 
   /** Counts the shards in which a replica on a live node is still catching up and does not vote. */
-  private filling(status: ReportedRaftGroupStatus): number {
+  private countCatchingUp(status: ReportedRaftGroupStatus): number {
     const { state, isAlive } = this.options
     const raftGroups = state().placement.map((_, position) => position + 1)
     return raftGroups.filter((raftGroup) => !areVoting(state(), raftGroup, status, isAlive)).length
@@ -132,16 +138,17 @@ function canMoveAny(state: Topology, gone: readonly number[], isFit: IsFit): boo
     const from = nodes.find((node) => gone.includes(node))
     const raftGroup = position + 1
     return (
-      from !== undefined && replacementFor(state, { group: raftGroup, from }, isFit) !== undefined
+      from !== undefined &&
+      chooseReplacement(state, { group: raftGroup, from }, isFit) !== undefined
     )
   })
 }
 
 /**
- * Plans the replacement of a shard's replica on one of the `gone` nodes. Returns undefined if it
- * has none, if no node is eligible, or if a change is not safe now (TOPOLOGY-15).
+ * Plans the replacement of a shard's replica on one of the `findNodesToReplace` nodes. Returns
+ * undefined if it has none, if no node is eligible, or if a change is not safe now (TOPOLOGY-15).
  */
-export function replacementIn(
+export function planReplacement(
   state: Topology,
   raftGroup: number,
   known: {
@@ -157,7 +164,7 @@ export function replacementIn(
   const isHeard = report.members.some(({ node, heard }) => node === from && heard)
   const othersVote = areVoting(state, raftGroup, status, (node) => node !== from)
   if (isHeard || !hasMajority(report) || !othersVote) return undefined
-  const to = replacementFor(state, { group: raftGroup, from }, isFit)
+  const to = chooseReplacement(state, { group: raftGroup, from }, isFit)
   return to === undefined ? undefined : { group: raftGroup, from, to }
 }
 
@@ -170,7 +177,7 @@ function areVoting(
 ): boolean {
   const voting = (status.get(raftGroup)?.members ?? []).filter(({ votes }) => votes)
   return (state.placement[raftGroup - 1] ?? []).filter(isMeant).every((node) => {
-    const number = numberIn(state, raftGroup, node)
+    const number = getMemberNumber(state, raftGroup, node)
     return voting.some((member) => member.node === node && member.number === number)
   })
 }
@@ -178,7 +185,7 @@ function areVoting(
 /**
  * Returns a check for whether a node may get replicas: it is alive, has joined and is not drained.
  */
-export function isFitIn(state: Topology, isAlive: (node: NodeId) => boolean): IsFit {
+export function createFitnessCheck(state: Topology, isAlive: (node: NodeId) => boolean): IsFit {
   return (node) =>
     isAlive(node as NodeId) && drainOf(state, node) === undefined && isInMetadataGroup(state, node)
 }

@@ -10,9 +10,9 @@ import {
   type AdmissionOutcome,
   drainOf,
   emptyTopology,
-  numberIn,
+  getMemberNumber,
   type Topology,
-  wantedIn,
+  getWantedMembers,
 } from './topology.ts'
 
 const address = { client: 'c:1', peer: 'p:1', admin: 'a:1' }
@@ -76,15 +76,15 @@ test('a node with an empty disk is another member in each of its groups, once (T
 
 test('wanted members follow from the placement and the member numbers', () => {
   const them = directory()
-  const before = wantedIn(them.state, 2 as RaftGroupId)
+  const before = getWantedMembers(them.state, 2 as RaftGroupId)
   them.ask(readmit(70))
   const [one, two, four] = [1, 2, 4] as NodeId[]
   const third = memberId(3 as NodeId, 1)
-  assert.deepEqual(wantedIn(them.state, 1 as RaftGroupId).voters, [one, two, third])
+  assert.deepEqual(getWantedMembers(them.state, 1 as RaftGroupId).voters, [one, two, third])
   // Four voters would tolerate no more failures than three.
   const directoryWants = { voters: [one, two, third], learners: [four] }
-  assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId), directoryWants)
-  assert.deepEqual(wantedIn(them.state, 2 as RaftGroupId), before)
+  assert.deepEqual(getWantedMembers(them.state, 0 as RaftGroupId), directoryWants)
+  assert.deepEqual(getWantedMembers(them.state, 2 as RaftGroupId), before)
 })
 
 test('a disk that was replaced is never taken back (TOPOLOGY-4)', () => {
@@ -107,21 +107,21 @@ test('an empty disk replaces only the incarnation that it names (TOPOLOGY-8)', (
   them.ask(record(70))
   const told = empty(71, 0)
   assert.deepEqual([told.admission, told.current, told.numbers], ['succeeds', 70, []])
-  assert.equal(numberIn(them.state, 1, 3), 0, 'nothing is raised')
+  assert.equal(getMemberNumber(them.state, 1, 3), 0, 'nothing is raised')
   // The node is wiped again while its request is in flight, and the newer disk's request arrives
   // first.
   assert.equal(empty(72, 70).admission, 'welcome')
   assert.deepEqual(empty(71, 70).current, 72, 'what comes late changes nothing')
   assert.equal(admissionOf(them.state, 3)?.incarnation, 72)
   assert.equal(empty(72, 0).admission, 'welcome', 'its answer was lost: it asks again')
-  assert.equal(numberIn(them.state, 1, 3), 1)
+  assert.equal(getMemberNumber(them.state, 1, 3), 1)
   assert.equal(directory().ask({ ...readmit(71), replaces: 0 }).admission, 'welcome')
 })
 
 test('a node that nobody has recorded yet is recorded as it is, and raised only if empty', () => {
   const kept = directory()
   assert.equal(kept.ask(record(70)).admission, 'welcome')
-  assert.equal(numberIn(kept.state, 1, 3), 0)
+  assert.equal(getMemberNumber(kept.state, 1, 3), 0)
   // The former disk is reported as replaced even though it was never recorded.
   const emptied = directory()
   emptied.ask(readmit(71))
@@ -137,8 +137,8 @@ test('one lost replica: its number is raised once for each loss, and no other on
   assert.equal(numbers(1, 1), 2, 'and the next one')
   assert.equal(numbers(0, 0), 1, 'the directory itself')
   assert.equal(numbers(2, 0), undefined, 'it has no replica of shard 2')
-  assert.equal(numberIn(them.state, 1, 1), 0)
-  assert.equal(numberIn(them.state, 2, 3), 0)
+  assert.equal(getMemberNumber(them.state, 1, 1), 0)
+  assert.equal(getMemberNumber(them.state, 2, 3), 0)
 })
 
 test('strangers, and nodes before there is a cluster, are told that they are unknown', () => {
@@ -169,7 +169,7 @@ test('a preferred leader must hold a replica, and the members do not change', ()
     [1, 2, 4],
   ])
   for (const raftGroup of [0, 1, 2] as RaftGroupId[]) {
-    assert.deepEqual(wantedIn(moved.state, raftGroup), wantedIn(cluster, raftGroup))
+    assert.deepEqual(getWantedMembers(moved.state, raftGroup), getWantedMembers(cluster, raftGroup))
   }
   for (const [raftGroup, node] of [
     [1, 4],

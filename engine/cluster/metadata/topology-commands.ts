@@ -18,7 +18,7 @@ import {
   invitationOf,
   metadataGroupId,
   type NodeDrain,
-  numberIn,
+  getMemberNumber,
   refused,
   type Topology,
   type TopologyChange,
@@ -95,9 +95,9 @@ export function applyTopology(
     case 'PlaceShard':
       return moves.placeShard(state, command)
     case 'ReplicaLeft':
-      return moves.replicaLeft(state, command)
+      return moves.applyReplicaLeft(state, command)
     case 'ReplicaGone':
-      return moves.replicaGone(state, command)
+      return moves.applyReplicaGone(state, command)
     case 'SetReplicationFactor':
       return done({ ...state, replicationFactor: command.factor })
     case 'RecoverGroup':
@@ -147,61 +147,70 @@ function admit(state: Topology, command: AdmissionCommand, index: number): Topol
   if (invitation !== undefined) {
     const token = command.type === 'ReadmitNode' ? command.invited : undefined
     const isInvited = token?.secretHash === invitation.secretHash && token.atMs < invitation.untilMs
-    return isInvited ? welcome(joined(state, node, incarnation), node, index) : deny('uninvited')
+    return isInvited
+      ? buildWelcome(admitInvitedNode(state, node, incarnation), node, index)
+      : deny('uninvited')
   }
   const known = admissionOf(state, node)
   if (known?.retired.includes(incarnation) === true) return deny('replaced')
   if (command.type === 'ReadmitNode') {
-    if (known?.incarnation === incarnation) return welcome(state, node, index)
+    if (known?.incarnation === incarnation) return buildWelcome(state, node, index)
     const current = known?.incarnation ?? 0
     if ((command.replaces ?? current) !== current) {
       return { state, outcome: { admission: 'succeeds', index, numbers: [], current } }
     }
-    return welcome(raiseAll(recorded(state, node, incarnation), node), node, index)
+    return buildWelcome(
+      raiseAllMemberNumbers(recordIncarnation(state, node, incarnation), node),
+      node,
+      index,
+    )
   }
   if (known !== undefined && known.incarnation !== incarnation) return deny('replaced')
-  const sure = known === undefined ? recorded(state, node, incarnation) : state
-  if (command.type === 'RecordNode') return welcome(sure, node, index)
+  const sure = known === undefined ? recordIncarnation(state, node, incarnation) : state
+  if (command.type === 'RecordNode') return buildWelcome(sure, node, index)
   const { group, lostNumber } = command
   const isWanted = raftGroupsOf(sure, node).includes(group)
-  const isNew = isWanted && numberIn(sure, group, node) === lostNumber
-  return welcome(isNew ? raised(sure, group, node) : sure, node, index)
+  const isNew = isWanted && getMemberNumber(sure, group, node) === lostNumber
+  return buildWelcome(isNew ? raiseMemberNumber(sure, group, node) : sure, node, index)
 }
 
 /**
  * Admits an invited node. It gets member numbers above 0, since 0 is for initial members
  * (TOPOLOGY-10).
  */
-function joined(state: Topology, node: number, incarnation: number): Topology {
+function admitInvitedNode(state: Topology, node: number, incarnation: number): Topology {
   const invitations = (state.invitations ?? []).filter((each) => each.node !== node)
-  return raiseAll(recorded({ ...state, invitations }, node, incarnation), node)
+  return raiseAllMemberNumbers(
+    recordIncarnation({ ...state, invitations }, node, incarnation),
+    node,
+  )
 }
 
-function welcome(state: Topology, node: number, index: number): TopologyChange {
+function buildWelcome(state: Topology, node: number, index: number): TopologyChange {
   const numbers = raftGroupsOf(state, node).map((raftGroup) => ({
     group: raftGroup,
-    number: numberIn(state, raftGroup, node),
+    number: getMemberNumber(state, raftGroup, node),
   }))
   const nodes = state.nodes.map(({ id, peer }) => ({ node: id, address: peer }))
   return { state, outcome: { admission: 'welcome', index, numbers, nodes } }
 }
 
-function recorded(state: Topology, node: number, incarnation: number): Topology {
+function recordIncarnation(state: Topology, node: number, incarnation: number): Topology {
   const before = admissionOf(state, node)
   const former = before === undefined ? [] : [before.incarnation, ...before.retired]
   const admission = { node, incarnation, retired: former.slice(0, retiredMax) }
   return { ...state, admissions: withEntry(state.admissions, admission) }
 }
 
-function raiseAll(state: Topology, node: number): Topology {
+function raiseAllMemberNumbers(state: Topology, node: number): Topology {
   return raftGroupsOf(state, node).reduce(
-    (after, raftGroup) => raised(after, raftGroup, node),
+    (after, raftGroup) => raiseMemberNumber(after, raftGroup, node),
     state,
   )
 }
 
-function raised(state: Topology, raftGroup: number, node: number): Topology {
-  const number = numberIn(state, raftGroup, node) + 1
+function raiseMemberNumber(state: Topology, raftGroup: number, node: number): Topology {
+  const number = getMemberNumber(state, raftGroup, node) + 1
   return { ...state, members: withNumber(state.members, { group: raftGroup, node, number }) }
 }
 

@@ -197,7 +197,7 @@ export function isLeaving(state: Topology, replica: ReplicaId): boolean {
 }
 
 /** Returns whether a removed replica may still be running, or still be on its node's disk. */
-export function hasTraceOf(state: Topology, replica: ReplicaId): boolean {
+export function isRemovalPending(state: Topology, replica: ReplicaId): boolean {
   return state.leaving?.some((each) => isSame(each, replica)) === true
 }
 
@@ -213,7 +213,7 @@ export function foundersOf(state: Topology, raftGroup: number): readonly number[
   return found?.nodes ?? state.placement[raftGroup - 1] ?? []
 }
 
-export function numberIn(state: Topology, raftGroup: number, node: number): number {
+export function getMemberNumber(state: Topology, raftGroup: number, node: number): number {
   const found = state.members?.find((m) => m.group === raftGroup && m.node === node)
   return found?.number ?? 0
 }
@@ -224,12 +224,12 @@ export interface WantedMembers {
 }
 
 /** Returns the members that a Raft group should have, sorted by node. */
-export function wantedIn(state: Topology, raftGroup: RaftGroupId): WantedMembers {
+export function getWantedMembers(state: Topology, raftGroup: RaftGroupId): WantedMembers {
   const { voters, learners } =
     raftGroup === metadataGroupId
-      ? metadataMembers(state.nodes.filter(({ id }) => isInMetadataGroup(state, id)))
+      ? chooseMetadataMembers(state.nodes.filter(({ id }) => isInMetadataGroup(state, id)))
       : { voters: (state.placement[raftGroup - 1] ?? []) as NodeId[], learners: [] }
-  const asMember = (node: NodeId): NodeId => memberId(node, numberIn(state, raftGroup, node))
+  const asMember = (node: NodeId): NodeId => memberId(node, getMemberNumber(state, raftGroup, node))
   return { voters: ascending(voters).map(asMember), learners: ascending(learners).map(asMember) }
 }
 
@@ -240,7 +240,7 @@ export function isInMetadataGroup(state: Topology, node: number): boolean {
 }
 
 /** Chooses an odd number of metadata voters, spread over zones. All other nodes are learners. */
-export function metadataMembers(nodes: readonly PlacedNode[]): WantedMembers {
+export function chooseMetadataMembers(nodes: readonly PlacedNode[]): WantedMembers {
   const all = nodes.toSorted((a, b) => a.id - b.id)
   const firsts = all.filter((node) => node === all.find((each) => hostOf(each) === hostOf(node)))
   // Allow one voter per machine (TOPOLOGY-20). With too few machines, allow several, so that the

@@ -2,7 +2,7 @@
 // last finalized upgrade, or else the one that created the cluster. Merely running a newer version
 // changes nothing, so a rollback needs no preparation.
 
-import { type ClusterVersion, clusterVersionOf } from '#engine/catalog/cluster-version'
+import { type ClusterVersion, readClusterVersion } from '#engine/catalog/cluster-version'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { isOlder, version } from '#engine/kernel/version'
 import { commandLevel, oldestLevel } from './feature-levels.ts'
@@ -19,14 +19,14 @@ export function versionInForce(
   { foundedBy }: Pick<Topology, 'foundedBy'>,
   resources: ResourceReader,
 ): ClusterVersion {
-  return clusterVersionOf(resources) ?? foundedBy ?? firstRelease
+  return readClusterVersion(resources) ?? foundedBy ?? firstRelease
 }
 
 /**
  * Returns a refusal message if the node is older than the version in force. Such a node would stop
  * at new log entries, or apply them differently.
  */
-export function versionRefusal(
+export function checkNodeVersion(
   { topology, table }: { readonly topology: Topology; readonly table: ResourceReader },
   node: number,
   itsVersion: string,

@@ -9,16 +9,21 @@ import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-repl
 import {
   soloRaftGroup as group,
   soloMembership,
-  StandingClock,
+  FrozenClock,
 } from '#engine/testing/solo-raft-group'
 import { temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
 import type { RaftGroupWrite, LogStore } from '#raft/host/ports'
 import { openWal, type StateStore } from '#storage'
-import { MemberRecords, membershipOf } from '../membership/member-record.ts'
+import { MemberRecords, createMembership } from '../membership/member-record.ts'
 import { restoreRaftGroup } from '../membership/restore-raft-group.ts'
 import { forceRecovery, recoveryRaise } from './force-recovery.ts'
-import { pendingReports, type RecoveryOrder, storedOrder, storeOrder } from './recovery-order.ts'
+import {
+  readPendingReports,
+  type RecoveryOrder,
+  readRecoveryOrder,
+  storeOrder,
+} from './recovery-order.ts'
 
 const self = 1 as NodeId
 const lost = [{ node: 2, incarnation: 22 }]
@@ -27,7 +32,7 @@ const lost = [{ node: 2, incarnation: 22 }]
 async function survivor(t: TestContext) {
   const store = await temporaryStore(t)
   const directory = temporaryDirectory(t)
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const [prng, entries]: [ReturnType<typeof createPrng>, Entry[]] = [createPrng(7), []]
   const leader = await DrivenReplica.open(await temporaryStore(t), clock)
   for (let round = 0; round < 40; round += 1) {
@@ -57,7 +62,7 @@ async function start(
   { store, directory, clock }: Awaited<ReturnType<typeof survivor>>,
   writesLeft = Number.POSITIVE_INFINITY,
 ): Promise<void> {
-  const order = storedOrder(store)
+  const order = readRecoveryOrder(store)
   if (order === undefined) return
   let left = writesLeft
   const mortal =
@@ -98,11 +103,11 @@ test('RECOVERY-3: everything in the log counts, and indexes and terms go on far 
   const { store, directory, entries, stateHash } = left
   await storeOrder(store, orderOf())
   await start(left)
-  assert.equal(storedOrder(store), undefined)
-  assert.deepEqual(pendingReports(store), [
+  assert.equal(readRecoveryOrder(store), undefined)
+  assert.deepEqual(readPendingReports(store), [
     { type: 'RecoverGroup', group, node: self, number: 1, lost },
   ])
-  const membership = membershipOf([memberId(self, 1)])
+  const membership = createMembership([memberId(self, 1)])
   const record = new MemberRecords(store).find(group)
   assert.partialDeepStrictEqual(record, { number: 1, state: 'live', bootstrap: membership })
   const log = await openWal({ directory })
@@ -137,7 +142,7 @@ test('RECOVERY-4: a crash at any write, and the next start does the rest', async
       () => false,
     )
     await start(left)
-    assert.equal(storedOrder(store), undefined)
+    assert.equal(readRecoveryOrder(store), undefined)
     const again = await DrivenReplica.open(store, left.clock)
     assert.equal(again.stateHash.split(' ')[1], stateHash, `after ${writes} writes`)
     assert.ok(again.replica.appliedIndex >= recoveryRaise)

@@ -17,11 +17,11 @@ import type { Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { LogStore, RecoveredRaftGroup, StateMachine } from '#raft/host/ports'
 import { keys, type StateStore } from '#storage'
-import { MemberRecords, membershipOf } from '../membership/member-record.ts'
+import { MemberRecords, createMembership } from '../membership/member-record.ts'
 import { readNumber } from '../membership/node-identity.ts'
 import { beginRaftGroup, DataLossError } from '../membership/restore-raft-group.ts'
-import { MetadataMachine, movedMetadata } from '../metadata/metadata-machine.ts'
-import type { GivenUp } from '../metadata/recovery.ts'
+import { MetadataMachine, setMetadataPosition } from '../metadata/metadata-machine.ts'
+import type { AbandonedNode } from '../metadata/recovery.ts'
 import { metadataGroupId } from '../metadata/topology.ts'
 import { type RecoveryOrder, storeReports } from './recovery-order.ts'
 
@@ -43,8 +43,9 @@ export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder):
   for (const { group, number, emptyAfter } of order.keep) {
     const record = records.find(group)
     if (record?.state === 'live' && record.number === number) continue
-    const membership = membershipOf([memberId(self, number)])
-    if (emptyAfter === undefined) await goOn(files, recovered.get(group), { group, membership })
+    const membership = createMembership([memberId(self, number)])
+    if (emptyAfter === undefined)
+      await continueFromLocalReplica(files, recovered.get(group), { group, membership })
     else await beginEmpty(files, { group, membership, after: emptyAfter })
     await records.begin(group, number, membership)
   }
@@ -52,7 +53,7 @@ export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder):
   const left = order.leave.map((raftGroup) => {
     return { group: raftGroup, number: records.find(raftGroup)?.number ?? 0, reason }
   })
-  await records.lose(left)
+  await records.markLost(left)
   const lost = order.lost.map((given) => withIncarnation(store, given))
   const reports = order.keep.map(({ group, number }) => {
     return { type: 'RecoverGroup', group, node: self, number, lost } as const
@@ -65,7 +66,7 @@ export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder):
  * The topology lacks it if the node was lost before it first reported it. Its old directory could
  * then not be refused, and the old majority could return as a second cluster (NODE-5).
  */
-function withIncarnation(store: StateStore, { node, incarnation }: GivenUp): GivenUp {
+function withIncarnation(store: StateStore, { node, incarnation }: AbandonedNode): AbandonedNode {
   return { node, incarnation: incarnation || (readNumber(store, `peer/${node}`) ?? 0) }
 }
 
@@ -74,7 +75,7 @@ interface NewRaftGroup {
   readonly membership: Membership
 }
 
-async function goOn(
+async function continueFromLocalReplica(
   files: RecoveryFiles,
   recovered: RecoveredRaftGroup | undefined,
   { group, membership }: NewRaftGroup,
@@ -102,14 +103,20 @@ async function goOn(
   const stored = store.get(key)
   if (stored === undefined) throw new DataLossError(`group ${group} has no state on this node`)
   const batch = store.batch()
-  batch.put(key, group === metadataGroupId ? movedMetadata(stored, meta) : movedShard(stored, meta))
+  batch.put(
+    key,
+    group === metadataGroupId ? setMetadataPosition(stored, meta) : setShardPosition(stored, meta),
+  )
   await store.write(batch)
   const hardState = { term: meta.term, vote: 0, commit: meta.index } as const
   // The new member has never voted, so the former member's vote is erased.
   await log.write([{ group, erase: true, snapshot: meta, entries: [], hardState }])
 }
 
-function movedShard(stored: Uint8Array, { index, term, membership }: SnapshotMeta): Uint8Array {
+function setShardPosition(
+  stored: Uint8Array,
+  { index, term, membership }: SnapshotMeta,
+): Uint8Array {
   const before = decodeMeta(stored)
   const shard = { ...before.shard, appliedIndex: index, appliedTerm: term }
   return encodeMeta({ ...before, shard, membership })

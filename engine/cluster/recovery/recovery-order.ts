@@ -7,7 +7,7 @@ import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/sc
 import type { StateStore } from '#storage'
 import { readValue, writeValues } from '../membership/node-identity.ts'
 import type { Propose } from '../metadata/metadata-machine.ts'
-import type { GivenUp, RecoverGroup } from '../metadata/recovery.ts'
+import type { AbandonedNode, RecoverGroup } from '../metadata/recovery.ts'
 
 export interface RecoveryOrder {
   /** The Raft groups that continue from this node's replica, each under a new member number. */
@@ -19,13 +19,13 @@ export interface RecoveryOrder {
   }[]
   /** The Raft groups that continue from another node. Their local replicas are rebuilt. */
   readonly leave: readonly RaftGroupId[]
-  readonly lost: readonly GivenUp[]
+  readonly lost: readonly AbandonedNode[]
 }
 
 const reportRetryMs = 500
 const reportTimeoutMs = 3_000
 
-export function storedOrder(store: StateStore): RecoveryOrder | undefined {
+export function readRecoveryOrder(store: StateStore): RecoveryOrder | undefined {
   const text = readValue(store, 'recovery')
   return text === undefined ? undefined : JSON.parse(text)
 }
@@ -35,7 +35,7 @@ export function storeOrder(store: StateStore, order: RecoveryOrder | undefined):
   return writeValues(store, { recovery: order && JSON.stringify(order) })
 }
 
-export function pendingReports(store: StateStore): readonly RecoverGroup[] {
+export function readPendingReports(store: StateStore): readonly RecoverGroup[] {
   return JSON.parse(readValue(store, 'recovered') ?? '[]')
 }
 
@@ -52,7 +52,7 @@ export function createRecoveryReportJob(node: {
   readonly onFatal: (error: unknown) => void
 }): BackgroundJob {
   const { store, propose, onFatal } = node
-  let pending = pendingReports(store)
+  let pending = readPendingReports(store)
   const sendAll = async (): Promise<void> => {
     for (const report of pending) {
       await propose(report, reportTimeoutMs)

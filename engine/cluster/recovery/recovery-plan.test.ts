@@ -7,7 +7,7 @@ import type { RaftGroupId } from '#base/brand'
 import type { RaftGroupReport, NodeReport } from '../metadata/node-status.ts'
 import { recoverRaftGroup } from '../metadata/recovery.ts'
 import { applyTopology } from '../metadata/topology-commands.ts'
-import { emptyTopology, type Topology, wantedIn } from '../metadata/topology.ts'
+import { emptyTopology, type Topology, getWantedMembers } from '../metadata/topology.ts'
 import { planRecovery } from './recovery-plan.ts'
 
 const state: Topology = {
@@ -105,7 +105,7 @@ test('TOPOLOGY-16: survivor and lost nodes get new numbers, and old data is refu
       [3, 3],
     ],
   )
-  assert.equal(wantedIn(after, 1 as RaftGroupId).voters.length, 3)
+  assert.equal(getWantedMembers(after, 1 as RaftGroupId).voters.length, 3)
   const old = applyTopology(after, { type: 'RecordNode', node: 2, incarnation: 22 }, 2)
   assert.partialDeepStrictEqual(old.outcome, { admission: 'replaced' })
   const fresh = applyTopology(after, { type: 'ReadmitNode', node: 2, incarnation: 23 }, 3)

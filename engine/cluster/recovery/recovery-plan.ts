@@ -7,7 +7,7 @@
 
 import { hasMajority } from '../metadata/raft-group-status.ts'
 import type { RaftGroupReport, NodeReport } from '../metadata/node-status.ts'
-import { metadataGroupId, numberIn, type Topology } from '../metadata/topology.ts'
+import { metadataGroupId, getMemberNumber, type Topology } from '../metadata/topology.ts'
 
 export interface PlannedRecovery {
   readonly group: number
@@ -41,17 +41,17 @@ export function planRecovery(known: {
     const survivors = [...known.reports].flatMap(([node, report]): Survivor[] =>
       report.groups.filter((each) => each.group === raftGroup).map((each) => ({ ...each, node })),
     )
-    const [best, ...others] = survivors.sort(byLog)
+    const [best, ...others] = survivors.sort(compareLogs)
     if (best === undefined)
-      planned.push(emptyAt(known.state, [...known.reports.keys()], raftGroup, planned))
+      planned.push(planEmptyRestart(known.state, [...known.reports.keys()], raftGroup, planned))
     else if (hasLostMajority(survivors, known.lost))
-      planned.push(continuing(known.state, best, others))
+      planned.push(planContinuation(known.state, best, others))
   }
   return planned
 }
 
 /** Sorts the survivor with the most up-to-date log first (RECOVERY-2). */
-function byLog(a: Survivor, b: Survivor): number {
+function compareLogs(a: Survivor, b: Survivor): number {
   return (b.lastTerm ?? 0) - (a.lastTerm ?? 0) || b.last - a.last || a.node - b.node
 }
 
@@ -66,26 +66,30 @@ function hasLostMajority(survivors: readonly Survivor[], lost: readonly number[]
   return 2 * left.length <= voting.length
 }
 
-function continuing(state: Topology, best: Survivor, others: readonly Survivor[]): PlannedRecovery {
+function planContinuation(
+  state: Topology,
+  best: Survivor,
+  others: readonly Survivor[],
+): PlannedRecovery {
   const { group, node, last, members, tasks } = best
   // The new number must be above every number that the node can have used in this Raft group.
   const used = members.filter((each) => each.node === node).map(({ number }) => number)
-  const number = Math.max(numberIn(state, group, node), ...used) + 1
+  const number = Math.max(getMemberNumber(state, group, node), ...used) + 1
   const clockMs = tasks?.clockMs ?? 0
   return { group, node, number, isEmpty: false, last, clockMs, others: others.map((o) => o.node) }
 }
 
 /** Plans an empty restart on the node with the fewest replicas, counting planned ones. */
-function emptyAt(
+function planEmptyRestart(
   state: Topology,
   nodes: readonly number[],
   raftGroup: number,
   planned: readonly PlannedRecovery[],
 ): PlannedRecovery {
-  const held = (node: number): number =>
+  const countReplicas = (node: number): number =>
     state.placement.filter((nodes) => nodes.includes(node)).length +
     planned.filter((each) => each.isEmpty && each.node === node).length
-  const [node = 0] = nodes.toSorted((a, b) => held(a) - held(b) || a - b)
-  const number = numberIn(state, raftGroup, node) + 1
+  const [node = 0] = nodes.toSorted((a, b) => countReplicas(a) - countReplicas(b) || a - b)
+  const number = getMemberNumber(state, raftGroup, node) + 1
   return { group: raftGroup, node, number, isEmpty: true, last: 0, clockMs: 0, others: [] }
 }

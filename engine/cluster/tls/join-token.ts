@@ -23,7 +23,7 @@ const at = { id: 32, until: 40, address: 46 } as const
 const signatureBytes = 16
 const crcBytes = 4
 
-export const pinOf = ({ raw }: X509Certificate): string =>
+export const computeCertificatePin = ({ raw }: X509Certificate): string =>
   createHash('sha256').update(raw).digest('hex')
 
 export function encodeJoinToken({ address, pin, id, untilMs }: JoinToken, rootKey: string): string {

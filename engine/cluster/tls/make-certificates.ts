@@ -23,7 +23,7 @@ const subjectCharsMax = 64
 
 /** Returns the paths of the CA's certificate and key. */
 export function caFiles(directory: string): CertificateFiles {
-  return filesOf(directory, 'authority')
+  return buildFilePaths(directory, 'authority')
 }
 
 /** Creates the CA's certificate and key. Throws if they already exist or OpenSSL is missing. */
@@ -32,13 +32,13 @@ export function makeCa(
   { cluster, days }: { readonly cluster: string; readonly days: number },
 ): CertificateFiles {
   const files = caFiles(directory)
-  return make(directory, files, (config) => {
+  return createFiles(directory, files, (config) => {
     const subject = `schedd authority of ${cluster}`.slice(0, subjectCharsMax)
     const extensions = [
       'basicConstraints = critical, CA:TRUE, pathlen:0',
       'keyUsage = critical, keyCertSign, cRLSign',
     ]
-    writeFileSync(config, configOf(subject, extensions))
+    writeFileSync(config, buildOpensslConfig(subject, extensions))
     const out = ['-keyout', files.keyFile, '-out', files.certificateFile]
     openssl(['req', '-x509', ...curve, digest, '-config', config, '-days', String(days), ...out])
   })
@@ -78,14 +78,14 @@ export function makeClientCertificate(
 
 function makeLeaf(directory: string, leaf: Leaf, days: number): CertificateFiles {
   const { name, subject, extensions } = leaf
-  const files = filesOf(directory, name)
+  const files = buildFilePaths(directory, name)
   const authority = caFiles(directory)
   if (!existsSync(authority.keyFile)) {
     throw new Error(`there is no ${authority.keyFile}: make the authority first`)
   }
-  return make(directory, files, (config) => {
+  return createFiles(directory, files, (config) => {
     const all = ['basicConstraints = critical, CA:FALSE', 'keyUsage = critical, digitalSignature']
-    writeFileSync(config, configOf(subject, [...all, ...extensions]))
+    writeFileSync(config, buildOpensslConfig(subject, [...all, ...extensions]))
     const request = `${config}.csr`
     const { keyFile, certificateFile } = files
     openssl(['req', '-new', ...curve, '-config', config, '-keyout', keyFile, '-out', request])
@@ -95,7 +95,7 @@ function makeLeaf(directory: string, leaf: Leaf, days: number): CertificateFiles
   })
 }
 
-function make(
+function createFiles(
   directory: string,
   files: CertificateFiles,
   write: (config: string) => void,
@@ -117,7 +117,7 @@ function make(
   }
 }
 
-function filesOf(directory: string, name: string): CertificateFiles {
+function buildFilePaths(directory: string, name: string): CertificateFiles {
   return {
     certificateFile: join(directory, `${name}.pem`),
     keyFile: join(directory, `${name}.key`),
@@ -127,7 +127,7 @@ function filesOf(directory: string, name: string): CertificateFiles {
 /**
  * Builds an OpenSSL configuration. Values are not escaped, so the caller must validate the names.
  */
-function configOf(subject: string, extensions: readonly string[]): string {
+function buildOpensslConfig(subject: string, extensions: readonly string[]): string {
   return [
     '[req]',
     'prompt = no',

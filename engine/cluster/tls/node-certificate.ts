@@ -19,7 +19,7 @@ const dayMs = 86_400_000
 export type TlsConfig = NonNullable<NodeConfig['tls']>
 
 /** A certificate, its private key and the trusted CAs, all in PEM format. */
-export interface Material {
+export interface TlsMaterial {
   readonly certificate: Buffer
   readonly privateKey: Buffer
   readonly authority: Buffer
@@ -34,9 +34,9 @@ export interface CertificateOwner {
 
 /** Issues the node's certificate and key, as an alternative to reading them from files. */
 export interface Issuer {
-  readonly first: Material
+  readonly first: TlsMaterial
   /** Returns a new certificate if one is due, and otherwise `current` with the CAs reloaded. */
-  renewed(current: Material): Promise<Material>
+  renewed(current: TlsMaterial): Promise<TlsMaterial>
 }
 
 type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -47,8 +47,8 @@ export class NodeCertificate {
   readonly #clock: Clock
   readonly #warn: Warn
   readonly #issuer: Issuer | undefined
-  readonly #watchers = new Set<(material: Material) => void>()
-  #material: Material
+  readonly #watchers = new Set<(material: TlsMaterial) => void>()
+  #material: TlsMaterial
   #timer: Timer | undefined
   #refused = ''
   #warnedMs = Number.NEGATIVE_INFINITY
@@ -65,18 +65,18 @@ export class NodeCertificate {
     this.#warn = warn
     this.#issuer = issuer
     this.#material = issuer?.first ?? readMaterial(files, owner)
-    this.#warnOfEnd()
+    this.#warnIfExpiring()
     this.#rereadLater()
   }
 
-  get material(): Material {
+  get material(): TlsMaterial {
     return this.#material
   }
 
   /**
    * Calls `changed` whenever the certificate or CA changes. Returns a function that unsubscribes.
    */
-  watch(changed: (material: Material) => void): () => void {
+  watch(changed: (material: TlsMaterial) => void): () => void {
     this.#watchers.add(changed)
     return () => void this.#watchers.delete(changed)
   }
@@ -89,7 +89,7 @@ export class NodeCertificate {
   #rereadLater(): void {
     this.#timer = this.#clock.after(rereadMs, () => {
       void this.#reread()
-      this.#warnOfEnd()
+      this.#warnIfExpiring()
       this.#rereadLater()
     })
   }
@@ -117,7 +117,7 @@ export class NodeCertificate {
     }
   }
 
-  #warnOfEnd(): void {
+  #warnIfExpiring(): void {
     const { endsMs } = this.#material
     const nowMs = this.#clock.wallMs()
     if (endsMs - nowMs > warnBeforeMs || nowMs - this.#warnedMs < dayMs) return
@@ -128,26 +128,26 @@ export class NodeCertificate {
   }
 }
 
-function isSame(a: Material, b: Material): boolean {
+function isSame(a: TlsMaterial, b: TlsMaterial): boolean {
   const fields = ['certificate', 'privateKey', 'authority'] as const
   return fields.every((field) => a[field].equals(b[field]))
 }
 
-function readMaterial(files: TlsConfig, owner: CertificateOwner): Material {
+function readMaterial(files: TlsConfig, owner: CertificateOwner): TlsMaterial {
   const certificate = readPem(files, 'certificateFile')
   const privateKey = readPem(files, 'keyFile')
   const authority = readPem(files, 'authorityFile')
-  const own = parsed('certificateFile', files, () => new X509Certificate(certificate))
-  const key = parsed('keyFile', files, () => createPrivateKey(privateKey))
-  parsed('authorityFile', files, () => new X509Certificate(authority))
+  const own = withConfigError('certificateFile', files, () => new X509Certificate(certificate))
+  const key = withConfigError('keyFile', files, () => createPrivateKey(privateKey))
+  withConfigError('authorityFile', files, () => new X509Certificate(authority))
   if (!own.checkPrivateKey(key)) {
-    throw refusal('keyFile', `${files.keyFile} is not the key of the certificate`)
+    throw createTlsConfigError('keyFile', `${files.keyFile} is not the key of the certificate`)
   }
   const name = `URI:spiffe://${owner.cluster}/node/${owner.node}`
-  if (!namesIn(own.subjectAltName).includes(name)) {
+  if (!splitAltNames(own.subjectAltName).includes(name)) {
     const command = `schedctl certificate node ${owner.node} --cluster ${owner.cluster}`
     const message = `the certificate does not name this node, ${name}; make one with "${command}"`
-    throw refusal('certificateFile', message)
+    throw createTlsConfigError('certificateFile', message)
   }
   return { certificate, privateKey, authority, endsMs: Date.parse(own.validTo) }
 }
@@ -155,20 +155,27 @@ function readMaterial(files: TlsConfig, owner: CertificateOwner): Material {
 type FileField = 'certificateFile' | 'keyFile' | 'authorityFile' | 'authorityKeyFile'
 
 function readPem(files: TlsConfig, field: FileField): Buffer {
-  return parsed(field, files, () => readFileSync(files[field] ?? ''))
+  return withConfigError(field, files, () => readFileSync(files[field] ?? ''))
 }
 
 /** Runs `read`, and turns any error into a ConfigError that names the setting and the file. */
-export function parsed<T>(field: FileField, files: Pick<TlsConfig, FileField>, read: () => T): T {
+export function withConfigError<T>(
+  field: FileField,
+  files: Pick<TlsConfig, FileField>,
+  read: () => T,
+): T {
   try {
     return read()
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
-    throw refusal(field, `${files[field]} can not be used (${reason}); it must be a PEM file`)
+    throw createTlsConfigError(
+      field,
+      `${files[field]} can not be used (${reason}); it must be a PEM file`,
+    )
   }
 }
 
-function refusal(field: FileField, message: string): ConfigError {
+function createTlsConfigError(field: FileField, message: string): ConfigError {
   return new ConfigError(`tls.${field}`, [message])
 }
 
@@ -176,9 +183,12 @@ function refusal(field: FileField, message: string): ConfigError {
  * Returns the node of this cluster that a certificate's alternative names identify, or undefined
  * unless there is exactly one.
  */
-export function nodeNamedBy(names: string | undefined, cluster: string): number | undefined {
+export function parseCertificateNode(
+  names: string | undefined,
+  cluster: string,
+): number | undefined {
   const head = `URI:spiffe://${cluster}/node/`
-  const ids = namesIn(names)
+  const ids = splitAltNames(names)
     .filter((name) => name.startsWith(head))
     .map((name) => name.slice(head.length))
   const [id = ''] = ids
@@ -186,6 +196,6 @@ export function nodeNamedBy(names: string | undefined, cluster: string): number 
 }
 
 /** Splits OpenSSL's list of names, honouring quotes so that no name can embed another. */
-export function namesIn(list: string | undefined): string[] {
+export function splitAltNames(list: string | undefined): string[] {
   return list?.match(/(?:"(?:[^"\\]|\\.)*"|[^",])+/g)?.map((name) => name.trim()) ?? []
 }

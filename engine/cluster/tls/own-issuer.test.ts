@@ -12,12 +12,12 @@ import { test, type TestContext } from 'node:test'
 import { defined } from '#base/assert'
 import type { Timer } from '#base/clock'
 import { parseConfig } from '#engine/kernel/config'
-import { StandingClock } from '#engine/testing/solo-raft-group'
-import { type Material, NodeCertificate, nodeNamedBy } from './node-certificate.ts'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
+import { type TlsMaterial, NodeCertificate, parseCertificateNode } from './node-certificate.ts'
 import { lifeMs, openIssuer, renewAfterMs } from './own-issuer.ts'
-import { newKey, pemOf, signAuthority } from './x509.ts'
+import { newKey, toPem, signAuthority } from './x509.ts'
 
-class HandClock extends StandingClock {
+class HandClock extends FrozenClock {
   fire: () => void = () => {}
 
   override after(_: number, act: () => void): Timer {
@@ -34,7 +34,7 @@ async function open(t: TestContext) {
   const addAuthority = async (key: KeyObject): Promise<X509Certificate> => {
     const pem = await signAuthority(key, { cluster: 'prod', nowMs: clock.wall, days: 3_650 })
     appendFileSync(authorityFile, pem)
-    writeFileSync(authorityKeyFile, pemOf(key))
+    writeFileSync(authorityKeyFile, toPem(key))
     return new X509Certificate(pem)
   }
   const authority = await addAuthority(newKey())
@@ -49,14 +49,14 @@ async function open(t: TestContext) {
   return { clock, tls, authority, addAuthority, issuer: await openIssuer(config, tls, clock) }
 }
 
-const parse = ({ certificate }: Material): X509Certificate => new X509Certificate(certificate)
+const parse = ({ certificate }: TlsMaterial): X509Certificate => new X509Certificate(certificate)
 
 test('a node issues a certificate for its id and its hosts', async (t) => {
   const { issuer, authority } = await open(t)
   const own = parse(issuer.first)
   assert.ok(own.checkIssued(authority))
   assert.ok(own.verify(authority.publicKey))
-  assert.equal(nodeNamedBy(own.subjectAltName, 'prod'), 7)
+  assert.equal(parseCertificateNode(own.subjectAltName, 'prod'), 7)
   for (const address of ['fd00::1', '10.0.0.1']) assert.equal(own.checkIP(address), address)
   assert.equal(own.checkHost('lb.example.com'), 'lb.example.com')
 })
@@ -69,7 +69,7 @@ test('it is renewed after a third of its life, and the ports are told (TLS-3)', 
     { cluster: 'prod', node: 7 },
     { clock, warn, issuer },
   )
-  const renewal = new Promise<Material>((resolve) => certificate.watch(resolve))
+  const renewal = new Promise<TlsMaterial>((resolve) => certificate.watch(resolve))
   clock.wall += renewAfterMs - 1_000
   assert.deepEqual(await issuer.renewed(issuer.first), issuer.first)
   clock.wall += 1_000
@@ -86,6 +86,6 @@ test('a new CA signs as soon as its key is there; a key of none is refused', asy
   const { issuer, tls, addAuthority } = await open(t)
   const next = await addAuthority(generateKeyPairSync('ed25519').privateKey)
   assert.ok(parse(await issuer.renewed(issuer.first)).verify(next.publicKey))
-  writeFileSync(tls.authorityKeyFile ?? '', pemOf(newKey()))
+  writeFileSync(tls.authorityKeyFile ?? '', toPem(newKey()))
   await assert.rejects(issuer.renewed(issuer.first), /tls\.authorityKeyFile: .* of no certificate/)
 })

@@ -7,8 +7,13 @@ import { readFileSync } from 'node:fs'
 import type { Clock } from '#base/clock'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
-import { type Issuer, type Material, parsed, type TlsConfig } from './node-certificate.ts'
-import { type Authority, dayMs, newKey, type NodeSubject, pemOf, signNode } from './x509.ts'
+import {
+  type Issuer,
+  type TlsMaterial,
+  withConfigError,
+  type TlsConfig,
+} from './node-certificate.ts'
+import { type Authority, dayMs, newKey, type NodeSubject, toPem, signNode } from './x509.ts'
 
 export const lifeMs: number = 90 * dayMs
 export const renewAfterMs: number = lifeMs / 3
@@ -28,7 +33,7 @@ export async function openIssuer(
   const hosts = [...addresses.map((address) => hostAndPort(address).host), ...(tls.names ?? [])]
   const subject = { cluster: cluster.name, node: node.id, hosts }
   let signedBy = ''
-  const renewed = async (current?: Material): Promise<Material> => {
+  const renewed = async (current?: TlsMaterial): Promise<TlsMaterial> => {
     const authority = readAuthority(tls)
     const nowMs = clock.wallMs()
     const isFresh = current !== undefined && current.endsMs - nowMs > lifeMs - renewAfterMs
@@ -46,11 +51,11 @@ async function issue(
   authority: Authority,
   subject: NodeSubject,
   untilMs: number,
-): Promise<Omit<Material, 'authority'>> {
+): Promise<Omit<TlsMaterial, 'authority'>> {
   const key = newKey()
   const certificate = await signNode(authority, subject, { key, untilMs })
   const endsMs = Date.parse(new X509Certificate(certificate).validTo)
-  return { certificate: Buffer.from(certificate), privateKey: Buffer.from(pemOf(key)), endsMs }
+  return { certificate: Buffer.from(certificate), privateKey: Buffer.from(toPem(key)), endsMs }
 }
 
 /**
@@ -59,9 +64,9 @@ async function issue(
  */
 export function readAuthority(files: AuthorityFiles): Authority & { readonly trusted: Buffer } {
   const { authorityFile, authorityKeyFile = '' } = files
-  const trusted = parsed('authorityFile', files, () => readFileSync(authorityFile))
-  const all = parsed('authorityFile', files, () => certificatesIn(trusted.toString()))
-  const key = parsed('authorityKeyFile', files, () =>
+  const trusted = withConfigError('authorityFile', files, () => readFileSync(authorityFile))
+  const all = withConfigError('authorityFile', files, () => parseCertificates(trusted.toString()))
+  const key = withConfigError('authorityKeyFile', files, () =>
     createPrivateKey(readFileSync(authorityKeyFile)),
   )
   const own = all.find((certificate) => certificate.checkPrivateKey(key))
@@ -70,7 +75,7 @@ export function readAuthority(files: AuthorityFiles): Authority & { readonly tru
   throw new ConfigError('tls.authorityKeyFile', [problem])
 }
 
-export function certificatesIn(pem: string): X509Certificate[] {
+export function parseCertificates(pem: string): X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
   return blocks.map((block) => new X509Certificate(block))
 }

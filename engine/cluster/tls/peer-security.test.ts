@@ -15,13 +15,13 @@ import { installed, orSkip } from '#test-tools'
 import { PeerTransport } from '../transport/peer-transport.ts'
 import { type CertificateFiles, makeCa, makeNodeCertificate } from './make-certificates.ts'
 import {
-  namesIn,
+  splitAltNames,
   NodeCertificate,
-  nodeNamedBy,
+  parseCertificateNode,
   rereadMs,
   type TlsConfig,
 } from './node-certificate.ts'
-import { mutualTlsPeers, openPeers, type PeerSecurity } from './peer-security.ts'
+import { mutualTlsPeers, insecurePeers, type PeerSecurity } from './peer-security.ts'
 
 const cluster = 'tls'
 const days = 30
@@ -156,7 +156,7 @@ test('TLS-1: a peer with another node’s certificate, or none, is refused', asy
   const impostor = await talk(t, [three, two])
   assert.match(impostor.answer, /certificate of this connection is of node 3, not of node 1/)
   const stranger = await talk(t, [open(t, filesOf(authorityIn(t), 1), 1).security, two])
-  const open1 = await talk(t, [openPeers, two])
+  const open1 = await talk(t, [insecurePeers, two])
   for (const { answer, heard } of [impostor, stranger, open1]) {
     assert.notEqual(answer, 'answered')
     assert.deepEqual(heard, [])
@@ -179,7 +179,7 @@ test('a cluster changes over node by node: each step hears the one before and af
     const after = steps[place + 1]
     if (after === undefined) break
     const old = (node: number): PeerSecurity =>
-      before === undefined ? openPeers : at(node, before)
+      before === undefined ? insecurePeers : at(node, before)
     for (const pair of [
       [old(1), at(2, after)],
       [at(1, after), old(2)],
@@ -259,12 +259,15 @@ test('one that ends soon is warned of', async (t) => {
 
 test('a name written into another one is none', () => {
   const list = 'DNS:a, URI:spiffe://tls/node/7, IP Address:10.0.0.1'
-  assert.deepEqual(namesIn(list), ['DNS:a', 'URI:spiffe://tls/node/7', 'IP Address:10.0.0.1'])
-  assert.equal(nodeNamedBy(list, cluster), 7)
-  assert.equal(nodeNamedBy('DNS:"a, URI:spiffe://tls/node/7, b"', cluster), undefined)
-  assert.equal(nodeNamedBy('URI:spiffe://tls/node/7, URI:spiffe://tls/node/8', cluster), undefined)
-  assert.equal(nodeNamedBy('URI:spiffe://other/node/7', cluster), undefined)
-  assert.equal(nodeNamedBy(undefined, cluster), undefined)
+  assert.deepEqual(splitAltNames(list), ['DNS:a', 'URI:spiffe://tls/node/7', 'IP Address:10.0.0.1'])
+  assert.equal(parseCertificateNode(list, cluster), 7)
+  assert.equal(parseCertificateNode('DNS:"a, URI:spiffe://tls/node/7, b"', cluster), undefined)
+  assert.equal(
+    parseCertificateNode('URI:spiffe://tls/node/7, URI:spiffe://tls/node/8', cluster),
+    undefined,
+  )
+  assert.equal(parseCertificateNode('URI:spiffe://other/node/7', cluster), undefined)
+  assert.equal(parseCertificateNode(undefined, cluster), undefined)
 })
 
 test('a cluster may have a name that fills its limit', async (t) => {

@@ -7,12 +7,12 @@ import { connect, type PeerCertificate, TLSSocket } from 'node:tls'
 import { type ChannelCredentials, credentials, experimental } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import {
-  type Material,
+  type TlsMaterial,
   type NodeCertificate,
-  nodeNamedBy,
+  parseCertificateNode,
   type TlsConfig,
 } from './node-certificate.ts'
-import { contextOf, createPort } from './secure-port.ts'
+import { toSecureContextOptions, createPort } from './secure-port.ts'
 
 export interface PeerSecurity {
   /** Returns the credentials for a gRPC channel to a peer. */
@@ -26,7 +26,7 @@ export interface PeerSecurity {
 }
 
 /** Plain connections without authentication, for isolated networks. */
-export const openPeers: PeerSecurity = {
+export const insecurePeers: PeerSecurity = {
   credentialsOf: () => credentials.createInsecure(),
   connect: ({ host, port }) => createConnection({ host, port, noDelay: true }),
   createPort: (take) => createPort(undefined, (socket) => take(socket, undefined)),
@@ -41,30 +41,37 @@ export function mutualTlsPeers(
   }: { readonly mode: TlsConfig['peers']; readonly refused: (from: string) => void },
 ): PeerSecurity {
   const { cluster } = certificate.owner
-  const provider = providerOf(certificate)
-  const checkAs = (node: NodeId) => ({
+  const provider = createCertificateProvider(certificate)
+  const createIdentityCheck = (node: NodeId) => ({
     checkServerIdentity: (_host: string, { subjectaltname }: PeerCertificate) => {
-      const named = nodeNamedBy(subjectaltname, cluster)
+      const named = parseCertificateNode(subjectaltname, cluster)
       if (named === node) return undefined
       return new Error(`its certificate is not of node ${node}, but of ${named ?? 'no node'}`)
     },
   })
   const opened: Pick<PeerSecurity, 'credentialsOf' | 'connect'> = {
     credentialsOf: (peer) =>
-      experimental.createCertificateProviderChannelCredentials(provider, provider, checkAs(peer)),
+      experimental.createCertificateProviderChannelCredentials(
+        provider,
+        provider,
+        createIdentityCheck(peer),
+      ),
     connect: ({ host, port, node }) => {
-      const context = { ...contextOf(certificate.material), minVersion: 'TLSv1.2' } as const
-      return connect({ host, port, ...context, ...checkAs(node) }).setNoDelay(true)
+      const context = {
+        ...toSecureContextOptions(certificate.material),
+        minVersion: 'TLSv1.2',
+      } as const
+      return connect({ host, port, ...context, ...createIdentityCheck(node) }).setNoDelay(true)
     },
   }
   const takesPlain = mode !== 'required'
   const port = { certificate, takesPlain, requiresCertificate: true, protocols: ['h2'] }
   return {
-    ...(mode === 'accepted' ? openPeers : opened),
+    ...(mode === 'accepted' ? insecurePeers : opened),
     createPort: (take) =>
       createPort(port, (socket) => {
         if (!(socket instanceof TLSSocket)) return take(socket, undefined)
-        const named = nodeNamedBy(socket.getPeerCertificate().subjectaltname, cluster)
+        const named = parseCertificateNode(socket.getPeerCertificate().subjectaltname, cluster)
         if (named !== undefined) return take(socket, named as NodeId)
         refused(socket.remoteAddress ?? '')
         socket.destroy()
@@ -73,10 +80,10 @@ export function mutualTlsPeers(
 }
 
 /** Creates a provider that gives gRPC the current certificate for each new connection. */
-function providerOf(certificate: NodeCertificate): experimental.CertificateProvider {
+function createCertificateProvider(certificate: NodeCertificate): experimental.CertificateProvider {
   const watched = new Map<unknown, () => void>()
-  const add = <U>(listener: (update: U) => void, updateOf: (material: Material) => U): void => {
-    const emit = (material: Material): void => listener(updateOf(material))
+  const add = <U>(listener: (update: U) => void, updateOf: (material: TlsMaterial) => U): void => {
+    const emit = (material: TlsMaterial): void => listener(updateOf(material))
     watched.set(listener, certificate.watch(emit))
     queueMicrotask(() => emit(certificate.material))
   }

@@ -2,7 +2,7 @@
 
 import { createServer, type Server, type Socket } from 'node:net'
 import { createServer as createSecureServer, TLSSocket } from 'node:tls'
-import type { Material, NodeCertificate } from './node-certificate.ts'
+import type { TlsMaterial, NodeCertificate } from './node-certificate.ts'
 
 /** A connection that is silent or still in its handshake after this time is closed. */
 const handshakeMsMax = 5_000
@@ -35,7 +35,7 @@ export function createPort(
   }
   const secure = createSecureServer(
     {
-      ...contextOf(certificate.material),
+      ...toSecureContextOptions(certificate.material),
       minVersion: 'TLSv1.2',
       requestCert: true,
       rejectUnauthorized: requiresCertificate,
@@ -44,10 +44,12 @@ export function createPort(
     },
     admit,
   )
-  const forget = certificate.watch((material) => secure.setSecureContext(contextOf(material)))
+  const forget = certificate.watch((material) =>
+    secure.setSecureContext(toSecureContextOptions(material)),
+  )
   const begin = (socket: Socket): void => void secure.emit('connection', socket)
   const listener = createServer({ noDelay: true }, (socket) => {
-    if (takesPlain) byFirstByte(socket, { begin, take: admit })
+    if (takesPlain) routeByFirstByte(socket, { begin, take: admit })
     else begin(socket)
   })
   return listener.on('close', forget)
@@ -60,24 +62,24 @@ export function clientCertificateName(socket: Socket): string | undefined {
   return typeof name === 'string' && name !== '' ? name : undefined
 }
 
-export function contextOf({ certificate, privateKey, authority }: Material) {
+export function toSecureContextOptions({ certificate, privateKey, authority }: TlsMaterial) {
   return { cert: certificate, key: privateKey, ca: authority }
 }
 
-function byFirstByte(
+function routeByFirstByte(
   socket: Socket,
   { begin, take }: Readonly<Record<'begin' | 'take', (socket: Socket) => void>>,
 ): void {
   const drop = (): void => void socket.destroy()
   socket.on('error', drop).setTimeout(handshakeMsMax, drop)
-  const look = (): void => {
+  const peekFirstByte = (): void => {
     const first = socket.read(1) as Buffer | null
     if (first === null) return
-    socket.off('readable', look).off('timeout', drop).setTimeout(0)
+    socket.off('readable', peekFirstByte).off('timeout', drop).setTimeout(0)
     socket.unshift(first)
     // Hand the socket over in a microtask. The stream must first notice that the `readable`
     // listener is gone, or the next listener would not get these bytes.
     queueMicrotask(() => (first[0] === tlsRecord ? begin(socket) : take(socket)))
   }
-  socket.on('readable', look)
+  socket.on('readable', peekFirstByte)
 }

@@ -30,7 +30,7 @@ export function newKey(): KeyObject {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
 }
 
-export const pemOf = (key: KeyObject): string =>
+export const toPem = (key: KeyObject): string =>
   key.export({ type: 'pkcs8', format: 'pem' }).toString()
 
 /** Creates a self-signed CA certificate. It is backdated by a day, for clocks that are behind. */
@@ -38,20 +38,20 @@ export async function signAuthority(
   key: KeyObject,
   { cluster, nowMs, days }: Readonly<{ cluster: string; nowMs: number; days: number }>,
 ): Promise<string> {
-  const x509 = await library()
-  const name = nameOf(`schedd authority of ${cluster}`)
+  const x509 = await loadLibrary()
+  const name = toDistinguishedName(`schedd authority of ${cluster}`)
   const { keyCertSign, cRLSign } = x509.KeyUsageFlags
   const certificate = await x509.X509CertificateGenerator.create({
-    ...signerOf(key),
+    ...createSigner(key),
     subject: name,
     issuer: name,
-    publicKey: publicPartOf(key),
+    publicKey: exportPublicKey(key),
     notBefore: new Date(nowMs - dayMs),
     notAfter: new Date(nowMs + days * dayMs),
     extensions: [
       new x509.BasicConstraintsExtension(true, 0, true),
       new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
-      await x509.SubjectKeyIdentifierExtension.create(publicPartOf(key)),
+      await x509.SubjectKeyIdentifierExtension.create(exportPublicKey(key)),
     ],
   })
   return `${certificate.toString('pem')}\n`
@@ -66,14 +66,14 @@ export async function signNode(
   { cluster, node, hosts }: NodeSubject,
   { key, untilMs }: { readonly key: KeyObject; readonly untilMs: number },
 ): Promise<string> {
-  const x509 = await library()
+  const x509 = await loadLibrary()
   const issuer = new x509.X509Certificate(authority.certificate)
   const { serverAuth, clientAuth } = x509.ExtendedKeyUsage
   const extensions = [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
     new x509.ExtendedKeyUsageExtension([serverAuth, clientAuth]),
-    await x509.SubjectKeyIdentifierExtension.create(publicPartOf(key)),
+    await x509.SubjectKeyIdentifierExtension.create(exportPublicKey(key)),
   ]
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId
   const identifiers = keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]
@@ -82,10 +82,10 @@ export async function signNode(
     { type: 'url', value: `spiffe://${cluster}/node/${node}` },
   ])
   const certificate = await x509.X509CertificateGenerator.create({
-    ...signerOf(authority.key),
-    subject: nameOf(`node ${node} of ${cluster}`),
+    ...createSigner(authority.key),
+    subject: toDistinguishedName(`node ${node} of ${cluster}`),
     issuer: issuer.subjectName,
-    publicKey: publicPartOf(key),
+    publicKey: exportPublicKey(key),
     notBefore: issuer.notBefore,
     notAfter: new Date(untilMs),
     extensions: [...extensions, ...identifiers, names],
@@ -94,18 +94,18 @@ export async function signNode(
 }
 
 /** Loads the X.509 library on first use, since a node with certificate files never needs it. */
-async function library() {
+async function loadLibrary() {
   // The library requires this polyfill to be loaded before it.
   await import('reflect-metadata')
   return await import('@peculiar/x509')
 }
 
-const nameOf = (subject: string) => [{ CN: [subject.slice(0, subjectCharsMax)] }]
+const toDistinguishedName = (subject: string) => [{ CN: [subject.slice(0, subjectCharsMax)] }]
 
-const publicPartOf = (key: KeyObject) =>
+const exportPublicKey = (key: KeyObject) =>
   new Uint8Array(createPublicKey(key).export({ type: 'spki', format: 'der' }))
 
-function signerOf(key: KeyObject) {
+function createSigner(key: KeyObject) {
   const namedCurve = curveNames[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? ''
   const algorithms: Readonly<Record<string, { name: string; namedCurve?: string; hash?: string }>> =
     {

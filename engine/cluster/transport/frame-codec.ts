@@ -44,22 +44,23 @@ export function encodeFrame(frame: WireFrame): Buffer {
   if (bytes < directBytesMin || bytes < count * meanBytesMin) return frameCodec.encode(frame)
   const pieces = new Pieces()
   pieces.add(frameCodec.encode({ ...frame, messages: [] }))
-  for (const message of frame.messages) pieces.nest(frameMessagesTag, messagePieces(message))
+  for (const message of frame.messages) pieces.nest(frameMessagesTag, encodeMessagePieces(message))
   return Buffer.concat(pieces.list, pieces.bytes)
 }
 
-function messagePieces(message: WireMessage): Pieces {
+function encodeMessagePieces(message: WireMessage): Pieces {
   const pieces = new Pieces()
   pieces.add(messageCodec.encode({ ...message, entries: [] }))
-  for (const entry of message.entries ?? []) pieces.nest(messageEntriesTag, entryPieces(entry))
+  for (const entry of message.entries ?? [])
+    pieces.nest(messageEntriesTag, encodeEntryPieces(entry))
   return pieces
 }
 
-function entryPieces(entry: WireEntry): Pieces {
+function encodeEntryPieces(entry: WireEntry): Pieces {
   const pieces = new Pieces()
   pieces.add(entryCodec.encode({ ...entry, payload: noBytes }))
   if (entry.payload.length === 0) return pieces
-  pieces.add(delimiter(entryPayloadTag, entry.payload.length))
+  pieces.add(encodeFieldHeader(entryPayloadTag, entry.payload.length))
   pieces.add(entry.payload)
   return pieces
 }
@@ -76,7 +77,7 @@ class Pieces {
 
   /** Appends a nested message, preceded by its tag and length. */
   nest(tag: number, inner: Pieces): void {
-    this.add(delimiter(tag, inner.bytes))
+    this.add(encodeFieldHeader(tag, inner.bytes))
     for (const piece of inner.list) this.list.push(piece)
     this.bytes += inner.bytes
   }
@@ -85,7 +86,7 @@ class Pieces {
 const noBytes = new Uint8Array(0)
 
 /** Encodes a field's tag, which must be below 128, followed by its length as a varint. */
-function delimiter(tag: number, length: number): Uint8Array {
+function encodeFieldHeader(tag: number, length: number): Uint8Array {
   const bytes = [tag]
   let rest = length
   for (; rest > 127; rest >>>= 7) bytes.push((rest & 127) | 128)

@@ -9,7 +9,7 @@ import type { NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { hostAndPort } from '#engine/kernel/addresses'
-import { openPeers } from '../tls/peer-security.ts'
+import { insecurePeers } from '../tls/peer-security.ts'
 import {
   acceptByKind,
   type FrameWriter,
@@ -41,7 +41,7 @@ async function listen(t: TestContext, onSocket: (socket: Socket) => void): Promi
 
 function open(t: TestContext, port: number): { writer: FrameWriter; end: Promise<boolean> } {
   const { promise: end, resolve } = Promise.withResolvers<boolean>()
-  const socket = openPeers.connect({ host: '127.0.0.1', port, node: 2 as NodeId })
+  const socket = insecurePeers.connect({ host: '127.0.0.1', port, node: 2 as NodeId })
   const writer = openFrames(socket, hello, resolve)
   t.after(() => writer.close())
   return { writer, end }
@@ -132,7 +132,7 @@ function linkTo(t: TestContext, port: number, clock = systemClock): PeerLink {
     node: 2 as NodeId,
     clusterId: 'c',
     clock,
-    security: openPeers,
+    security: insecurePeers,
     address: `127.0.0.1:${port}`,
     onLost: () => {},
   })
@@ -156,12 +156,12 @@ test('a peer that was silent gets a new stream: the old one may be dead', async 
   }
   await connected(1)
   clock.nowMs = silentMsMax - 1
-  link.watch()
-  link.heard()
+  link.reconnectIfSilent()
+  link.recordResponse()
   clock.nowMs += silentMsMax - 1
-  link.watch()
+  link.reconnectIfSilent()
   assert.equal(connections, 1, 'it was heard meanwhile')
   clock.nowMs += 1
-  link.watch()
+  link.reconnectIfSilent()
   await connected(2)
 })

@@ -109,11 +109,11 @@ export function acceptByKind(
 ): void {
   socket.on('error', () => socket.destroy())
   socket.setTimeout(connectTimeoutMs, () => socket.destroy())
-  const look = (): void => {
+  const readPreamble = (): void => {
     const bytes = socket.read(preamble.length) as Buffer | null
     // Too few bytes have arrived so far. If no more come, the timeout closes the socket.
     if (bytes === null) return
-    socket.off('readable', look)
+    socket.off('readable', readPreamble)
     socket.setTimeout(0)
     if (bytes.equals(preamble)) kinds.frames()
     else {
@@ -121,7 +121,7 @@ export function acceptByKind(
       kinds.others()
     }
   }
-  socket.on('readable', look)
+  socket.on('readable', readPreamble)
 }
 
 /** Reads a stream after its preamble. Any exception, also from a callback, ends it. */

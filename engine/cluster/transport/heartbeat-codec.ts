@@ -8,7 +8,7 @@ import {
   type LogIndex,
   memberId,
   type NodeId,
-  numberOf,
+  memberNumberOf,
   type Term,
 } from '#base/brand'
 import {
@@ -43,8 +43,8 @@ export function beatToWire(beat: NodeBeat): WireBeat {
     else replies.push(one)
   }
   return {
-    heartbeats: heartbeats.length === 0 ? null : columnsOf(heartbeats),
-    replies: replies.length === 0 ? null : columnsOf(replies),
+    heartbeats: heartbeats.length === 0 ? null : toColumns(heartbeats),
+    replies: replies.length === 0 ? null : toColumns(replies),
     sleeps: notesToWire(beat.sleeps),
     asleep: notesToWire(beat.asleep),
   }
@@ -61,13 +61,13 @@ function notesToWire(notes: readonly SleepNotice[]): WireColumns | null {
 
 function notesFromWire(wire: WireColumns | null | undefined): SleepNotice[] {
   const notes: SleepNotice[] = []
-  read(wire, (raftGroup, { term, commit }) => {
+  forEachRow(wire, (raftGroup, { term, commit }) => {
     notes.push({ group: raftGroup, term: term as Term, index: commit as LogIndex })
   })
   return notes
 }
 
-function columnsOf(messages: readonly BeatMessage[]): WireColumns {
+function toColumns(messages: readonly BeatMessage[]): WireColumns {
   const column = (valueOf: (one: BeatMessage) => number): number[] => {
     const values = messages.map(valueOf)
     return values.every((value) => value === 0) ? [] : values
@@ -77,8 +77,8 @@ function columnsOf(messages: readonly BeatMessage[]): WireColumns {
     terms: column(({ message }) => message.term),
     commits: column(({ message }) => (message.type === 'Heartbeat' ? message.commit : 0)),
     contexts: column(({ message }) => message.readContext),
-    fromNumbers: column(({ message }) => numberOf(message.from)),
-    toNumbers: column(({ message }) => numberOf(message.to)),
+    fromNumbers: column(({ message }) => memberNumberOf(message.from)),
+    toNumbers: column(({ message }) => memberNumberOf(message.to)),
   }
 }
 
@@ -91,7 +91,7 @@ export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat
   if (count > beatMessagesMax) {
     throw new RangeError(`a beat has ${count} messages; at most ${beatMessagesMax} are taken`)
   }
-  read(heartbeats, (raftGroup, row) => {
+  forEachRow(heartbeats, (raftGroup, row) => {
     const message = {
       type: 'Heartbeat',
       from: memberId(from, row.fromNumber),
@@ -102,7 +102,7 @@ export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat
     } as const
     messages.push({ group: raftGroup, message })
   })
-  read(replies, (raftGroup, row) => {
+  forEachRow(replies, (raftGroup, row) => {
     const message = {
       type: 'HeartbeatReply',
       from: memberId(from, row.fromNumber),
@@ -123,17 +123,17 @@ interface Row {
   readonly toNumber: number
 }
 
-function read(
+function forEachRow(
   columns: WireColumns | null | undefined,
   take: (raftGroup: RaftGroupId, row: Row) => void,
 ): void {
   if (columns === null || columns === undefined) return
   const { groups } = columns
-  const terms = fitting('terms', columns.terms, groups.length)
-  const commits = fitting('commits', columns.commits, groups.length)
-  const contexts = fitting('contexts', columns.contexts, groups.length)
-  const fromNumbers = fitting('from_numbers', columns.fromNumbers, groups.length)
-  const toNumbers = fitting('to_numbers', columns.toNumbers, groups.length)
+  const terms = checkColumnLength('terms', columns.terms, groups.length)
+  const commits = checkColumnLength('commits', columns.commits, groups.length)
+  const contexts = checkColumnLength('contexts', columns.contexts, groups.length)
+  const fromNumbers = checkColumnLength('from_numbers', columns.fromNumbers, groups.length)
+  const toNumbers = checkColumnLength('to_numbers', columns.toNumbers, groups.length)
   for (const [i, raftGroup] of groups.entries()) {
     take(raftGroup as RaftGroupId, {
       term: terms[i] ?? 0,
@@ -147,7 +147,7 @@ function read(
 
 const none: readonly number[] = []
 
-function fitting(name: string, column: readonly number[] | undefined, count: number) {
+function checkColumnLength(name: string, column: readonly number[] | undefined, count: number) {
   if (column === undefined || column.length === 0) return none
   if (column.length === count) return column
   throw new RangeError(`a beat has ${column.length} ${name} for ${count} groups`)

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net'
 
 /** A gRPC call identifies its connection only by the remote address. */
-interface Called {
+interface GrpcCall {
   getPeer(): string
 }
 
@@ -21,7 +21,7 @@ export class PeerIdentities<Name extends string | number> {
    * which is possible if they reached different local addresses. Their calls would be
    * indistinguishable, so the caller must close the second.
    */
-  note(socket: Socket, name: Name | undefined): boolean {
+  register(socket: Socket, name: Name | undefined): boolean {
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     const other = this.#byAddress.get(address)?.socket
     if (other !== undefined && !other.destroyed) return false
@@ -33,14 +33,14 @@ export class PeerIdentities<Name extends string | number> {
     return true
   }
 
-  of(call: Called): Name | undefined {
+  findName(call: GrpcCall): Name | undefined {
     return this.#byAddress.get(call.getPeer())?.name
   }
 
   /**
    * Returns an error message if the caller's certificate contradicts its claimed identity (TLS-1).
    */
-  impostorIn(call: Called, claimed: Name): string | undefined {
+  checkClaimedIdentity(call: GrpcCall, claimed: Name): string | undefined {
     const identity = this.#byAddress.get(call.getPeer())
     if (identity === undefined) return 'this connection has ended'
     const { name } = identity

@@ -7,7 +7,7 @@ import { createServer } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
-import { openPeers } from '../tls/peer-security.ts'
+import { insecurePeers } from '../tls/peer-security.ts'
 import {
   beatsQueuedMax,
   bytesQueuedMax,
@@ -31,7 +31,7 @@ async function linkToDeafPeer(t: TestContext): Promise<PeerLink> {
     address: `127.0.0.1:${address.port}`,
     clusterId: 'test',
     clock: systemClock,
-    security: openPeers,
+    security: insecurePeers,
     onLost: () => {},
   })
   t.after(() => {
@@ -96,7 +96,7 @@ test('a link says when nobody listens at its address', { timeout: 20_000 }, asyn
       clusterId: 'test',
       address: `127.0.0.1:${address.port}`,
       clock: systemClock,
-      security: openPeers,
+      security: insecurePeers,
       onLost: (isRefused) => {
         heard.push(isRefused)
         server.close()

@@ -10,7 +10,7 @@ import {
   type MethodDefinition,
   type ServiceError,
 } from '@grpc/grpc-js'
-import { type NodeId, numberOf } from '#base/brand'
+import { type NodeId, memberNumberOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hostAndPort } from '#engine/kernel/addresses'
 import type { SnapshotAnswer, SnapshotHead, SnapshotRoute, SnapshotStream } from '#raft/host/ports'
@@ -90,7 +90,7 @@ export class PeerLink {
   private client: Client
   private stream: FrameWriter | undefined
   private calls: StreamCalls | undefined
-  private heardMs: number
+  private lastResponseMs: number
   private reopenTimer: NodeJS.Timeout | undefined
   private queued: WireMessage[] = []
   private beats: WireBeat[] = []
@@ -105,8 +105,8 @@ export class PeerLink {
     this.options = options
     this.origin.set(originKey, encodeURIComponent(options.clusterId))
     this.origin.set(senderKey, `${options.self}.${options.incarnation}`)
-    this.heardMs = options.clock.monotonicMs()
-    this.client = clientFor(options)
+    this.lastResponseMs = options.clock.monotonicMs()
+    this.client = createGrpcClient(options)
   }
 
   open(): void {
@@ -125,27 +125,27 @@ export class PeerLink {
       this.reopenTimer = setTimeout(() => this.open(), reopenDelayMs)
     }
     const hello = { clusterId, node: self, incarnation }
-    const stream = openFrames(socket, hello, onEnd, (answer) => calls.take(answer))
+    const stream = openFrames(socket, hello, onEnd, (answer) => calls.handleAnswer(answer))
     this.calls = calls
     this.stream = stream
   }
 
   /** Records that the peer has answered a ping. */
-  heard(): void {
-    this.heardMs = this.options.clock.monotonicMs()
+  recordResponse(): void {
+    this.lastResponseMs = this.options.clock.monotonicMs()
   }
 
   /** Called periodically: drops the connections to a silent peer. */
-  watch(): void {
-    if (this.options.clock.monotonicMs() - this.heardMs < silentMsMax) return
-    this.heard()
+  reconnectIfSilent(): void {
+    if (this.options.clock.monotonicMs() - this.lastResponseMs < silentMsMax) return
+    this.recordResponse()
     this.stream?.close()
     // gRPC's keepalive detects a dead channel only once it is connected. A channel that is still
     // connecting has no timeout, and resolves the name again only after a failure, which a vanished
     // machine never causes. So replace such a channel.
     if (this.client.getChannel().getConnectivityState(false) === connectivityState.READY) return
     this.client.close()
-    this.client = clientFor(this.options)
+    this.client = createGrpcClient(this.options)
   }
 
   queue(message: WireMessage): void {
@@ -170,7 +170,7 @@ export class PeerLink {
     let from = 0
     let bytes = 0
     for (let i = 0; i < messages.length; i += 1) {
-      const size = sizeOf(messages[i] as WireMessage)
+      const size = estimateMessageBytes(messages[i] as WireMessage)
       if (bytes > 0 && bytes + size > frameBytesMax) {
         this.write(messages.slice(from, i), bytes, from === 0 ? beat : undefined)
         from = i
@@ -221,7 +221,7 @@ export class PeerLink {
     }
     const call = peerService.Call.requestSerialize(request)
     this.writeFrame(stream, { messages: [], call }, bytes)
-    return calls.answerTo(this.sequence, timeoutMs)
+    return calls.awaitAnswer(this.sequence, timeoutMs)
   }
 
   ping(request: WirePing, timeoutMs: number): Promise<WirePong> {
@@ -264,7 +264,7 @@ export class PeerLink {
     // Write errors are ignored here, because they also end the call.
     const send = (chunk: WireSnapshotChunk): Promise<unknown> =>
       Promise.race([new Promise((resolve) => stream.write(chunk, resolve)), over])
-    const header = this.headerOf(route, source, { first: source.first, asks: false })
+    const header = this.buildSnapshotHeader(route, source, { first: source.first, asks: false })
     await send({ header, index: 0, crc32: 0, last: false, data: noBytes })
     let index = source.first
     // Chunks are pipelined: on a busy node each wait costs a turn of two event loops.
@@ -288,7 +288,7 @@ export class PeerLink {
    */
   async askSnapshot(route: SnapshotRoute, head: SnapshotHead): Promise<number | undefined> {
     const { answer, stream } = this.openSnapshot(askTimeoutMs)
-    const header = this.headerOf(route, head, { first: 0, asks: true })
+    const header = this.buildSnapshotHeader(route, head, { first: 0, asks: true })
     stream.write({ header, index: 0, crc32: 0, last: true, data: noBytes })
     stream.end()
     return (await answer)?.chunks
@@ -312,7 +312,7 @@ export class PeerLink {
     return { answer, stream }
   }
 
-  private headerOf(
+  private buildSnapshotHeader(
     route: SnapshotRoute,
     { meta, term, name }: SnapshotHead,
     options: { readonly first: number; readonly asks: boolean },
@@ -324,8 +324,8 @@ export class PeerLink {
       meta,
       format: 1,
       term,
-      fromNumber: numberOf(route.from),
-      toNumber: numberOf(route.to),
+      fromNumber: memberNumberOf(route.from),
+      toNumber: memberNumberOf(route.to),
       name,
       ...options,
     }
@@ -339,7 +339,7 @@ export class PeerLink {
   }
 }
 
-function clientFor({ address, security, node }: PeerLinkOptions): Client {
+function createGrpcClient({ address, security, node }: PeerLinkOptions): Client {
   return new Client(address, security.credentialsOf(node), {
     ...peerChannelOptions,
     // SNI must be a name, not an address. The identity is checked in the certificate.
@@ -349,7 +349,7 @@ function clientFor({ address, security, node }: PeerLinkOptions): Client {
 
 const noBytes = new Uint8Array(0)
 
-function sizeOf(message: WireMessage): number {
+function estimateMessageBytes(message: WireMessage): number {
   let bytes = 64
   for (const entry of message.entries ?? []) bytes += 24 + entry.payload.length
   return bytes

@@ -32,7 +32,7 @@ import type {
   TransportHandler,
 } from '#raft/host/ports'
 import { commandLevel } from '../metadata/feature-levels.ts'
-import { openPeers, type PeerSecurity } from '../tls/peer-security.ts'
+import { insecurePeers, type PeerSecurity } from '../tls/peer-security.ts'
 import { decodeFrame } from './frame-codec.ts'
 import { acceptByKind, readFrames, writePiece } from './frame-stream.ts'
 import { beatToWire } from './heartbeat-codec.ts'
@@ -156,7 +156,7 @@ export class PeerTransport implements PeerNetwork {
 
   constructor(options: PeerTransportOptions) {
     this.options = options
-    this.security = options.security ?? openPeers
+    this.security = options.security ?? insecurePeers
     this.setPeers(options.peers)
     this.server = new Server(peerChannelOptions)
     this.server.addService(peerService, {
@@ -166,7 +166,7 @@ export class PeerTransport implements PeerNetwork {
     })
     const byGrpc = this.server.createConnectionInjector(ServerCredentials.createInsecure())
     this.listener = this.security.createPort((socket, named) => {
-      if (!this.names.note(socket, named)) {
+      if (!this.names.register(socket, named)) {
         socket.destroy()
         return
       }
@@ -266,7 +266,7 @@ export class PeerTransport implements PeerNetwork {
   private pingAll(): void {
     if (this.closed) return
     for (const link of this.links.values()) {
-      link.watch()
+      link.reconnectIfSilent()
       this.ping(link)
     }
     this.pingTimer = setTimeout(() => this.pingAll(), pingIntervalMs)
@@ -280,7 +280,7 @@ export class PeerTransport implements PeerNetwork {
       return 'known'
     } catch (error) {
       const { code, details } = error as ServiceError
-      const tombstone = tombstoneOf(error)
+      const tombstone = parseTombstone(error)
       if (tombstone !== undefined) return { refusal: details, tombstone }
       this.options.onPingFailed?.(peer, { reason: details })
       return code === status.FAILED_PRECONDITION ? { refusal: details } : undefined
@@ -296,13 +296,13 @@ export class PeerTransport implements PeerNetwork {
         if (this.closed) return
         // After a change of addresses, a different node may answer at this peer's old address.
         if (pong.node !== node) return onPingFailed?.(node, { reason: `it is node ${pong.node}` })
-        link.heard()
+        link.recordResponse()
         if (this.noteVersion(node, pong.version) !== undefined) return
         onPong(node, pong, { sentMs, receivedMs: clock.monotonicMs() })
       },
       (error: unknown) => {
         onPingFailed?.(node, { reason: (error as ServiceError).details ?? String(error) })
-        const tombstone = tombstoneOf(error)
+        const tombstone = parseTombstone(error)
         if (tombstone !== undefined && !this.closed) this.options.onTombstone(tombstone)
       },
     )
@@ -344,15 +344,15 @@ export class PeerTransport implements PeerNetwork {
         if (!isOurs || tombstone !== undefined) return undefined
         return (bytes) => {
           const frame = decodeFrame(bytes)
-          this.takeFrame(frame, node, () => socket.destroy())
-          if (!socket.destroyed) this.takeCall(frame, incarnation, socket)
+          this.handleFrame(frame, node, () => socket.destroy())
+          if (!socket.destroyed) this.handleStreamCall(frame, incarnation, socket)
         }
       },
       broken: (error) => warn('a stream of Raft frames was ended', { error: String(error) }),
     })
   }
 
-  private takeFrame(frame: WireFrame, sender: number, refuse: () => void): void {
+  private handleFrame(frame: WireFrame, sender: number, refuse: () => void): void {
     const from = frame.from as NodeId
     if (frame.to !== this.options.self || from !== sender || !this.links.has(from)) {
       this.options.warn('a Raft frame for someone else was refused', { from, to: frame.to })
@@ -373,7 +373,11 @@ export class PeerTransport implements PeerNetwork {
    * Serves a call that arrived in a frame. A refusal throws and so ends the stream. The sender's
    * next try then uses gRPC, which can return the reason.
    */
-  private takeCall({ call, from, sequence }: WireFrame, incarnation: number, socket: Socket): void {
+  private handleStreamCall(
+    { call, from, sequence }: WireFrame,
+    incarnation: number,
+    socket: Socket,
+  ): void {
     if (call === undefined || call.length === 0) return
     this.checkNotGone(from, incarnation)
     refuseIf(this.outdated.get(from))
@@ -404,20 +408,20 @@ export class PeerTransport implements PeerNetwork {
 
   private async serveSnapshot(stream: SnapshotCall): Promise<WireSnapshotResult> {
     this.checkSender(stream.metadata)
-    const answer = await this.takeSnapshot(stream).catch((error: unknown) => {
+    const answer = await this.receiveSnapshot(stream).catch((error: unknown) => {
       throw new Refusal(String(error), status.ABORTED)
     })
     if (answer === undefined) throw new Refusal('another snapshot', status.UNAVAILABLE)
     return { staged: answer.staged, message: '', resumeIndex: answer.chunks }
   }
 
-  private async takeSnapshot(stream: SnapshotCall): Promise<SnapshotAnswer | undefined> {
+  private async receiveSnapshot(stream: SnapshotCall): Promise<SnapshotAnswer | undefined> {
     const nothing = { staged: false, chunks: 0 }
     const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<WireSnapshotChunk>
     const opening = await chunks.next()
     const header = opening.done === true ? undefined : opening.value.header
     if (header === undefined || header === null || header.to !== this.options.self) return nothing
-    if (this.names.impostorIn(stream, header.from) !== undefined) return nothing
+    if (this.names.checkClaimedIdentity(stream, header.from) !== undefined) return nothing
     const { name, first, asks } = header
     const head = { meta: snapshotFromWire(header.meta), term: header.term as Term, name }
     const route = {
@@ -431,13 +435,13 @@ export class PeerTransport implements PeerNetwork {
       const there = handler.onSnapshotAsked(route, head)
       return there === undefined ? undefined : { staged: false, chunks: there }
     }
-    const source = { ...head, first, chunks: checkedChunks(chunks, first) }
+    const source = { ...head, first, chunks: verifyChunks(chunks, first) }
     return await handler.onSnapshot(route, source)
   }
 
   private async serveCall(call: ServerUnaryCall<WireCall, unknown>): Promise<WireCallAnswer> {
     this.checkSender(call.metadata)
-    refuseIf(this.names.impostorIn(call, call.request.from))
+    refuseIf(this.names.checkClaimedIdentity(call, call.request.from))
     this.checkNotGone(call.request.from, 0)
     return await this.options.onCall(call.request)
   }
@@ -445,7 +449,7 @@ export class PeerTransport implements PeerNetwork {
   private async servePing(call: ServerUnaryCall<WirePing, unknown>): Promise<WirePong> {
     const ping = call.request
     this.checkCluster(ping.clusterId)
-    refuseIf(this.names.impostorIn(call, ping.from))
+    refuseIf(this.names.checkClaimedIdentity(call, ping.from))
     this.checkNotGone(ping.from, ping.incarnation)
     refuseIf(this.noteVersion(ping.from as NodeId, ping.version))
     refuseIf(await this.options.admit(ping.from as NodeId, ping.incarnation))
@@ -495,14 +499,14 @@ const tombstoneCodes: Readonly<Record<RemovalTombstone, status>> = {
   replaced: status.UNAUTHENTICATED,
 }
 
-function tombstoneOf(error: unknown): RemovalTombstone | undefined {
+function parseTombstone(error: unknown): RemovalTombstone | undefined {
   const { code } = error as ServiceError
   if (code === tombstoneCodes.removed) return 'removed'
   return code === tombstoneCodes.replaced ? 'replaced' : undefined
 }
 
 /** Yields a snapshot's data chunks in order. Throws if one is missing or fails its checksum. */
-async function* checkedChunks(
+async function* verifyChunks(
   frames: AsyncIterator<WireSnapshotChunk>,
   first: number,
 ): AsyncGenerator<Uint8Array> {

@@ -5,7 +5,7 @@ import {
   type LogIndex,
   memberId,
   type NodeId,
-  numberOf,
+  memberNumberOf,
   type Term,
 } from '#base/brand'
 import type { Entry, EntryKind, PeerMessage, SnapshotMeta } from '#raft/core'
@@ -74,14 +74,14 @@ export function messageToWire(raftGroup: RaftGroupId, message: PeerMessage): Wir
     preVote: false,
     transfer: false,
     snapshot: null,
-    fromNumber: numberOf(message.from),
-    toNumber: numberOf(message.to),
+    fromNumber: memberNumberOf(message.from),
+    toNumber: memberNumberOf(message.to),
   }
-  fillIn(wire, message)
+  setTypeSpecificFields(wire, message)
   return wire
 }
 
-function fillIn(wire: WireMessage, message: PeerMessage): void {
+function setTypeSpecificFields(wire: WireMessage, message: PeerMessage): void {
   switch (message.type) {
     case 'RequestVote':
       wire.index = message.lastIndex
@@ -154,14 +154,14 @@ function entryFromWire(wire: WireEntry): Entry {
 /** Converts a message between the nodes `from` and `to`. Throws RangeError for an unknown type. */
 export function messageFromWire(wire: WireMessage, from: NodeId, to: NodeId): RaftGroupMessage {
   const sender = memberId(from, wire.fromNumber ?? 0)
-  const message = peerMessage(wire, sender, memberId(to, wire.toNumber ?? 0))
+  const message = toPeerMessage(wire, sender, memberId(to, wire.toNumber ?? 0))
   return { group: wire.group as RaftGroupId, message }
 }
 
 /**
  * Builds the typed message. Common fields are repeated, because a spread costs more than decoding.
  */
-function peerMessage(wire: WireMessage, from: NodeId, to: NodeId): PeerMessage {
+function toPeerMessage(wire: WireMessage, from: NodeId, to: NodeId): PeerMessage {
   const term = wire.term as Term
   const index = (wire.index ?? 0) as LogIndex
   const logTerm = (wire.logTerm ?? 0) as Term

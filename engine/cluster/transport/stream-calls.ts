@@ -26,7 +26,7 @@ export class StreamCalls {
     this.#clock = clock
   }
 
-  answerTo(sequence: number, timeoutMs: number): Promise<WireCallAnswer> {
+  awaitAnswer(sequence: number, timeoutMs: number): Promise<WireCallAnswer> {
     const call = Promise.withResolvers<WireCallAnswer>()
     this.#open.set(sequence, call)
     const timer = this.#clock.after(timeoutMs, () => call.reject(new Error('the deadline passed')))
@@ -36,7 +36,7 @@ export class StreamCalls {
     })
   }
 
-  take(piece: Buffer): void {
+  handleAnswer(piece: Buffer): void {
     const answer = peerService.Call.responseDeserialize(piece.subarray(sequenceBytes))
     this.#open.get(piece.readUIntBE(0, sequenceBytes))?.resolve(answer)
   }

@@ -96,7 +96,7 @@ export interface WireSnapshotResult {
   resumeIndex: number
 }
 
-function method<Q extends object, A extends object>(
+function defineMethod<Q extends object, A extends object>(
   name: string,
   from: string,
   to: string,
@@ -115,14 +115,14 @@ function method<Q extends object, A extends object>(
 }
 
 export const peerService = {
-  Raft: method<WireFrame, object>('Raft', 'RaftFrame', 'RaftFrameAck'),
-  InstallSnapshot: method<WireSnapshotChunk, WireSnapshotResult>(
+  Raft: defineMethod<WireFrame, object>('Raft', 'RaftFrame', 'RaftFrameAck'),
+  InstallSnapshot: defineMethod<WireSnapshotChunk, WireSnapshotResult>(
     'InstallSnapshot',
     'SnapshotChunk',
     'SnapshotResult',
   ),
-  Call: method<WireCall, WireCallAnswer>('Call', 'CallRequest', 'CallResponse'),
-  Ping: method<WirePing, WirePong>('Ping', 'PingRequest', 'PingResponse'),
+  Call: defineMethod<WireCall, WireCallAnswer>('Call', 'CallRequest', 'CallResponse'),
+  Ping: defineMethod<WirePing, WirePong>('Ping', 'PingRequest', 'PingResponse'),
 } satisfies ServiceDefinition
 
 /** The gRPC metadata key for the sender's URL-encoded cluster id. Every peer call has it. */

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { systemClock } from '#base/clock'
-import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
+import type { DecryptedCredential } from '#engine/catalog/secrets/secret-source'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { apiCodec, type MessageInputs } from '#proto'
 import { ConnectionRegistry } from './connection-registry.ts'
@@ -24,7 +24,7 @@ async function put(store: SoloTable, message: MessageInputs['Connection']): Prom
   })
 }
 
-function bookOf(credentials: Record<string, OpenCredential> = {}) {
+function bookOf(credentials: Record<string, DecryptedCredential> = {}) {
   const store = new SoloTable()
   const allowed = { networks: ['127.0.0.0/8'] }
   const book = new ConnectionRegistry({

@@ -4,14 +4,14 @@
 
 import type { Clock } from '#base/clock'
 import { parseAddress } from '#engine/catalog/broker-kinds'
-import { kindOf } from '#engine/catalog/connection-record'
+import { toBrokerKind } from '#engine/catalog/connection-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { joinKey, type QualifiedName } from '#machine'
-import { type AddressGuard, followingGuard } from '../address-guard.ts'
+import { type AddressGuard, createReloadingGuard } from '../address-guard.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
-import { isWithin } from '../webhook/authentication.ts'
+import { matchesHostPattern } from '../webhook/authentication.ts'
 import { ignore } from './driver-support.ts'
 import { loadDriver } from './drivers.ts'
 import { createEndpoints, openFirst } from './endpoints.ts'
@@ -28,7 +28,7 @@ interface ConnectionRegistryOptions {
   readonly resolve?: Resolve
 }
 
-interface Known {
+interface CachedSettings {
   /**
    * The resource table's change counter at the last check. The table itself is compared too,
    * because installing a snapshot replaces it.
@@ -47,7 +47,7 @@ const testTimeoutMsMax = 10_000
 export class ConnectionRegistry implements SettingsSource {
   private readonly options: ConnectionRegistryOptions
   private readonly view: ResourceView
-  private readonly known = new Map<string, Known>()
+  private readonly known = new Map<string, CachedSettings>()
   private readonly guard: AddressGuard
   private readonly resolve: Resolve
 
@@ -59,7 +59,7 @@ export class ConnectionRegistry implements SettingsSource {
         return resources()
       },
     })
-    this.guard = followingGuard(options.allowNetworks)
+    this.guard = createReloadingGuard(options.allowNetworks)
     this.resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
   }
 
@@ -72,7 +72,7 @@ export class ConnectionRegistry implements SettingsSource {
     const isChecked = known?.generation === generation && known.table === table
     if (isChecked && known.networks === networks) return known.settings
     const message = this.view.connection(namespace, id)?.message
-    const kind = kindOf(message)
+    const kind = toBrokerKind(message)
     if (message === undefined || kind === undefined) {
       this.known.delete(key)
       return `there is no connection ${key}`
@@ -84,7 +84,11 @@ export class ConnectionRegistry implements SettingsSource {
     const credential =
       message.credential === ''
         ? undefined
-        : brokerCredential(this.options.secrets, { namespace, id: message.credential }, hosts)
+        : resolveBrokerCredential(
+            this.options.secrets,
+            { namespace, id: message.credential },
+            hosts,
+          )
     if (typeof credential === 'string') return `connection ${key}: ${credential}`
     const { tls, options } = message
     const signature = JSON.stringify([kind, addresses, tls, options, credential, networks])
@@ -127,7 +131,7 @@ export class ConnectionRegistry implements SettingsSource {
  * Returns the namespace's credential for use with these broker hosts, or the reason why it cannot
  * be used.
  */
-function brokerCredential(
+function resolveBrokerCredential(
   secrets: Pick<SecretSource, 'credential'>,
   { namespace, id }: QualifiedName,
   hosts: readonly string[],
@@ -141,7 +145,7 @@ function brokerCredential(
   if (opened === undefined) return `there is no credential ${id} in namespace ${namespace}`
   const { material, allowedHosts } = opened
   const isAllowed = (host: string): boolean =>
-    allowedHosts.some((allowed) => isWithin(host.toLowerCase(), allowed))
+    allowedHosts.some((allowed) => matchesHostPattern(host.toLowerCase(), allowed))
   const foreign = allowedHosts.length === 0 ? undefined : hosts.find((host) => !isAllowed(host))
   if (foreign !== undefined) return `the credential ${id} must not be sent to ${foreign}`
   if (material.type === 'oauth' || material.type === 'header') {

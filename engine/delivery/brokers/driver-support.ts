@@ -2,20 +2,24 @@
 
 import { isIP } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
-import { failureOf } from '../failures.ts'
+import { classifyNetworkError } from '../failures.ts'
 import {
   OpenError,
   type OutgoingMessage,
   type PublisherOptions,
   type Receipt,
-  unwanted,
+  alreadyReportedError,
 } from './publisher.ts'
 
 /**
  * Builds the TLS options. The certificate is checked against the host name, although the driver
  * connects to an IP address.
  */
-export function tlsOptions({ endpoint, credential, options }: PublisherOptions): ConnectionOptions {
+export function buildTlsOptions({
+  endpoint,
+  credential,
+  options,
+}: PublisherOptions): ConnectionOptions {
   const own = credential?.type === 'tls' ? credential : undefined
   const ca = own?.caPem || options['ca']
   return {
@@ -27,26 +31,26 @@ export function tlsOptions({ endpoint, credential, options }: PublisherOptions):
 }
 
 /** Builds the error for a broker that rejected the credential or denied it permission. */
-export function notAdmitted(place: string, why: string, cause: unknown): OpenError {
+export function toAccessDeniedError(place: string, why: string, cause: unknown): OpenError {
   return new OpenError('CONFIGURATION', `${place} denied access (${why})`, cause)
 }
 
 /** Builds the error for a failed connection, classified and worded as for a webhook. */
-export function unreachable(error: unknown, place: string): OpenError {
+export function toConnectError(error: unknown, place: string): OpenError {
   const cause = error instanceof Error ? error : new Error(String(error))
-  const failure = failureOf(rootOf(cause), { place, wasSent: false })
+  const failure = classifyNetworkError(findRootCause(cause), { place, wasSent: false })
   return new OpenError(failure.kind, failure.error.replace(/^never sent: /, ''), cause)
 }
 
 /** Returns the innermost cause, because client libraries wrap the informative error. */
-function rootOf(error: Error): Error {
+function findRootCause(error: Error): Error {
   let root = error
   for (let depth = 0; depth < 5 && root.cause instanceof Error; depth += 1) root = root.cause
   return root
 }
 
 /** A message that waits in its driver to be batched. */
-export interface Held {
+export interface BufferedMessage {
   readonly message: OutgoingMessage
   readonly bytes: number
   readonly resolve: (receipt: Receipt) => void
@@ -57,7 +61,11 @@ export interface Held {
  * Removes and returns the next batch. A message larger than `bytesMax` forms a batch by itself,
  * because the broker may still accept it.
  */
-export function takeBatch<T extends Held>(waiting: T[], countMax: number, bytesMax: number): T[] {
+export function takeBatch<T extends BufferedMessage>(
+  waiting: T[],
+  countMax: number,
+  bytesMax: number,
+): T[] {
   let bytes = 0
   const end = waiting.findIndex((entry, i) => {
     bytes += entry.bytes
@@ -72,9 +80,9 @@ export function ignore(): void {}
  * Marks a message as sent, and must be called right before its batch is sent (BROKER-10). If the
  * message may no longer be sent, it rejects the message's promise and returns false.
  */
-export function mayLeave({ message, reject }: Held): boolean {
+export function markSentOrReject({ message, reject }: BufferedMessage): boolean {
   const isLeaving = message.tryLeave()
-  if (!isLeaving) reject(unwanted())
+  if (!isLeaving) reject(alreadyReportedError())
   return isLeaving
 }
 

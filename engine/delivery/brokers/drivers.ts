@@ -10,12 +10,12 @@ import { createRabbitmqDriver } from './rabbitmq.ts'
 import { createRedisDriver } from './redis.ts'
 import { createSqsDriver } from './sqs.ts'
 
-interface Supply {
+interface DriverLoader {
   readonly packages: readonly string[]
   readonly load: () => Promise<Driver>
 }
 
-const supplies: Readonly<Record<BrokerKind, Supply>> = {
+const driverLoaders: Readonly<Record<BrokerKind, DriverLoader>> = {
   RABBITMQ: {
     packages: ['rabbitmq-client'],
     load: async () => createRabbitmqDriver(await import('rabbitmq-client')),
@@ -52,7 +52,7 @@ export function loadDriver(kind: BrokerKind): Promise<Driver> {
 }
 
 async function load(kind: BrokerKind): Promise<Driver> {
-  const { packages, load: loadPackages } = supplies[kind]
+  const { packages, load: loadPackages } = driverLoaders[kind]
   try {
     return await loadPackages()
   } catch (error) {

@@ -7,11 +7,11 @@
 import type { Channel, Connection, Envelope, ReturnedMessage } from 'rabbitmq-client'
 import { asBuffer, codeOf, ignore } from './driver-support.ts'
 import {
-  disconnected,
+  disconnectedError,
   messageOf,
   type OutgoingMessage,
   PublishError,
-  unwanted,
+  alreadyReportedError,
 } from './publisher.ts'
 
 export class ExchangeChannel {
@@ -78,8 +78,8 @@ export class ExchangeChannel {
       this.reason = messageOf(error)
       // With several unconfirmed messages, it is unknown which one was refused.
       if (this.underWay > 1) throw error
-      const failure = refusalOf(error, envelope)
-      if (isTrial && isOfAll(error)) this.refusal = failure
+      const failure = toPublishError(error, envelope)
+      if (isTrial && affectsWholeExchange(error)) this.refusal = failure
       throw failure
     } finally {
       this.underWay -= 1
@@ -93,7 +93,7 @@ export class ExchangeChannel {
     isTrial: boolean,
   ): Promise<string> {
     const channel = await this.opening.catch((cause: unknown) => {
-      throw disconnected(`no channel: ${messageOf(cause)}`, cause)
+      throw disconnectedError(`no channel: ${messageOf(cause)}`, cause)
     })
     if (!channel.active) throw new PublishError('UNSENT', this.reason)
     if (!message.tryLeave()) {
@@ -103,7 +103,7 @@ export class ExchangeChannel {
         this.isOver = true
         this.close()
       }
-      throw unwanted()
+      throw alreadyReportedError()
     }
     try {
       const publishing = channel.basicPublish(envelope, asBuffer(message.body))
@@ -135,25 +135,25 @@ function isRefusal(error: unknown): boolean {
   return isOfChannel && codeOf(error) !== 'CH_CLOSE'
 }
 
-function isOfAll(error: unknown): boolean {
+function affectsWholeExchange(error: unknown): boolean {
   if (codeOf(error) === 'NOT_FOUND') return true
-  return codeOf(error) === 'ACCESS_REFUSED' && topicIn(messageOf(error)) === undefined
+  return codeOf(error) === 'ACCESS_REFUSED' && parseForbiddenTopic(messageOf(error)) === undefined
 }
 
-function refusalOf(cause: unknown, { exchange }: Envelope): PublishError {
+function toPublishError(cause: unknown, { exchange }: Envelope): PublishError {
   const isMissing = codeOf(cause) === 'NOT_FOUND'
   const why = isMissing ? `there is no exchange ${exchange}` : messageOf(cause)
-  const isTooLong = bytesMaxIn(why) !== undefined
+  const isTooLong = parseSizeLimit(why) !== undefined
   return new PublishError(isTooLong ? 'IMPOSSIBLE' : 'REFUSED', why, { cause })
 }
 
 /** Returns the forbidden routing key, if the error message names one. */
-export function topicIn(why: string): string | undefined {
+export function parseForbiddenTopic(why: string): string | undefined {
   return /access to topic '(.*)' in exchange /.exec(why)?.[1]
 }
 
 /** Returns the size limit, if the error message says that a message exceeded it. */
-export function bytesMaxIn(why: string): number | undefined {
+export function parseSizeLimit(why: string): number | undefined {
   const found = /message size \d+ .*max(?:imum)? size (\d+)/.exec(why)?.[1]
   return found === undefined ? undefined : Number(found)
 }

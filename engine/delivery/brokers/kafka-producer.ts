@@ -8,7 +8,7 @@ export type KafkaLibrary = typeof import('@platformatic/kafka')
 export type KafkaProducer = Producer
 type ProducerOptions = ConstructorParameters<typeof Producer<Buffer, Buffer, Buffer, Buffer>>[0]
 
-const ofPartition = /^\/topics\/\d+\/partitions\/\d+$/
+const partitionErrorPath = /^\/topics\/\d+\/partitions\/\d+$/
 
 export function createProducer(library: KafkaLibrary, options: ProducerOptions): KafkaProducer {
   const producer: KafkaProducer = new library.Producer(options)
@@ -18,7 +18,10 @@ export function createProducer(library: KafkaLibrary, options: ProducerOptions):
     callback: Callback<API<Arguments, Reply>>,
   ): void =>
     getApi<Arguments, Reply>(name, (error, api) => {
-      callback(error, name === 'Metadata' && api !== undefined ? lenient(library, api) : api)
+      callback(
+        error,
+        name === 'Metadata' && api !== undefined ? toleratePartitionErrors(library, api) : api,
+      )
     })
   const getConnection = producer[library.kGetConnection].bind(producer)
   // A partition may lose its leader between two tries. The library then looks up broker -1 and
@@ -34,14 +37,14 @@ export function createProducer(library: KafkaLibrary, options: ProducerOptions):
  * Wraps the Metadata call so that a reply counts as a success if all its errors concern single
  * partitions.
  */
-function lenient<Call extends object>(library: KafkaLibrary, call: Call): Call {
+function toleratePartitionErrors<Call extends object>(library: KafkaLibrary, call: Call): Call {
   return new Proxy(call, {
     apply(target, self, args: unknown[]) {
       const callback = args.at(-1) as Callback<unknown>
       const forgiving: Callback<unknown> = (error, reply) => {
         const isPartial =
           error instanceof library.ResponseError &&
-          error.errors.every(({ path }: { path: string }) => ofPartition.test(path))
+          error.errors.every(({ path }: { path: string }) => partitionErrorPath.test(path))
         if (isPartial) callback(null, error['response'])
         else callback(error, reply)
       }

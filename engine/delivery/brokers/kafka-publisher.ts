@@ -6,10 +6,17 @@
 //       failure the library restarts its sequence numbers, and Kafka would drop an overlapping call
 //       as a duplicate.
 
-import { asBuffer, codeOf, type Held, ignore, mayLeave, takeBatch } from './driver-support.ts'
+import {
+  asBuffer,
+  codeOf,
+  type BufferedMessage,
+  ignore,
+  markSentOrReject,
+  takeBatch,
+} from './driver-support.ts'
 import type { KafkaLibrary, KafkaProducer } from './kafka-producer.ts'
 import {
-  disconnected,
+  disconnectedError,
   messageOf,
   type OutgoingMessage,
   type Publisher,
@@ -34,7 +41,7 @@ const headerBytes = 10
  */
 const metadataMaxAge = 240_000
 
-interface Entry extends Held {
+interface Entry extends BufferedMessage {
   readonly record: {
     readonly topic: string
     readonly partition: number
@@ -83,7 +90,7 @@ export class KafkaPublisher implements Publisher {
     producer.on('client:performWithRetry:retry', (operation, _attempt, _retries, delayMs) => {
       if (operation !== 'produce') return
       const topic = this.sendingTo
-      setTimeout(() => void this.leadersOf(topic, 'FRESH').catch(ignore), delayMs / 2).unref()
+      setTimeout(() => void this.fetchLeaders(topic, 'FRESH').catch(ignore), delayMs / 2).unref()
     })
   }
 
@@ -103,7 +110,7 @@ export class KafkaPublisher implements Publisher {
     // Partition as the Java client does, so that equal keys from Java producers land in the same
     // partition and can be joined.
     const partition =
-      (this.library.murmur2(key) & 0x7fff_ffff) % (await this.leadersOf(topic)).length
+      (this.library.murmur2(key) & 0x7fff_ffff) % (await this.fetchLeaders(topic)).length
     const record = { topic, partition, key, value: asBuffer(body), headers }
     return await new Promise((resolve, reject) => {
       const entry = { message, record, bytes: bytes + key.length, resolve, reject }
@@ -117,15 +124,15 @@ export class KafkaPublisher implements Publisher {
   }
 
   /** Returns the topic's partitions. `leader` is negative for a partition that has no leader. */
-  private async leadersOf(topic: string, age: 'CACHED' | 'FRESH' = 'CACHED'): Promise<Leaders> {
-    if (this.isClosed) throw disconnected()
+  private async fetchLeaders(topic: string, age: 'CACHED' | 'FRESH' = 'CACHED'): Promise<Leaders> {
+    if (this.isClosed) throw disconnectedError()
     try {
       const forceUpdate = age === 'FRESH'
       const known = await this.producer.metadata({ topics: [topic], metadataMaxAge, forceUpdate })
       const partitions = known.topics.get(topic)?.partitions ?? []
       if (partitions.length > 0) return partitions
     } catch (cause) {
-      throw this.unsent(cause, topic)
+      throw this.classifyMetadataError(cause, topic)
     }
     throw new PublishError('REFUSED', `Kafka names no partition of topic ${topic}`)
   }
@@ -153,7 +160,7 @@ export class KafkaPublisher implements Publisher {
       })
       if (queues.size > 0) this.topics.set(topic, queues)
       this.sendingTo = topic
-      const led = await this.withLeaders(topic, batches)
+      const led = await this.rejectLeaderlessBatches(topic, batches)
       await Promise.all(led.map((batch) => this.sendBatch(topic, batch)))
     }
     this.isSending = false
@@ -163,13 +170,16 @@ export class KafkaPublisher implements Publisher {
    * Returns the batches whose partition has a leader. The others fail at once, because their
    * retries would hold up the next round (BROKER-9).
    */
-  private async withLeaders(topic: string, batches: readonly Entry[][]): Promise<Entry[][]> {
+  private async rejectLeaderlessBatches(
+    topic: string,
+    batches: readonly Entry[][],
+  ): Promise<Entry[][]> {
     const isLed = (leaders: Leaders, [first]: readonly Entry[]): boolean =>
       (leaders[first?.record.partition ?? 0]?.leader ?? -1) >= 0
     try {
-      const cached = await this.leadersOf(topic)
+      const cached = await this.fetchLeaders(topic)
       const isWhole = batches.every((batch) => isLed(cached, batch))
-      const leaders = isWhole ? cached : await this.leadersOf(topic, 'FRESH')
+      const leaders = isWhole ? cached : await this.fetchLeaders(topic, 'FRESH')
       for (const { record, reject } of batches.filter((batch) => !isLed(leaders, batch)).flat()) {
         const why = `partition ${record.partition} of topic ${topic} has no leader`
         reject(new PublishError('UNSENT', why))
@@ -183,11 +193,11 @@ export class KafkaPublisher implements Publisher {
 
   private async sendBatch(topic: string, cut: readonly Entry[]): Promise<void> {
     // Drop the messages whose deadline passed while they waited for other topics.
-    const batch = cut.filter(mayLeave)
+    const batch = cut.filter(markSentOrReject)
     if (batch.length === 0) return
     const partition = batch[0]?.record.partition ?? 0
     try {
-      if (this.isClosed) throw disconnected()
+      if (this.isClosed) throw disconnectedError()
       const messages = batch.map(({ record }) => record)
       const { offsets = [] } = await this.producer.send({ messages })
       const first = offsets[0]?.offset ?? 0n
@@ -195,41 +205,43 @@ export class KafkaPublisher implements Publisher {
         resolve({ topic, partition, offset: String(first + BigInt(i)) })
       }
     } catch (error) {
-      const isTooLong = tooLong.includes(answerOf(leavesOf(error).at(-1)))
+      const isTooLong = tooLong.includes(getKafkaErrorCode(flattenErrors(error).at(-1)))
       if (isTooLong && batch.length > 1) {
         const bytes = batch.reduce((sum, entry) => sum + entry.bytes, 0)
         this.bytesMax.set(topic, Math.floor(bytes / 2))
         this.queueOf(topic, partition).unshift(...batch)
         return
       }
-      const failure = isTooLong ? tooLongFor(topic, batch[0], error) : this.failureOf(error, topic)
+      const failure = isTooLong
+        ? messageTooLargeError(topic, batch[0], error)
+        : this.classifySendError(error, topic)
       for (const { reject } of batch) reject(failure)
     }
   }
 
   /** Converts a failure to fetch the topic's partitions. The message was not sent. */
-  private unsent(cause: unknown, topic: string): PublishError {
+  private classifyMetadataError(cause: unknown, topic: string): PublishError {
     const { refused } = this.guard
     if (refused !== '') return new PublishError('UNSENT', refused, { cause, kind: 'BLOCKED' })
-    const last = leavesOf(cause).at(-1)
+    const last = flattenErrors(cause).at(-1)
     if (codeOf(last) === 'PLT_KFK_USER') {
       return new PublishError('REFUSED', `there is no topic ${topic}`, { cause })
     }
-    const answer = answerOf(last)
+    const answer = getKafkaErrorCode(last)
     if (answer !== '') return refusal(topic, answer, cause)
-    return disconnected(`no answer from Kafka: ${messageOf(last)}`, cause)
+    return disconnectedError(`no answer from Kafka: ${messageOf(last)}`, cause)
   }
 
-  private failureOf(error: unknown, topic: string): unknown {
+  private classifySendError(error: unknown, topic: string): unknown {
     if (error instanceof PublishError) return error
     const { refused } = this.guard
     if (refused !== '') {
       return new PublishError('UNKNOWN', refused, { cause: error, kind: 'BLOCKED' })
     }
-    const answers = leavesOf(error).map(answerOf)
-    const doubt = answers.find((answer) => unknownAnswers.includes(answer))
-    if (doubt !== undefined) {
-      const why = `Kafka answered ${doubt} for topic ${topic}`
+    const answers = flattenErrors(error).map(getKafkaErrorCode)
+    const ambiguousCode = answers.find((answer) => ambiguousErrorCodes.includes(answer))
+    if (ambiguousCode !== undefined) {
+      const why = `Kafka answered ${ambiguousCode} for topic ${topic}`
       return new PublishError('UNKNOWN', why, { cause: error })
     }
     return answers.includes('') ? error : refusal(topic, answers.at(-1) ?? '', error)
@@ -243,7 +255,7 @@ export class KafkaPublisher implements Publisher {
 }
 
 /** The error codes after which Kafka may nevertheless have stored the message. */
-const unknownAnswers: readonly string[] = [
+const ambiguousErrorCodes: readonly string[] = [
   // A leader also returns this if it appended the message but lost its leadership before the
   // replicas confirmed.
   'NOT_LEADER_OR_FOLLOWER',
@@ -260,19 +272,23 @@ function refusal(topic: string, answer: string, cause: unknown): PublishError {
   return new PublishError('REFUSED', `Kafka refused it for topic ${topic}: ${answer}`, { cause })
 }
 
-function tooLongFor(topic: string, entry: Entry | undefined, cause: unknown): PublishError {
+function messageTooLargeError(
+  topic: string,
+  entry: Entry | undefined,
+  cause: unknown,
+): PublishError {
   const why = `the message has about ${entry?.bytes} bytes, topic ${topic} takes fewer`
   return new PublishError('IMPOSSIBLE', why, { cause })
 }
 
 /** Flattens nested AggregateErrors. */
-export function leavesOf(error: unknown): unknown[] {
+export function flattenErrors(error: unknown): unknown[] {
   if (!(error instanceof AggregateError) || error.errors.length === 0) return [error]
-  return error.errors.flatMap(leavesOf)
+  return error.errors.flatMap(flattenErrors)
 }
 
 /** Returns the broker's error code, or '' if the error is not a reply from the broker. */
-export function answerOf(error: unknown): string {
+export function getKafkaErrorCode(error: unknown): string {
   if (codeOf(error) !== 'PLT_KFK_PROTOCOL') return ''
   return String((error as { apiId?: unknown }).apiId)
 }

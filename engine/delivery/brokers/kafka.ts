@@ -5,9 +5,15 @@
 import { isIP, type Socket } from 'node:net'
 import type { Connection } from '@platformatic/kafka'
 import { libraryTimeoutMarginMs, startAnswerTimeout } from './answer-timeout.ts'
-import { codeOf, ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
+import {
+  codeOf,
+  ignore,
+  toAccessDeniedError,
+  buildTlsOptions,
+  toConnectError,
+} from './driver-support.ts'
 import { createProducer, type KafkaLibrary, type KafkaProducer } from './kafka-producer.ts'
-import { answerOf, KafkaPublisher, leavesOf } from './kafka-publisher.ts'
+import { getKafkaErrorCode, KafkaPublisher, flattenErrors } from './kafka-publisher.ts'
 import {
   type BrokerCredential,
   type Driver,
@@ -37,7 +43,7 @@ export function createKafkaDriver(library: KafkaLibrary): Driver {
 
 async function open(library: KafkaLibrary, options: PublisherOptions): Promise<Publisher> {
   const { endpoint, openTimeoutMs } = options
-  const sasl = saslOf(options.credential, options.options['mechanism'])
+  const sasl = buildSaslOptions(options.credential, options.options['mechanism'])
   const producer = createProducer(library, {
     clientId: 'schedd',
     // With TLS, connect by name, because the library verifies the certificate against the host that
@@ -52,13 +58,15 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     retries,
     // oxlint-disable-next-line max-params -- the library's signature
     retryDelay: (_client, _operation, attempt, _retries, error) => {
-      const isElecting = leaderChanges.includes(answerOf(leavesOf(error).at(-1)))
+      const isElecting = leaderChanges.includes(getKafkaErrorCode(flattenErrors(error).at(-1)))
       return isElecting ? retryDelayMs * 2 ** (attempt - 1) : retryDelayMs
     },
     // The library's second round of tries would hide the errors of the first, which may mean that
     // Kafka has the message. The publisher refreshes the metadata between tries instead.
     repeatOnStaleMetadata: false,
-    ...(options.tls ? { tls: tlsOptions(options), tlsServerName: isIP(endpoint.host) === 0 } : {}),
+    ...(options.tls
+      ? { tls: buildTlsOptions(options), tlsServerName: isIP(endpoint.host) === 0 }
+      : {}),
     ...(sasl === undefined ? {} : { sasl }),
   })
   producer.connections.on('connecting', ({ connection }) => closeWhenSilent(connection))
@@ -72,12 +80,12 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     producer.close().catch(ignore)
     if (guard.refused !== '') throw new OpenError('BLOCKED', guard.refused, error)
     const place = `${endpoint.host}:${endpoint.port}`
-    const root = leavesOf(error).at(0)
-    const codes = `${codeOf(error)} ${codeOf(root)} ${answerOf(root)}`
+    const root = flattenErrors(error).at(0)
+    const codes = `${codeOf(error)} ${codeOf(root)} ${getKafkaErrorCode(root)}`
     // Authorization can fail here too. Before Kafka 2.8, a user needs the IdempotentWrite
     // permission on the cluster.
-    if (!/AUTHENTICATION|AUTHORIZATION/.test(codes)) throw unreachable(root, place)
-    throw notAdmitted(place, answerOf(root) || messageOf(root), error)
+    if (!/AUTHENTICATION|AUTHORIZATION/.test(codes)) throw toConnectError(root, place)
+    throw toAccessDeniedError(place, getKafkaErrorCode(root) || messageOf(root), error)
   } finally {
     clearTimeout(timer)
   }
@@ -106,7 +114,7 @@ function closeWhenSilent(connection: Connection): void {
   }
 }
 
-function saslOf(credential: BrokerCredential | undefined, mechanism = 'PLAIN') {
+function buildSaslOptions(credential: BrokerCredential | undefined, mechanism = 'PLAIN') {
   if (credential?.type === 'bearer') {
     return { mechanism: 'OAUTHBEARER' as const, token: credential.token }
   }

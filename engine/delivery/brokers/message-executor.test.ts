@@ -11,7 +11,7 @@ import { ScriptedBroker } from '../testing/scripted-broker.ts'
 import { until } from '../testing/test-servers.ts'
 import { MessageExecutor, messageLimits } from './message-executor.ts'
 import { publishQueueLimits, type PublishQueueSettings } from './publish-queue.ts'
-import { disconnected, PublishError } from './publisher.ts'
+import { disconnectedError, PublishError } from './publisher.ts'
 
 function executorFor(t: TestContext, lines: Record<string, PublishQueueSettings | string>) {
   const source = { settingsOf: (_: string, id: string) => lines[id] ?? `there is no ${id}` }
@@ -156,7 +156,7 @@ test('a publisher without a connection has a successor, though it reported no lo
   const [first, second] = [run(executor, attemptThrough('a')), run(executor, attemptThrough('a'))]
   await until(() => broker.published.length === 1)
   broker.confirms = true
-  broker.published[0]?.fail(disconnected())
+  broker.published[0]?.fail(disconnectedError())
   assert.equal((await first.report).error, 'never sent: the connection was closed')
   assert.equal((await second.report).outcome, 'SUCCEEDED')
   assert.equal(broker.published[1]?.publisher, broker.opened[1])

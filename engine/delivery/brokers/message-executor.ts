@@ -68,21 +68,21 @@ export class MessageExecutor implements Executor<MessageAttempt> {
     const settings = this.source.settingsOf(namespace, message.connection)
     if (typeof settings === 'string') {
       for (const left of this.queues.get(key)?.retire() ?? []) {
-        left.failed('UNSENT', settings, 'CONFIGURATION')
+        left.reportFailure('UNSENT', settings, 'CONFIGURATION')
       }
       this.queues.delete(key)
-      pending.failed('UNSENT', settings, 'CONFIGURATION')
+      pending.reportFailure('UNSENT', settings, 'CONFIGURATION')
       return
     }
-    const queue = this.queueOf(key, settings)
+    const queue = this.ensureQueue(key, settings)
     if (queue.length < messageLimits.perConnection) queue.submit(pending)
     else {
       const limit = `messageLimits.perConnection, ${messageLimits.perConnection}`
-      pending.putOff(`too many messages under way for ${key} (${limit})`, messageLimits.putOffMs)
+      pending.postpone(`too many messages under way for ${key} (${limit})`, messageLimits.putOffMs)
     }
   }
 
-  private queueOf(key: string, settings: PublishQueueSettings): PublishQueue {
+  private ensureQueue(key: string, settings: PublishQueueSettings): PublishQueue {
     const known = this.queues.get(key)
     if (known?.settings === settings) return known
     const queue = new PublishQueue(settings)

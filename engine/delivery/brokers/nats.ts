@@ -4,9 +4,9 @@
 
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
 import { libraryTimeoutMarginMs, startAnswerTimeout } from './answer-timeout.ts'
-import { ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
+import { ignore, toAccessDeniedError, buildTlsOptions, toConnectError } from './driver-support.ts'
 import {
-  disconnected,
+  disconnectedError,
   type Driver,
   messageOf,
   type OutgoingMessage,
@@ -14,7 +14,7 @@ import {
   type PublisherOptions,
   PublishError,
   type Receipt,
-  unwanted,
+  alreadyReportedError,
 } from './publisher.ts'
 
 interface NatsLibraries {
@@ -45,14 +45,16 @@ async function open(libraries: NatsLibraries, options: PublisherOptions): Promis
       timeout: options.openTimeoutMs,
       pingInterval: pingMs,
       // Without `host`, the library would look for `localhost` in the certificate.
-      tls: options.tls ? ({ host: endpoint.host, ...tlsOptions(options) } as object) : null,
+      tls: options.tls ? ({ host: endpoint.host, ...buildTlsOptions(options) } as object) : null,
       ...(credential?.type === 'basic' && { user: credential.username, pass: credential.password }),
       ...(credential?.type === 'bearer' && { token: credential.token }),
     })
     return new NatsPublisher(libraries, connection, options)
   } catch (error) {
     const isRefused = error instanceof Error && error.name.startsWith('Authorization')
-    throw isRefused ? notAdmitted(place, error.message, error) : unreachable(error, place)
+    throw isRefused
+      ? toAccessDeniedError(place, error.message, error)
+      : toConnectError(error, place)
   }
 }
 
@@ -79,17 +81,17 @@ class NatsPublisher implements Publisher {
   async publish(message: OutgoingMessage): Promise<Receipt> {
     const { destination, body } = message
     if (destination.type !== 'NATS') throw new PublishError('IMPOSSIBLE', 'not for NATS')
-    if (this.isClosed) throw disconnected()
+    if (this.isClosed) throw disconnectedError()
     const { subject } = destination
     const max = this.connection.info?.max_payload ?? Number.MAX_SAFE_INTEGER
-    const headers = this.headersOf(message)
+    const headers = this.buildHeaders(message)
     // The server counts headers and body, and disconnects a client that sends more.
     const bytes = headers.encode().length + body.length
     if (bytes > max) {
       const why = `the message has ${bytes} bytes with its headers, the server takes ${max}`
       throw new PublishError('IMPOSSIBLE', why)
     }
-    if (!message.tryLeave()) throw unwanted()
+    if (!message.tryLeave()) throw alreadyReportedError()
     const { timeoutMs } = message
     const expiry = Promise.withResolvers<never>()
     const cancelTimeout = startAnswerTimeout(timeoutMs, () => expiry.reject(new Error('timeout')))
@@ -98,13 +100,13 @@ class NatsPublisher implements Publisher {
       const ack = await Promise.race([this.stream.publish(subject, body, options), expiry.promise])
       return { stream: ack.stream, sequence: ack.seq, duplicate: ack.duplicate }
     } catch (error) {
-      throw this.failureOf(error, subject)
+      throw this.classifyError(error, subject)
     } finally {
       cancelTimeout()
     }
   }
 
-  private headersOf({ headers, contentType, deduplicationId }: OutgoingMessage): MsgHdrsImpl {
+  private buildHeaders({ headers, contentType, deduplicationId }: OutgoingMessage): MsgHdrsImpl {
     const made = new this.libraries.transport.MsgHdrsImpl()
     for (const [name, value] of Object.entries(headers)) made.set(name, value)
     if (contentType !== '') made.set('content-type', contentType)
@@ -112,7 +114,7 @@ class NatsPublisher implements Publisher {
     return made
   }
 
-  private failureOf(error: unknown, subject: string): unknown {
+  private classifyError(error: unknown, subject: string): unknown {
     const { JetStreamApiError } = this.libraries.jetstream
     const { PermissionViolationError } = this.libraries.transport
     const cause = error instanceof Error ? error.cause : undefined

@@ -84,7 +84,7 @@ export class PendingPublish implements RunningAttempt {
       contentType,
       body,
       timeoutMs,
-      headers: messageHeaders(attempt),
+      headers: buildMessageHeaders(attempt),
       isWanted: () => !this.isReported,
       tryLeave: () => this.tryLeave(),
     }
@@ -108,7 +108,7 @@ export class PendingPublish implements RunningAttempt {
     this.done(defined(this.report, 'the attempt has a report'))
   }
 
-  heldBy(holder: Holder): void {
+  setHolder(holder: Holder): void {
     this.holder = holder
   }
 
@@ -118,7 +118,7 @@ export class PendingPublish implements RunningAttempt {
    */
   begin(): boolean {
     assert(!this.isReported, 'a reported attempt is not published (DELIVERY-2)')
-    if (!this.isTrusted()) return false
+    if (!this.checkLease()) return false
     this.stage = 'IN_DRIVER'
     this.startedAtMs = this.clock.wallMs()
     this.deadlineMs = this.clock.monotonicMs() + this.attempt.timeoutMs
@@ -128,7 +128,7 @@ export class PendingPublish implements RunningAttempt {
   private tryLeave(): boolean {
     assert(this.stage !== 'WAITING', 'only a driver lets a message leave')
     // Check again, because the lease may have ended while the message was buffered in the driver.
-    if (this.isReported || !this.isTrusted()) return false
+    if (this.isReported || !this.checkLease()) return false
     this.stage = 'LEFT'
     return true
   }
@@ -137,13 +137,13 @@ export class PendingPublish implements RunningAttempt {
    * Reports the attempt and returns false if this node's session with the shard, and with it the
    * lease, may have expired.
    */
-  private isTrusted(): boolean {
+  private checkLease(): boolean {
     if (mayBeSent(this.attempt, this.clock.monotonicMs())) return true
     this.finish('NOT_SENT', 'never sent: its session was not renewed in time', 'NONE')
     return false
   }
 
-  confirmed(receipt: Receipt): void {
+  reportSuccess(receipt: Receipt): void {
     if (this.isReported) return
     assert(this.stage === 'LEFT', 'a driver asks before it sends a message (BROKER-10)')
     const isEmpty = Object.keys(receipt).length === 0
@@ -151,7 +151,7 @@ export class PendingPublish implements RunningAttempt {
     this.finish('SUCCEEDED', '', 'NONE', { response })
   }
 
-  failed(outcome: PublishOutcome, why: string, kind: FailureKind): void {
+  reportFailure(outcome: PublishOutcome, why: string, kind: FailureKind): void {
     if (this.isReported) return
     // A message that has not left the driver never will (DELIVERY-2), so its outcome is known.
     const isUnsent = outcome === 'UNSENT' || (outcome === 'UNKNOWN' && this.stage !== 'LEFT')
@@ -169,10 +169,14 @@ export class PendingPublish implements RunningAttempt {
       const why = `no confirmation from the broker within ${timeoutMs} ms`
       this.finish('TIMED_OUT', `outcome unknown: ${why}`, 'TIMEOUT')
     } else if (this.stage === 'IN_DRIVER') {
-      this.failed('UNSENT', `it was still queued for the broker after ${timeoutMs} ms`, 'CONNECT')
+      this.reportFailure(
+        'UNSENT',
+        `it was still queued for the broker after ${timeoutMs} ms`,
+        'CONNECT',
+      )
     } else {
       const { error, kind } = this.holder?.whyWaiting() ?? { error: 'it waited', kind: 'CONNECT' }
-      this.failed('UNSENT', error, kind)
+      this.reportFailure('UNSENT', error, kind)
     }
   }
 
@@ -185,7 +189,7 @@ export class PendingPublish implements RunningAttempt {
   }
 
   /** Like `release`, but the task waits for `backoffMs`. */
-  putOff(why: string, backoffMs: number): void {
+  postpone(why: string, backoffMs: number): void {
     this.finish('SNOOZED', `never sent: ${why}`, 'NONE', { backoffMs })
   }
 
@@ -235,7 +239,7 @@ export class PendingPublish implements RunningAttempt {
  * never replaces one of ours. The content type is left to the drivers, because some brokers have a
  * separate field for it.
  */
-function messageHeaders(attempt: MessageAttempt): Record<string, string> {
+function buildMessageHeaders(attempt: MessageAttempt): Record<string, string> {
   const { message, scheduleId } = attempt
   const headers: Record<string, string> = {
     'idempotency-key': attempt.taskId,

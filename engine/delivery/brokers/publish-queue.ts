@@ -63,7 +63,7 @@ export class PublishQueue implements Holder {
   private readonly waiting = new Set<PendingPublish>()
   private window: Window | undefined
   /** The retired publishers. Each is closed when its last message is settled. */
-  private readonly leaving = new Set<Window>()
+  private readonly retired = new Set<Window>()
   private isOpening = false
   private isClosed = false
   private failures = 0
@@ -78,12 +78,12 @@ export class PublishQueue implements Holder {
   /** The number of messages that are waiting or unconfirmed. */
   get length(): number {
     let count = this.waiting.size + (this.window?.unconfirmed.size ?? 0)
-    for (const { unconfirmed } of this.leaving) count += unconfirmed.size
+    for (const { unconfirmed } of this.retired) count += unconfirmed.size
     return count
   }
 
   submit(pending: PendingPublish): void {
-    pending.heldBy(this)
+    pending.setHolder(this)
     this.waiting.add(pending)
     this.pump()
   }
@@ -93,8 +93,8 @@ export class PublishQueue implements Holder {
     const { window } = this
     // The attempt ended before the broker answered. The publisher may be stuck, so it gets no
     // further messages (BROKER-6).
-    if (window?.unconfirmed.has(pending) === true) this.leave(window)
-    for (const old of this.leaving) if (old.unconfirmed.delete(pending)) this.closeIfDone(old)
+    if (window?.unconfirmed.has(pending) === true) this.retireWindow(window)
+    for (const old of this.retired) if (old.unconfirmed.delete(pending)) this.closeIfDone(old)
   }
 
   whyWaiting(): Failure {
@@ -120,7 +120,7 @@ export class PublishQueue implements Holder {
     this.waiting.clear()
     const { window } = this
     if (window !== undefined) {
-      this.leave(window)
+      this.retireWindow(window)
       this.closeIfDone(window)
     }
     return left
@@ -129,8 +129,8 @@ export class PublishQueue implements Holder {
   /** Closes everything at once. */
   stop(): void {
     this.retire()
-    for (const { publisher } of this.leaving) publisher.close()
-    this.leaving.clear()
+    for (const { publisher } of this.retired) publisher.close()
+    this.retired.clear()
   }
 
   // -------------------------------------------------------------------------------------- opening
@@ -182,7 +182,7 @@ export class PublishQueue implements Holder {
     if (failure !== undefined) {
       // All waiting messages fail together; later ones wait for the next try (BROKER-5).
       const left = [...this.waiting]
-      for (const pending of left) pending.failed('UNSENT', failure.error, failure.kind)
+      for (const pending of left) pending.reportFailure('UNSENT', failure.error, failure.kind)
     }
     if (!this.isClosed) this.pump()
   }
@@ -198,11 +198,11 @@ export class PublishQueue implements Holder {
       isRefused: settings.endpoints.isRefused,
       onLost: (error) => {
         opened.lost = error
-        if (opened.window !== undefined) this.lost(opened.window, error)
+        if (opened.window !== undefined) this.handleLostPublisher(opened.window, error)
       },
       onLeaving: () => {
         if (opened.window === undefined || opened.window !== this.window) return
-        this.leave(opened.window)
+        this.retireWindow(opened.window)
         this.closeIfDone(opened.window)
         this.pump()
       },
@@ -221,17 +221,21 @@ export class PublishQueue implements Holder {
   }
 
   /** Retires a publisher. It is closed once it has no unconfirmed message. */
-  private leave(window: Window): void {
+  private retireWindow(window: Window): void {
     this.window = undefined
-    this.leaving.add(window)
+    this.retired.add(window)
   }
 
-  private lost(window: Window, error: Error): void {
+  private handleLostPublisher(window: Window, error: Error): void {
     window.publisher.close()
-    if (this.window === window) this.leave(window)
-    this.leaving.delete(window)
+    if (this.window === window) this.retireWindow(window)
+    this.retired.delete(window)
     for (const pending of [...window.unconfirmed]) {
-      pending.failed('UNKNOWN', `${this.settings.name} broke off: ${error.message}`, 'CONNECT')
+      pending.reportFailure(
+        'UNKNOWN',
+        `${this.settings.name} broke off: ${error.message}`,
+        'CONNECT',
+      )
     }
     if (!this.isClosed) this.pump()
   }
@@ -243,13 +247,14 @@ export class PublishQueue implements Holder {
     try {
       const receipt = await window.publisher.publish(pending.message)
       window.unconfirmed.delete(pending)
-      pending.confirmed(receipt)
+      pending.reportSuccess(receipt)
     } catch (error) {
       window.unconfirmed.delete(pending)
       if (error instanceof PublishError && error.isLost && this.window === window)
-        this.leave(window)
-      if (error instanceof PublishError) pending.failed(error.outcome, error.message, error.kind)
-      else pending.failed('UNKNOWN', messageOf(error), 'BROKER')
+        this.retireWindow(window)
+      if (error instanceof PublishError)
+        pending.reportFailure(error.outcome, error.message, error.kind)
+      else pending.reportFailure('UNKNOWN', messageOf(error), 'BROKER')
     }
     if (this.window !== window) this.closeIfDone(window)
     if (!this.isClosed) this.pump()
@@ -258,6 +263,6 @@ export class PublishQueue implements Holder {
   private closeIfDone(window: Window): void {
     if (window.unconfirmed.size > 0) return
     window.publisher.close()
-    this.leaving.delete(window)
+    this.retired.delete(window)
   }
 }

@@ -133,12 +133,15 @@ export class PublishError extends Error {
 }
 
 /** The error for a message that finds its publisher without a connection. */
-export function disconnected(why = 'the connection was closed', cause?: unknown): PublishError {
+export function disconnectedError(
+  why = 'the connection was closed',
+  cause?: unknown,
+): PublishError {
   return new PublishError('UNSENT', why, { cause, kind: 'CONNECT', isLost: true })
 }
 
 /** The error for a message whose `tryLeave` returned false. */
-export function unwanted(): PublishError {
+export function alreadyReportedError(): PublishError {
   return new PublishError('UNSENT', 'its attempt has already been reported')
 }
 

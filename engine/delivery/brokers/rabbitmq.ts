@@ -5,10 +5,10 @@
 // Messages are "mandatory", so one that no queue takes is returned before its confirmation.
 
 import type { Connection } from 'rabbitmq-client'
-import { codeOf, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
-import { bytesMaxIn, ExchangeChannel, topicIn } from './exchange-channel.ts'
+import { codeOf, toAccessDeniedError, buildTlsOptions, toConnectError } from './driver-support.ts'
+import { parseSizeLimit, ExchangeChannel, parseForbiddenTopic } from './exchange-channel.ts'
 import {
-  disconnected,
+  disconnectedError,
   type Driver,
   messageOf,
   type OutgoingMessage,
@@ -16,7 +16,7 @@ import {
   type PublisherOptions,
   PublishError,
   type Receipt,
-  unwanted,
+  alreadyReportedError,
 } from './publisher.ts'
 
 type RabbitmqLibrary = Pick<typeof import('rabbitmq-client'), 'Connection'>
@@ -34,7 +34,7 @@ const channelsMax = 200
 const forbiddenMax = 10_000
 /** The library sends headers in one frame of 8,192 bytes; the rest is for other properties. */
 const headersBytesMax = 7_500
-const nothing: Receipt = {}
+const emptyReceipt: Receipt = {}
 
 export function createRabbitmqDriver(library: RabbitmqLibrary): Driver {
   return { windowMax, open: (options) => open(library, options) }
@@ -47,20 +47,22 @@ async function open(library: RabbitmqLibrary, options: PublisherOptions): Promis
     port: endpoint.port,
     vhost: options.options['vhost'] ?? '/',
     ...(credential?.type === 'basic' ? credential : {}),
-    ...(options.tls ? { tls: tlsOptions(options) } : {}),
+    ...(options.tls ? { tls: buildTlsOptions(options) } : {}),
     connectionName: 'schedd',
     heartbeat,
     connectionTimeout: openTimeoutMs,
     acquireTimeout: openTimeoutMs,
   })
   try {
-    await connected(connection)
+    await waitForConnection(connection)
     return new RabbitmqPublisher(connection, options)
   } catch (error) {
     connection.unsafeDestroy()
     const place = `${endpoint.host}:${endpoint.port}`
     const isRefused = ['ACCESS_REFUSED', 'NOT_ALLOWED', 'NOT_FOUND'].includes(codeOf(error))
-    throw isRefused ? notAdmitted(place, messageOf(error), error) : unreachable(error, place)
+    throw isRefused
+      ? toAccessDeniedError(place, messageOf(error), error)
+      : toConnectError(error, place)
   }
 }
 
@@ -68,7 +70,7 @@ async function open(library: RabbitmqLibrary, options: PublisherOptions): Promis
  * Waits for the connection to open. It gives up at the first error, because the library would retry
  * forever.
  */
-function connected(connection: Connection): Promise<void> {
+function waitForConnection(connection: Connection): Promise<void> {
   return new Promise((resolve, reject) => {
     connection.on('error', (error: Error) => {
       connection.unsafeDestroy()
@@ -117,13 +119,13 @@ class RabbitmqPublisher implements Publisher {
       headers,
       ...(contentType === '' ? {} : { contentType }),
     }
-    const channel = await this.channelFor(exchange, routingKey, message)
+    const channel = await this.acquireChannel(exchange, routingKey, message)
     const why = await channel.publish(envelope, message).catch((error: unknown) => {
-      this.learn(exchange, messageOf(error))
+      this.rememberRefusal(exchange, messageOf(error))
       if (channel.isOver) this.forget(channel)
       throw error
     })
-    if (why === '') return nothing
+    if (why === '') return emptyReceipt
     const place = exchange === '' ? `is named ${routingKey}` : `takes it from exchange ${exchange}`
     throw new PublishError('REFUSED', `no queue ${place} (${why})`)
   }
@@ -147,13 +149,13 @@ class RabbitmqPublisher implements Publisher {
    * Returns the channel for a message. The first message on a new channel is sent alone as a trial,
    * so that a refusal can be attributed to it (BROKER-8). Other messages wait here for the result.
    */
-  private async channelFor(
+  private async acquireChannel(
     exchange: string,
     routingKey: string,
     message: OutgoingMessage,
   ): Promise<ExchangeChannel> {
     for (;;) {
-      if (this.isClosed) throw disconnected()
+      if (this.isClosed) throw disconnectedError()
       const topic = `${exchange} ${routingKey}`
       const name = this.forbidden.has(topic) ? topic : exchange
       const known = this.channels.get(name)
@@ -161,7 +163,7 @@ class RabbitmqPublisher implements Publisher {
       await known.trial
       // Drop a message whose attempt ended while it waited. It would not be sent, and as the next
       // trial it would delay the others again.
-      if (!message.isWanted()) throw unwanted()
+      if (!message.isWanted()) throw alreadyReportedError()
       if (known.refusal !== undefined) throw known.refusal
       if (!known.isOver) return known
       this.forget(known)
@@ -191,13 +193,13 @@ class RabbitmqPublisher implements Publisher {
   }
 
   /** Remembers why a channel was closed, so that the same cause does not hit other messages. */
-  private learn(exchange: string, why: string): void {
-    const topic = topicIn(why)
+  private rememberRefusal(exchange: string, why: string): void {
+    const topic = parseForbiddenTopic(why)
     if (topic !== undefined) {
       if (this.forbidden.size >= forbiddenMax) this.forbidden.clear()
       this.forbidden.add(`${exchange} ${topic}`)
     }
-    this.bytesMax = bytesMaxIn(why) ?? this.bytesMax
+    this.bytesMax = parseSizeLimit(why) ?? this.bytesMax
   }
 
   close(): void {

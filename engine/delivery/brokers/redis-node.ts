@@ -1,7 +1,7 @@
 // Opens a connection to one Redis server, authenticates, and checks that it accepts writes.
 
 import type { Redis } from 'ioredis'
-import { notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
+import { toAccessDeniedError, buildTlsOptions, toConnectError } from './driver-support.ts'
 import { type Endpoint, messageOf, OpenError, type PublisherOptions } from './publisher.ts'
 
 export type RedisLibrary = Pick<typeof import('ioredis'), 'Redis'>
@@ -27,13 +27,13 @@ export async function openNode(
     connectTimeout: openTimeoutMs,
     lazyConnect: true,
     retryStrategy: () => null,
-    // The ready check needs INFO, which a user may be denied; `roleOf` and PING do not.
+    // The ready check needs INFO, which a user may be denied; `queryRole` and PING do not.
     enableReadyCheck: false,
     // A command is sent over this connection or not at all.
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,
     maxRetriesPerRequest: 0,
-    ...(options.tls ? { tls: tlsOptions(options) } : {}),
+    ...(options.tls ? { tls: buildTlsOptions(options) } : {}),
     // Without a user name, Redis checks the password against the user `default`.
     ...(basic?.username ? { username: basic.username } : {}),
     ...(basic && { password: basic.password }),
@@ -51,7 +51,7 @@ export async function openNode(
     silence.reject(Object.assign(error, { code: 'ETIMEDOUT' }))
   }, openTimeoutMs)
   try {
-    const { isReplica, version } = await Promise.race([greet(redis), silence.promise])
+    const { isReplica, version } = await Promise.race([connectAndQueryRole(redis), silence.promise])
     // If SELECT is refused, the library only emits an error and continues in database 0.
     if (first !== undefined) throw first
     if (isReplica) throw new OpenError('CONNECT', `${place} is a replica, which takes no messages`)
@@ -60,24 +60,24 @@ export async function openNode(
     redis.disconnect()
     const cause = first ?? error
     if (cause instanceof OpenError) throw cause
-    if (!isReply(cause)) throw unreachable(cause, place)
+    if (!isErrorReply(cause)) throw toConnectError(cause, place)
     const why = messageOf(cause)
     if (isTransient.test(why))
       throw new OpenError('CONNECT', `${place} is not ready (${why})`, cause)
-    throw notAdmitted(place, why, cause)
+    throw toAccessDeniedError(place, why, cause)
   } finally {
     clearTimeout(timer)
   }
 }
 
-async function greet(redis: Redis): Promise<Role> {
+async function connectAndQueryRole(redis: Redis): Promise<Role> {
   await redis.connect()
-  await redis.ping().catch(unlessForbidden)
-  return await roleOf(redis)
+  await redis.ping().catch(ignorePermissionError)
+  return await queryRole(redis)
 }
 
 /** Returns whether the error is a reply from Redis, which means that the command had no effect. */
-export function isReply(error: unknown): boolean {
+export function isErrorReply(error: unknown): boolean {
   return error instanceof Error && error.name === 'ReplyError'
 }
 
@@ -86,7 +86,7 @@ export function isReply(error: unknown): boolean {
  */
 const isTransient = /^(LOADING|MASTERDOWN|BUSY|CLUSTERDOWN|TRYAGAIN) /
 
-function unlessForbidden(error: unknown): void {
+function ignorePermissionError(error: unknown): void {
   if (!messageOf(error).startsWith('NOPERM ')) throw error
 }
 
@@ -94,8 +94,8 @@ function unlessForbidden(error: unknown): void {
  * Ignores an error reply, because a server may deny an informational command. Other errors mean
  * that the connection is broken, and must fail the opening (BROKER-11).
  */
-function unlessRefused(error: unknown): '' {
-  if (!isReply(error)) throw error
+function ignoreErrorReply(error: unknown): '' {
+  if (!isErrorReply(error)) throw error
   return ''
 }
 
@@ -105,17 +105,17 @@ interface Role {
   readonly version: string
 }
 
-async function roleOf(redis: Redis): Promise<Role> {
+async function queryRole(redis: Redis): Promise<Role> {
   // Every user may call HELLO, but before Redis 6.2 it cannot be called without an argument. Those
   // servers are asked with INFO.
-  const pairs = await redis.call('HELLO').catch(unlessRefused)
+  const pairs = await redis.call('HELLO').catch(ignoreErrorReply)
   if (Array.isArray(pairs)) {
     const of = (name: string): string => String(pairs[pairs.indexOf(name) + 1] ?? '')
     // A replica in a cluster is usable: it redirects writes with MOVED.
     const isReplica = of('role') === 'replica' && of('mode') !== 'cluster'
     return { isReplica, version: of('version') }
   }
-  const info = await redis.info().catch(unlessRefused)
+  const info = await redis.info().catch(ignoreErrorReply)
   const of = (name: string): string => new RegExp(`^${name}:(\\S+)`, 'm').exec(info)?.[1] ?? ''
   const isReplica = of('role') === 'slave' && of('cluster_enabled') !== '1'
   return { isReplica, version: of('redis_version') }

@@ -7,7 +7,7 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { asBuffer, ignore } from './driver-support.ts'
 import {
-  disconnected,
+  disconnectedError,
   type Driver,
   type Endpoint,
   messageOf,
@@ -16,15 +16,15 @@ import {
   type PublisherOptions,
   PublishError,
   type Receipt,
-  unwanted,
+  alreadyReportedError,
 } from './publisher.ts'
-import { isReply, openNode, type RedisLibrary, type RedisNode } from './redis-node.ts'
+import { isErrorReply, openNode, type RedisLibrary, type RedisNode } from './redis-node.ts'
 
 const windowMax = 1_000
 /** The maximum number of a cluster's servers to connect to, besides the first. */
 const nodesMax = 1_000
 /** The maximum number of streams whose server is cached. The cache is cleared when it is full. */
-const homesMax = 10_000
+const cachedStreamsMax = 10_000
 /** While slots migrate, a message may be redirected more than once. */
 const redirectsMax = 5
 
@@ -45,7 +45,7 @@ class RedisPublisher implements Publisher {
   /** The connections to the cluster's other servers, by the `host:port` in their redirects. */
   private readonly nodes = new Map<string, Promise<RedisNode>>()
   /** The server of each stream. */
-  private readonly homes = new Map<string, string>()
+  private readonly serverByStream = new Map<string, string>()
   private isClosed = false
 
   constructor(library: RedisLibrary, options: PublisherOptions, first: RedisNode) {
@@ -87,30 +87,31 @@ class RedisPublisher implements Publisher {
   /** Sends to the stream's server and follows redirects. */
   private async add(command: Command, message: OutgoingMessage): Promise<string> {
     const [key] = command
-    const home = this.homes.get(key)
-    let node = home === undefined ? this.first : await this.nodeAt(home, this.first)
+    const home = this.serverByStream.get(key)
+    let node = home === undefined ? this.first : await this.getOrOpenNode(home, this.first)
     let isAsking = false
     for (let redirects = 0; ; redirects += 1) {
-      if (this.isClosed || node.redis.status !== 'ready') throw disconnected()
+      if (this.isClosed || node.redis.status !== 'ready') throw disconnectedError()
       // The attempt may have timed out while the connection to another server was being opened.
-      if (!message.tryLeave()) throw unwanted()
+      if (!message.tryLeave()) throw alreadyReportedError()
       try {
         // ASKING applies to the next command only, so the two are sent together.
         if (isAsking) node.redis.call('ASKING').catch(ignore)
         return String(await node.redis.call('XADD', ...command))
       } catch (error) {
-        if (!isReply(error)) throw error
+        if (!isErrorReply(error)) throw error
         const why = messageOf(error)
         const [, order, server = ''] = /^(MOVED|ASK) \d+ (\S+)$/.exec(why) ?? []
-        if (order === undefined || redirects === redirectsMax) throw this.refusal(why, error)
+        if (order === undefined || redirects === redirectsMax)
+          throw this.handleErrorReply(why, error)
         isAsking = order === 'ASK'
         if (!isAsking) this.remember(key, server)
-        node = await this.nodeAt(server, node)
+        node = await this.getOrOpenNode(server, node)
       }
     }
   }
 
-  private refusal(why: string, cause: unknown): PublishError {
+  private handleErrorReply(why: string, cause: unknown): PublishError {
     // The server has become a replica. Retire this publisher, so that further messages go to
     // another server.
     if (why.startsWith('READONLY ')) this.options.onLeaving()
@@ -118,18 +119,19 @@ class RedisPublisher implements Publisher {
   }
 
   private remember(key: string, server: string): void {
-    if (this.homes.size >= homesMax) this.homes.clear()
-    this.homes.set(key, server)
+    if (this.serverByStream.size >= cachedStreamsMax) this.serverByStream.clear()
+    this.serverByStream.set(key, server)
   }
 
-  private nodeAt(server: string, from: RedisNode): Promise<RedisNode> {
+  private getOrOpenNode(server: string, from: RedisNode): Promise<RedisNode> {
     const known = this.nodes.get(server)
     if (known !== undefined) return known
     const opening = this.open(server, from)
     this.nodes.set(server, opening)
     const forget = (): void => {
       this.nodes.delete(server)
-      for (const [key, home] of this.homes) if (home === server) this.homes.delete(key)
+      for (const [key, home] of this.serverByStream)
+        if (home === server) this.serverByStream.delete(key)
     }
     opening.then(({ redis }) => {
       redis.on('end', forget)
@@ -144,7 +146,8 @@ class RedisPublisher implements Publisher {
     try {
       if (this.nodes.size >= nodesMax) throw new Error(`it names more than ${nodesMax} servers`)
       // A redirect without a host means the same host.
-      const address = name === '' || name === '?' ? endpoint.address : await this.addressOf(name)
+      const address =
+        name === '' || name === '?' ? endpoint.address : await this.resolveAllowedAddress(name)
       // A cluster redirects to IP addresses, but its certificates are issued for the host name in
       // the connection's settings.
       const host = isIP(name) === 0 && name.length > 1 ? name : endpoint.host
@@ -157,7 +160,7 @@ class RedisPublisher implements Publisher {
     }
   }
 
-  private async addressOf(name: string): Promise<string> {
+  private async resolveAllowedAddress(name: string): Promise<string> {
     const all = isIP(name) === 0 ? await lookup(name, { all: true }) : [{ address: name }]
     const allowed = all.find(({ address }) => !this.options.isRefused(address))
     if (allowed !== undefined) return allowed.address

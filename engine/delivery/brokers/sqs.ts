@@ -14,12 +14,12 @@ import type {
 } from '@aws-sdk/client-sqs'
 import {
   asBuffer,
-  type Held,
-  mayLeave,
-  notAdmitted,
+  type BufferedMessage,
+  markSentOrReject,
+  toAccessDeniedError,
   takeBatch,
-  tlsOptions,
-  unreachable,
+  buildTlsOptions,
+  toConnectError,
 } from './driver-support.ts'
 import {
   type Driver,
@@ -75,7 +75,7 @@ async function open(library: Library, options: PublisherOptions): Promise<Publis
     retryMode: 'standard',
     requestHandler: {
       httpAgent: new PlainAgent(agent),
-      httpsAgent: new SecureAgent({ ...agent, ...tlsOptions(options) }),
+      httpsAgent: new SecureAgent({ ...agent, ...buildTlsOptions(options) }),
       connectionTimeout: openTimeoutMs,
     },
   })
@@ -87,8 +87,8 @@ async function open(library: Library, options: PublisherOptions): Promise<Publis
     // send.
     if (!/AccessDenied/.test(nameOf(error))) {
       client.destroy()
-      if (statusOf(error) === 0) throw unreachable(error, place)
-      throw notAdmitted(place, `${nameOf(error)}: ${messageOf(error)}`, error)
+      if (statusOf(error) === 0) throw toConnectError(error, place)
+      throw toAccessDeniedError(place, `${nameOf(error)}: ${messageOf(error)}`, error)
     }
   }
   return new SqsPublisher(library, client)
@@ -109,7 +109,7 @@ function fixedLookup({ address }: Endpoint): LookupFunction {
  */
 const isNoFairQueue = /MessageGroupId.*queue type/
 
-interface Entry extends Held {
+interface Entry extends BufferedMessage {
   readonly request: SendMessageBatchRequestEntry
 }
 
@@ -137,7 +137,7 @@ class SqsPublisher implements Publisher {
     return new Promise((resolve, reject) => {
       if (destination.type !== 'SQS') throw new PublishError('IMPOSSIBLE', 'not for SQS')
       const { queueUrl } = destination
-      const entry = { message, ...requestOf(message, destination), resolve, reject }
+      const entry = { message, ...buildRequestEntry(message, destination), resolve, reject }
       const waiting = this.queues.get(queueUrl) ?? []
       this.queues.set(queueUrl, waiting)
       waiting.push(entry)
@@ -170,7 +170,7 @@ class SqsPublisher implements Publisher {
   }
 
   private async send(queueUrl: string, cut: readonly Entry[]): Promise<void> {
-    const batch = cut.filter(mayLeave)
+    const batch = cut.filter(markSentOrReject)
     if (batch.length === 0) return
     // Compatible services may refuse a message group on a standard queue.
     const hasTenants = this.hasFairQueues && !isFifo(queueUrl)
@@ -193,7 +193,7 @@ class SqsPublisher implements Publisher {
         else entry?.reject(new PublishError(SenderFault ? 'REFUSED' : 'UNKNOWN', why))
       }
     } catch (error) {
-      const failure = failureOf(error)
+      const failure = classifyError(error)
       if (hasTenants && isNoFairQueue.test(messageOf(error))) ungrouped.push(...batch)
       else for (const { reject } of batch) reject(failure)
     }
@@ -207,7 +207,7 @@ class SqsPublisher implements Publisher {
   }
 }
 
-function failureOf(error: unknown): unknown {
+function classifyError(error: unknown): unknown {
   const status = statusOf(error)
   // After a 5xx status the message may have been accepted.
   if (status < 400 || status >= 500) return error
@@ -217,12 +217,12 @@ function failureOf(error: unknown): unknown {
 
 type SqsDestination = Extract<OutgoingMessage['destination'], { readonly type: 'SQS' }>
 
-function requestOf(
+function buildRequestEntry(
   message: OutgoingMessage,
   { queueUrl, messageGroupId }: SqsDestination,
 ): Pick<Entry, 'request' | 'bytes'> {
   const { taskId, deduplicationId, contentType } = message
-  const text = textOf(message.body)
+  const text = checkTextBody(message.body)
   const headers = contentType === '' ? [] : [['content-type', contentType] as const]
   const attributes: Record<string, MessageAttributeValue> = {}
   let bytes = text.length
@@ -245,8 +245,8 @@ function requestOf(
       Id: '',
       MessageBody: text.toString(),
       MessageAttributes: attributes,
-      ...(raftGroup === '' ? {} : { MessageGroupId: idOf(raftGroup) }),
-      ...(isFifo(queueUrl) ? { MessageDeduplicationId: idOf(deduplicationId) } : {}),
+      ...(raftGroup === '' ? {} : { MessageGroupId: toSqsId(raftGroup) }),
+      ...(isFifo(queueUrl) ? { MessageDeduplicationId: toSqsId(deduplicationId) } : {}),
     },
   }
 }
@@ -258,7 +258,7 @@ function isFifo(queueUrl: string): boolean {
 // The characters that XML 1.0 allows.
 const isText = /^[\t\n\r\u{20}-\u{D7FF}\u{E000}-\u{FFFD}\u{10000}-\u{10FFFF}]+$/u
 
-function textOf(body: Uint8Array): Buffer {
+function checkTextBody(body: Uint8Array): Buffer {
   const bytes = asBuffer(body)
   if (bytes.length === 0) throw new PublishError('IMPOSSIBLE', 'SQS takes no empty message')
   const text = bytes.toString()
@@ -272,7 +272,7 @@ function textOf(body: Uint8Array): Buffer {
 }
 
 /** An id that is too long for SQS, or has other characters, is replaced by its SHA-256. */
-function idOf(id: string): string {
+function toSqsId(id: string): string {
   const isId = id.length <= idCharsMax && /^[\x21-\x7e]+$/.test(id)
   return isId ? id : createHash('sha256').update(id).digest('hex')
 }

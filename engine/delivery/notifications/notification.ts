@@ -63,7 +63,7 @@ const wording = {
  * Formats the title. It is one line and contains only names that the API has validated, so it is
  * safe in a mail header.
  */
-export function titleOf(notification: Notification): string {
+export function formatTitle(notification: Notification): string {
   const { condition, cluster, namespace, subjectCount, subjects } = notification
   const place = `(namespace ${namespace}, cluster ${cluster})`
   if (condition === 'test') return `[TEST] A sample notification from schedd ${place}`
@@ -76,7 +76,7 @@ export function titleOf(notification: Notification): string {
 }
 
 /** Formats the plain text that follows the title. */
-export function bodyOf(notification: Notification): string {
+export function formatBody(notification: Notification): string {
   const { condition, namespace, rule, severity, subjects, subjectCount, resolution } = notification
   if (condition === 'test') return notification.description
   const { noun, command } = wording[condition]
@@ -96,7 +96,7 @@ export function bodyOf(notification: Notification): string {
 }
 
 /** Turns text from users or remote servers into one line of bounded length. */
-export function oneLine(text: string, charsMax: number): string {
+export function toSingleLine(text: string, charsMax: number): string {
   const line = text.replaceAll(/[\p{Cc}\s]+/gu, ' ').trim()
   return (line.length <= charsMax ? line : `${line.slice(0, charsMax - 1)}…`).toWellFormed()
 }
@@ -105,6 +105,6 @@ export function oneLine(text: string, charsMax: number): string {
  * Replaces each secret in the text with asterisks. A server's error message may quote what it was
  * sent.
  */
-export function redacted(text: string, secrets: readonly string[]): string {
+export function redactSecrets(text: string, secrets: readonly string[]): string {
   return secrets.reduce((rest, secret) => (secret ? rest.replaceAll(secret, '***') : rest), text)
 }

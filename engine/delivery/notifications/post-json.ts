@@ -3,7 +3,7 @@
 
 import { Client, ProxyAgent } from 'undici'
 import { version } from '#engine/kernel/version'
-import { unreachable } from '../failures.ts'
+import { describeConnectFailure } from '../failures.ts'
 import type { Connector } from '../webhook/connector.ts'
 import { delivered, failed, type SendResult } from './notification.ts'
 
@@ -12,7 +12,7 @@ const refusalBytesMax = 2_048
 /** The retry delay after a 429 without Retry-After. PagerDuty asks clients to wait for minutes. */
 const throttledMs = 120_000
 /** The 4xx statuses that indicate a temporary failure. */
-const passingStatuses: readonly number[] = [408, 409, 423, 425, 429]
+const transientStatuses: readonly number[] = [408, 409, 423, 425, 429]
 
 export interface JsonPost {
   readonly url: URL
@@ -60,16 +60,16 @@ export async function postJson(
     answer.body.on('error', () => {})
     const { statusCode } = answer
     if (statusCode >= 200 && statusCode < 300) return delivered
-    const why = explain?.(await textOf(answer.body))
+    const why = explain?.(await readErrorBody(answer.body))
     const askedMs = Number(answer.headers['retry-after']) * 1_000
     return {
       ...failed(`${url.host} answered ${statusCode}${why ? `: ${why}` : ''}`),
       retryAfterMs: askedMs >= 0 ? askedMs : statusCode === 429 ? throttledMs : 0,
-      isLasting: statusCode < 500 && !passingStatuses.includes(statusCode),
+      isLasting: statusCode < 500 && !transientStatuses.includes(statusCode),
     }
   } catch (error) {
     if (signal.aborted) return failed(`${place} did not answer in time`)
-    return failed(unreachable(error as Error, place))
+    return failed(describeConnectFailure(error as Error, place))
   } finally {
     signal.removeEventListener('abort', destroy)
     destroy()
@@ -80,7 +80,7 @@ export async function postJson(
  * Reads the body, or returns '' if it is too long. Truncating it could leave half a secret, which
  * redaction would not recognise.
  */
-async function textOf(body: AsyncIterable<Buffer>): Promise<string> {
+async function readErrorBody(body: AsyncIterable<Buffer>): Promise<string> {
   let bytes = Buffer.alloc(0)
   for await (const chunk of body) {
     bytes = Buffer.concat([bytes, chunk])

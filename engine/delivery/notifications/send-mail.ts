@@ -7,16 +7,16 @@ import { Duplex } from 'node:stream'
 import type { ChannelMessage } from '#engine/catalog/secrets/channel-record'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { AddressRefused } from '../address-guard.ts'
-import { unreachable } from '../failures.ts'
+import { describeConnectFailure } from '../failures.ts'
 import type { Connector } from '../webhook/connector.ts'
 import {
-  bodyOf,
+  formatBody,
   delivered,
   failed,
   type Notification,
-  redacted,
+  redactSecrets,
   type SendResult,
-  titleOf,
+  formatTitle,
 } from './notification.ts'
 
 /** The maximum number of bytes that a relay may send for one mail, including its TLS handshake. */
@@ -61,11 +61,11 @@ export async function sendMail(
   const { host: hostname, port } = hostAndPort(relay)
   // To the connector, `http:` means a plain TCP connection.
   connector.connect({ hostname, port: String(port), protocol: 'http:' }, (error, socket) => {
-    if (error !== null) return resolve(failed(whyUnreachable(error, relay)))
+    if (error !== null) return resolve(failed(explainUnreachable(error, relay)))
     void promise.then(() => socket.destroy())
     if (signal.aborted) return
-    const refuse = (cause: unknown): void => resolve(refusalOf(cause, mail.channel))
-    submit(bounded(socket, refuse), mail).then(resolve, refuse)
+    const refuse = (cause: unknown): void => resolve(toFailedResult(cause, mail.channel))
+    submit(limitIncomingBytes(socket, refuse), mail).then(resolve, refuse)
   })
   return await promise.finally(() => signal.removeEventListener('abort', giveUp))
 }
@@ -75,7 +75,7 @@ export async function sendMail(
  * number of lines, and processes them even after the connection has ended. A listener on the socket
  * would not be enough, because TLS reads bypass it.
  */
-function bounded(socket: Socket, onExcess: (error: Error) => void): Socket {
+function limitIncomingBytes(socket: Socket, onExcess: (error: Error) => void): Socket {
   const stream = new Duplex({
     read: () => {},
     write: (chunk: Buffer, _, done) => socket.write(chunk, done),
@@ -121,8 +121,8 @@ async function submit(connection: Socket, mail: Mail): Promise<SendResult> {
     envelope: { from, to },
     from,
     to: [...channel.to],
-    subject: titleOf(notification),
-    text: `${bodyOf(notification)}\n`,
+    subject: formatTitle(notification),
+    text: `${formatBody(notification)}\n`,
     messageId: `<${notification.id}${domain}>`,
     references: thread,
     // This header suppresses out-of-office replies (RFC 3834).
@@ -132,11 +132,11 @@ async function submit(connection: Socket, mail: Mail): Promise<SendResult> {
     if (reached.length === 0 || error.rejectedErrors === undefined) throw error
     return error
   })
-  return resultOf(refusals, channel)
+  return toSendResult(refusals, channel)
 }
 
 /** Builds the result for a mail that reached at least one recipient. */
-function resultOf(refusals: readonly Refusal[], { relay, to }: EmailChannel): SendResult {
+function toSendResult(refusals: readonly Refusal[], { relay, to }: EmailChannel): SendResult {
   if (refusals.length === 0) return delivered
   const left = refusals.map(({ recipient = '' }) => recipient)
   const error = `${relay} refused the recipient ${left.join(', ')}`
@@ -147,20 +147,20 @@ function resultOf(refusals: readonly Refusal[], { relay, to }: EmailChannel): Se
   return { ...failed(`${error} for now`), reached: to.filter((address) => !isLeft(address)) }
 }
 
-function whyUnreachable(error: Error, relay: string): string {
-  if (!(error instanceof AddressRefused)) return unreachable(error, relay)
+function explainUnreachable(error: Error, relay: string): string {
+  if (!(error instanceof AddressRefused)) return describeConnectFailure(error, relay)
   return (
     `${relay} is a private address or a standard mail port; an operator can allow it by ` +
     'notifications.smtpRelays in the configuration of the nodes'
   )
 }
 
-function refusalOf(cause: unknown, { relay, username, password }: EmailChannel): SendResult {
+function toFailedResult(cause: unknown, { relay, username, password }: EmailChannel): SendResult {
   const message = cause instanceof Error ? cause.message : String(cause)
   // The forms in which AUTH PLAIN and AUTH LOGIN send the password.
   const encoded = [`\0${username}\0${password}`, password].map((text) =>
     Buffer.from(text).toString('base64'),
   )
   const isLasting = cause instanceof Error && isFinal(cause as Refusal)
-  return { ...failed(`${relay}: ${redacted(message, [...encoded, password])}`), isLasting }
+  return { ...failed(`${relay}: ${redactSecrets(message, [...encoded, password])}`), isLasting }
 }

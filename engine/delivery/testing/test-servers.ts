@@ -112,7 +112,7 @@ export function testExecutor(
   return executor
 }
 
-export function attemptOn(
+export function buildAttempt(
   url: string,
   more: Partial<AttemptBase> & { readonly webhook?: Partial<WebhookRequest> } = {},
 ): WebhookAttempt {

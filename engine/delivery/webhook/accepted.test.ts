@@ -3,10 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { attemptOn, httpServer, report, testExecutor } from '../testing/test-servers.ts'
+import { buildAttempt, httpServer, report, testExecutor } from '../testing/test-servers.ts'
 import type { WebhookExecutorOptions } from './webhook.ts'
 
-const reportTokens = { of: ({ key, token }: { key: string; token: number }) => `${key}/${token}` }
+const reportTokens = {
+  create: ({ key, token }: { key: string; token: number }) => `${key}/${token}`,
+}
 
 async function answered(
   t: TestContext,
@@ -18,7 +20,7 @@ async function answered(
     token = request.headers['task-report-token']
     response.writeHead(202, headers).end('thanks')
   })
-  const got = await report(testExecutor(t, options), attemptOn(server.url))
+  const got = await report(testExecutor(t, options), buildAttempt(server.url))
   return { ...got, token }
 }
 

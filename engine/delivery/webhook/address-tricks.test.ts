@@ -8,7 +8,7 @@ import test, { type TestContext } from 'node:test'
 import { createAddressGuard } from '../address-guard.ts'
 import type { Resolve } from '../resolver.ts'
 import {
-  attemptOn,
+  buildAttempt,
   listen,
   report,
   testExecutor,
@@ -110,7 +110,7 @@ async function secretServer(t: TestContext): Promise<TestServer> {
 }
 
 async function isRefused(executor: WebhookExecutor, url: string, why: RegExp): Promise<void> {
-  const got = await report(executor, attemptOn(url))
+  const got = await report(executor, buildAttempt(url))
   // A blocked address is retried because an operator can allow it. An invalid URL never becomes
   // valid.
   const outcome = why === notPublic ? 'FAILED_RETRYABLE' : 'FAILED_PERMANENT'
@@ -128,7 +128,7 @@ test('hosts and names that lead to this machine are refused, and would have arri
   assert.equal(server.accepted(), 0, 'not even a connection was made')
   const open = testExecutor(t, { allowNetworks: everyNetwork, resolve })
   for (const url of urls) {
-    const { outcome, response, error } = await report(open, attemptOn(url))
+    const { outcome, response, error } = await report(open, buildAttempt(url))
     assert.equal(outcome, 'SUCCEEDED', `without the guard ${url} arrives: ${error}`)
     assert.equal(Buffer.from(response).toString(), 'secret')
   }
@@ -186,9 +186,9 @@ test('no answer leads anywhere else', async (t) => {
   const { port } = await listen(t, receiver, { host: '127.0.0.2' })
   const executor = testExecutor(t, { allowNetworks: ['127.0.0.2/32'] })
   for (; at < answers.length; at += 1) {
-    const got = await report(executor, attemptOn(`http://127.0.0.2:${port}/`))
+    const got = await report(executor, buildAttempt(`http://127.0.0.2:${port}/`))
     assert.equal(got.status, answers[at]?.[0])
-    const next = await report(executor, attemptOn(`http://127.0.0.2:${port}/`))
+    const next = await report(executor, buildAttempt(`http://127.0.0.2:${port}/`))
     assert.equal(next.status, answers[at]?.[0], 'nor does the request after it')
   }
   assert.equal(secret.accepted(), 0)
@@ -207,7 +207,7 @@ test('proxies of the environment are not honoured', async (t) => {
     t.after(() => delete process.env[name])
   }
   const executor = testExecutor(t)
-  const got = await report(executor, attemptOn(`http://127.0.0.1:${receiver.port}/`))
+  const got = await report(executor, buildAttempt(`http://127.0.0.1:${receiver.port}/`))
   assert.equal(Buffer.from(got.response).toString(), 'secret')
   assert.equal(proxy.accepted(), 0)
 })

@@ -3,7 +3,7 @@
 
 import type {
   CredentialMaterial,
-  OpenCredential,
+  DecryptedCredential,
   SecretSource,
 } from '#engine/catalog/secrets/secret-source'
 import type { SigningKey } from '#engine/catalog/secrets/signing-key'
@@ -14,34 +14,36 @@ import type { Destination } from './destination.ts'
 /** The signing secret of tasks that name none, if it exists. */
 export const defaultSecret = 'default'
 
-export interface Proof {
+export interface RequestAuth {
   readonly keys: readonly SigningKey[]
-  readonly credential: OpenCredential | undefined
+  readonly credential: DecryptedCredential | undefined
 }
 
 const noKeys: readonly SigningKey[] = []
-const noProof: Proof = { keys: noKeys, credential: undefined }
+const noAuth: RequestAuth = { keys: noKeys, credential: undefined }
 
 /**
  * Returns the signing keys and credential for a request, or the reason why it cannot be sent. An
  * operator can fix such a cause, so the failure is retryable.
  */
-export function proofOf(
+export function resolveRequestAuth(
   secrets: SecretSource | undefined,
   attempt: WebhookAttempt,
   destination: Destination,
-): Proof | string {
-  if (secrets === undefined) return noProof
+): RequestAuth | string {
+  if (secrets === undefined) return noAuth
   const { namespace, webhook } = attempt
   try {
     const keys =
-      webhook.unsigned === true ? noKeys : keysOf(secrets, namespace, webhook.signingSecret)
+      webhook.unsigned === true
+        ? noKeys
+        : findSigningKeys(secrets, namespace, webhook.signingSecret)
     if (typeof keys === 'string') return keys
     const name = webhook.credential ?? ''
-    if (name === '') return keys.length === 0 ? noProof : { keys, credential: undefined }
+    if (name === '') return keys.length === 0 ? noAuth : { keys, credential: undefined }
     const credential = secrets.credential(namespace, name)
     if (credential === undefined) return `there is no credential ${joinKey(namespace, name)}`
-    const refusal = refusalOf(credential, destination)
+    const refusal = explainUnusableCredential(credential, destination)
     return refusal === ''
       ? { keys, credential }
       : `credential ${joinKey(namespace, name)} ${refusal}`
@@ -50,7 +52,7 @@ export function proofOf(
   }
 }
 
-function keysOf(
+function findSigningKeys(
   secrets: SecretSource,
   namespace: string,
   name = '',
@@ -60,11 +62,14 @@ function keysOf(
   return name === '' ? noKeys : `there is no webhook secret ${joinKey(namespace, name)}`
 }
 
-function refusalOf(
-  { allowedHosts, material }: OpenCredential,
+function explainUnusableCredential(
+  { allowedHosts, material }: DecryptedCredential,
   { host, origin }: Destination,
 ): string {
-  if (allowedHosts.length > 0 && !allowedHosts.some((allowed) => isWithin(host, allowed))) {
+  if (
+    allowedHosts.length > 0 &&
+    !allowedHosts.some((allowed) => matchesHostPattern(host, allowed))
+  ) {
     return `must not be sent to ${host}: its allowed_hosts are ${allowedHosts.join(', ')}`
   }
   if (material.type === 'aws') return 'is an AWS access key, which webhooks cannot use'
@@ -77,7 +82,7 @@ function refusalOf(
  * Returns whether a host matches an allowed name. `host` must be in lower case. `*.example.com`
  * matches every name under example.com.
  */
-export function isWithin(host: string, allowed: string): boolean {
+export function matchesHostPattern(host: string, allowed: string): boolean {
   const name = allowed.toLowerCase()
   return name.startsWith('*.') ? host.endsWith(name.slice(1)) : host === name
 }

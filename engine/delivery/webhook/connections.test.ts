@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'
 import { test } from 'node:test'
-import { attemptOn, httpServer, report, testExecutor, until } from '../testing/test-servers.ts'
+import { buildAttempt, httpServer, report, testExecutor, until } from '../testing/test-servers.ts'
 
 test("a host's own limit follows its newest attempt, and binds no other namespace (DELIVERY-3)", async (t) => {
   const held: ServerResponse[] = []
@@ -12,7 +12,7 @@ test("a host's own limit follows its newest attempt, and binds no other namespac
   const executor = testExecutor(t, { connectionsPerOrigin: 3 })
   const send = (count: number, connectionsMax?: number, namespace = 'shop') =>
     Array.from({ length: count }, () =>
-      report(executor, attemptOn(url, { namespace, connectionsMax })),
+      report(executor, buildAttempt(url, { namespace, connectionsMax })),
     )
   const answer = async (reports: Promise<unknown>[]): Promise<void> => {
     await until(() => held.length >= reports.length)

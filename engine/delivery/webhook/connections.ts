@@ -59,7 +59,7 @@ export class Connections {
 
   /** Sends at once if a connection is free or may be opened; otherwise queues the attempt. */
   submit(delivery: Delivery): void {
-    const name = poolOf(delivery)
+    const name = computePoolName(delivery)
     let origin = this.origins.get(name)
     if (origin === undefined) {
       origin = new Origin(name, delivery.destination)
@@ -77,7 +77,7 @@ export class Connections {
 
   /** Removes an attempt from its wait queue, if it is queued. */
   withdraw(delivery: Delivery): void {
-    this.origins.get(poolOf(delivery))?.remove(delivery)
+    this.origins.get(computePoolName(delivery))?.remove(delivery)
   }
 
   /** Stops reusing all current connections. Attempts that are in flight continue. */
@@ -198,7 +198,7 @@ export class Connections {
  * Returns the name of the pool for an attempt. Each client certificate has a separate pool, and so
  * does each namespace that has its own limit for the host.
  */
-function poolOf({ destination: { origin, certificate }, attempt }: Delivery): string {
+function computePoolName({ destination: { origin, certificate }, attempt }: Delivery): string {
   const name = certificate === undefined ? origin : `${origin} ${certificate.id}`
   return attempt.connectionsMax === undefined ? name : `${name} of ${attempt.namespace}`
 }

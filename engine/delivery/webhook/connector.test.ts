@@ -6,7 +6,7 @@ import test from 'node:test'
 import { systemClock } from '#base/clock'
 import { type AddressGuard, createAddressGuard } from '../address-guard.ts'
 import { createResolver, type Resolve, type Resolved } from '../resolver.ts'
-import { attemptOn, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
+import { buildAttempt, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
 import { createConnector } from './connector.ts'
 
 /** Answers each question with the next of these lists. */
@@ -108,7 +108,10 @@ test('nothing private is reached unless allowed, by whatever spelling', async (t
   const hosts =
     '127.0.0.1 localhost 2130706433 0x7f.1 0177.1 [::ffff:127.0.0.1] [::1] 0.0.0.0 127.1'
   for (const host of hosts.split(' ')) {
-    const { outcome, error } = await report(executor, attemptOn(`http://${host}:${server.port}/`))
+    const { outcome, error } = await report(
+      executor,
+      buildAttempt(`http://${host}:${server.port}/`),
+    )
     assert.equal(outcome, 'FAILED_RETRYABLE', host)
     assert.match(error, /^never sent: .*not a public address.*webhook\.allowNetworks$/, host)
   }

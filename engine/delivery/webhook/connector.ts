@@ -37,7 +37,7 @@ export function createConnector(options: {
   readonly route?: Route | undefined
 }): Connector {
   const { guard } = options
-  const secured = (certificate?: ClientCertificate): buildConnector.connector => {
+  const buildTlsConnector = (certificate?: ClientCertificate): buildConnector.connector => {
     const ca = certificate?.ca || options.certificateAuthority
     return buildConnector({
       timeout: connectTimeoutMs,
@@ -62,13 +62,13 @@ export function createConnector(options: {
         callback(new AddressRefused(host, [host], port), null)
         return
       }
-      const lookup = guardedLookup(guard, options.resolve, port)
+      const lookup = createGuardedLookup(guard, options.resolve, port)
       const handOver: buildConnector.Callback = (...result) => {
         opening.delete(socket)
         callback(...result)
       }
       const socket = open({ host, port, lookup }, (error) => {
-        const refusal = error ?? remoteRefusal(socket, { host, port }, guard)
+        const refusal = error ?? checkRemoteAddress(socket, { host, port }, guard)
         if (refusal !== undefined) {
           socket.destroy()
           handOver(refusal, null)
@@ -78,8 +78,8 @@ export function createConnector(options: {
       opening.add(socket)
     }
   const direct: Connector = {
-    connect: connectBy(secured()),
-    connectAs: memoized((certificate) => connectBy(secured(certificate))),
+    connect: connectBy(buildTlsConnector()),
+    connectAs: memoized((certificate) => connectBy(buildTlsConnector(certificate))),
     stop() {
       for (const socket of opening) socket.destroy(new Error('the node is stopping'))
     },
@@ -115,7 +115,7 @@ function open(
   return socket
 }
 
-function remoteRefusal(
+function checkRemoteAddress(
   socket: Socket,
   { host, port }: { readonly host: string; readonly port: number },
   guard: AddressGuard,
@@ -130,7 +130,7 @@ function remoteRefusal(
 /**
  * Returns a DNS lookup function that yields only the addresses that the guard allows (EGRESS-1).
  */
-function guardedLookup(guard: AddressGuard, resolve: Resolve, port: number): LookupFunction {
+function createGuardedLookup(guard: AddressGuard, resolve: Resolve, port: number): LookupFunction {
   return (hostname, options, callback) => {
     resolve(hostname, (error, addresses) => {
       if (error !== null) {

@@ -9,17 +9,17 @@ import { assert, AssertionFailure, defined } from '#base/assert'
 import type { Clock } from '#base/clock'
 import type { FailureKind, ResultDetails } from '#machine'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
-import { failureOf } from '../failures.ts'
+import { classifyNetworkError } from '../failures.ts'
 import type { InFlightAttempt } from '../in-flight.ts'
 import { mayBeSent } from '../lease-deadline.ts'
 import { setHeader } from './authentication.ts'
 import type { Destination } from './destination.ts'
 import { reportTokenHeader } from './request-headers.ts'
 import {
-  answerError,
+  describeErrorResponse,
   type AnswerHeaders,
   contentTypeOf,
-  outcomeOf,
+  classifyResponse,
   reportWithinMs,
   retryAfterMs,
   snoozeMs,
@@ -166,7 +166,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     } else if (this.stage === 'SENT') {
       const why = `outcome unknown: no answer from ${place} within ${timeoutMs} ms`
       this.fail('TIMED_OUT', why, 'TIMEOUT')
-    } else if (this.stage === 'ANSWERING') this.cutAnswer()
+    } else if (this.stage === 'ANSWERING') this.abortResponse()
   }
 
   release(why: string): void {
@@ -175,7 +175,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
 
   stop(): void {
     if (this.stage === 'ANSWERING') {
-      this.cutAnswer()
+      this.abortResponse()
       return
     }
     const wasSent = this.stage === 'SENT'
@@ -186,7 +186,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   }
 
   cut(why: string): void {
-    if (this.stage === 'ANSWERING') this.cutAnswer()
+    if (this.stage === 'ANSWERING') this.abortResponse()
     else this.fail('BROKEN_OFF', `cut off: ${why}`, 'CONNECT')
   }
 
@@ -229,9 +229,9 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   onResponseData(_controller: Dispatcher.DispatchController, chunk: Buffer): void {
     if (this.stage === 'REPORTED') return
     const room = this.attempt.webhook.responseBytesMax - this.response.length
-    if (room > 0) this.keep(chunk, room)
+    if (room > 0) this.appendResponseBytes(chunk, room)
     this.receivedBytes += chunk.length
-    if (this.receivedBytes > responseBytesMax) this.cutAnswer()
+    if (this.receivedBytes > responseBytesMax) this.abortResponse()
   }
 
   onResponseEnd(): void {
@@ -243,10 +243,10 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     // undici passes exceptions from our own callbacks here. Rethrow a failed assertion, so that our
     // bug is not reported as the receiver's fault.
     if (error instanceof AssertionFailure) queueMicrotask(() => raise(error))
-    if (this.stage === 'ANSWERING') this.cutAnswer()
+    if (this.stage === 'ANSWERING') this.abortResponse()
     else if (this.stage !== 'REPORTED') {
       const wasSent = this.stage === 'SENT'
-      const failure = failureOf(error, { place: this.destination.place, wasSent })
+      const failure = classifyNetworkError(error, { place: this.destination.place, wasSent })
       this.finish(failure.outcome, { ...failure, waitMs: 0 })
     }
     this.carrier?.settled(false)
@@ -258,13 +258,13 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
    * Stops reading a response whose body is unfinished or has failed. Its status still decides the
    * outcome (DELIVERY-8).
    */
-  private cutAnswer(): void {
+  private abortResponse(): void {
     this.isCut = true
     this.finishByStatus()
     this.controller?.abort(cutOff)
   }
 
-  private keep(chunk: Uint8Array, room: number): void {
+  private appendResponseBytes(chunk: Uint8Array, room: number): void {
     const kept = this.response.length
     const bytes = new Uint8Array(kept + Math.min(room, chunk.length))
     bytes.set(this.response)
@@ -272,7 +272,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     this.response = bytes
   }
 
-  private detailsOf(kind: FailureKind): ResultDetails {
+  private buildDetails(kind: FailureKind): ResultDetails {
     const contentType = this.receivedBytes > 0 ? contentTypeOf(this.headers) : ''
     const truncated = this.isCut || this.receivedBytes > this.response.length
     return { kind, errorType: '', contentType, truncated }
@@ -280,7 +280,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
 
   private finishByStatus(): void {
     const { status, headers } = this
-    const outcome = outcomeOf(status, headers)
+    const outcome = classifyResponse(status, headers)
     const withinMs = reportWithinMs(status, headers)
     if (withinMs !== 0) this.finishAccepted(withinMs)
     else if (outcome === 'SUCCEEDED') {
@@ -291,7 +291,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
       const nowMs = this.owner.clock.wallMs()
       const waitMs = retryAfterMs(headers, nowMs)
       const putOffMs = snoozeMs(headers, nowMs)
-      const error = answerError(status, outcome, headers)
+      const error = describeErrorResponse(status, outcome, headers)
       this.finish(outcome, { error, kind: 'HTTP_STATUS', waitMs, putOffMs })
     }
   }
@@ -341,7 +341,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
       return
     }
     const isPlain = why.kind === 'NONE' && this.receivedBytes === 0 && !this.isCut
-    const whole = isPlain ? report : { ...report, details: this.detailsOf(why.kind) }
+    const whole = isPlain ? report : { ...report, details: this.buildDetails(why.kind) }
     const { putOffMs: snoozeMs = 0 } = why
     this.report = snoozeMs === 0 ? whole : { ...whole, snoozeMs }
     this.owner.reported(this)

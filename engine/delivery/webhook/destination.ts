@@ -29,7 +29,7 @@ const knownMax = 4_096
  * Returns a URL parser with a cache. Most webhooks share a few URLs, so caching is cheaper than
  * parsing each time.
  */
-export function createDestinations(): (url: string) => Destination {
+export function createDestinationParser(): (url: string) => Destination {
   const known = new Map<string, Destination>()
   return (url) => {
     const seen = known.get(url)

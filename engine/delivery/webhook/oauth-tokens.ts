@@ -19,7 +19,7 @@ interface Cached {
 
 const fetchMsMax = 10_000
 /** Assumed lifetime of a token without `expires_in`. */
-const unnamedLifeMs = 300_000
+const lifetimeMsDefault = 300_000
 /** A token is renewed this long before it expires, so that it is still valid on arrival. */
 const renewedBeforeMs = 30_000
 /** A failure is cached for this long, so that many webhooks do not each send a token request. */
@@ -38,7 +38,7 @@ export class OauthTokens {
   }
 
   /** Gets a token for the client. Calls back synchronously if the result is cached. */
-  ask(client: OauthClient, callback: Callback): void {
+  getToken(client: OauthClient, callback: Callback): void {
     const cached = this.cached.get(client)
     if (cached !== undefined && this.clock.monotonicMs() < cached.untilMs) {
       callback(cached.answer)
@@ -51,8 +51,8 @@ export class OauthTokens {
     }
     this.pending.set(client, [callback])
     this.fetch(client).then(
-      (cached) => this.answer(client, cached),
-      (error: unknown) => this.answer(client, failure(client, messageOf(error))),
+      (cached) => this.cacheAndNotify(client, cached),
+      (error: unknown) => this.cacheAndNotify(client, failure(client, messageOf(error))),
     )
   }
 
@@ -64,7 +64,7 @@ export class OauthTokens {
     }
   }
 
-  private answer(client: OauthClient, { answer, untilMs }: Cached): void {
+  private cacheAndNotify(client: OauthClient, { answer, untilMs }: Cached): void {
     this.cached.set(client, { answer, untilMs: this.clock.monotonicMs() + untilMs })
     const waiting = this.pending.get(client) ?? []
     this.pending.delete(client)
@@ -80,10 +80,10 @@ export class OauthTokens {
         path: url.pathname + url.search,
         headers: {
           accept: 'application/json',
-          authorization: `Basic ${pairOf(client)}`,
+          authorization: `Basic ${encodeBasicCredentials(client)}`,
           'content-type': 'application/x-www-form-urlencoded',
         },
-        body: formOf(client),
+        body: buildTokenForm(client),
         signal: AbortSignal.timeout(fetchMsMax),
       })
       const chunks: Buffer[] = []
@@ -104,12 +104,12 @@ export class OauthTokens {
  * Encodes the client's id and secret for Basic authentication. Each is form-encoded first (RFC
  * 6749, 2.3.1).
  */
-function pairOf({ clientId, clientSecret }: OauthClient): string {
+function encodeBasicCredentials({ clientId, clientSecret }: OauthClient): string {
   const encoded = (text: string): string => new URLSearchParams({ '': text }).toString().slice(1)
   return Buffer.from(`${encoded(clientId)}:${encoded(clientSecret)}`).toString('base64')
 }
 
-function formOf({ scopes, audience }: OauthClient): string {
+function buildTokenForm({ scopes, audience }: OauthClient): string {
   const form = new URLSearchParams({ grant_type: 'client_credentials' })
   if (scopes.length > 0) form.set('scope', scopes.join(' '))
   if (audience !== '') form.set('audience', audience)
@@ -139,7 +139,7 @@ function parseResponse(client: OauthClient, status: number, text: string): Cache
   const { token_type: type = 'bearer' } = answer
   if (typeof type !== 'string' || type.toLowerCase() !== 'bearer')
     return failure(client, 'its token is not a bearer token')
-  const lifeMs = Number(answer.expires_in) * 1_000 || unnamedLifeMs
+  const lifeMs = Number(answer.expires_in) * 1_000 || lifetimeMsDefault
   // A short-lived token is used for half of its lifetime.
   return { answer: { token }, untilMs: Math.max(lifeMs - renewedBeforeMs, lifeMs / 2) }
 }

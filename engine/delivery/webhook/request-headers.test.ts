@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { version } from '#engine/kernel/version'
-import { attemptOn } from '../testing/test-servers.ts'
+import { buildAttempt } from '../testing/test-servers.ts'
 import { setHeader } from './authentication.ts'
-import { isReservedHeader, requestHeaders } from './request-headers.ts'
+import { isReservedHeader, buildWebhookHeaders } from './request-headers.ts'
 
 function asObject(headers: string[] | string): Record<string, string> {
   assert.ok(Array.isArray(headers), String(headers))
@@ -18,14 +18,14 @@ function asObject(headers: string[] | string): Record<string, string> {
 
 // If it broke, receivers could not tell a repetition from a new task: duplicates.
 test('the headers of an attempt', () => {
-  const attempt = attemptOn('http://x/', {
+  const attempt = buildAttempt('http://x/', {
     taskId: 'nightly@2026-03-01T00:00:00Z',
     attempt: 3,
     token: 99,
     scheduleId: 'nightly',
     scheduledMs: Date.parse('2026-03-01T00:00:00Z'),
   })
-  assert.deepEqual(asObject(requestHeaders(attempt, 1_790_000_000_999)), {
+  assert.deepEqual(asObject(buildWebhookHeaders(attempt, 1_790_000_000_999)), {
     'user-agent': `schedd/${version}`,
     'webhook-id': 'nightly@2026-03-01T00:00:00Z',
     'webhook-timestamp': '1790000000',
@@ -42,7 +42,9 @@ test('the headers of an attempt', () => {
 // Otherwise, header values that were cached for one task would be sent with the next.
 test('times are those of each attempt', () => {
   const at = (scheduledMs: number, wallMs: number): string => {
-    const headers = asObject(requestHeaders(attemptOn('http://x/', { scheduledMs }), wallMs))
+    const headers = asObject(
+      buildWebhookHeaders(buildAttempt('http://x/', { scheduledMs }), wallMs),
+    )
     return `${headers['scheduled-time']} ${headers['webhook-timestamp']}`
   }
   assert.equal(at(0, 0), '1970-01-01T00:00:00.000Z 0')
@@ -52,8 +54,8 @@ test('times are those of each attempt', () => {
 })
 
 test('what is not there has no header', () => {
-  const bare = attemptOn('http://x/', { maxAttempts: 0, webhook: { contentType: '' } })
-  const headers = asObject(requestHeaders(bare, 0))
+  const bare = buildAttempt('http://x/', { maxAttempts: 0, webhook: { contentType: '' } })
+  const headers = asObject(buildWebhookHeaders(bare, 0))
   for (const name of ['task-max-attempts', 'schedule-id', 'content-type']) {
     assert.equal(headers[name], undefined, name)
   }
@@ -68,10 +70,10 @@ test('reserved headers of users are left out, others are sent as they are', () =
     'Schedule-Id User-Agent ' +
     'Content-Type Trigger-Source'
   const user = Object.fromEntries(reserved.split(' ').map((name) => [name, 'evil']))
-  const attempt = attemptOn('http://x/', {
+  const attempt = buildAttempt('http://x/', {
     webhook: { headers: { ...user, 'X-Tenant': 'acme', a: '' } },
   })
-  const headers = asObject(requestHeaders(attempt, 0))
+  const headers = asObject(buildWebhookHeaders(attempt, 0))
   assert.ok(!Object.values(headers).includes('evil'))
   assert.equal(headers['X-Tenant'], 'acme')
   assert.equal(headers['a'], '')
@@ -94,11 +96,11 @@ test('headers that can not be sent are refused by name', () => {
     ['ü', '1'],
   ]
   for (const [name, value] of bad) {
-    const attempt = attemptOn('http://x/', { webhook: { headers: { [name]: value } } })
-    assert.equal(typeof requestHeaders(attempt, 0), 'string', JSON.stringify([name, value]))
+    const attempt = buildAttempt('http://x/', { webhook: { headers: { [name]: value } } })
+    assert.equal(typeof buildWebhookHeaders(attempt, 0), 'string', JSON.stringify([name, value]))
   }
-  const attempt = attemptOn('http://x/', { webhook: { contentType: 'a\r\nb: c' } })
-  assert.equal(requestHeaders(attempt, 0), 'the content type can not be in a header')
+  const attempt = buildAttempt('http://x/', { webhook: { contentType: 'a\r\nb: c' } })
+  assert.equal(buildWebhookHeaders(attempt, 0), 'the content type can not be in a header')
 })
 
 // If it broke, a receiver would get a task's own header beside the credential's.

@@ -43,14 +43,14 @@ const noKeys: readonly SigningKey[] = []
  * Returns the headers as alternating names and values, with one signature per key. Returns an error
  * message if a header is invalid.
  */
-export function requestHeaders(
+export function buildWebhookHeaders(
   attempt: WebhookAttempt,
   wallMs: number,
   keys: readonly SigningKey[] = noKeys,
 ): string[] | string {
   const { taskId, webhook } = attempt
-  const id = messageIdOf(taskId)
-  const timestamp = secondsText(wallMs)
+  const id = toMessageId(taskId)
+  const timestamp = formatUnixSeconds(wallMs)
   const headers = [
     'user-agent',
     userAgent,
@@ -67,7 +67,7 @@ export function requestHeaders(
     'task-fencing-token',
     `${attempt.token}`,
     'scheduled-time',
-    instantText(attempt.scheduledMs),
+    formatInstant(attempt.scheduledMs),
   ]
   if (keys.length > 0) {
     const signatures = keys.map((key) => key.sign({ id, timestamp }, webhook.body))
@@ -92,7 +92,7 @@ export function requestHeaders(
  * Escapes full stops, which separate the signed fields: one inside a field would make the signature
  * ambiguous. Task ids never contain `%`.
  */
-function messageIdOf(taskId: string): string {
+function toMessageId(taskId: string): string {
   return taskId.includes('.') ? taskId.replaceAll('.', '%2E') : taskId
 }
 
@@ -115,7 +115,7 @@ function addUserHeaders(
 let lastSecond = -1
 let lastSecondText = ''
 
-function secondsText(ms: number): string {
+function formatUnixSeconds(ms: number): string {
   const second = Math.floor(ms / 1_000)
   if (second !== lastSecond) {
     lastSecond = second
@@ -128,7 +128,7 @@ let lastInstantMs = Number.NaN
 let lastInstantText = ''
 
 /** Formats a time as RFC 3339, with milliseconds. */
-function instantText(ms: number): string {
+function formatInstant(ms: number): string {
   if (ms !== lastInstantMs) {
     lastInstantMs = ms
     lastInstantText = new Date(ms).toISOString()

@@ -6,10 +6,10 @@ import type { CredentialMaterial, SecretSource } from '#engine/catalog/secrets/s
 import { memoized } from '#engine/kernel/caches'
 import { joinKey } from '#engine/machine/qualified-name'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
-import { credentialHeader, proofOf, setHeader } from './authentication.ts'
-import { createDestinations, type Destination } from './destination.ts'
+import { credentialHeader, resolveRequestAuth, setHeader } from './authentication.ts'
+import { createDestinationParser, type Destination } from './destination.ts'
 import type { OauthClient } from './oauth-tokens.ts'
-import { reportTokenHeader, requestHeaders } from './request-headers.ts'
+import { reportTokenHeader, buildWebhookHeaders } from './request-headers.ts'
 
 export interface PreparedRequest {
   readonly destination: Destination
@@ -35,11 +35,11 @@ export interface PreparerOptions {
   /** The source of signing keys and credentials. If it is absent, requests have neither. */
   readonly secrets?: SecretSource
   /** Issues the tokens with which receivers report a result later. If it is absent, they cannot. */
-  readonly reportTokens?: Pick<ReportTokens, 'of'>
+  readonly reportTokens?: Pick<ReportTokens, 'create'>
 }
 
 export function createPreparer(parts: PreparerOptions): Prepare {
-  const destinationOf = createDestinations()
+  const destinationOf = createDestinationParser()
   const { timestampClock = parts.clock } = parts
   let certificateCount = 0
   // Create only one certificate object per version of a credential, because its id selects the
@@ -51,12 +51,12 @@ export function createPreparer(parts: PreparerOptions): Prepare {
   return (attempt) => {
     const destination = destinationOf(attempt.webhook.url)
     if (destination.refusal !== '') return refused(destination, destination.refusal)
-    const proof = proofOf(parts.secrets, attempt, destination)
+    const proof = resolveRequestAuth(parts.secrets, attempt, destination)
     // An operator can fix the cause while the task waits for its next attempt.
     if (typeof proof === 'string') return refused(destination, proof, 'FAILED_RETRYABLE')
-    const headers = requestHeaders(attempt, timestampClock.wallMs(), proof.keys)
+    const headers = buildWebhookHeaders(attempt, timestampClock.wallMs(), proof.keys)
     if (typeof headers === 'string') return refused(destination, headers)
-    const reportToken = parts.reportTokens?.of({
+    const reportToken = parts.reportTokens?.create({
       key: joinKey(attempt.namespace, attempt.taskId),
       token: attempt.token,
     })

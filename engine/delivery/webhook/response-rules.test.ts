@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { apiLimits } from '#proto'
 import {
-  answerError,
-  outcomeOf,
+  describeErrorResponse,
+  classifyResponse,
   retryAfterMs,
   retryAfterMsMax,
   snoozeMs,
@@ -23,20 +23,27 @@ test('every status has its outcome', () => {
         : refused.includes(status)
           ? 'FAILED_PERMANENT'
           : 'FAILED_RETRYABLE'
-    const outcome = outcomeOf(status, {})
+    const outcome = classifyResponse(status, {})
     assert.equal(outcome, expected, `${status}`)
-    assert.equal(answerError(status, outcome, {}).includes(`${status}`), status >= 300, `${status}`)
+    assert.equal(
+      describeErrorResponse(status, outcome, {}).includes(`${status}`),
+      status >= 300,
+      `${status}`,
+    )
   }
 })
 
 // If it broke, a receiver could not stop attempts that will never work; or success could be undone.
 test('Webhook-NonRetryable ends the attempts of a failed answer only', () => {
   const marked = { 'webhook-nonretryable': 'true' }
-  assert.equal(outcomeOf(503, marked), 'FAILED_PERMANENT')
-  assert.match(answerError(503, 'FAILED_PERMANENT', marked), /asked not to be tried again/)
-  assert.equal(outcomeOf(302, { 'webhook-nonretryable': ' TRUE ' }), 'FAILED_PERMANENT')
-  assert.equal(outcomeOf(503, { 'webhook-nonretryable': 'false' }), 'FAILED_RETRYABLE')
-  assert.equal(outcomeOf(200, marked), 'SUCCEEDED')
+  assert.equal(classifyResponse(503, marked), 'FAILED_PERMANENT')
+  assert.match(
+    describeErrorResponse(503, 'FAILED_PERMANENT', marked),
+    /asked not to be tried again/,
+  )
+  assert.equal(classifyResponse(302, { 'webhook-nonretryable': ' TRUE ' }), 'FAILED_PERMANENT')
+  assert.equal(classifyResponse(503, { 'webhook-nonretryable': 'false' }), 'FAILED_RETRYABLE')
+  assert.equal(classifyResponse(200, marked), 'SUCCEEDED')
 })
 
 // If it broke, an overloaded receiver would be hit again too soon, or a task would sleep for years.
@@ -90,7 +97,7 @@ test('Task-Snooze-Until', () => {
 // If it broke, an operator would not see why a webhook behind a redirect never works.
 test('a redirect says where to, within bounds', () => {
   const location = `https://elsewhere.example/${'x'.repeat(5_000)}`
-  const text = answerError(301, 'FAILED_RETRYABLE', { location })
+  const text = describeErrorResponse(301, 'FAILED_RETRYABLE', { location })
   assert.match(text, /301.*https:\/\/elsewhere\.example\/x+.*redirects are not followed/)
   assert.ok(text.length < 400)
 })

@@ -14,15 +14,15 @@ export const retryAfterMsMax = 7 * 24 * 60 * 60 * 1_000
 /** The maximum stored length of a response's content type. */
 const contentTypeCharsMax = 255
 
-export function outcomeOf(status: number, headers: AnswerHeaders): Outcome {
+export function classifyResponse(status: number, headers: AnswerHeaders): Outcome {
   if (status >= 200 && status < 300) return 'SUCCEEDED'
-  if (isMarked(headers)) return 'FAILED_PERMANENT'
+  if (isMarkedNonRetryable(headers)) return 'FAILED_PERMANENT'
   return isRetryable(status) ? 'FAILED_RETRYABLE' : 'FAILED_PERMANENT'
 }
 
 /** Returns whether the receiver asks not to be retried. */
-function isMarked(headers: AnswerHeaders): boolean {
-  return firstOf(headers['webhook-nonretryable'])?.trim().toLowerCase() === 'true'
+function isMarkedNonRetryable(headers: AnswerHeaders): boolean {
+  return firstHeaderValue(headers['webhook-nonretryable'])?.trim().toLowerCase() === 'true'
 }
 
 /**
@@ -30,16 +30,20 @@ function isMarked(headers: AnswerHeaders): boolean {
  * transient: an expired key or a wrong clock (401, 403), a deploy or a maintenance page (404, 405),
  * a lock (409, 423). Redirects are not followed, but may be gone next time.
  */
-const refusedForGood: ReadonlySet<number> = new Set([
+const permanentFailureStatuses: ReadonlySet<number> = new Set([
   ...[400, 406, 410, 411, 412, 413, 414, 415, 416, 417, 422, 426, 428, 431, 451],
 ])
 
-const isRetryable = (status: number): boolean => !refusedForGood.has(status)
+const isRetryable = (status: number): boolean => !permanentFailureStatuses.has(status)
 
-export function answerError(status: number, outcome: Outcome, headers: AnswerHeaders): string {
+export function describeErrorResponse(
+  status: number,
+  outcome: Outcome,
+  headers: AnswerHeaders,
+): string {
   if (outcome === 'SUCCEEDED') return ''
   if (status >= 300 && status < 400) {
-    const to = firstOf(headers['location'])
+    const to = firstHeaderValue(headers['location'])
     const where = to === undefined ? '' : ` to ${to.slice(0, 200)}`
     return `the receiver answered ${status}, a redirect${where}: redirects are not followed`
   }
@@ -50,7 +54,7 @@ export function answerError(status: number, outcome: Outcome, headers: AnswerHea
 
 /** Returns the delay that the Retry-After header asks for, or 0 if there is none. */
 export function retryAfterMs(headers: AnswerHeaders, nowMs: number): number {
-  const after = firstOf(headers['retry-after'])
+  const after = firstHeaderValue(headers['retry-after'])
   const waitMs = after === undefined ? 0 : parseRetryAfter(after.trim(), nowMs)
   return waitMs > 0 ? Math.min(Math.ceil(waitMs), retryAfterMsMax) : 0
 }
@@ -60,8 +64,8 @@ export function retryAfterMs(headers: AnswerHeaders, nowMs: number): number {
  * response is marked as non-retryable.
  */
 export function snoozeMs(headers: AnswerHeaders, nowMs: number): number {
-  const until = firstOf(headers['task-snooze-until'])
-  if (until === undefined || isMarked(headers)) return 0
+  const until = firstHeaderValue(headers['task-snooze-until'])
+  if (until === undefined || isMarkedNonRetryable(headers)) return 0
   const waitMs = parseInstant(until.trim()) - nowMs
   if (waitMs <= 0) return 0
   return Math.min(Math.max(Math.ceil(waitMs), apiLimits.snoozeMsMin), apiLimits.snoozeMsMax)
@@ -97,7 +101,7 @@ const reportMsDefault = 60 * 60 * 1_000
  * `task-report-within: <seconds>`. Returns 0 for any other response.
  */
 export function reportWithinMs(status: number, headers: AnswerHeaders): number {
-  const within = firstOf(headers['task-report-within'])
+  const within = firstHeaderValue(headers['task-report-within'])
   if (status !== 202 || within === undefined) return 0
   const seconds = /^\s*(\d+(?:\.\d+)?)\s*s?\s*$/i.exec(within)?.[1] ?? ''
   const ms = Math.ceil(Number(seconds) * 1_000) || reportMsDefault
@@ -106,9 +110,9 @@ export function reportWithinMs(status: number, headers: AnswerHeaders): number {
 
 /** Returns the response's content type, truncated to the stored length. */
 export function contentTypeOf(headers: AnswerHeaders): string {
-  return (firstOf(headers['content-type']) ?? '').slice(0, contentTypeCharsMax)
+  return (firstHeaderValue(headers['content-type']) ?? '').slice(0, contentTypeCharsMax)
 }
 
-function firstOf(value: string | readonly string[] | undefined): string | undefined {
+function firstHeaderValue(value: string | readonly string[] | undefined): string | undefined {
   return typeof value === 'object' ? value[0] : value
 }

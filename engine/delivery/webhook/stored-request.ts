@@ -4,7 +4,7 @@ import { httpMethods, type WebhookTarget } from '#engine/shard/codec/spec-parts'
 import { apiLimits } from '#proto/limits'
 import type { Content, StoredWebhookRequest } from '../attempt.ts'
 
-export function storedRequest(
+export function buildStoredRequest(
   target: Readonly<WebhookTarget>,
   { body, contentType, trace }: Omit<Content, 'headers'>,
 ): StoredWebhookRequest {
@@ -13,7 +13,7 @@ export function storedRequest(
     url: target.url,
     method: httpMethods[target.method] || 'POST',
     headers: target.headers,
-    responseBytesMax: responseBytesOf(target.responseBytesMax),
+    responseBytesMax: resolveResponseLimit(target.responseBytesMax),
     signingSecret: target.signingSecret,
     unsigned: target.unsigned,
     credential: target.credential,
@@ -23,7 +23,7 @@ export function storedRequest(
   }
 }
 
-function responseBytesOf(requested: number): number {
+function resolveResponseLimit(requested: number): number {
   if (requested === 0) return apiLimits.responseBytesDefault
   return Math.max(0, Math.min(requested, apiLimits.responseBytesMax))
 }

@@ -7,7 +7,7 @@
 // run the same build, so the layouts can change freely.
 
 import { Packr } from 'msgpackr'
-import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
+import type { DecryptedCredential } from '#engine/catalog/secrets/secret-source'
 import { readWebhookTarget } from '#engine/shard/codec/spec-parts'
 import type { FailureKind } from '#machine'
 import type {
@@ -17,7 +17,7 @@ import type {
   WebhookLimits,
 } from '../attempt.ts'
 import type { LeaseDeadline } from '../lease-deadline.ts'
-import { storedRequest } from './stored-request.ts'
+import { buildStoredRequest } from './stored-request.ts'
 
 export interface ThreadOptions extends WebhookLimits {
   /**
@@ -59,7 +59,11 @@ export interface FromThread {
 
 export type SecretUpdate =
   | { readonly type: 'keys'; readonly name: string; readonly lookup: Lookup<readonly string[]> }
-  | { readonly type: 'credential'; readonly name: string; readonly lookup: Lookup<OpenCredential> }
+  | {
+      readonly type: 'credential'
+      readonly name: string
+      readonly lookup: Lookup<DecryptedCredential>
+    }
 
 /** The result of looking up a secret. It is undefined if no secret has that name. */
 export type Lookup<Value> = { readonly value: Value } | { readonly error: string } | undefined
@@ -120,7 +124,7 @@ export function unpack<Item extends Order | ReportFields>(bytes: Uint8Array): It
   return packr.unpack(bytes) as Item[]
 }
 
-export function startFieldsOf(
+export function toStartFields(
   attempt: StoredWebhookAttempt,
   { run, trust }: { readonly run: number; readonly trust: number },
 ): StartFields {
@@ -147,7 +151,7 @@ export function startFieldsOf(
   ]
 }
 
-export function attemptOfFields(f: StartFields, trust: LeaseDeadline | undefined): WebhookAttempt {
+export function fromStartFields(f: StartFields, trust: LeaseDeadline | undefined): WebhookAttempt {
   const trace = f[14] === null ? undefined : { traceparent: f[14][0], tracestate: f[14][1] }
   return {
     namespace: f[3],
@@ -161,11 +165,15 @@ export function attemptOfFields(f: StartFields, trust: LeaseDeadline | undefined
     timeoutMs: f[10],
     trust,
     connectionsMax: f[16] ?? undefined,
-    webhook: storedRequest(readWebhookTarget(f[11]), { body: f[12], contentType: f[13], trace }),
+    webhook: buildStoredRequest(readWebhookTarget(f[11]), {
+      body: f[12],
+      contentType: f[13],
+      trace,
+    }),
   }
 }
 
-export function reportFieldsOf(run: number, report: AttemptReport): ReportFields {
+export function toReportFields(run: number, report: AttemptReport): ReportFields {
   const { details } = report
   return [
     run,
@@ -183,7 +191,7 @@ export function reportFieldsOf(run: number, report: AttemptReport): ReportFields
   ]
 }
 
-export function reportOfFields(f: ReportFields): AttemptReport {
+export function fromReportFields(f: ReportFields): AttemptReport {
   const [, outcome, status, startedAtMs, endedAtMs, error, bytes, details, retryAfterMs] = f
   // Copy the response, so that it does not keep the whole message buffer alive.
   const response = bytes.length === 0 ? nothing : new Uint8Array(bytes)

@@ -1,7 +1,7 @@
 // Mirrors secrets to the webhook thread: each is sent ahead of the first attempt that needs it.
 
 import type {
-  OpenCredential,
+  DecryptedCredential,
   SecretSource,
   SigningKey,
 } from '#engine/catalog/secrets/secret-source'
@@ -22,14 +22,14 @@ export class SecretSender {
   }
 
   /** Returns the attempt's secrets that have changed since they were last sent. */
-  of({ namespace, webhook }: WebhookAttempt): SecretUpdate[] {
+  collectUpdates({ namespace, webhook }: WebhookAttempt): SecretUpdate[] {
     const updates: SecretUpdate[] = []
     if (webhook.unsigned !== true) {
       const id = webhook.signingSecret || defaultSecret
       const name = joinKey(namespace, id)
       const found = lookUp(() => this.source.signingKeys(namespace, id))
       if (this.isNew(`keys ${name}`, found)) {
-        const lookup = mapped(found, (keys) => keys.map((key) => key.text))
+        const lookup = mapLookup(found, (keys) => keys.map((key) => key.text))
         updates.push({ type: 'keys', name, lookup })
       }
     }
@@ -61,30 +61,30 @@ function lookUp<Value>(read: () => Value | undefined): Lookup<Value> {
   }
 }
 
-function mapped<From, To>(found: Lookup<From>, map: (value: From) => To): Lookup<To> {
+function mapLookup<From, To>(found: Lookup<From>, map: (value: From) => To): Lookup<To> {
   return found === undefined || 'error' in found ? found : { value: map(found.value) }
 }
 
 /** The webhook thread's copy of the secrets. */
 export class ReceivedSecrets implements SecretSource {
   private readonly keys = new Map<string, Lookup<readonly SigningKey[]>>()
-  private readonly credentials = new Map<string, Lookup<OpenCredential>>()
+  private readonly credentials = new Map<string, Lookup<DecryptedCredential>>()
 
-  learn(update: SecretUpdate): void {
+  applyUpdate(update: SecretUpdate): void {
     const { name } = update
     if (update.type === 'credential') remember(this.credentials, name, update.lookup)
     else {
-      const keys = mapped(update.lookup, (texts) => texts.map(parseSigningKey))
+      const keys = mapLookup(update.lookup, (texts) => texts.map(parseSigningKey))
       remember(this.keys, name, keys)
     }
   }
 
   signingKeys(namespace: string, id: string): readonly SigningKey[] | undefined {
-    return valueOf(this.keys.get(joinKey(namespace, id)))
+    return unwrapLookup(this.keys.get(joinKey(namespace, id)))
   }
 
-  credential(namespace: string, id: string): OpenCredential | undefined {
-    return valueOf(this.credentials.get(joinKey(namespace, id)))
+  credential(namespace: string, id: string): DecryptedCredential | undefined {
+    return unwrapLookup(this.credentials.get(joinKey(namespace, id)))
   }
 }
 
@@ -97,7 +97,7 @@ function remember<Value>(
   else known.set(name, lookup)
 }
 
-function valueOf<Value>(lookup: Lookup<Value>): Value | undefined {
+function unwrapLookup<Value>(lookup: Lookup<Value>): Value | undefined {
   if (lookup === undefined) return undefined
   if ('error' in lookup) throw new Error(lookup.error)
   return lookup.value

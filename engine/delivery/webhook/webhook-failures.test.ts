@@ -11,7 +11,7 @@ import { systemClock } from '#base/clock'
 import type { AttemptReport } from '../attempt.ts'
 import { SessionDeadline } from '../lease-deadline.ts'
 import {
-  attemptOn,
+  buildAttempt,
   closedPort,
   httpServer,
   listen,
@@ -38,7 +38,7 @@ test('refused, unknown and unresolved: never sent, to be tried again', async (t)
     ['https://slow.example/', /no name server answered for slow\.example:443 \(EAI_AGAIN\)/],
   ]
   for (const [url, error] of cases) {
-    const got = await report(executor, attemptOn(url))
+    const got = await report(executor, buildAttempt(url))
     assert.equal(got.outcome, 'FAILED_RETRYABLE', url)
     assert.match(got.error, /^never sent: /)
     assert.match(got.error, error)
@@ -51,7 +51,7 @@ test('a line before an origin that refuses all fails, one connection each', asyn
   const executor = testExecutor(t, { concurrency: 2_000, connectionsPerOrigin: 2 })
   const url = `http://127.0.0.1:${await closedPort()}/`
   const reports = await Promise.all(
-    Array.from({ length: 2_000 }, () => report(executor, attemptOn(url))),
+    Array.from({ length: 2_000 }, () => report(executor, buildAttempt(url))),
   )
   assert.ok(reports.every((one) => /^never sent: .*ECONNREFUSED/.test(one.error)))
   assert.equal(executor.inFlight, 0)
@@ -98,7 +98,7 @@ test('connections that end within the exchange: the outcome is unknown', async (
   })
   const executor = testExecutor(t, { connectionsPerOrigin: 1 })
   for (const [path, { error }] of Object.entries(answers)) {
-    const got = await report(executor, attemptOn(server.url.slice(0, -1) + path))
+    const got = await report(executor, buildAttempt(server.url.slice(0, -1) + path))
     assert.equal(got.outcome, 'BROKEN_OFF', `${path} ${got.error}`)
     assert.match(got.error, /^outcome unknown: /, path)
     assert.match(got.error, error, path)
@@ -130,7 +130,7 @@ test('a status that has come decides, whatever becomes of the body (DELIVERY-8)'
   for (const [status, outcome] of Object.entries(outcomes)) {
     for (const path of ['half/end', 'half/reset', 'chunk/end', 'half/hang']) {
       const url = `${server.url}${status}/${path}`
-      const got = await report(executor, attemptOn(url, { timeoutMs: 200 }))
+      const got = await report(executor, buildAttempt(url, { timeoutMs: 200 }))
       assert.deepEqual([got.status, got.outcome], [Number(status), outcome], `${url} ${got.error}`)
       assert.equal(Buffer.from(got.response).toString(), 'half', url)
       assert.equal(got.details?.truncated, true, url)
@@ -148,10 +148,10 @@ test('an idle connection closed meanwhile is not used; nothing is sent twice', a
     socket.write(okAnswer)
   })
   const executor = testExecutor(t, { connectionsPerOrigin: 1 })
-  await report(executor, attemptOn(server.url, { taskId: 'a' }))
+  await report(executor, buildAttempt(server.url, { taskId: 'a' }))
   first?.destroy()
   await server.quiet()
-  const got = await report(executor, attemptOn(server.url, { taskId: 'b' }))
+  const got = await report(executor, buildAttempt(server.url, { taskId: 'b' }))
   assert.equal(got.outcome, 'SUCCEEDED', got.error)
   assert.deepEqual(requests, ['a', 'b'])
 })
@@ -182,15 +182,15 @@ test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
     [`http://${place}/drip`, /^outcome unknown: no answer from .* within 80 ms$/],
   ]
   for (const [url, error] of cases) {
-    const got = await report(executor, attemptOn(url, { timeoutMs: 80 }))
+    const got = await report(executor, buildAttempt(url, { timeoutMs: 80 }))
     // What was never sent has no unknown outcome.
     const expected = got.error.startsWith('never sent') ? 'FAILED_RETRYABLE' : 'TIMED_OUT'
     assert.equal(got.outcome, expected, url)
     assert.match(got.error, error)
     assert.ok(got.endedAtMs >= got.startedAtMs)
   }
-  const held = report(executor, attemptOn(`http://${place}/head`, { timeoutMs: 1_000 }))
-  const late = await report(executor, attemptOn(`http://${place}/head`, { timeoutMs: 80 }))
+  const held = report(executor, buildAttempt(`http://${place}/head`, { timeoutMs: 1_000 }))
+  const late = await report(executor, buildAttempt(`http://${place}/head`, { timeoutMs: 80 }))
   assert.equal(late.outcome, 'NOT_SENT')
   assert.match(
     late.error,
@@ -220,8 +220,8 @@ test('the time of an attempt begins with its connection', async (t) => {
     resolve: () => {},
   })
   const firstThere = arrival()
-  const first = report(executor, attemptOn(server.url, { timeoutMs: 10_000 }))
-  const second = report(executor, attemptOn(server.url, { timeoutMs: 1_000 }))
+  const first = report(executor, buildAttempt(server.url, { timeoutMs: 10_000 }))
+  const second = report(executor, buildAttempt(server.url, { timeoutMs: 1_000 }))
   await firstThere
   nowMs = 900
   const secondThere = arrival()
@@ -230,7 +230,7 @@ test('the time of an attempt begins with its connection', async (t) => {
   await secondThere
   // The attempt's deadline is at 1,900 ms. A second attempt times out earlier, which proves that
   // deadlines were checked.
-  const witness = report(executor, attemptOn('http://silence.example/', { timeoutMs: 500 }))
+  const witness = report(executor, buildAttempt('http://silence.example/', { timeoutMs: 500 }))
   nowMs = 1_899
   assert.equal((await witness).outcome, 'FAILED_RETRYABLE')
   assert.equal(executor.inFlight, 1)
@@ -256,17 +256,17 @@ test('TLS: trusted, not trusted, for another name', async (t) => {
   const trusting = testExecutor(t, { certificateAuthority: certificate, resolve: resolve as never })
   const good = `https://receiver.example:${server.port}/`
   const reports = await Promise.all(
-    Array.from({ length: 20 }, () => report(trusting, attemptOn(good))),
+    Array.from({ length: 20 }, () => report(trusting, buildAttempt(good))),
   )
   assert.deepEqual(
     [...new Set(reports.map((one) => `${one.outcome} ${one.error}`))],
     ['SUCCEEDED '],
   )
-  const other = await report(trusting, attemptOn(`https://other.example:${server.port}/`))
+  const other = await report(trusting, buildAttempt(`https://other.example:${server.port}/`))
   assert.equal(other.outcome, 'FAILED_RETRYABLE')
   assert.match(other.error, /^never sent: .*TLS.*other\.example:.*ERR_TLS_CERT_ALTNAME_INVALID/)
   const strict = testExecutor(t, { resolve: resolve as never })
-  const stranger = await report(strict, attemptOn(good))
+  const stranger = await report(strict, buildAttempt(good))
   assert.equal(stranger.outcome, 'FAILED_RETRYABLE')
   assert.match(
     stranger.error,
@@ -287,7 +287,7 @@ test('stop waits for what ends in time, cuts off the rest, and starts nothing mo
   const executor = testExecutor(t, { connectionsPerOrigin: 3, resolve: () => {} })
   const told: AttemptReport[] = []
   const start = (url: string): void => {
-    executor.start(attemptOn(url), (one) => told.push(one))
+    executor.start(buildAttempt(url), (one) => told.push(one))
   }
   start(`${server.url}soon`)
   start(`${server.url}never`)
@@ -298,7 +298,7 @@ test('stop waits for what ends in time, cuts off the rest, and starts nothing mo
   const stopped = executor.stop(500)
   nowStopping()
   assert.equal(executor.room, 0)
-  const refused = await report(executor, attemptOn(server.url))
+  const refused = await report(executor, buildAttempt(server.url))
   assert.deepEqual([refused.outcome, refused.error], ['NOT_SENT', 'never sent: the node stops'])
   await stopped
   assert.deepEqual(told.map((one) => `${one.outcome} ${one.error.split(':')[0] ?? ''}`).sort(), [
@@ -328,10 +328,10 @@ test('a connection that comes after the deadline carries nothing', async (t) => 
     },
   })
   const url = `http://late.example:${server.port}/`
-  const got = await report(executor, attemptOn(url, { timeoutMs: 60 }))
+  const got = await report(executor, buildAttempt(url, { timeoutMs: 60 }))
   assert.match(got.error, /^never sent: no connection/)
   assert.equal(executor.connectionCount, 1, 'its connection still counts (DELIVERY-3)')
-  const next = report(executor, attemptOn(url, { taskId: 'next' }))
+  const next = report(executor, buildAttempt(url, { taskId: 'next' }))
   answer()
   assert.equal((await next).outcome, 'SUCCEEDED')
   assert.equal(requests.length, 1)
@@ -343,7 +343,7 @@ test('stop gives up connections that are being opened', async (t) => {
   const { promise: greeted, resolve } = Promise.withResolvers<void>()
   const server = await rawServer(t, () => resolve())
   const executor = testExecutor(t)
-  const reported = report(executor, attemptOn(`https://127.0.0.1:${server.port}/`))
+  const reported = report(executor, buildAttempt(`https://127.0.0.1:${server.port}/`))
   await greeted
   await executor.stop(0)
   assert.match((await reported).error, /^never sent: cut off, since the node stops/)
@@ -362,11 +362,11 @@ test('what is over the limit is refused by the name of the limit', async (t) => 
   const server = await rawServer(t, () => {})
   const executor = testExecutor(t, { concurrency: 2 })
   const told: AttemptReport[] = []
-  executor.start(attemptOn(server.url), (one) => told.push(one))
+  executor.start(buildAttempt(server.url), (one) => told.push(one))
   assert.equal(executor.room, 1)
-  executor.start(attemptOn(server.url), (one) => told.push(one))
+  executor.start(buildAttempt(server.url), (one) => told.push(one))
   assert.equal(executor.room, 0)
-  const third = await report(executor, attemptOn(server.url))
+  const third = await report(executor, buildAttempt(server.url))
   assert.equal(third.outcome, 'NOT_SENT')
   assert.match(third.error, /^never sent: .*webhook\.concurrency, 2/)
   assert.equal(executor.inFlight, 2)
@@ -384,7 +384,7 @@ test('what is no longer trusted is not sent: in the line, on any connection', as
   const trusted = new SessionDeadline()
   trusted.extend(0, Number.MAX_SAFE_INTEGER / 1_000)
   const attempt = (taskId: string, session: SessionDeadline): Promise<AttemptReport> =>
-    report(executor, { ...attemptOn(server.url), taskId, trust: session.lease() })
+    report(executor, { ...buildAttempt(server.url), taskId, trust: session.lease() })
   const reports = await Promise.all([
     attempt('never-new', new SessionDeadline()),
     attempt('sent-first', trusted),
@@ -406,7 +406,7 @@ test('a report never comes within start', async (t) => {
   const executor = testExecutor(t)
   let isWithin = true
   const reported = new Promise<boolean>((resolve) => {
-    executor.start(attemptOn('ftp://x/'), () => resolve(isWithin))
+    executor.start(buildAttempt('ftp://x/'), () => resolve(isWithin))
   })
   isWithin = false
   assert.equal(await reported, false)
@@ -421,6 +421,6 @@ test('an answer that came while the process stood still counts', async (t) => {
     stalledMs = 120_000
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100)
   })
-  const { outcome } = await report(testExecutor(t, { clock }), attemptOn(server.url))
+  const { outcome } = await report(testExecutor(t, { clock }), buildAttempt(server.url))
   assert.equal(outcome, 'SUCCEEDED')
 })

@@ -11,13 +11,13 @@ import { test, type TestContext } from 'node:test'
 import type { TLSSocket } from 'node:tls'
 import type {
   CredentialMaterial,
-  OpenCredential,
+  DecryptedCredential,
   SecretSource,
 } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey } from '#engine/catalog/secrets/signing-key'
 import type { WebhookRequest } from '../attempt.ts'
 import type { Resolve } from '../resolver.ts'
-import { attemptOn, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
+import { buildAttempt, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
 
 const key = Buffer.alloc(32, 7)
 const signing = parseSigningKey(`whsec_${key.toString('base64')}`)
@@ -25,7 +25,7 @@ const pem = (name: string): string =>
   readFileSync(join(import.meta.dirname, 'testdata', `${name}.pem`), 'utf8')
 
 function secretsOf(
-  credentials: Readonly<Record<string, OpenCredential>>,
+  credentials: Readonly<Record<string, DecryptedCredential>>,
   keys: Readonly<Record<string, typeof signing>> = {},
 ): SecretSource {
   return {
@@ -34,7 +34,7 @@ function secretsOf(
   }
 }
 
-const open = (material: CredentialMaterial, ...allowedHosts: string[]): OpenCredential => ({
+const open = (material: CredentialMaterial, ...allowedHosts: string[]): DecryptedCredential => ({
   allowedHosts,
   material,
 })
@@ -58,7 +58,7 @@ test('requests are signed by the secret they name, or by `default`, or not at al
   const { server, seen } = await recorder(t)
   const send = async (secrets: SecretSource, webhook: Partial<WebhookRequest>) => {
     const executor = testExecutor(t, { secrets })
-    return report(executor, attemptOn(server.url, { taskId: 'a.b', webhook }))
+    return report(executor, buildAttempt(server.url, { taskId: 'a.b', webhook }))
   }
   const secrets = secretsOf({}, { default: signing, other: signing })
   for (const webhook of [{}, { signingSecret: 'other' }]) await send(secrets, webhook)
@@ -94,7 +94,7 @@ test('a credential is a header, in place of the user’s own of that name', asyn
     const headers = { Authorization: 'mine', 'x-api-key': 'mine' }
     const { error } = await report(
       executor,
-      attemptOn(server.url, { webhook: { credential, headers } }),
+      buildAttempt(server.url, { webhook: { credential, headers } }),
     )
     assert.equal(error, '')
   }
@@ -136,7 +136,7 @@ test('a credential that must not go there, or does not open, is not sent (EGRESS
     const executor = testExecutor(t, { secrets: source })
     const { outcome, details, error } = await report(
       executor,
-      attemptOn(server.url, { webhook: { credential } }),
+      buildAttempt(server.url, { webhook: { credential } }),
     )
     assert.deepEqual([outcome, details?.kind], ['FAILED_RETRYABLE', 'CONFIGURATION'])
     assert.match(error, reason)
@@ -161,7 +161,7 @@ test('a client certificate is shown on connections of its own', async (t) => {
   const executor = testExecutor(t, { secrets, certificateAuthority: secure.cert, resolve })
   const url = `https://receiver.example:${port}/`
   for (const credential of ['mine', '', 'mine']) {
-    assert.equal((await report(executor, attemptOn(url, { webhook: { credential } }))).error, '')
+    assert.equal((await report(executor, buildAttempt(url, { webhook: { credential } }))).error, '')
   }
   assert.equal(typeof shown[0], 'string')
   assert.deepEqual(shown, [shown[0], undefined, shown[0]])
@@ -207,7 +207,7 @@ test('a token is fetched once for many, and once more after a 401', async (t) =>
     request.resume().on('end', () => response.end())
   })
   const executor = testExecutor(t, { secrets, certificateAuthority: secure.cert, resolve })
-  const send = () => report(executor, attemptOn(server.url, { webhook: { credential: 'mine' } }))
+  const send = () => report(executor, buildAttempt(server.url, { webhook: { credential: 'mine' } }))
   const reports = await Promise.all([send(), send(), send()])
   assert.deepEqual(
     reports.map(({ status }) => status),
@@ -236,7 +236,7 @@ test('a receiver that refuses every token is asked twice, and no more', async (t
     response.end()
   })
   const executor = testExecutor(t, { secrets, certificateAuthority: secure.cert, resolve })
-  const attempt = attemptOn(server.url, { webhook: { credential: 'mine' } })
+  const attempt = buildAttempt(server.url, { webhook: { credential: 'mine' } })
   assert.equal((await report(executor, attempt)).status, 401)
   assert.equal(requests, 2)
 })
@@ -247,7 +247,7 @@ test('a server that gives no token is named, and its secret is not', async (t) =
   const executor = testExecutor(t, { secrets, certificateAuthority: secure.cert, resolve })
   const { outcome, details, error } = await report(
     executor,
-    attemptOn(server.url, { webhook: { credential: 'mine' } }),
+    buildAttempt(server.url, { webhook: { credential: 'mine' } }),
   )
   assert.deepEqual([outcome, details?.kind], ['FAILED_RETRYABLE', 'CONFIGURATION'])
   assert.match(error, /never sent: no token from receiver\.example:\d+: .*invalid_client/)

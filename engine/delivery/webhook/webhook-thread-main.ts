@@ -10,12 +10,12 @@ import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { RunningAttempt } from '../attempt.ts'
 import { type LeaseDeadline, SessionDeadline } from '../lease-deadline.ts'
 import {
-  attemptOfFields,
+  fromStartFields,
   type FromThread,
   type Order,
   pack,
   type ReportFields,
-  reportFieldsOf,
+  toReportFields,
   type StartFields,
   type ThreadOptions,
   type ToThread,
@@ -76,7 +76,7 @@ port.on('message', (message: ToThread) => {
   const { orders, deadlines: newDeadlines, secrets: updates, stopWithinMs } = message
   wallZeroMs = message.wallZeroMs
   for (const [number, shared] of newDeadlines) deadlines.set(number, new SessionDeadline(shared))
-  for (const update of updates) secrets.learn(update)
+  for (const update of updates) secrets.applyUpdate(update)
   for (const order of unpack<Order>(orders)) {
     if (order.length === 2) running.get(order[0])?.cut(order[1])
     else start(order)
@@ -103,9 +103,9 @@ function start(fields: StartFields): void {
   const [run] = fields
   running.set(
     run,
-    executor.start(attemptOfFields(fields, deadlineOf(fields)), (report) => {
+    executor.start(fromStartFields(fields, deadlineOf(fields)), (report) => {
       running.delete(run)
-      reports.push(reportFieldsOf(run, report))
+      reports.push(toReportFields(run, report))
       if (running.size === 0) emitReports(false)
       else gathering ??= setTimeout(emitReports, gatherMs, false)
     }),

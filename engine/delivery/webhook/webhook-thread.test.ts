@@ -6,20 +6,20 @@ import type { IncomingMessage } from 'node:http'
 import test, { type TestContext } from 'node:test'
 import { defined } from '#base/assert'
 import { type Clock, systemClock } from '#base/clock'
-import type { OpenCredential, SecretSource } from '#engine/catalog/secrets/secret-source'
+import type { DecryptedCredential, SecretSource } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey, type SigningKey } from '#engine/catalog/secrets/signing-key'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { AttemptReport, StoredWebhookAttempt, WebhookAttempt } from '../attempt.ts'
 import { SessionDeadline } from '../lease-deadline.ts'
 import {
-  attemptOn as plainAttemptOn,
+  buildAttempt as plainAttemptOn,
   httpServer,
   report,
   type TestServer,
   until,
 } from '../testing/test-servers.ts'
-import { attemptOfFields, startFieldsOf } from './thread-messages.ts'
+import { fromStartFields, toStartFields } from './thread-messages.ts'
 import { WebhookThread } from './webhook-thread.ts'
 
 const noSecrets: SecretSource = { signingKeys: () => undefined, credential: () => undefined }
@@ -162,7 +162,7 @@ test('what is cut off before it was sent never leaves', async (t) => {
 test('secrets are those of now: changed, removed, not to be opened', async (t) => {
   const server = await receiver(t)
   let keys: readonly SigningKey[] | undefined
-  let credential: OpenCredential | undefined
+  let credential: DecryptedCredential | undefined
   const secrets: SecretSource = {
     signingKeys: () => keys,
     credential: (_, id) => {
@@ -242,7 +242,7 @@ test('a thread that stops reports everything, and takes nothing more', async (t)
 test("the message to the thread has the host's limit of connections (DELIVERY-3)", () => {
   for (const connectionsMax of [5, undefined]) {
     const attempt = attemptOn('http://receiver/', { connectionsMax })
-    const fields = startFieldsOf(attempt, { run: 1, trust: 0 })
-    assert.equal(attemptOfFields(fields, undefined).connectionsMax, connectionsMax)
+    const fields = toStartFields(attempt, { run: 1, trust: 0 })
+    assert.equal(fromStartFields(fields, undefined).connectionsMax, connectionsMax)
   }
 })

@@ -21,9 +21,9 @@ import {
   type Order,
   pack,
   type ReportFields,
-  reportOfFields,
+  fromReportFields,
   type SecretUpdate,
-  startFieldsOf,
+  toStartFields,
   type ThreadOptions,
   type ToThread,
   unpack,
@@ -96,16 +96,19 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   start(attempt: StoredWebhookAttempt, done: Done): RunningAttempt {
     const run = ++this.lastRun
     if (this.state !== 'RUNS') {
-      queueMicrotask(() => done(this.notSent()))
+      queueMicrotask(() => done(this.buildNotSentReport()))
       return { cut: () => {} }
     }
     this.running.set(run, done)
-    if (!isAlike(attempt, this.previous)) this.secrets.push(...this.updates.of(attempt))
+    if (!usesSameSecrets(attempt, this.previous))
+      this.secrets.push(...this.updates.collectUpdates(attempt))
     this.previous = attempt
-    this.order(startFieldsOf(attempt, { run, trust: this.numberOf(attempt.trust?.session) }))
+    this.queueOrder(
+      toStartFields(attempt, { run, trust: this.registerDeadline(attempt.trust?.session) }),
+    )
     return {
       cut: (why) => {
-        if (this.running.has(run)) this.order([run, why])
+        if (this.running.has(run)) this.queueOrder([run, why])
       },
     }
   }
@@ -120,7 +123,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
    * Returns the number of a session deadline, and queues a new deadline to be sent to the thread.
    * Returns 0 if there is no deadline.
    */
-  private numberOf(trust: SessionDeadline | undefined): number {
+  private registerDeadline(trust: SessionDeadline | undefined): number {
     if (trust === undefined) return 0
     const known = this.deadlineNumbers.get(trust)
     if (known !== undefined) return known
@@ -130,7 +133,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     return number
   }
 
-  private order(order: Order): void {
+  private queueOrder(order: Order): void {
     // Attempts that start in the same turn share one message. A single log entry can grant hundreds
     // of leases.
     if (this.orders.push(order) === 1) queueMicrotask(this.flush)
@@ -156,7 +159,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
       const done = this.running.get(run)
       assert(done !== undefined, 'an attempt is reported once (DELIVERY-1)')
       this.running.delete(run)
-      done(reportOfFields(fields))
+      done(fromReportFields(fields))
     }
     if (!isStopped) return
     assert(this.running.size === 0, 'a thread that stopped has reported everything (DELIVERY-1)')
@@ -164,7 +167,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.ended.resolve()
   }
 
-  private notSent(): AttemptReport {
+  private buildNotSentReport(): AttemptReport {
     const nowMs = this.clock.wallMs()
     const error = 'never sent: the node stops'
     const head = { outcome: 'NOT_SENT', status: 0, error } as const
@@ -187,7 +190,10 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
  * Returns whether two attempts have the same target and namespace, and therefore use the same
  * secrets.
  */
-function isAlike(one: StoredWebhookAttempt, other: StoredWebhookAttempt | undefined): boolean {
+function usesSameSecrets(
+  one: StoredWebhookAttempt,
+  other: StoredWebhookAttempt | undefined,
+): boolean {
   const isSameTarget = one.webhook.encodedTarget === other?.webhook.encodedTarget
   return isSameTarget && one.namespace === other.namespace
 }

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import type { IncomingHttpHeaders } from 'node:http'
 import test from 'node:test'
 import {
-  attemptOn,
+  buildAttempt,
   httpServer,
   rawServer,
   report,
@@ -30,7 +30,7 @@ test('the request is the one of the attempt', async (t) => {
   const url = `${server.url}a%20b/ü?q=1&r=a b#fragment`
   const { outcome, status, error, response, startedAtMs, endedAtMs, retryAfterMs } = await report(
     executor,
-    attemptOn(url, {
+    buildAttempt(url, {
       taskId: 'order-5',
       webhook: { method: 'PUT', headers: { 'X-Tenant': 'acme' } },
     }),
@@ -63,7 +63,7 @@ test('all methods, with and without a body', async (t) => {
   for (const method of ['POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD']) {
     const { outcome, error } = await report(
       executor,
-      attemptOn(server.url, { webhook: { method, ...bare } }),
+      buildAttempt(server.url, { webhook: { method, ...bare } }),
     )
     assert.equal(outcome, 'SUCCEEDED', `${method} ${error}`)
   }
@@ -101,7 +101,7 @@ test('answers, from the wire to the report', async (t) => {
     ['200|Webhook-NonRetryable|true', 'SUCCEEDED', 0, /^$/],
   ]
   for (const [answer, outcome, waitMs, error] of cases) {
-    const got = await report(executor, attemptOn(server.url + encodeURIComponent(answer)))
+    const got = await report(executor, buildAttempt(server.url + encodeURIComponent(answer)))
     assert.equal(got.outcome, outcome, answer)
     assert.equal(got.status, Number(answer.slice(0, 3)), answer)
     assert.equal(got.retryAfterMs, waitMs, answer)
@@ -116,7 +116,7 @@ test('a redirect is not followed', async (t) => {
     response.writeHead(307, { location: target.url })
     response.end()
   })
-  const { outcome } = await report(testExecutor(t), attemptOn(server.url))
+  const { outcome } = await report(testExecutor(t), buildAttempt(server.url))
   assert.equal(outcome, 'FAILED_RETRYABLE')
   assert.equal(target.accepted(), 0)
 })
@@ -134,18 +134,18 @@ test('URLs and requests that can not be sent are refused for good', async (t) =>
     'http://127.0.0.1:99999/': /can not be parsed/,
   }
   for (const [url, error] of Object.entries(urls)) {
-    const got = await report(executor, attemptOn(url))
+    const got = await report(executor, buildAttempt(url))
     assert.equal(got.outcome, 'FAILED_PERMANENT', url)
     assert.match(got.error, error)
     assert.match(got.error, /^never sent: /)
     assert.ok(!got.error.includes('secret'))
   }
   const smuggled = { headers: { 'x-a': 'b\r\ncontent-length: 0\r\n\r\nPOST /evil HTTP/1.1' } }
-  const got = await report(executor, attemptOn(server.url, { webhook: smuggled }))
+  const got = await report(executor, buildAttempt(server.url, { webhook: smuggled }))
   assert.equal(got.outcome, 'FAILED_PERMANENT')
   const line = await report(
     executor,
-    attemptOn(server.url, { webhook: { method: 'POST / HTTP/1.1\r\nx:' } }),
+    buildAttempt(server.url, { webhook: { method: 'POST / HTTP/1.1\r\nx:' } }),
   )
   assert.equal(line.outcome, 'FAILED_PERMANENT')
   assert.match(line.error, /^never sent: the request can not be made/)
@@ -170,12 +170,12 @@ test('a long answer is kept in part; an endless one is cut', async (t) => {
     more()
   })
   const executor = testExecutor(t)
-  const long = await report(executor, attemptOn(`${server.url}long`))
+  const long = await report(executor, buildAttempt(`${server.url}long`))
   assert.equal(long.outcome, 'SUCCEEDED')
   assert.equal(long.response.length, 1_024)
   assert.equal(long.details?.truncated, true)
   assert.equal(Buffer.from(long.response.subarray(0, 10)).toString(), '0123456789')
-  const endless = await report(executor, attemptOn(`${server.url}endless`))
+  const endless = await report(executor, buildAttempt(`${server.url}endless`))
   assert.deepEqual([endless.outcome, endless.status, endless.error], ['SUCCEEDED', 200, ''])
   assert.equal(endless.response.length, 1_024)
   await server.quiet()
@@ -205,7 +205,7 @@ test('answers in pieces, chunked, after a hint, and until the end of the connect
   const executor = testExecutor(t)
   const bodies = { '/hint': 'ok', '/chunked': 'abcde', '/end': 'until the end', '/old': 'old' }
   for (const [path, body] of Object.entries(bodies)) {
-    const got = await report(executor, attemptOn(server.url.slice(0, -1) + path))
+    const got = await report(executor, buildAttempt(server.url.slice(0, -1) + path))
     assert.equal(got.outcome, 'SUCCEEDED', `${path} ${got.error}`)
     assert.equal(got.status, path === '/hint' ? 201 : 200)
     assert.equal(Buffer.from(got.response).toString(), body)
@@ -227,11 +227,11 @@ test('connections are used again, and never more than allowed to an origin', asy
     })
   })
   const executor = testExecutor(t, { concurrency: 200, connectionsPerOrigin: 4 })
-  for (let i = 0; i < 20; i++) await report(executor, attemptOn(server.url))
+  for (let i = 0; i < 20; i++) await report(executor, buildAttempt(server.url))
   assert.equal(server.accepted(), 1)
   const reports = await Promise.all(
     Array.from({ length: 200 }, (_, i) =>
-      report(executor, attemptOn(server.url, { taskId: `t${i}` })),
+      report(executor, buildAttempt(server.url, { taskId: `t${i}` })),
     ),
   )
   assert.ok(reports.every((one) => one.outcome === 'SUCCEEDED'))
@@ -252,15 +252,15 @@ test('idle connections are bounded over all origins; the oldest is closed', asyn
       process.nextTick(resolved, null, [{ address: '127.0.0.1', family: 4 }]),
   })
   for (let i = 0; i < 10; i++) {
-    const { outcome } = await report(executor, attemptOn(`http://host-${i}.example:${port}/`))
+    const { outcome } = await report(executor, buildAttempt(`http://host-${i}.example:${port}/`))
     assert.equal(outcome, 'SUCCEEDED')
   }
   await Promise.resolve()
   assert.equal(executor.connectionCount, 2)
   assert.equal(executor.originCount, 2)
-  await report(executor, attemptOn(`http://host-9.example:${port}/`))
+  await report(executor, buildAttempt(`http://host-9.example:${port}/`))
   assert.equal(server.accepted(), 10, 'the youngest is still there')
-  await report(executor, attemptOn(`http://host-0.example:${port}/`))
+  await report(executor, buildAttempt(`http://host-0.example:${port}/`))
   assert.equal(server.accepted(), 11, 'the oldest is not')
 })
 
@@ -273,7 +273,7 @@ test('a connection that the receiver closes is forgotten', async (t) => {
   })
   const executor = testExecutor(t, { connectionsPerOrigin: 2, concurrency: 20 })
   const reports = await Promise.all(
-    Array.from({ length: 20 }, () => report(executor, attemptOn(server.url))),
+    Array.from({ length: 20 }, () => report(executor, buildAttempt(server.url))),
   )
   assert.ok(reports.every((one) => one.outcome === 'SUCCEEDED'))
   await until(() => executor.originCount === 0 && executor.connectionCount === 0)

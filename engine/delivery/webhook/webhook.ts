@@ -1,7 +1,7 @@
 // The webhook executor: sends attempts by HTTP and reports their outcomes.
 
 import type { Clock } from '#base/clock'
-import { followingGuard } from '../address-guard.ts'
+import { createReloadingGuard } from '../address-guard.ts'
 import type {
   AttemptReport,
   Executor,
@@ -35,7 +35,7 @@ export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
 
 const idleConnectionsDefault = 2_048
 /** With less time left, a second request after a 401 is not worth sending. */
-const secondMsMin = 100
+const retryTimeoutMsMin = 100
 
 /** Throws if one of `allowNetworks` is not valid. */
 export function createWebhookExecutor(options: WebhookExecutorOptions): WebhookExecutor {
@@ -53,7 +53,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   constructor(options: WebhookExecutorOptions) {
     const { clock, certificateAuthority, concurrency } = options
     this.allowNetworks = options.allowNetworks
-    const guard = followingGuard(() => this.allowNetworks)
+    const guard = createReloadingGuard(() => this.allowNetworks)
     this.clock = clock
     this.underWay = new InFlightAttempts({ max: concurrency, limit: 'webhook.concurrency', clock })
     this.prepare = createPreparer(options)
@@ -119,7 +119,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
       // Use half of the remaining time, because the request may wait as long for a connection as
       // for the response.
       const timeoutMs = Math.floor((endMs - this.clock.monotonicMs()) / 2)
-      if (report.status !== 401 || timeoutMs < secondMsMin) done(report)
+      if (report.status !== 401 || timeoutMs < retryTimeoutMsMin) done(report)
       else running = this.send(this.prepare(attempt), { ...attempt, timeoutMs }, done)
     })
     return { cut: (why) => running.cut(why) }
@@ -141,7 +141,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
 
   private awaitToken(delivery: Delivery, client: OauthClient): void {
     delivery.tokenHost = URL.parse(client.tokenUrl)?.host ?? client.tokenUrl
-    this.tokens.ask(client, (answer) => {
+    this.tokens.getToken(client, (answer) => {
       if (delivery.isReported) return
       if ('error' in answer) {
         delivery.fail('FAILED_RETRYABLE', `never sent: ${answer.error}`, 'CONFIGURATION')

@@ -14,7 +14,7 @@ const lineBytes = 32
 /**
  * Merges a progress report into the output. Returns `before` itself if the report has nothing new.
  */
-export function outputAfter(
+export function mergeOutput(
   before: AttemptOutput | undefined,
   { progress, output: sent = noOutput }: TouchedLease,
 ): AttemptOutput | undefined {
@@ -28,15 +28,15 @@ export function outputAfter(
     added.push({ ...line, number: last, message: cutText(line.message, limits.logLineCharsMax) })
   }
   if (added.length === 0 && done === old.done && total === old.total) return before
-  return { done, total, log: newestLines([...old.log, ...added], limits.logCharsMax) }
+  return { done, total, log: keepNewestLines([...old.log, ...added], limits.logCharsMax) }
 }
 
 /** Trims the log to the smaller limit that applies once a later attempt has ended. */
-export function withOlderLog(output: AttemptOutput): AttemptOutput {
-  return { ...output, log: newestLines(output.log, limits.olderLogCharsMax) }
+export function trimOlderLog(output: AttemptOutput): AttemptOutput {
+  return { ...output, log: keepNewestLines(output.log, limits.olderLogCharsMax) }
 }
 
-export function newestLines(log: readonly LogLine[], charsMax: number): readonly LogLine[] {
+export function keepNewestLines(log: readonly LogLine[], charsMax: number): readonly LogLine[] {
   const newest = log.slice(-limits.logLinesMax)
   let chars = 0
   const dropped = newest.findLastIndex(({ message }) => (chars += message.length) > charsMax)

@@ -5,8 +5,8 @@
 //       end reason says so.
 
 import { assert } from '#base/assert'
-import { cutText, outputAfter, withOlderLog } from './attempt-output.ts'
-import { cancelIfBelowCancelled, editBarrier, settleWait } from '../groups/barriers.ts'
+import { cutText, mergeOutput, trimOlderLog } from './attempt-output.ts'
+import { cancelIfAncestorCancelled, editBarrier, endWaitIfComplete } from '../groups/barriers.ts'
 import { notifyFailure } from '../tasks/callbacks.ts'
 import type {
   AttemptResult,
@@ -18,7 +18,7 @@ import type {
 } from '../command.ts'
 import { isCompletedBy, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failAbandonedGroups } from '../groups/open-groups.ts'
 import type { AttemptRecord, EndReason, Lease, TaskRecord } from '../records/records.ts'
@@ -46,7 +46,7 @@ export function completeAttempts(state: State, command: CompleteAttempts): Outco
 }
 
 export function touchLeases(state: State, command: TouchLeases): Outcome {
-  return applyReports(state, command.sessionId, command.items, touch)
+  return applyReports(state, command.sessionId, command.items, applyProgress)
 }
 
 /**
@@ -68,7 +68,7 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
       stale.push(position)
       continue
     }
-    const task = leasedTask(state, held.key)
+    const task = readLeasedTask(state, held.key)
     if (hasEnded(task)) {
       // The task was cancelled, and kept its lease while the handler was stopping. A result only
       // shows that the handler has now stopped, so the lease can end (LEASE-7).
@@ -82,7 +82,7 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
   return { ...ok(0), granted, stale }
 }
 
-function touch(state: State, task: LeasedRecord, touched: TouchedLease): void {
+function applyProgress(state: State, task: LeasedRecord, touched: TouchedLease): void {
   const { lease } = task
   if (touched.hasTimedOut === true && lease.overrun === 'ALLOWED') {
     const deadlineMs = lease.deadlineMs + limits.overrunMsMax
@@ -92,7 +92,7 @@ function touch(state: State, task: LeasedRecord, touched: TouchedLease): void {
   const { started, progress } = touched
   const starts = started && task.state === 'CLAIMED'
   const moves = progress !== undefined && progress !== lease.progress
-  const output = outputAfter(lease.output, touched)
+  const output = mergeOutput(lease.output, touched)
   // A repeated report changes nothing.
   if (!starts && !moves && output === lease.output) return
   changeTask(state, task, starts ? 'RUNNING' : task.state, (t) => {
@@ -109,7 +109,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
     handOver(state, task, lease, result)
     return
   }
-  const details = detailsOf(lease, result)
+  const details = buildAttemptDetails(lease, result)
   const attempt: { -readonly [K in keyof AttemptRecord]: AttemptRecord[K] } = {
     attempt: lease.attempt,
     token: lease.token,
@@ -124,7 +124,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
   }
   if (details !== undefined) attempt.details = details
   if (lease.worker !== undefined) attempt.worker = lease.worker
-  if (lease.progress || lease.output) Object.assign(attempt, keptOf(state, lease))
+  if (lease.progress || lease.output) Object.assign(attempt, pickHandlerOutput(state, lease))
   switch (outcome) {
     case 'SUCCEEDED':
       succeed(state, task, attempt)
@@ -137,13 +137,19 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       return
     case 'FAILED_RETRYABLE':
     case 'THROTTLED':
-      retryOrFail(state, task, attempt, decide(state, task, result, 'MAX_ATTEMPTS'))
+      retryOrFail(state, task, attempt, decideAfterFailure(state, task, result, 'MAX_ATTEMPTS'))
       return
     case 'TIMED_OUT':
     case 'BROKEN_OFF':
-      if (result.isInterrupted === true && follows(state, 'stopsAreFree')) {
-        resume(state, task, attempt, result.backoffMs)
-      } else retryOrFail(state, task, attempt, decide(state, task, result, 'OUTCOME_UNKNOWN'))
+      if (result.isInterrupted === true && isRuleActive(state, 'stopsAreFree')) {
+        retryInterrupted(state, task, attempt, result.backoffMs)
+      } else
+        retryOrFail(
+          state,
+          task,
+          attempt,
+          decideAfterFailure(state, task, result, 'OUTCOME_UNKNOWN'),
+        )
       return
     case 'NOT_SENT':
       release(state, task, attempt, { notBeforeMs: state.clockMs })
@@ -163,12 +169,12 @@ function completeLate(state: State, result: AttemptResult): void {
   // If the key now belongs to a new task, nothing matches: tokens are never reused (LEASE-2).
   const attempt = task?.attempts.find(({ token }) => token === result.token)
   if (task === undefined || attempt === undefined || !maySucceedLate(attempt)) return
-  if (!isCompletedBy(task, attempt) || cancelIfBelowCancelled(state, task)) {
+  if (!isCompletedBy(task, attempt) || cancelIfAncestorCancelled(state, task)) {
     recordLateSuccess(state, task, attempt)
     return
   }
   const { details: before, ...kept } = attempt
-  const details = detailsOf(before ?? { grantedAtMs: attempt.startedAtMs }, result)
+  const details = buildAttemptDetails(before ?? { grantedAtMs: attempt.startedAtMs }, result)
   succeed(state, task, {
     ...kept,
     ...(details && { details }),
@@ -182,7 +188,7 @@ function completeLate(state: State, result: AttemptResult): void {
 }
 
 function succeed(state: State, task: TaskRecord, attempt: AttemptRecord): void {
-  if (task.extra?.family?.started !== undefined) join(state, task, attempt)
+  if (task.extra?.family?.started !== undefined) waitForStartedChildren(state, task, attempt)
   else endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
 }
 
@@ -190,14 +196,14 @@ function succeed(state: State, task: TaskRecord, attempt: AttemptRecord): void {
  * Records the success of an attempt that started children. The task does not complete until those
  * children have finished.
  */
-function join(state: State, task: TaskRecord, attempt: AttemptRecord): void {
+function waitForStartedChildren(state: State, task: TaskRecord, attempt: AttemptRecord): void {
   changeTask(state, task, 'PENDING', (t) => {
-    withAttempt(t, attempt)
+    appendAttempt(t, attempt)
     t.lease = undefined
     editBarrier(t, 'started', { state: 'SEALED', sinceMs: nowMs(state) })
   })
   failAbandonedGroups(state, task, attempt.token)
-  settleWait(state, task)
+  endWaitIfComplete(state, task)
   // A later run of the task's schedule is replacing it, so it must not keep waiting.
   if (!hasEnded(task) && task.extra?.isReplaced === true && task.origin !== undefined) {
     changeTask(state, task, 'CANCELLED', (t) => markEnded(state, t, 'REPLACED'))
@@ -217,7 +223,11 @@ function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptR
 }
 
 /** Builds the result of an attempt whose receiver accepted it and never reported back (LEASE-6). */
-function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lease): AttemptResult {
+function buildUnreportedResult(
+  state: State,
+  task: TaskRecord,
+  { token, startedAtMs }: Lease,
+): AttemptResult {
   return {
     task: task.number,
     token,
@@ -228,7 +238,7 @@ function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lea
     startedAtMs: startedAtMs ?? 0,
     endedAtMs: state.atMs,
     retryAfterMs: 0,
-    jitter: jitterOf(task),
+    jitter: deriveJitter(task),
     details: { kind: 'TIMEOUT', errorType: '', contentType: '', truncated: false },
   }
 }
@@ -237,11 +247,11 @@ function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lea
  * Derives a backoff jitter from the task's number. The state machine has no source of randomness,
  * but tasks that fail together must not all retry at the same moment.
  */
-function jitterOf({ number }: TaskRecord): number {
+function deriveJitter({ number }: TaskRecord): number {
   return ((number % 65_536) * 40_503) % 65_536
 }
 
-function detailsOf(
+function buildAttemptDetails(
   lease: Pick<Lease, 'grantedAtMs'>,
   result: AttemptResult,
 ): AttemptRecord['details'] {
@@ -291,10 +301,12 @@ function release(
  */
 function awaitsFirstStart(state: State, { definition, attemptCount, extra }: TaskRecord): boolean {
   const isFirst = attemptCount === 1 && (extra?.snoozeCount ?? 0) === 0
-  return isFirst && definition.startDeadlineMs > 0 && follows(state, 'deadlinesOutlastReleases')
+  return (
+    isFirst && definition.startDeadlineMs > 0 && isRuleActive(state, 'deadlinesOutlastReleases')
+  )
 }
 
-function decide(
+function decideAfterFailure(
   state: State,
   task: TaskRecord,
   result: AttemptResult,
@@ -313,7 +325,7 @@ function decide(
  * because an election or a stall has kept its executor from reporting.
  */
 export function expireLease(state: State, key: string, spared?: SparedLeases): void {
-  const task = leasedTask(state, key)
+  const task = readLeasedTask(state, key)
   if (spared !== undefined && task.lease.token <= spared.token && spared.untilMs > state.clockMs) {
     extendLease(state, task, { ...task.lease, deadlineMs: spared.untilMs })
   } else loseLease(state, key)
@@ -324,22 +336,28 @@ export function expireLease(state: State, key: string, spared?: SparedLeases): v
  * unknown, unless the entry being applied also carries its success.
  */
 export function loseLease(state: State, key: string): void {
-  const task = leasedTask(state, key)
+  const task = readLeasedTask(state, key)
   const { lease } = task
-  const success = follows(state, 'successesPrecedeExpiry')
+  const success = isRuleActive(state, 'successesPrecedeExpiry')
     ? state.successes.find(task.number, lease)
     : undefined
   if (hasEnded(task)) dropLease(state, task)
   else if (success !== undefined) complete(state, task, success)
-  else if (lease.sessionId === noSession) complete(state, task, notReported(state, task, lease))
+  else if (lease.sessionId === noSession)
+    complete(state, task, buildUnreportedResult(state, task, lease))
   else {
-    const decision = afterUnknown(task, state.clockMs + waitAfterLossMs(state, task))
-    const error = follows(state, 'lossesAreExplained') ? lossText(lease) : ''
-    retryOrFail(state, task, { ...attemptEnded(state, lease, 'LEASE_EXPIRED'), error }, decision)
+    const decision = decideAfterUnknownOutcome(task, state.clockMs + waitAfterLossMs(state, task))
+    const error = isRuleActive(state, 'lossesAreExplained') ? describeLostLease(lease) : ''
+    retryOrFail(
+      state,
+      task,
+      { ...buildUnreportedAttempt(state, lease, 'LEASE_EXPIRED'), error },
+      decision,
+    )
   }
 }
 
-function lossText({ worker }: Lease): string {
+function describeLostLease({ worker }: Lease): string {
   const executor = worker === undefined ? 'node' : 'worker'
   return `outcome unknown: its ${executor} fell silent; it may have crashed, hung or been cut off`
 }
@@ -352,11 +370,11 @@ function lossText({ worker }: Lease): string {
 function waitAfterLossMs(state: State, task: LeasedRecord): number {
   const attempt = countedAttempts(task)
   const isAgain = attempt > 1 && task.attempts.at(-1)?.outcome === 'LEASE_EXPIRED'
-  if (!isAgain || task.lease.worker === undefined || !follows(state, 'lossesBackOff')) return 0
-  return backoffMs(task.definition.retry, { attempt, jitter: jitterOf(task), retryAfterMs: 0 })
+  if (!isAgain || task.lease.worker === undefined || !isRuleActive(state, 'lossesBackOff')) return 0
+  return backoffMs(task.definition.retry, { attempt, jitter: deriveJitter(task), retryAfterMs: 0 })
 }
 
-function afterUnknown(task: TaskRecord, notBeforeMs: number): RetryDecision {
+function decideAfterUnknownOutcome(task: TaskRecord, notBeforeMs: number): RetryDecision {
   const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'
   return isOnce ? { again: false, reason: 'OUTCOME_UNKNOWN' } : decideRetry(task, notBeforeMs)
 }
@@ -365,17 +383,22 @@ function afterUnknown(task: TaskRecord, notBeforeMs: number): RetryDecision {
  * Retries an attempt that was interrupted because its node or worker was shutting down. The attempt
  * is recorded, but does not count against the retry policy.
  */
-function resume(state: State, task: TaskRecord, attempt: AttemptRecord, waitMs = 0): void {
+function retryInterrupted(
+  state: State,
+  task: TaskRecord,
+  attempt: AttemptRecord,
+  waitMs = 0,
+): void {
   const uncounted = { attemptsBefore: (task.extra?.attemptsBefore ?? 0) + 1 }
   const excused = { ...task }
   addExtra(excused, uncounted)
-  const decision = afterUnknown(excused, state.clockMs + waitMs)
+  const decision = decideAfterUnknownOutcome(excused, state.clockMs + waitMs)
   if (!decision.again || task.extra?.isReplaced === true) {
     retryOrFail(state, task, attempt, decision)
     return
   }
   changeTask(state, task, 'RETRYING', (t) => {
-    awaitRetry(t, attempt, decision.atMs)
+    scheduleRetry(t, attempt, decision.atMs)
     addExtra(t, uncounted)
   })
 }
@@ -394,15 +417,15 @@ function retryOrFail(
     endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
     return
   }
-  changeTask(state, task, 'RETRYING', (t) => awaitRetry(t, attempt, decision.atMs))
+  changeTask(state, task, 'RETRYING', (t) => scheduleRetry(t, attempt, decision.atMs))
   notifyFailure(state, task)
 }
 
 /** Records the attempt, drops the lease and sets the retry time. Call it inside `changeTask`. */
-function awaitRetry(task: TaskRecord, attempt: AttemptRecord, atMs: number): void {
+function scheduleRetry(task: TaskRecord, attempt: AttemptRecord, atMs: number): void {
   const { details } = attempt
   const timed = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
-  withAttempt(task, timed === undefined ? attempt : { ...attempt, details: timed })
+  appendAttempt(task, timed === undefined ? attempt : { ...attempt, details: timed })
   task.lease = undefined
   task.nextAttemptAtMs = atMs
 }
@@ -419,7 +442,7 @@ const replaced: AttemptEnd = { to: 'CANCELLED', reason: 'REPLACED' }
 
 function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
   changeTask(state, task, end.to, (t) => {
-    withAttempt(t, attempt)
+    appendAttempt(t, attempt)
     t.lease = undefined
     markEnded(state, t, end.reason)
   })
@@ -428,7 +451,11 @@ function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end:
 }
 
 /** Builds the record of an attempt that ended without a reported result. */
-export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome): AttemptRecord {
+export function buildUnreportedAttempt(
+  state: State,
+  lease: Lease,
+  outcome: AttemptOutcome,
+): AttemptRecord {
   return {
     attempt: lease.attempt,
     token: lease.token,
@@ -441,19 +468,19 @@ export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome
     error: '',
     response: new Uint8Array(0),
     ...(lease.worker === undefined ? {} : { worker: lease.worker }),
-    ...keptOf(state, lease),
+    ...pickHandlerOutput(state, lease),
   }
 }
 
 /** Returns the handler's progress and output, which the attempt's record keeps for any outcome. */
-function keptOf(state: State, lease: Lease): Pick<AttemptRecord, 'progress' | 'output'> {
+function pickHandlerOutput(state: State, lease: Lease): Pick<AttemptRecord, 'progress' | 'output'> {
   const { progress, output } = lease
-  const keepsProgress = Boolean(progress) && follows(state, 'attemptsKeepProgress')
+  const keepsProgress = Boolean(progress) && isRuleActive(state, 'attemptsKeepProgress')
   return { ...(keepsProgress && { progress }), ...(output && { output }) }
 }
 
 /** Appends an attempt to the task's bounded history. Call it inside `changeTask`. */
-export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
+export function appendAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   const { attempts } = task
   const last = attempts.at(-1)
   if (last === undefined) task.attempts = [attempt]
@@ -461,21 +488,21 @@ export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   else if (attempt.lateSuccessAtMs !== undefined)
     task.attempts = [...attempts.slice(0, -1), attempt]
   else {
-    const all = [...attempts.slice(0, -1), asOlder(last), attempt]
+    const all = [...attempts.slice(0, -1), trimOlderAttempt(last), attempt]
     task.attempts = all.slice(-limits.attemptsKeptMax)
   }
 }
 
 /** Truncates an attempt's response and log. Only the last attempt keeps them in full. */
-function asOlder(attempt: AttemptRecord): AttemptRecord {
+function trimOlderAttempt(attempt: AttemptRecord): AttemptRecord {
   const response = cutBytes(attempt.response, limits.olderResponseBytesMax)
   const cut = response === attempt.response ? attempt : { ...attempt, response }
-  return attempt.output === undefined ? cut : { ...cut, output: withOlderLog(attempt.output) }
+  return attempt.output === undefined ? cut : { ...cut, output: trimOlderLog(attempt.output) }
 }
 
 type LeasedRecord = TaskRecord & { readonly lease: Lease }
 
-function leasedTask(state: State, key: string): LeasedRecord {
+function readLeasedTask(state: State, key: string): LeasedRecord {
   const task = state.tasks.read(key)
   assert(task?.lease !== undefined, 'LEASE-5: an indexed lease is in its task', () => key)
   return task as LeasedRecord

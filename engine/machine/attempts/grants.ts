@@ -5,26 +5,26 @@
 
 import { assert } from '#base/assert'
 import { cutText } from './attempt-output.ts'
-import { cancelIfBelowCancelled } from '../groups/barriers.ts'
+import { cancelIfAncestorCancelled } from '../groups/barriers.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from '../command.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failIfInDoubt } from '../tasks/lost-period.ts'
 import { isOutOfTurn } from '../dispatch/ordering-waits.ts'
 import { requeue } from '../dispatch/queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
-import { liveSession } from './sessions.ts'
+import { findLiveSession } from './sessions.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from '../state.ts'
-import { ageBeginsMs, isReady, isTooOld, missedStart } from '../tasks/task-rules.ts'
+import { ageBeginsMs, isReady, isTooOld, hasMissedStartDeadline } from '../tasks/task-rules.ts'
 
 export function grantLeases(state: State, command: GrantLeases): Outcome {
-  const session = liveSession(state, command.sessionId)
+  const session = findLiveSession(state, command.sessionId)
   const granted: number[] = []
   command.keys.forEach((key, position) => {
     // A successful grant has already removed the key from the ready queue, so only a refused key
     // needs cleaning up.
     if (session !== undefined && tryGrant(state, key, session, command)) granted.push(position)
-    else settleTaken(state, key)
+    else releaseTakenKey(state, key)
   })
   if (session === undefined) return { ok: false, code: 'SESSION_NOT_FOUND', version: 0 }
   return { ...ok(0), granted }
@@ -38,9 +38,9 @@ function tryGrant(
 ): boolean {
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, state.clockMs)) return false
-  if (cancelIfBelowCancelled(state, task)) return false
+  if (cancelIfAncestorCancelled(state, task)) return false
   if (failIfInDoubt(state, task)) return false
-  if (missedStart(task, state.clockMs)) {
+  if (hasMissedStartDeadline(task, state.clockMs)) {
     expireTask(state, task)
     return false
   }
@@ -76,18 +76,20 @@ function tryGrant(
 function startsLate(state: State, task: TaskRecord): boolean {
   const { maxAgeMs } = task.definition.retry
   if (task.state !== 'PENDING' || maxAgeMs === 0) return false
-  return (state.clockMs - ageBeginsMs(task)) * 10 > maxAgeMs && follows(state, 'ageBeginsAtStart')
+  return (
+    (state.clockMs - ageBeginsMs(task)) * 10 > maxAgeMs && isRuleActive(state, 'ageBeginsAtStart')
+  )
 }
 
 export function expireTasks(state: State, command: ExpireTasks): Outcome {
   const expired: number[] = []
   for (const [position, key] of command.keys.entries()) {
     const task = state.tasks.read(key)
-    if (task !== undefined && missedStart(task, state.clockMs)) {
+    if (task !== undefined && hasMissedStartDeadline(task, state.clockMs)) {
       expireTask(state, task)
       expired.push(position)
     }
-    settleTaken(state, key)
+    releaseTakenKey(state, key)
   }
   return { ...ok(0), granted: expired }
 }
@@ -99,13 +101,13 @@ export function endWaits(state: State, command: EndWaits): Outcome {
     if (task !== undefined && endWait(state, task, command.notes[position] ?? '')) {
       ended.push(position)
     }
-    settleTaken(state, key)
+    releaseTakenKey(state, key)
   }
   return { ...ok(0), granted: ended }
 }
 
 function endWait(state: State, task: TaskRecord, endNote: string): boolean {
-  const isMissed = missedStart(task, state.clockMs)
+  const isMissed = hasMissedStartDeadline(task, state.clockMs)
   if (!isMissed && !isTooOld(task, state.clockMs)) return false
   if (failIfInDoubt(state, task)) return true
   changeTask(state, task, isMissed ? 'EXPIRED' : 'FAILED', (t) => {
@@ -124,8 +126,8 @@ function expireTask(state: State, task: TaskRecord): void {
  * Clears the "taken" mark that the leader put on a key when it proposed this command. If the task
  * is still ready, it returns to the ready queue.
  */
-function settleTaken(state: State, key: string): void {
-  if (!state.ready.settle(key)) return
+function releaseTakenKey(state: State, key: string): void {
+  if (!state.ready.clearTaken(key)) return
   const task = state.tasks.read(key)
   if (task !== undefined && isReady(task, state.clockMs)) requeue(state.ready, task)
 }

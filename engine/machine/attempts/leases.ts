@@ -26,7 +26,7 @@ import { limits } from '../limits.ts'
 import type { LeasedTask } from '../machine.ts'
 import { childKey, QueueNamer, type QueueNames } from '../qualified-name.ts'
 import type { Lease, TaskRecord } from '../records/records.ts'
-import { orderOf } from '../tasks/task-rules.ts'
+import { qualifyOrderingKey } from '../tasks/task-rules.ts'
 
 /** The session id of a lease that its receiver has taken over (LEASE-6). */
 export const noSession = 0
@@ -39,12 +39,12 @@ export function timeoutAtMs(lease: Pick<Lease, 'sessionId' | 'deadlineMs'>): num
   return lease.deadlineMs - (lease.sessionId === noSession ? 0 : limits.leaseGraceMs)
 }
 
-interface Held extends LeasedTask {
+interface IndexedLease extends LeasedTask {
   readonly scopes: readonly string[]
 }
 
 export class LeaseIndex {
-  readonly #byTask = new SlotMap<number, Held>()
+  readonly #byTask = new SlotMap<number, IndexedLease>()
   readonly #bySession = new Map<number, Set<number>>()
   /**
    * The number of leases in each scope: `namespace/`, `namespace/queue` or `namespace/queue/key`.
@@ -52,7 +52,7 @@ export class LeaseIndex {
   readonly #byScope = new Map<string, number>()
   /** The leader may count each lease in one more scope; `#alsoAt` records that scope by task. */
   #scopeOf: (task: TaskRecord) => string | undefined = () => undefined
-  readonly #alsoAt = new Map<number, string>()
+  readonly #extraScopeByTask = new Map<number, string>()
   readonly #queues = new QueueNamer()
 
   get size(): number {
@@ -60,7 +60,7 @@ export class LeaseIndex {
   }
 
   /** Returns the lease of the task with this number. */
-  get(task: number): Held | undefined {
+  get(task: number): IndexedLease | undefined {
     return this.#byTask.get(task)
   }
 
@@ -69,7 +69,7 @@ export class LeaseIndex {
     assert(lease !== undefined, 'the task has a lease')
     assert(!this.#byTask.has(number), 'LEASE-1: a task has at most one lease', () => key)
     const { sessionId, token, attempt, deadlineMs } = lease
-    const scopes = scopesOf(task, this.#queues.of(key, task.definition.queue))
+    const scopes = listScopes(task, this.#queues.buildNames(key, task.definition.queue))
     this.#byTask.set(number, { key, number, sessionId, token, attempt, deadlineMs, scopes })
     for (const scope of scopes) this.#byScope.set(scope, this.countAt(scope) + 1)
     this.#addExtraScope(task)
@@ -82,16 +82,16 @@ export class LeaseIndex {
     const held = this.#byTask.get(task)
     assert(held !== undefined, 'the lease is in the index', () => task)
     this.#byTask.delete(task)
-    for (const scope of held.scopes) this.#leave(scope)
-    const also = this.#alsoAt.get(task)
-    if (also !== undefined) this.#leave(also)
-    this.#alsoAt.delete(task)
+    for (const scope of held.scopes) this.#decrementScope(scope)
+    const also = this.#extraScopeByTask.get(task)
+    if (also !== undefined) this.#decrementScope(also)
+    this.#extraScopeByTask.delete(task)
     const ofSession = this.#bySession.get(held.sessionId)
     ofSession?.delete(task)
     if (ofSession?.size === 0) this.#bySession.delete(held.sessionId)
   }
 
-  #leave(scope: string): void {
+  #decrementScope(scope: string): void {
     const left = this.countAt(scope) - 1
     if (left === 0) this.#byScope.delete(scope)
     else this.#byScope.set(scope, left)
@@ -100,7 +100,7 @@ export class LeaseIndex {
   #addExtraScope(task: TaskRecord): void {
     const scope = this.#scopeOf(task)
     if (scope === undefined) return
-    this.#alsoAt.set(task.number, scope)
+    this.#extraScopeByTask.set(task.number, scope)
     this.#byScope.set(scope, this.countAt(scope) + 1)
   }
 
@@ -109,8 +109,8 @@ export class LeaseIndex {
     scopeOf: (task: TaskRecord) => string | undefined,
     read: (key: string) => TaskRecord | undefined,
   ): void {
-    for (const scope of this.#alsoAt.values()) this.#leave(scope)
-    this.#alsoAt.clear()
+    for (const scope of this.#extraScopeByTask.values()) this.#decrementScope(scope)
+    this.#extraScopeByTask.clear()
     this.#scopeOf = scopeOf
     for (const { key } of this.#byTask.values()) {
       const task = read(key)
@@ -135,7 +135,7 @@ export class LeaseIndex {
   }
 
   /** Returns a session's leases, sorted by task number. */
-  of(sessionId: number): LeasedTask[] {
+  listBySession(sessionId: number): LeasedTask[] {
     const numbers = [...(this.#bySession.get(sessionId) ?? [])].sort(compareNumbers)
     return numbers.map((number) => {
       const held = this.#byTask.get(number)
@@ -150,18 +150,18 @@ export class LeaseIndex {
   }
 
   /** Returns all leases sorted by task number, for invariant checks. */
-  all(): Held[] {
+  all(): IndexedLease[] {
     return [...this.#byTask.values()].sort((a, b) => a.number - b.number)
   }
 }
 
-function scopesOf(task: TaskRecord, names: QueueNames): readonly string[] {
+function listScopes(task: TaskRecord, names: QueueNames): readonly string[] {
   const { extra } = task.definition
   if (extra === undefined) return names
   const scopes = [...names]
   const [, queue] = names
   if (extra.concurrencyKey !== undefined) scopes.push(childKey(queue, extra.concurrencyKey))
-  const order = orderOf(task)
+  const order = qualifyOrderingKey(task)
   if (order !== undefined) scopes.push(order)
   return scopes
 }

@@ -35,7 +35,10 @@ export function backoffMs(
   const listedMs = policy.waitsMs?.[Math.min(Math.max(after.attempt, 1), policy.waitsMs.length) - 1]
   const maxMs =
     listedMs === undefined ? Math.min(policy.maxBackoffMs, limits.backoffMaxMs) : limits.waitMaxMs
-  const middleMs = Math.min(listedMs ?? growth(policy, maxMs, after.attempt), maxMs)
+  const middleMs = Math.min(
+    listedMs ?? computeExponentialDelayMs(policy, maxMs, after.attempt),
+    maxMs,
+  )
   const spanMs = divFloor(middleMs * Math.min(policy.jitterPercent, 100), 100)
   // Spread the delay over [middle - span, middle + span], with the range cut off at the maximum.
   // Capping each delay afterwards would give many retries exactly the maximum, and they would all
@@ -46,7 +49,7 @@ export function backoffMs(
   return Math.max(policyMs, Math.min(after.retryAfterMs, limits.retryAfterMaxMs))
 }
 
-function growth(policy: RetryPolicy, maxMs: number, attempt: number): number {
+function computeExponentialDelayMs(policy: RetryPolicy, maxMs: number, attempt: number): number {
   const percent = Math.min(policy.multiplierPercent, limits.multiplierPercentMax)
   let delayMs = Math.min(policy.minBackoffMs, maxMs)
   for (let grown = 1; grown < attempt; grown += 1) {

@@ -11,21 +11,22 @@ import { ok, putSession, removeSession, type State } from '../state.ts'
 
 const notFound: Outcome = { ok: false, code: 'SESSION_NOT_FOUND', version: 0 }
 
-export function liveSession(state: State, id: number): SessionRecord | undefined {
+export function findLiveSession(state: State, id: number): SessionRecord | undefined {
   const session = state.sessions.byId.get(id)
   return session !== undefined && session.expiresAtMs > state.clockMs ? session : undefined
 }
 
 export function openSession(state: State, command: OpenSession): Outcome {
   const { sessionId, nodeId, ttlMs } = command
-  const isDying = state.sessions.byId.has(sessionId) && liveSession(state, sessionId) === undefined
+  const isDying =
+    state.sessions.byId.has(sessionId) && findLiveSession(state, sessionId) === undefined
   if (isDying) return notFound
   putSession(state, { id: sessionId, nodeId, ttlMs, expiresAtMs: state.clockMs + ttlMs })
   return ok(0)
 }
 
 export function renewSession(state: State, command: RenewSession): Outcome {
-  const session = liveSession(state, command.sessionId)
+  const session = findLiveSession(state, command.sessionId)
   if (session === undefined) return notFound
   putSession(state, { ...session, expiresAtMs: state.clockMs + session.ttlMs })
   return ok(0)
@@ -36,14 +37,14 @@ export function closeSession(state: State, command: CloseSession): Outcome {
   if (session === undefined) return notFound
   const closed = { ...session, expiresAtMs: Math.min(session.expiresAtMs, state.clockMs) }
   putSession(state, closed)
-  giveBack(state, closed)
+  releaseSessionLeases(state, closed)
   return ok(0)
 }
 
 /** Extends all live sessions before the clock jumps, so that they keep their remaining time. */
-export function spareSessions(state: State, jumpMs: number): void {
+export function extendLiveSessions(state: State, jumpMs: number): void {
   for (const id of sortedNumberKeys(state.sessions.byId)) {
-    const session = liveSession(state, id)
+    const session = findLiveSession(state, id)
     if (session === undefined) continue
     putSession(state, { ...session, expiresAtMs: session.expiresAtMs + jumpMs })
   }
@@ -57,13 +58,14 @@ export function expireSessions(state: State): void {
   if (state.sessions.earliestExpiryMs() > state.clockMs) return
   for (const id of sortedNumberKeys(state.sessions.byId)) {
     const session = state.sessions.byId.get(id)
-    if (session !== undefined && session.expiresAtMs <= state.clockMs) giveBack(state, session)
+    if (session !== undefined && session.expiresAtMs <= state.clockMs)
+      releaseSessionLeases(state, session)
   }
 }
 
-function giveBack(state: State, session: SessionRecord): void {
+function releaseSessionLeases(state: State, session: SessionRecord): void {
   if (state.leasesLostLeft === 0 && state.leases.countOf(session.id) > 0) return
-  for (const { key } of state.leases.of(session.id)) {
+  for (const { key } of state.leases.listBySession(session.id)) {
     if (state.leasesLostLeft === 0) return
     state.leasesLostLeft -= 1
     loseLease(state, key)

@@ -29,7 +29,7 @@ class Fixture {
     const flow = this.where.get(key)
     assert.ok(flow !== undefined)
     this.where.delete(key)
-    this.line.left(flow)
+    this.line.recordRemoval(flow)
   }
 }
 

@@ -128,7 +128,7 @@ export class FairQueue {
 
   /** Adds a key to its flow. The caller must record the returned flow in `where`. */
   add(key: string, share: Share, isFirst = false): Flow {
-    const flow = this.#flowOf(share)
+    const flow = this.#findOrCreateFlow(share)
     const { group } = flow
     if (isFirst) flow.keys.unshift(key)
     else flow.keys.push(key)
@@ -145,7 +145,7 @@ export class FairQueue {
     return this.#firstFlow()?.keys.first()
   }
 
-  /** Takes the first key. The caller must delete it from `where`, then call `left`. */
+  /** Takes the first key. The caller must delete it from `where`, then call `recordRemoval`. */
   take(): string | undefined {
     const flow = this.#firstFlow()
     if (flow === undefined) return undefined
@@ -156,7 +156,7 @@ export class FairQueue {
   }
 
   /** Accounts for a key, taken or not, that the caller has deleted from `where`. */
-  left(flow: Flow): void {
+  recordRemoval(flow: Flow): void {
     const { group } = flow
     assert(flow.live > 0, 'only a waiting key leaves', () => flow.name)
     flow.live -= 1
@@ -192,7 +192,7 @@ export class FairQueue {
     }
   }
 
-  #flowOf(share: Share): Flow {
+  #findOrCreateFlow(share: Share): Flow {
     let group = this.#groups.get(share.among)
     if (group === undefined) {
       const turns = new RoundRobin<Flow>()

@@ -9,13 +9,13 @@
 import { isKnownStale } from '../timers/clock.ts'
 import type { DueRow } from '../machine.ts'
 import { enqueueInOrder, holdForTurn, isOutOfTurn } from './ordering-waits.ts'
-import { enqueueTask, heldPosition, requeue } from './queue-assignment.ts'
+import { enqueueTask, computeHeldPosition, requeue } from './queue-assignment.ts'
 import type { DueSample, LongestWaiting } from './ready.ts'
 import type { TaskRecord } from '../records/records.ts'
 import type { ScheduleRecord } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
 import {
-  dueExtraOf,
+  buildDueExtra,
   isReady,
   isWaiting,
   laneOf,
@@ -31,10 +31,10 @@ import type { TimingWheel } from '../timers/timing-wheel.ts'
 const checkAheadMs = 1_000
 
 export function nextDueMs(state: State, withRemovals: boolean): number | undefined {
-  const first = nextOf(state, state.timers.fire)
+  const first = findNextTimerMs(state, state.timers.fire)
   // A timer that the clock has passed needs no further entry, only `collectDue`.
   const fire = first > state.clockMs ? first : Infinity
-  const expiry = nextOf(state, state.timers.expiry)
+  const expiry = findNextTimerMs(state, state.timers.expiry)
   const removal = withRemovals ? nextRemovalMs(state) : Infinity
   // A task blocked by its ordering key is still due, so the clock must reach its time.
   const aside = state.order.lastDueMs > state.clockMs ? state.order.lastDueMs : Infinity
@@ -43,10 +43,10 @@ export function nextDueMs(state: State, withRemovals: boolean): number | undefin
 }
 
 export function nextRemovalMs(state: State): number {
-  return nextOf(state, state.timers.removal)
+  return findNextTimerMs(state, state.timers.removal)
 }
 
-function nextOf(state: State, wheel: TimingWheel): number {
+function findNextTimerMs(state: State, wheel: TimingWheel): number {
   for (;;) {
     const row = wheel.peek(state.clockMs + checkAheadMs)
     if (row === undefined) return wheel.nextDueMs() ?? Infinity
@@ -70,7 +70,7 @@ export function collectDue(state: State, limit: number, asOfMs = state.clockMs):
 function withExtra(state: State, row: DueRow): DueRow {
   if (row.extra !== undefined) return row
   const task = state.tasks.readMemory(row.key)
-  return task === undefined ? row : { ...row, extra: dueExtraOf(task) }
+  return task === undefined ? row : { ...row, extra: buildDueExtra(task) }
 }
 
 export function takeReady(
@@ -83,7 +83,7 @@ export function takeReady(
   // If all ready tasks are taken, their order does not matter.
   const aging = state.ready.size > limit ? agingMsOf : undefined
   while (taken.length < limit) {
-    const lanes = lanesInOrder(state, { asOfMs, agingMsOf: aging })
+    const lanes = sortLanesByUrgency(state, { asOfMs, agingMsOf: aging })
     if (lanes.length === 0) break
     // The outer loop picks up tasks that were moved to their proper lane.
     for (const lane of lanes) takeFromLane(state, { lane, limit, asOfMs }, taken)
@@ -102,18 +102,18 @@ interface Aging {
  * Returns the non-empty lanes, most urgent first. With priority aging, a lane's urgency grows with
  * the wait of its oldest task, so that no lane starves.
  */
-function lanesInOrder(state: State, { asOfMs, agingMsOf, waitList }: Aging): number[] {
+function sortLanesByUrgency(state: State, { asOfMs, agingMsOf, waitList }: Aging): number[] {
   const lanes = state.ready.lanes(waitList).filter((lane) => lane !== workLane)
   if (agingMsOf === undefined || lanes.length < 2) return lanes
   const urgencies = lanes.map((lane) => {
-    const task = firstOf(state, lane, waitList)
+    const task = peekLane(state, lane, waitList)
     return { lane, urgency: lane + (task ? levelsGained(task, asOfMs, agingMsOf(task)) : 0) }
   })
   urgencies.sort((a, b) => b.urgency - a.urgency || a.lane - b.lane)
   return urgencies.map(({ lane }) => lane)
 }
 
-export function firstOf(state: State, lane: number, waitList?: string): TaskRecord | undefined {
+export function peekLane(state: State, lane: number, waitList?: string): TaskRecord | undefined {
   const key = state.ready.peek(lane, waitList)
   return key === undefined ? undefined : state.tasks.read(key)
 }
@@ -130,7 +130,7 @@ function takeFromLane(
     if (task === undefined || !isReady(task, asOfMs)) {
       // The hint was stale: the task is gone, no longer waiting, or due at a later time.
       state.ready.forget(key)
-      if (task !== undefined) returnTimer(state, task)
+      if (task !== undefined) restoreTaskTimer(state, task)
     } else if (isMisplaced(task, lane)) {
       // A stale timer with the task's old priority or target put it into the wrong lane.
       state.ready.forget(key)
@@ -173,15 +173,15 @@ export function putBackReady(state: State, key: string): void {
   if (task !== undefined && isReady(task, state.clockMs)) {
     requeue(state.ready, task)
   } else {
-    state.ready.settle(key)
-    if (task !== undefined) returnTimer(state, task)
+    state.ready.clearTaken(key)
+    if (task !== undefined) restoreTaskTimer(state, task)
   }
 }
 
 export function holdReady(state: State, key: string, waitList: string): void {
   const task = state.tasks.read(key)
   if (task === undefined) state.ready.forget(key)
-  else state.ready.hold(key, waitList, heldPosition(task))
+  else state.ready.hold(key, waitList, computeHeldPosition(task))
 }
 
 export function takeHeld(
@@ -207,7 +207,7 @@ export function takeHeld(
 /** Drops a key that a stale timer brought onto a wait list, although its task is not ready. */
 function dropHeld(state: State, key: string, task: TaskRecord | undefined): void {
   state.ready.forget(key)
-  if (task !== undefined) returnTimer(state, task)
+  if (task !== undefined) restoreTaskTimer(state, task)
 }
 
 export function releaseHeld(
@@ -217,7 +217,7 @@ export function releaseHeld(
   agingMsOf: Aging['agingMsOf'],
 ): number {
   let released = 0
-  for (const lane of lanesInOrder(state, { asOfMs: state.clockMs, agingMsOf, waitList })) {
+  for (const lane of sortLanesByUrgency(state, { asOfMs: state.clockMs, agingMsOf, waitList })) {
     released += state.ready.release({ waitList, lane }, limit - released)
   }
   return released
@@ -228,7 +228,7 @@ export function releaseHeld(
  * clock, and the entry that should have advanced the clock may then be dropped. A duplicate timer
  * is harmless, because timers are checked against their records.
  */
-function returnTimer(state: State, task: TaskRecord): void {
+function restoreTaskTimer(state: State, task: TaskRecord): void {
   if (isWaiting(task)) state.timers.set(timerOfTask(task))
 }
 
@@ -245,7 +245,7 @@ export function takeDueSchedules(
     if (schedule !== undefined && isDue(schedule, asOfMs)) taken.push(schedule)
     else {
       state.dueSchedules.forget(key)
-      if (schedule !== undefined) returnScheduleTimer(state, schedule)
+      if (schedule !== undefined) restoreScheduleTimer(state, schedule)
     }
   }
   return taken
@@ -255,12 +255,12 @@ export function putBackSchedule(state: State, key: string): void {
   const schedule = state.schedules.read(key)
   if (schedule !== undefined && isDue(schedule, state.clockMs)) state.dueSchedules.putBack(key, 0)
   else {
-    state.dueSchedules.settle(key)
-    if (schedule !== undefined) returnScheduleTimer(state, schedule)
+    state.dueSchedules.clearTaken(key)
+    if (schedule !== undefined) restoreScheduleTimer(state, schedule)
   }
 }
 
-function returnScheduleTimer(state: State, schedule: ScheduleRecord): void {
+function restoreScheduleTimer(state: State, schedule: ScheduleRecord): void {
   const row = timerOfSchedule(schedule)
   if (row !== undefined) state.timers.set(row)
 }

@@ -25,7 +25,7 @@ export class Order {
       this.#waiting.set(among, [row])
       return
     }
-    const at = indexIn(rows, row)
+    const at = findSortedIndex(rows, row)
     if (rows[at]?.number === row.number) rows[at] = row
     else rows.splice(at, 0, row)
   }
@@ -34,18 +34,18 @@ export class Order {
     if (!hasTurn(row)) return
     const { among } = row.extra.turn
     const rows = this.#waiting.get(among) ?? []
-    const at = indexIn(rows, row)
+    const at = findSortedIndex(rows, row)
     if (rows[at]?.number === row.number) rows.splice(at, 1)
     if (rows.length === 0) this.#waiting.delete(among)
   }
 
   /** Whether another task waits ahead of this one. */
   isBehind(turn: Turn, number: number, clockMs: number): boolean {
-    return this.ahead(turn, number, clockMs) !== undefined
+    return this.findAhead(turn, number, clockMs) !== undefined
   }
 
   /** The first task that waits ahead of this one. */
-  ahead({ among, atMs }: Turn, number: number, clockMs: number): DueRow | undefined {
+  findAhead({ among, atMs }: Turn, number: number, clockMs: number): DueRow | undefined {
     for (const row of this.#waiting.get(among) ?? []) {
       if (!isBefore(row, atMs, number)) return undefined
       // A task that is not due yet may be loaded on some replicas only, so none may count it.
@@ -55,14 +55,14 @@ export class Order {
   }
 
   /** The key's waiting tasks, in order. */
-  of(among: string): readonly DueRow[] {
+  listWaiting(among: string): readonly DueRow[] {
     return this.#waiting.get(among) ?? []
   }
 
   has(row: DueRow): boolean {
     if (!hasTurn(row)) return false
     const rows = this.#waiting.get(row.extra.turn.among) ?? []
-    const found = rows[indexIn(rows, row)]
+    const found = rows[findSortedIndex(rows, row)]
     return found?.number === row.number && found.dueMs === row.dueMs
   }
 
@@ -89,7 +89,7 @@ function isBefore({ extra, number }: Waiting, atMs: number, thanNumber: number):
 }
 
 /** Binary search for the row's index or insertion point. */
-function indexIn(rows: readonly Waiting[], { extra, number }: Waiting): number {
+function findSortedIndex(rows: readonly Waiting[], { extra, number }: Waiting): number {
   const { atMs } = extra.turn
   let [from, until] = [0, rows.length]
   while (from < until) {

@@ -5,10 +5,10 @@
 import type { LeaseIndex } from '../attempts/leases.ts'
 import type { DueRow } from '../machine.ts'
 import type { Order } from './ordering-keys.ts'
-import { enqueue, heldPosition, heldPositionOf } from './queue-assignment.ts'
+import { enqueue, computeHeldPosition, computeHeldPositionFromTimer } from './queue-assignment.ts'
 import type { ReadyLanes } from './ready.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { dueExtraOf, timerOfTask } from '../tasks/task-rules.ts'
+import { buildDueExtra, timerOfTask } from '../tasks/task-rules.ts'
 import type { Timers } from '../timers/timers.ts'
 import { waitListKey } from './wait-list.ts'
 
@@ -43,17 +43,17 @@ export function restoreHolder(state: QueueState, task: TaskRecord): void {
  */
 export function isOutOfTurn(state: QueueState, task: TaskRecord, clockMs: number): boolean {
   if (task.definition.extra?.orderingKey === undefined) return false
-  const turn = dueExtraOf(task)?.turn
+  const turn = buildDueExtra(task)?.turn
   if (turn === undefined) return false
   return state.leases.countAt(turn.among) > 0 || state.order.isBehind(turn, task.number, clockMs)
 }
 
 /** Returns the key of the task that blocks this one, so that users can be shown why it waits. */
-export function taskAhead(state: QueueState, task: TaskRecord): string | undefined {
-  const turn = dueExtraOf(task)?.turn
+export function findTaskAhead(state: QueueState, task: TaskRecord): string | undefined {
+  const turn = buildDueExtra(task)?.turn
   if (turn === undefined) return undefined
   const underWay = state.leases.firstAt(turn.among)
-  return underWay ?? state.order.ahead(turn, task.number, state.clockMs)?.key
+  return underWay ?? state.order.findAhead(turn, task.number, state.clockMs)?.key
 }
 
 /** Sends a due row to the ready lanes or, if it is blocked, to the wait list. */
@@ -68,14 +68,14 @@ export function enqueueInOrder(state: QueueState, row: DueRow, asOfMs: number): 
   const isFree = state.leases.countAt(turn.among) === 0
   if (isFree && !state.order.isBehind(turn, row.number, asOfMs)) enqueue(state.ready, row)
   else {
-    state.ready.park(row.key, orderWaitList, heldPositionOf(row))
+    state.ready.park(row.key, orderWaitList, computeHeldPositionFromTimer(row))
     state.order.lastDueMs = Math.max(state.order.lastDueMs, row.dueMs)
   }
 }
 
 /** Parks a task that the leader took from the ready queue and then found to be blocked. */
 export function holdForTurn(state: QueueState, task: TaskRecord): void {
-  state.ready.hold(task.key, orderWaitList, heldPosition(task))
+  state.ready.hold(task.key, orderWaitList, computeHeldPosition(task))
   state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
 }
 
@@ -85,7 +85,7 @@ export function holdForTurn(state: QueueState, task: TaskRecord): void {
  */
 export function wakeNext(state: QueueState, among: string | undefined): void {
   if (among === undefined || state.leases.countAt(among) > 0) return
-  for (const row of state.order.of(among)) {
+  for (const row of state.order.listWaiting(among)) {
     if (state.ready.waitListOf(row.key) === orderWaitList) {
       state.ready.unhold(row.key)
       enqueue(state.ready, row)

@@ -22,8 +22,8 @@ test('what was put back comes first again; what was settled does not come', () =
   lanes.putBack('b', 1)
   lanes.putBack('a', 1)
   assert.equal(lanes.take(1), 'a')
-  assert.equal(lanes.settle('a'), true)
-  assert.equal(lanes.settle('a'), false)
+  assert.equal(lanes.clearTaken('a'), true)
+  assert.equal(lanes.clearTaken('a'), false)
   assert.equal(lanes.take(1), 'b')
   assert.equal(lanes.take(1), 'c')
   assert.equal(lanes.take(1), undefined)
@@ -44,7 +44,7 @@ test('what waits for a worker is no pause: counted as free, taken from its place
   lanes.checkInvariants()
   assert.equal(lanes.takeHeld(forWorkers, 0), 'c')
   assert.equal(lanes.takeHeld(forWorkers, 0), undefined)
-  assert.equal(lanes.settle('c'), true, 'it was out')
+  assert.equal(lanes.clearTaken('c'), true, 'it was out')
   lanes.checkInvariants()
 })
 
@@ -94,7 +94,7 @@ test('lanes against a list: first in, first out, whatever was forgotten in betwe
         lanes.forget(gone)
         model = model.filter((one) => one !== gone)
       } else {
-        lanes.settle(key)
+        lanes.clearTaken(key)
       }
       assert.equal(lanes.size, model.length)
     }

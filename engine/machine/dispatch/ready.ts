@@ -20,7 +20,7 @@ import {
   noShare,
   type Share,
 } from './fair-queue.ts'
-import { isWaitList, releasedFrom, releasedGroupOf } from './wait-list.ts'
+import { isWaitList, parseReleasedGroupName, buildReleasedGroupName } from './wait-list.ts'
 
 /** A sample of the due keys, with their totals. */
 export interface DueSample {
@@ -67,7 +67,7 @@ export class ReadyLanes {
   /** The `home` lane of each held key for which that differs from its lane on the wait list. */
   readonly #homes = new Map<string, number>()
   /** How many held keys wait for a worker. */
-  #atWork = 0
+  #awaitingWorkerCount = 0
   /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
   weightOf: (among: string, key: string) => number = () => 0
 
@@ -84,12 +84,12 @@ export class ReadyLanes {
   /** Up to `limit` keys, oldest first. Free and held keys get half each, if there are enough. */
   sample(limit: number): DueSample {
     const half = Math.ceil(limit / 2)
-    const freeCount = this.#ready.size + this.#taken.size + this.#atWork
-    const heldCount = this.#held.size - this.#atWork
+    const freeCount = this.#ready.size + this.#taken.size + this.#awaitingWorkerCount
+    const heldCount = this.#held.size - this.#awaitingWorkerCount
     const heldMax = Math.max(limit - freeCount, Math.min(half, heldCount))
-    const held = firstOf([this.#keysAt(false)], heldMax)
-    const free = firstOf(
-      [this.#ready.keys(), this.#taken.keys(), this.#keysAt(true)],
+    const held = takeFirstKeys([this.#iterateHeldKeys(false)], heldMax)
+    const free = takeFirstKeys(
+      [this.#ready.keys(), this.#taken.keys(), this.#iterateHeldKeys(true)],
       limit - held.length,
     )
     return { free, freeCount, held, heldCount }
@@ -104,7 +104,7 @@ export class ReadyLanes {
       let exhausted: Flow['group'] | undefined
       for (const [key, { group }] of flows) {
         if (group === exhausted) continue
-        const isQueue = group.name !== '' && releasedFrom(group.name) === ''
+        const isQueue = group.name !== '' && parseReleasedGroupName(group.name) === ''
         // An unnamed group mixes queues only in the ready lanes. On a wait list it holds the tasks
         // of one queue that are waiting for a worker.
         const isMixed = !isQueue && flows === this.#ready
@@ -149,7 +149,7 @@ export class ReadyLanes {
   }
 
   /** Clears a key's taken mark, and returns whether it had one. */
-  settle(key: string): boolean {
+  clearTaken(key: string): boolean {
     return this.#taken.delete(key)
   }
 
@@ -175,9 +175,10 @@ export class ReadyLanes {
       this.#waitLists.set(name, waitList)
     }
     const atWork = isWaitList(name, 'work')
-    if (atWork) this.#atWork += 1
+    if (atWork) this.#awaitingWorkerCount += 1
     // Keep the origin, so that the key still counts as released when a worker pulls it.
-    const heldAs = atWork && origin !== '' ? { ...share, among: releasedGroupOf(origin) } : share
+    const heldAs =
+      atWork && origin !== '' ? { ...share, among: buildReleasedGroupName(origin) } : share
     // A key that returns to the same wait list has waited longest, so it goes first.
     this.#held.set(key, waitList.queue(lane).add(key, heldAs, origin === name))
     if (home !== lane) this.#homes.set(key, home)
@@ -210,7 +211,7 @@ export class ReadyLanes {
 
   /** Counts the keys that were released from a wait list and are still in the ready lanes. */
   releasedCount(waitList: string): number {
-    return this.#lanes.sizeOf(releasedGroupOf(waitList))
+    return this.#lanes.sizeOf(buildReleasedGroupName(waitList))
   }
 
   /** Moves up to `limit` keys from one lane of a wait list to the ready lanes; returns how many. */
@@ -222,7 +223,7 @@ export class ReadyLanes {
       const { name, weight } = this.#held.get(key) as Flow
       const home = this.#homes.get(key) ?? lane
       this.unhold(key)
-      this.add(key, home, { among: releasedGroupOf(waitList), key: name, weight })
+      this.add(key, home, { among: buildReleasedGroupName(waitList), key: name, weight })
     }
     return limit
   }
@@ -243,7 +244,7 @@ export class ReadyLanes {
     if (flow === undefined) return false
     this.#homes.delete(key)
     const { waitList } = flow.group.queue
-    if (isWaitList(waitList, 'work')) this.#atWork -= 1
+    if (isWaitList(waitList, 'work')) this.#awaitingWorkerCount -= 1
     if (this.heldCount(waitList) === 0) this.#waitLists.delete(waitList)
     return true
   }
@@ -282,7 +283,7 @@ export class ReadyLanes {
     for (const key of this.#homes.keys()) {
       assert(this.#held.has(key), 'only a held key has a home lane', () => key)
     }
-    assert(atWork === this.#atWork, 'keys that wait for workers are counted')
+    assert(atWork === this.#awaitingWorkerCount, 'keys that wait for workers are counted')
   }
 
   #lanesOf(name: string): Lanes | undefined {
@@ -294,7 +295,7 @@ export class ReadyLanes {
     return new Lanes(this.#laneCount, () => new FairQueue(name, where, weightOf))
   }
 
-  *#keysAt(work: boolean): Iterable<string> {
+  *#iterateHeldKeys(work: boolean): Iterable<string> {
     for (const [key, flow] of this.#held) {
       if (isWaitList(flow.group.queue.waitList, 'work') === work) yield key
     }
@@ -335,7 +336,7 @@ class Lanes {
 
 /** Returns the wait list from which this flow's keys were released, or '' if there is none. */
 function originOf(flow: Flow | undefined): string {
-  return releasedFrom(flow?.group.name ?? '')
+  return parseReleasedGroupName(flow?.group.name ?? '')
 }
 
 function checkFlows(where: FlowsByKey): void {
@@ -359,11 +360,11 @@ function leave(where: Map<string, Flow>, key: string): Flow | undefined {
   const flow = where.get(key)
   if (flow === undefined) return undefined
   where.delete(key)
-  flow.group.queue.left(flow)
+  flow.group.queue.recordRemoval(flow)
   return flow
 }
 
-function firstOf(sets: readonly Iterable<string>[], limit: number): string[] {
+function takeFirstKeys(sets: readonly Iterable<string>[], limit: number): string[] {
   const keys: string[] = []
   for (const set of sets) {
     for (const key of set) {

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   parseWaitList,
-  releasedFrom,
-  releasedGroupOf,
+  parseReleasedGroupName,
+  buildReleasedGroupName,
   type WaitList,
   waitListKey,
 } from './wait-list.ts'
@@ -25,6 +25,9 @@ test('a wait list is read back from its key, also if its names look like other t
   for (const list of Object.values(lists).flat()) {
     const key = waitListKey(list)
     assert.deepEqual(parseWaitList(key), list)
-    assert.deepEqual([releasedFrom(releasedGroupOf(key)), releasedFrom(key)], [key, ''])
+    assert.deepEqual(
+      [parseReleasedGroupName(buildReleasedGroupName(key)), parseReleasedGroupName(key)],
+      [key, ''],
+    )
   }
 })

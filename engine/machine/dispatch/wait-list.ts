@@ -96,7 +96,9 @@ export function isWaitList(key: string, type: keyof typeof prefixes): boolean {
 }
 
 /** Parses those keys that name wait lists for workers, and ignores the others. */
-export function workerWaitListsIn(keys: readonly string[]): (WorkerWaitList & { key: string })[] {
+export function parseWorkerWaitLists(
+  keys: readonly string[],
+): (WorkerWaitList & { key: string })[] {
   return keys.flatMap((key) => {
     const list = isWaitList(key, 'work') ? parseWaitList(key) : undefined
     return list?.type === 'work' ? [{ ...list, key }] : []
@@ -106,11 +108,11 @@ export function workerWaitListsIn(keys: readonly string[]): (WorkerWaitList & { 
 const releasedPrefix = 'back|'
 
 /** Builds the name of the separate fair-queue group for the tasks that a wait list has released. */
-export function releasedGroupOf(key: string): string {
+export function buildReleasedGroupName(key: string): string {
   return releasedPrefix + key
 }
 
 /** Returns the wait list from which a fair-queue group's tasks were released, or '' if none. */
-export function releasedFrom(group: string): string {
+export function parseReleasedGroupName(group: string): string {
   return group.startsWith(releasedPrefix) ? group.slice(releasedPrefix.length) : ''
 }

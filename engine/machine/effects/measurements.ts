@@ -59,7 +59,7 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
     if (cause !== undefined) measurements.push({ key, queue, type: 'repeated', cause })
   }
   if (was.lease !== undefined && !taskStates[state].isLeased) {
-    measurements.push(attemptEnd(task, was, was.lease))
+    measurements.push(measureAttemptEnd(task, was, was.lease))
   }
   if (taskStates[state].isTerminal) measurements.push({ key, queue, type: 'finished', state })
 }
@@ -75,7 +75,7 @@ function findRepeatCause({ attempts, extra, nextAttemptAtMs }: Before): RepeatCa
   return outcome === 'LEASE_EXPIRED' ? 'NODE_LOST' : 'CONNECTION_LOST'
 }
 
-function attemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {
+function measureAttemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {
   const { key } = task
   const { queue } = task.definition
   const attempt = task.attempts === was.attempts ? undefined : task.attempts.at(-1)

@@ -4,7 +4,7 @@
 //   GROUP-4. A task's record is kept while an ancestor is unfinished or FAILED, while a follower
 //       may still read its result, and while the task or an ancestor has unfinished children.
 
-import { groupOf } from '../records/family-records.ts'
+import { groupBarrierOf } from '../records/family-records.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 
@@ -31,7 +31,7 @@ export function ancestorsOf(tasks: Relatives, task: TaskRecord): TaskRecord[] {
  * Reads the child that is stored under `key`. Task ids can be reused, so a child of an earlier
  * parent with the same id is ignored. That parent had a different task number.
  */
-export function childAt(
+export function readChild(
   tasks: Relatives,
   key: string,
   parentNumber: number,
@@ -40,7 +40,7 @@ export function childAt(
   return child?.extra?.family?.link?.parentNumber === parentNumber ? child : undefined
 }
 
-export function isBelowCancelled(tasks: Relatives, task: TaskRecord): boolean {
+export function hasCancelledAncestor(tasks: Relatives, task: TaskRecord): boolean {
   if (task.extra?.family?.link === undefined) return false
   return ancestorsOf(tasks, task).some(
     ({ state, extra }) => state === 'CANCELLED' || extra?.family?.sweep !== undefined,
@@ -51,24 +51,26 @@ export function isBelowCancelled(tasks: Relatives, task: TaskRecord): boolean {
  * Returns the task that prevents the removal of this task's record, if there is one. It may be the
  * task itself, an ancestor or a follower (GROUP-4).
  */
-export function keeperOf(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
+export function findRemovalBlocker(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
   const family = task.extra?.family
   if (family === undefined) return undefined
-  if (hasWorkBelow(task) || (!hasEnded(task) && family.lastChild !== '')) return task
-  const ancestor = ancestorsOf(tasks, task).findLast((one) => mayGoOn(one) || hasWorkBelow(one))
+  if (hasUnfinishedChildren(task) || (!hasEnded(task) && family.lastChild !== '')) return task
+  const ancestor = ancestorsOf(tasks, task).findLast(
+    (one) => mayStillRun(one) || hasUnfinishedChildren(one),
+  )
   const { link } = family
   if (ancestor !== undefined || link === undefined || task.state !== 'COMPLETED') return ancestor
-  const followers = link.followers.map((key) => childAt(tasks, key, link.parentNumber))
-  return followers.find((follower) => follower !== undefined && mayGoOn(follower))
+  const followers = link.followers.map((key) => readChild(tasks, key, link.parentNumber))
+  return followers.find((follower) => follower !== undefined && mayStillRun(follower))
 }
 
-export function mayGoOn(task: TaskRecord): boolean {
+export function mayStillRun(task: TaskRecord): boolean {
   return !hasEnded(task) || task.state === 'FAILED'
 }
 
-function hasWorkBelow({ extra }: TaskRecord): boolean {
+function hasUnfinishedChildren({ extra }: TaskRecord): boolean {
   const family = extra?.family
   if (family === undefined) return false
-  const unfinished = (groupOf(family)?.unfinished ?? 0) + (family.started?.unfinished ?? 0)
+  const unfinished = (groupBarrierOf(family)?.unfinished ?? 0) + (family.started?.unfinished ?? 0)
   return unfinished > 0 || family.sweep !== undefined
 }

@@ -12,28 +12,28 @@
 //       That also holds for a retry, and for an awaited task that was redriven.
 
 import { defined } from '#base/assert'
-import { childAt, isBelowCancelled, parentOf } from './ancestors.ts'
+import { readChild, hasCancelledAncestor, parentOf } from './ancestors.ts'
 import {
   type Barrier,
   barrierOf,
-  columnOf,
+  toTallyColumn,
   isBlocked,
   isTolerable,
   reviseBarrier,
   type Stage,
   stageOf,
   type Tally,
-  totalOf,
+  sumTally,
 } from '../records/family-records.ts'
-import { exclusiveKeyOf, holderOf, reserve } from '../tasks/idempotency.ts'
-import { follows } from '../level.ts'
-import { editedDueMs, keepDoubt } from '../tasks/lost-period.ts'
+import { exclusiveKeyOf, findLiveReservation, reserve } from '../tasks/idempotency.ts'
+import { isRuleActive } from '../level.ts'
+import { computeDueMsAfterEdit, markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
 import type { EndReason, TaskRecord } from '../records/records.ts'
 import { rejoinSchedule } from '../schedules/run-slots.ts'
 import {
   addExtra,
   addFamily,
-  amendTask,
+  amendFamily,
   changeTask,
   markEnded,
   nowMs,
@@ -41,10 +41,10 @@ import {
 } from '../state.ts'
 
 export function countEnd(state: State, task: TaskRecord): void {
-  const to = columnOf(task.state)
+  const to = toTallyColumn(task.state)
   forEachWaiter(state, task, (waiter, stage) => {
     recount(state, waiter, stage, ['unfinished', to])
-    settleWait(state, waiter)
+    endWaitIfComplete(state, waiter)
   })
 }
 
@@ -72,8 +72,8 @@ export function countRedrive(state: State, redriven: TaskRecord): void {
 function waitAgain(state: State, waiter: TaskRecord): void {
   const before = reviseBarrier(waiter, nowMs(state))
   const isUntried = waiter.state === 'PENDING' && waiter.attemptCount === 0
-  if (before === undefined || !(isUntried || follows(state, 'retriesWaitAgain'))) return
-  keepDoubt(state, waiter)
+  if (before === undefined || !(isUntried || isRuleActive(state, 'retriesWaitAgain'))) return
+  markIfMayHaveRunBeforeRestore(state, waiter)
   changeTask(state, waiter, waiter.state, (t) => addFamily(t, { before }))
 }
 
@@ -82,7 +82,7 @@ function waitAgain(state: State, waiter: TaskRecord): void {
  * out is not revived: it may be too late to run it, so a client has to decide.
  */
 function isRevivable(state: State, waiter: TaskRecord): boolean {
-  if (follows(state, 'timeoutsNeedOwnRedrive')) return waiter.endReason === 'DEPENDENCY_FAILED'
+  if (isRuleActive(state, 'timeoutsNeedOwnRedrive')) return waiter.endReason === 'DEPENDENCY_FAILED'
   return hasFailedWaiting(waiter)
 }
 
@@ -94,7 +94,7 @@ function forEachWaiter(
   const link = task.extra?.family?.link
   if (link === undefined) return
   for (const key of link.followers) {
-    const follower = childAt(state.tasks, key, link.parentNumber)
+    const follower = readChild(state.tasks, key, link.parentNumber)
     if (follower !== undefined) visit(follower, 'before')
   }
   const parent = parentOf(state.tasks, task)
@@ -110,30 +110,30 @@ function recount(
   const barrier = { ...barrierAt(waiter, stage) }
   barrier[from] -= 1
   barrier[to] += 1
-  amendTask(state, waiter, stage === 'before' ? { before: barrier } : { started: barrier })
+  amendFamily(state, waiter, stage === 'before' ? { before: barrier } : { started: barrier })
   return barrier
 }
 
 /** Ends the task's wait if nothing is left to wait for (GROUP-2). */
-export function settleWait(state: State, task: TaskRecord): void {
+export function endWaitIfComplete(state: State, task: TaskRecord): void {
   const barrier = barrierOf(task)
   if (!isBlocked(task) || barrier?.state !== 'SEALED' || barrier.unfinished > 0) return
-  if (cancelIfBelowCancelled(state, task)) return
-  if (isTolerable(barrier)) pass(state, task, 'PASSED')
+  if (cancelIfAncestorCancelled(state, task)) return
+  if (isTolerable(barrier)) passBarrier(state, task, 'PASSED')
   else {
-    const count = `${barrier.failed + barrier.cancelled} of ${totalOf(barrier)}`
+    const count = `${barrier.failed + barrier.cancelled} of ${sumTally(barrier)}`
     const note = `${count} awaited tasks did not succeed, and ${barrier.toleratedFailures} may fail`
-    endWaiter(state, task, 'DEPENDENCY_FAILED', note)
+    failWaiter(state, task, 'DEPENDENCY_FAILED', note)
   }
 }
 
 export function timeOutWait(state: State, task: TaskRecord): void {
-  if (cancelIfBelowCancelled(state, task)) return
+  if (cancelIfAncestorCancelled(state, task)) return
   const barrier = defined(barrierOf(task), 'a WAIT timer is that of a barrier')
-  const count = `${barrier.unfinished} of ${totalOf(barrier)}`
+  const count = `${barrier.unfinished} of ${sumTally(barrier)}`
   const seal = barrier.state === 'OPEN' ? ', and its group was never sealed' : ''
   const note = `at its deadline ${count} awaited tasks were unfinished${seal}`
-  endWaiter(state, task, 'WAIT_TIMEOUT', note)
+  failWaiter(state, task, 'WAIT_TIMEOUT', note)
 }
 
 /**
@@ -141,26 +141,26 @@ export function timeOutWait(state: State, task: TaskRecord): void {
  * did. A cancellation spreads to descendants gradually. Until it arrives, the task must neither
  * start nor end in another way (GROUP-3).
  */
-export function cancelIfBelowCancelled(state: State, task: TaskRecord): boolean {
-  if (!isBelowCancelled(state.tasks, task)) return false
+export function cancelIfAncestorCancelled(state: State, task: TaskRecord): boolean {
+  if (!hasCancelledAncestor(state.tasks, task)) return false
   changeTask(state, task, 'CANCELLED', (t) => markEnded(state, t, 'PARENT_CANCELLED'))
   return true
 }
 
-export function endWaiter(
+export function failWaiter(
   state: State,
   task: TaskRecord,
   reason: EndReason,
   endNote: string,
 ): void {
-  keepDoubt(state, task)
+  markIfMayHaveRunBeforeRestore(state, task)
   changeTask(state, task, 'FAILED', (t) => {
     markEnded(state, t, reason)
     addExtra(t, { endNote })
   })
 }
 
-export function pass(state: State, task: TaskRecord, how: 'PASSED' | 'FORCED'): void {
+export function passBarrier(state: State, task: TaskRecord, how: 'PASSED' | 'FORCED'): void {
   if (stageOf(task) === 'started') {
     changeTask(state, task, 'COMPLETED', (t) => {
       editBarrier(t, 'started', { state: how })
@@ -168,13 +168,13 @@ export function pass(state: State, task: TaskRecord, how: 'PASSED' | 'FORCED'): 
     })
     return
   }
-  keepDoubt(state, task)
+  markIfMayHaveRunBeforeRestore(state, task)
   changeTask(state, task, task.state, (t) => {
     editBarrier(t, 'before', { state: how })
     // Move the due time up to now, so that the wait does not use up the task's start deadline or
     // maximum age, and is not measured as dispatch delay.
     t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
-    t.nextAttemptAtMs = Math.max(t.nextAttemptAtMs, editedDueMs(state, t.definition))
+    t.nextAttemptAtMs = Math.max(t.nextAttemptAtMs, computeDueMsAfterEdit(state, t.definition))
   })
 }
 
@@ -191,7 +191,7 @@ export function revive(state: State, task: TaskRecord): void {
   const wasFreed = reservation?.windowMs === 0
   // Another task may have taken the dedupe key since this one failed. This task's own attempt is
   // already over, so it can safely continue without the key.
-  const isTaken = wasFreed && holderOf(state, reservation.key) !== undefined
+  const isTaken = wasFreed && findLiveReservation(state, reservation.key) !== undefined
   changeTask(state, task, 'PENDING', (t) => {
     markRedriven(state, t)
     if (isTaken) addExtra(t, { reservation: undefined })

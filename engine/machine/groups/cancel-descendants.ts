@@ -4,12 +4,12 @@
 //   GROUP-3. No descendant of a cancelled task begins an attempt, even if the sweep has not reached
 //       it yet.
 
-import { childAt } from './ancestors.ts'
+import { readChild } from './ancestors.ts'
 import type { Sweep } from '../records/family-records.ts'
 import { setReminder } from '../tasks/idempotency.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import type { ReservationRecord, TaskRecord } from '../records/records.ts'
-import { amendTask, type State } from '../state.ts'
+import { amendFamily, type State } from '../state.ts'
 import { cancelNow } from '../tasks/task-commands.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 
@@ -27,7 +27,7 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
   if (next === '') return
   while (next !== '' && state.expiriesLeft > 0) {
     state.expiriesLeft -= 1
-    const child = childAt(state.tasks, next, parent.number)
+    const child = readChild(state.tasks, next, parent.number)
     next = child?.extra?.family?.link?.previous ?? ''
     if (child === undefined || child.state === 'CANCELLED') continue
     // A child that has failed, or was forced to run early, may have unfinished children of its own.
@@ -35,10 +35,10 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
     else cancelNow(state, child, byParent)
   }
   const rest: Sweep = { next, dueMs: Math.max(state.clockMs, 1) }
-  amendTask(state, parent, { sweep: next === '' ? undefined : rest })
+  amendFamily(state, parent, { sweep: next === '' ? undefined : rest })
   // A record has only one timer (TASK-2). The parent's lease uses it until the handler has stopped,
   // which may take hours (LEASE-7). So a reservation that expires at once serves as a second timer.
-  if (next !== '' && parent.lease !== undefined && follows(state, 'sweepsIgnoreLeases')) {
+  if (next !== '' && parent.lease !== undefined && isRuleActive(state, 'sweepsIgnoreLeases')) {
     setReminder(state, { key: parent.key + timerSuffix, task: parent.key }, rest.dueMs)
   }
 }

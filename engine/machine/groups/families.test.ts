@@ -6,14 +6,22 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NewChild } from '../command.ts'
 import { limits } from '../limits.ts'
-import { aimAt, child, once, plain, Shard, strict, tolerant } from '../testing/family-shard.ts'
+import {
+  buildWriteTarget,
+  child,
+  once,
+  plain,
+  Shard,
+  strict,
+  tolerant,
+} from '../testing/family-shard.ts'
 
 test('GROUP-3: a task does not succeed because a cancel has ended its children first', () => {
   const shard = new Shard()
   shard.group([child('a'), child('b'), child('c')])
   shard.start('a', [child('part')], tolerant)
   shard.run('a')
-  shard.apply({ type: 'CancelTask', ...aimAt('root') })
+  shard.apply({ type: 'CancelTask', ...buildWriteTarget('root') })
   assert.equal(shard.grant('part'), 'PARENT_CANCELLED')
   assert.equal(shard.stateOf('a'), 'PARENT_CANCELLED')
 })
@@ -23,9 +31,9 @@ test('GROUP-3: a dead letter is not redriven while its children are swept', () =
   shard.group([child('a'), child('b')])
   shard.start('a', [child('part')])
   shard.run('a', 'FAILED_PERMANENT')
-  shard.apply({ type: 'CancelTask', ...aimAt('root') })
+  shard.apply({ type: 'CancelTask', ...buildWriteTarget('root') })
   assert.equal(
-    shard.apply({ type: 'DeleteTask', ...aimAt('root'), force: false, memoryMs: 0 }),
+    shard.apply({ type: 'DeleteTask', ...buildWriteTarget('root'), force: false, memoryMs: 0 }),
     'ok',
   )
   assert.equal(shard.redrive('a'), 'CANCELLED_ABOVE')
@@ -35,9 +43,9 @@ test('GROUP-3: a cancel stops the children of a parent that has timed out', () =
   const shard = new Shard()
   shard.group([child('a'), child('b')])
   shard.advance(2 * strict.timeoutMs)
-  shard.apply({ type: 'CancelTask', ...aimAt('root'), expectedVersion: 9 })
+  shard.apply({ type: 'CancelTask', ...buildWriteTarget('root'), expectedVersion: 9 })
   assert.equal(shard.grant('a'), 'RUNNING')
-  shard.apply({ type: 'CancelTask', ...aimAt('root') })
+  shard.apply({ type: 'CancelTask', ...buildWriteTarget('root') })
   assert.equal(shard.grant('b'), 'PARENT_CANCELLED')
   shard.advance(2 * strict.timeoutMs)
   assert.deepEqual(
@@ -69,7 +77,7 @@ test("DEDUPE-1: a task that goes on by its child's redrive holds its key again",
   const shard = new Shard()
   const reservation = { key: 'n/q\nk', windowMs: 0, onConflict: 'REJECT' } as const
   const create = (id: string): string =>
-    shard.apply({ type: 'CreateTask', ...aimAt(id), definition: plain, reservation })
+    shard.apply({ type: 'CreateTask', ...buildWriteTarget(id), definition: plain, reservation })
   create('job')
   shard.start('job', [child('part')])
   shard.run('job')
@@ -87,12 +95,12 @@ const detours: Record<string, (shard: Shard) => void> = {
   },
   'it has timed out and is run by hand': (shard) => {
     shard.advance(2 * strict.timeoutMs)
-    shard.apply({ type: 'RunTask', ...aimAt('root'), atMs: 2 * strict.timeoutMs })
+    shard.apply({ type: 'RunTask', ...buildWriteTarget('root'), atMs: 2 * strict.timeoutMs })
   },
   'it is rescheduled, loses its child and is run by hand': (shard) => {
-    shard.apply({ type: 'RescheduleTask', ...aimAt('root'), fireAtMs: 8_000 })
-    shard.apply({ type: 'CancelTask', ...aimAt('a') })
-    shard.apply({ type: 'RunTask', ...aimAt('root'), atMs: 9_000 })
+    shard.apply({ type: 'RescheduleTask', ...buildWriteTarget('root'), fireAtMs: 8_000 })
+    shard.apply({ type: 'CancelTask', ...buildWriteTarget('a') })
+    shard.apply({ type: 'RunTask', ...buildWriteTarget('root'), atMs: 9_000 })
   },
 }
 
@@ -127,13 +135,14 @@ for (const [fireAtMs, expected] of [
     const definition = { ...plain, fireAtMs }
     const singles = ['left', 'moved', 'updated']
     shard.group([child('a')], definition)
-    for (const id of singles) shard.apply({ type: 'CreateTask', ...aimAt(id), definition })
+    for (const id of singles)
+      shard.apply({ type: 'CreateTask', ...buildWriteTarget(id), definition })
     shard.restore()
     shard.run('a')
-    shard.apply({ type: 'RescheduleTask', ...aimAt('moved'), fireAtMs: 8_000 })
+    shard.apply({ type: 'RescheduleTask', ...buildWriteTarget('moved'), fireAtMs: 8_000 })
     shard.apply({
       type: 'UpdateTask',
-      ...aimAt('updated'),
+      ...buildWriteTarget('updated'),
       definition: { ...plain, fireAtMs: 8_000 },
     })
     for (const id of ['root', ...singles]) {
@@ -148,7 +157,13 @@ test('COLLECT-1: a deleted digest is not begun again by a late repetition', () =
   const shard = new Shard()
   shard.collect(1)
   shard.run('1')
-  shard.apply({ type: 'DeleteTask', ...aimAt('1'), force: false, memoryMs: 0, creationMemoryMs: 5 })
+  shard.apply({
+    type: 'DeleteTask',
+    ...buildWriteTarget('1'),
+    force: false,
+    memoryMs: 0,
+    creationMemoryMs: 5,
+  })
   shard.advance(2_000)
   for (const number of [1, 2]) shard.collect(number)
   assert.equal(shard.task('2').extra?.collected?.events.join(), '2')

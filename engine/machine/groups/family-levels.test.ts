@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { plainDefinition } from '../tasks/task-rules.ts'
-import { aimAt, child, plain, Shard, strict, tolerant } from '../testing/family-shard.ts'
+import { buildWriteTarget, child, plain, Shard, strict, tolerant } from '../testing/family-shard.ts'
 
 const later = { ...plain, fireAtMs: 500_000 }
 
@@ -46,10 +46,10 @@ testRule('GROUP-8: a cancel passes a removed sibling', 'RUNNING', 'PARENT_CANCEL
   shard.run('a', 'FAILED_PERMANENT')
   for (const id of ['b', 'c', 'd', 'root']) shard.run(id)
   for (const id of ['c', 'b', 'd']) {
-    shard.apply({ type: 'DeleteTask', ...aimAt(id), force: false, memoryMs: 0 })
+    shard.apply({ type: 'DeleteTask', ...buildWriteTarget(id), force: false, memoryMs: 0 })
   }
   shard.redrive('a')
-  shard.apply({ type: 'CancelTask', ...aimAt('root') })
+  shard.apply({ type: 'CancelTask', ...buildWriteTarget('root') })
   shard.advance(2_000)
   return shard.grant('a')
 })
@@ -80,7 +80,7 @@ testRule('GROUP-3: a sweep goes on beside a handler', 'PENDING', 'PARENT_CANCELL
   shard.group([])
   shard.grant('root', 'worker')
   shard.add('root', [child('a'), child('b'), child('c')])
-  shard.apply({ type: 'CancelTask', ...aimAt('root') })
+  shard.apply({ type: 'CancelTask', ...buildWriteTarget('root') })
   shard.advance(1_000)
   assert.ok(shard.task('root').lease)
   return shard.stateOf('a')

@@ -36,7 +36,7 @@ test('families and digests keep their rules on all replicas, and every wait ends
         if (task.extra?.family !== undefined) checkMember(world, tasks, task)
         met.add(task.extra?.family?.sweep ? 'sweep' : task.endReason)
       }
-      assert.equal(recount.fault(), undefined)
+      assert.equal(recount.describeMismatch(), undefined)
       checkEvents(world.seen, tasks, entry, digests)
       for (const outcome of entry.outcomes) if (!outcome.ok) met.add(outcome.fault ?? outcome.code)
       world.seen = tasks

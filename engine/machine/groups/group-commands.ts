@@ -7,32 +7,32 @@
 //   GROUP-6. A child follows only siblings that were added before it, so there are no cycles.
 
 import { defined } from '#base/assert'
-import { ancestorsOf, childAt, isBelowCancelled, keeperOf } from './ancestors.ts'
-import { settleWait } from './barriers.ts'
+import { ancestorsOf, readChild, hasCancelledAncestor, findRemovalBlocker } from './ancestors.ts'
+import { endWaitIfComplete } from './barriers.ts'
 import type { AddChildren, CreateGroup, GroupFault, NewChild, Outcome } from '../command.ts'
 import {
   type Barrier,
-  columnOf,
+  toTallyColumn,
   type Family,
-  groupOf,
+  groupBarrierOf,
   noFamily,
   type Stage,
-  totalOf,
+  sumTally,
   type WaitPolicy,
 } from '../records/family-records.ts'
 import { wasCreated, withRequest } from '../tasks/idempotency.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
-import { mayStartAgain } from '../tasks/lost-period.ts'
+import { mayHaveStartedChildrenBeforeRestore } from '../tasks/lost-period.ts'
 import { trackOpenGroups } from './open-groups.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { linkChild } from './siblings.ts'
-import { amendTask, insertTask, nowMs, ok, removeTask, type State } from '../state.ts'
-import { previousOutcome } from '../tasks/task-commands.ts'
+import { amendFamily, insertTask, nowMs, ok, removeTask, type State } from '../state.ts'
+import { findPreviousOutcome } from '../tasks/task-commands.ts'
 import { dueAtMs, hasEnded, plainTask, waitDeadlineMs } from '../tasks/task-rules.ts'
 
 /** The parent and the barrier to which children are added. */
-interface Place {
+interface ChildDestination {
   readonly parentNumber: number
   readonly definition: TaskDefinition
   readonly family: Family
@@ -46,58 +46,62 @@ export function createGroup(state: State, command: CreateGroup): Outcome {
   if (existing !== undefined) {
     const { version } = existing
     const exists = { ok: false, code: 'TASK_EXISTS', version, state: existing.state } as const
-    return previousOutcome(existing, hash) ?? exists
+    return findPreviousOutcome(existing, hash) ?? exists
   }
   if (wasCreated(state, key, hash)) return ok(0, true)
   const barrier = newBarrier(state, command.policy)
   const family = { ...noFamily, before: barrier }
   const parentNumber = state.nextNumber
-  const place: Place = { parentNumber, definition, family, stage: 'before', barrier }
-  const fresh = freshChildren(state, place, children)
+  const place: ChildDestination = { parentNumber, definition, family, stage: 'before', barrier }
+  const fresh = selectNewChildren(state, place, children)
   if ('ok' in fresh) return fresh
   const requests = withRequest([], { hash, version: 1, attempt: 0 })
   const extra = { ...plainTask, family }
   const parent = insertTask(state, { key, definition, requests, origin: undefined, extra })
-  return adopt(state, parent, place, { fresh, seals: command.seals })
+  return insertChildren(state, parent, place, { fresh, seals: command.seals })
 }
 
 export function addChildren(state: State, command: AddChildren): Outcome {
   const parent = state.tasks.read(command.key)
   if (parent === undefined) return { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
-  const place = placeIn(state, parent, command)
+  const place = resolveDestination(state, parent, command)
   if ('ok' in place) return place
-  const fresh = freshChildren(state, place, command.children)
+  const fresh = selectNewChildren(state, place, command.children)
   if ('ok' in fresh) return fresh
   if (place.barrier.state !== 'OPEN') {
-    if (fresh.length > 0) return refusal('SEALED')
+    if (fresh.length > 0) return buildGroupRefusal('SEALED')
     trackOpenGroups(state, parent, command)
     return ok(parent.version, true)
   }
   if (hasEnded(parent)) return { ok: false, code: 'TASK_ENDED', version: parent.version }
-  if (isBelowCancelled(state.tasks, parent)) return refusal('CANCELLED_ABOVE')
+  if (hasCancelledAncestor(state.tasks, parent)) return buildGroupRefusal('CANCELLED_ABOVE')
   // A child that is itself a group needs one more level of depth for its own children.
   const levels = fresh.some(({ group }) => group !== undefined) ? 2 : 1
   const depth = ancestorsOf(state.tasks, parent).length + levels
-  if (depth > limits.familyDepthMax) return refusal('TOO_DEEP')
+  if (depth > limits.familyDepthMax) return buildGroupRefusal('TOO_DEEP')
   const seals = command.seals && place.stage === 'before'
-  const outcome = adopt(state, parent, place, { fresh, seals })
+  const outcome = insertChildren(state, parent, place, { fresh, seals })
   trackOpenGroups(state, parent, command)
   return outcome
 }
 
-function placeIn(state: State, parent: TaskRecord, command: AddChildren): Place | Outcome {
+function resolveDestination(
+  state: State,
+  parent: TaskRecord,
+  command: AddChildren,
+): ChildDestination | Outcome {
   const { number: parentNumber, definition, version, lease } = parent
   const family = parent.extra?.family ?? noFamily
   const { token, policy } = command
   if (token === 0) {
-    const barrier = groupOf(family)
-    if (barrier === undefined) return refusal('NO_GROUP')
+    const barrier = groupBarrierOf(family)
+    if (barrier === undefined) return buildGroupRefusal('NO_GROUP')
     return { parentNumber, definition, family, stage: 'before', barrier }
   }
   if (lease?.token !== token) return { ok: false, code: 'STALE_LEASE', version }
   // A task with an ordering key cannot start children. It would either block its key until they
   // have all finished, or be overtaken by the next task.
-  if (definition.extra?.orderingKey !== undefined) return refusal('ORDERED')
+  if (definition.extra?.orderingKey !== undefined) return buildGroupRefusal('ORDERED')
   const earlier = family.started ?? newBarrier(state, strictPolicy)
   const barrier = { ...earlier, ...policy, sinceMs: nowMs(state) }
   return { parentNumber, definition, family, stage: 'started', barrier }
@@ -109,33 +113,34 @@ const strictPolicy: WaitPolicy = { toleratedFailures: 0, timeoutMs: limits.waitT
  * Validates the children, and returns those that do not exist yet, or a refusal. It changes no
  * state, so a refused command adds nothing (GROUP-5).
  */
-function freshChildren(
+function selectNewChildren(
   state: State,
-  { parentNumber, definition, family, barrier }: Place,
+  { parentNumber, definition, family, barrier }: ChildDestination,
   children: readonly NewChild[],
 ): NewChild[] | Outcome {
   const fresh = new Map<string, NewChild>()
   const isSibling = (key: string): boolean =>
-    fresh.has(key) || childAt(state.tasks, key, parentNumber) !== undefined
+    fresh.has(key) || readChild(state.tasks, key, parentNumber) !== undefined
   const deadlineMs = waitDeadlineMs(definition, barrier)
   let { edgeCount } = family
   for (const [at, child] of children.entries()) {
-    if (fresh.has(child.key)) return refusal('NAME_TAKEN', at)
+    if (fresh.has(child.key)) return buildGroupRefusal('NAME_TAKEN', at)
     const found = state.tasks.read(child.key)
     const link = found?.extra?.family?.link
     if (link?.parentNumber === parentNumber) {
       if (child.keepsExisting || link.contentHash === child.contentHash) continue
-      return refusal('NAME_TAKEN', at)
+      return buildGroupRefusal('NAME_TAKEN', at)
     }
-    const heldBy = found && findLeftoverKeeper(state, found)?.key
-    if (heldBy !== undefined) return { ...refusal('LEFTOVER', at), heldBy }
-    if (!child.after.every(isSibling)) return refusal('NO_PREDECESSOR', at)
-    if (dueAtMs(child.definition) >= deadlineMs) return refusal('AFTER_DEADLINE', at)
+    const heldBy = found && findLeftoverBlocker(state, found)?.key
+    if (heldBy !== undefined) return { ...buildGroupRefusal('LEFTOVER', at), heldBy }
+    if (!child.after.every(isSibling)) return buildGroupRefusal('NO_PREDECESSOR', at)
+    if (dueAtMs(child.definition) >= deadlineMs) return buildGroupRefusal('AFTER_DEADLINE', at)
     edgeCount += child.after.length
-    if (edgeCount > limits.edgesPerParentMax) return refusal('TOO_MANY_EDGES', at)
+    if (edgeCount > limits.edgesPerParentMax) return buildGroupRefusal('TOO_MANY_EDGES', at)
     fresh.set(child.key, child)
   }
-  if (totalOf(barrier) + fresh.size > limits.childrenMax) return refusal('TOO_MANY_CHILDREN')
+  if (sumTally(barrier) + fresh.size > limits.childrenMax)
+    return buildGroupRefusal('TOO_MANY_CHILDREN')
   return [...fresh.values()]
 }
 
@@ -143,19 +148,19 @@ function freshChildren(
  * Checks whether a child that is left over from an earlier parent with the same id can be removed.
  * Returns the task that prevents this, which may be the child itself.
  */
-function findLeftoverKeeper(state: State, task: TaskRecord): TaskRecord | undefined {
-  return hasEnded(task) && task.lease === undefined ? keeperOf(state.tasks, task) : task
+function findLeftoverBlocker(state: State, task: TaskRecord): TaskRecord | undefined {
+  return hasEnded(task) && task.lease === undefined ? findRemovalBlocker(state.tasks, task) : task
 }
 
-function adopt(
+function insertChildren(
   state: State,
   parent: TaskRecord,
-  place: Place,
+  place: ChildDestination,
   { fresh, seals }: { readonly fresh: readonly NewChild[]; readonly seals: boolean },
 ): Outcome {
   const { stage, barrier, parentNumber } = place
   const { key: parentKey } = parent
-  const isInDoubt = mayStartAgain(state, parent, stage)
+  const isInDoubt = mayHaveStartedChildrenBeforeRestore(state, parent, stage)
   let { lastChild: previous, edgeCount } = place.family
   const waiters: TaskRecord[] = []
   const depth = findOriginalDepth(state, parent) + 1
@@ -165,7 +170,7 @@ function adopt(
     if (leftover !== undefined) removeTask(state, leftover)
     const { before, after } = linkPredecessors(state, place, child)
     const plain = { parentKey, parentNumber, stage, name, contentHash, previous, after, followers }
-    const isRanked = follows(state, 'childrenAreRanked')
+    const isRanked = isRuleActive(state, 'childrenAreRanked')
     const link = isRanked ? { ...plain, rank: rankChild(state, child, depth) } : plain
     linkChild(state, key, link)
     const extra = { ...plainTask, family: { ...noFamily, link, before, isInDoubt } }
@@ -176,10 +181,10 @@ function adopt(
   }
   const unfinished = barrier.unfinished + fresh.length
   const grown: Barrier = { ...barrier, unfinished, state: seals ? 'SEALED' : 'OPEN' }
-  amendTask(state, parent, { [stage]: grown, lastChild: previous, edgeCount })
+  amendFamily(state, parent, { [stage]: grown, lastChild: previous, edgeCount })
   // End waits only after all children are linked. Ending a wait can fail a child, and its end is
   // processed later. A follower that was linked in between would count that failure twice.
-  for (const waiter of [...waiters, parent]) settleWait(state, waiter)
+  for (const waiter of [...waiters, parent]) endWaitIfComplete(state, waiter)
   return { ...ok(parent.version), changedCount: fresh.length }
 }
 
@@ -214,7 +219,7 @@ function rankChild(state: State, { after }: NewChild, depth: number): number {
  */
 function linkPredecessors(
   state: State,
-  { definition, barrier }: Place,
+  { definition, barrier }: ChildDestination,
   child: NewChild,
 ): { readonly before: Barrier | undefined; readonly after: readonly string[] } {
   if (child.after.length === 0) {
@@ -222,15 +227,17 @@ function linkPredecessors(
   }
   // Children continue after their parent has timed out, so this wait must outlast the parent's.
   const parentMs = Math.max(barrier.timeoutMs, waitDeadlineMs(definition, barrier) - nowMs(state))
-  const outlasts = follows(state, 'followersOutlastParents')
+  const outlasts = isRuleActive(state, 'followersOutlastParents')
   const timeoutMs = parentMs + (outlasts ? limits.waitTimeoutMsDefault : 0)
   const policy = { toleratedFailures: child.runsIfFailed ? -1 : 0, timeoutMs }
   const before = { ...newBarrier(state, policy), state: 'SEALED' as const }
   const after = child.after.map((key) => {
     const predecessor = defined(state.tasks.read(key), 'GROUP-6: a predecessor came first')
     const link = defined(predecessor.extra?.family?.link, 'a predecessor is a child')
-    amendTask(state, predecessor, { link: { ...link, followers: [...link.followers, child.key] } })
-    before[columnOf(predecessor.state)] += 1
+    amendFamily(state, predecessor, {
+      link: { ...link, followers: [...link.followers, child.key] },
+    })
+    before[toTallyColumn(predecessor.state)] += 1
     return link.name
   })
   return { before, after }
@@ -241,7 +248,7 @@ function newBarrier(state: State, { toleratedFailures, timeoutMs }: WaitPolicy):
   return { toleratedFailures, timeoutMs, state: 'OPEN', sinceMs: nowMs(state), ...tally }
 }
 
-function refusal(fault: GroupFault, position?: number): Extract<Outcome, { ok: false }> {
+function buildGroupRefusal(fault: GroupFault, position?: number): Extract<Outcome, { ok: false }> {
   const refused = { ok: false, code: 'GROUP_REFUSED', version: 0, fault } as const
   return position === undefined ? refused : { ...refused, position }
 }

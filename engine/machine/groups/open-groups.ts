@@ -6,19 +6,19 @@
 //       children.
 
 import { ancestorsOf } from './ancestors.ts'
-import { cancelIfBelowCancelled, endWaiter } from './barriers.ts'
+import { cancelIfAncestorCancelled, failWaiter } from './barriers.ts'
 import type { AddChildren } from '../command.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { amendTask, type State } from '../state.ts'
+import { amendFamily, type State } from '../state.ts'
 
 const endNote =
   'the attempt that was adding its children did not finish, and no later one sealed it'
 
 /** Notes that the attempt in flight has written to the open groups that the command names. */
 export function trackOpenGroups(state: State, parent: TaskRecord, command: AddChildren): void {
-  if (!follows(state, 'abandonedGroupsFail')) return
+  if (!isRuleActive(state, 'abandonedGroupsFail')) return
   const starter = command.token === 0 ? findStarter(state, parent) : parent
   const token = starter?.lease?.token
   if (starter === undefined || token === undefined) return
@@ -28,7 +28,7 @@ export function trackOpenGroups(state: State, parent: TaskRecord, command: AddCh
   const others = known.filter((group) => !named.some(({ key }) => key === group.key))
   const open = [...others, ...named].filter(({ key }) => readIfOpen(state, key) !== undefined)
   if (open.length === 0 && known.length === 0) return
-  amendTask(state, starter, { openGroups: open.slice(0, limits.openGroupsTrackedMax) })
+  amendFamily(state, starter, { openGroups: open.slice(0, limits.openGroupsTrackedMax) })
 }
 
 /**
@@ -38,8 +38,8 @@ export function trackOpenGroups(state: State, parent: TaskRecord, command: AddCh
 export function failAbandonedGroups(state: State, starter: TaskRecord, token: number): void {
   for (const open of starter.extra?.family?.openGroups ?? []) {
     const group = open.token === token ? undefined : readIfOpen(state, open.key)
-    if (group?.state !== 'PENDING' || cancelIfBelowCancelled(state, group)) continue
-    endWaiter(state, group, 'WAIT_TIMEOUT', endNote)
+    if (group?.state !== 'PENDING' || cancelIfAncestorCancelled(state, group)) continue
+    failWaiter(state, group, 'WAIT_TIMEOUT', endNote)
   }
 }
 

@@ -3,8 +3,14 @@
 // that no record was removed while it was still needed (GROUP-4). It keeps a few numbers for each
 // tally, and nothing for an individual child.
 
-import { mayGoOn } from './ancestors.ts'
-import { columnOf, groupOf, type Stage, stages, type Tally } from '../records/family-records.ts'
+import { mayStillRun } from './ancestors.ts'
+import {
+  toTallyColumn,
+  groupBarrierOf,
+  type Stage,
+  stages,
+  type Tally,
+} from '../records/family-records.ts'
 import type { TaskRecord } from '../records/records.ts'
 
 const none: Tally = { unfinished: 0, completed: 0, failed: 0, cancelled: 0 }
@@ -34,7 +40,7 @@ export class TallyRecount {
     const { link } = family
     for (const stage of stages) this.#expect(task, stage)
     if (link === undefined) return
-    const column = columnOf(task.state)
+    const column = toTallyColumn(task.state)
     for (const waiter of [link.stage, ...link.followers]) {
       const name = `${link.parentNumber} ${waiter}`
       const tally = this.#found.get(name) ?? none
@@ -46,14 +52,14 @@ export class TallyRecount {
     const { key, number, extra } = task
     const stored = extra?.family?.[stage]
     if (extra?.family === undefined || stored === undefined) return
-    const follows = stage === 'before' && groupOf(extra.family) === undefined
+    const follows = stage === 'before' && groupBarrierOf(extra.family) === undefined
     const name = follows ? `${extra.family.link?.parentNumber} ${key}` : `${number} ${stage}`
     const needed: Waiter['kept'] = follows ? ['unfinished', 'completed'] : columns
-    this.#waiters.set(name, { key, stored, kept: mayGoOn(task) ? needed : ['unfinished'] })
+    this.#waiters.set(name, { key, stored, kept: mayStillRun(task) ? needed : ['unfinished'] })
   }
 
   /** Describes the first tally that is wrong, or returns undefined if all are right. */
-  fault(): string | undefined {
+  describeMismatch(): string | undefined {
     for (const [name, { key, stored, kept }] of this.#waiters) {
       const found = this.#found.get(name) ?? none
       for (const column of columns) {

@@ -3,15 +3,16 @@
 //   GROUP-8. Every stored child can be reached from its parent's `lastChild`. A dead letter may
 //       outlive its siblings and then be redriven, and a cancel of its parent must still find it.
 
-import { childAt, parentOf } from './ancestors.ts'
+import { readChild, parentOf } from './ancestors.ts'
 import type { Link } from '../records/family-records.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { amendTask, type State } from '../state.ts'
+import { amendFamily, type State } from '../state.ts'
 
 /** Makes the sibling before a new child point to it. */
 export function linkChild(state: State, key: string, { previous, parentNumber }: Link): void {
-  if (follows(state, 'siblingsStayLinked')) amendLink(state, previous, parentNumber, { next: key })
+  if (isRuleActive(state, 'siblingsStayLinked'))
+    amendLink(state, previous, parentNumber, { next: key })
 }
 
 /**
@@ -20,18 +21,18 @@ export function linkChild(state: State, key: string, { previous, parentNumber }:
  */
 export function unlinkChild(state: State, task: TaskRecord): void {
   const link = task.extra?.family?.link
-  if (link === undefined || !follows(state, 'siblingsStayLinked')) return
+  if (link === undefined || !isRuleActive(state, 'siblingsStayLinked')) return
   const parent = parentOf(state.tasks, task)
   if (parent === undefined) return
   const { previous, next } = link
   amendLink(state, previous, parent.number, { next })
   if (next !== undefined) amendLink(state, next, parent.number, { previous })
   if (parent.extra?.family?.lastChild === task.key)
-    amendTask(state, parent, { lastChild: previous })
+    amendFamily(state, parent, { lastChild: previous })
 }
 
 function amendLink(state: State, key: string, parentNumber: number, change: Partial<Link>): void {
-  const child = key === '' ? undefined : childAt(state.tasks, key, parentNumber)
+  const child = key === '' ? undefined : readChild(state.tasks, key, parentNumber)
   const link = child?.extra?.family?.link
-  if (child && link) amendTask(state, child, { link: { ...link, ...change } })
+  if (child && link) amendFamily(state, child, { link: { ...link, ...change } })
 }

@@ -26,23 +26,23 @@ export class TaskCounts {
 
   constructor(stored: readonly QueueCounts[]) {
     for (const { namespace, queue, counts } of stored) {
-      this.#make(namespace, queue).counts.splice(0, counts.length, ...counts)
+      this.#createCounter(namespace, queue).counts.splice(0, counts.length, ...counts)
     }
   }
 
   add(task: { readonly key: string }, queue: string, state: TaskState): void {
-    adjust(this.#of(task.key, queue), state, 1)
+    adjust(this.#findOrCreateCounter(task.key, queue), state, 1)
   }
 
   /** Counts a change of state within one queue. This common case needs only one lookup. */
   move(task: TaskRecord, from: TaskState): void {
-    const counter = this.#of(task.key, task.definition.queue)
+    const counter = this.#findOrCreateCounter(task.key, task.definition.queue)
     adjust(counter, from, -1)
     adjust(counter, task.state, 1)
   }
 
   remove(task: { readonly key: string }, queue: string, state: TaskState): void {
-    adjust(this.#of(task.key, queue), state, -1)
+    adjust(this.#findOrCreateCounter(task.key, queue), state, -1)
   }
 
   of(namespace: string, queue: string): readonly number[] | undefined {
@@ -63,16 +63,17 @@ export class TaskCounts {
     return rows
   }
 
-  #of(key: string, queue: string): Counter {
+  #findOrCreateCounter(key: string, queue: string): Counter {
     const last = this.#last
     if (last !== undefined && last.queue === queue && key.startsWith(last.prefix)) return last
     const namespace = namespaceOf(key)
-    const found = this.#byNamespace.get(namespace)?.get(queue) ?? this.#make(namespace, queue)
+    const found =
+      this.#byNamespace.get(namespace)?.get(queue) ?? this.#createCounter(namespace, queue)
     this.#last = found
     return found
   }
 
-  #make(namespace: string, queue: string): Counter {
+  #createCounter(namespace: string, queue: string): Counter {
     const counter = { prefix: keyPrefix(namespace), queue, counts: countedStates.map(() => 0) }
     const queues = this.#byNamespace.get(namespace)
     if (queues === undefined) this.#byNamespace.set(namespace, new Map([[queue, counter]]))

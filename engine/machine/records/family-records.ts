@@ -184,13 +184,13 @@ export function awaitsSlot({ state, extra }: Member): boolean {
   return extra?.slot === 'AWAITED' && state === 'PENDING'
 }
 
-export function columnOf(state: TaskState): keyof Tally {
+export function toTallyColumn(state: TaskState): keyof Tally {
   if (state === 'COMPLETED') return 'completed'
   if (state === 'FAILED') return 'failed'
   return state === 'CANCELLED' || state === 'EXPIRED' ? 'cancelled' : 'unfinished'
 }
 
-export function totalOf({ unfinished, completed, failed, cancelled }: Tally): number {
+export function sumTally({ unfinished, completed, failed, cancelled }: Tally): number {
   return unfinished + completed + failed + cancelled
 }
 
@@ -199,6 +199,6 @@ export function isTolerable({ failed, cancelled, toleratedFailures }: Barrier): 
 }
 
 /** Returns the barrier that counts a group's children, or undefined if the task is not a group. */
-export function groupOf({ link, before }: Family): Barrier | undefined {
+export function groupBarrierOf({ link, before }: Family): Barrier | undefined {
   return (link?.after.length ?? 0) === 0 ? before : undefined
 }

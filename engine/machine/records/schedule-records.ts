@@ -208,7 +208,7 @@ export interface ScheduleRecord {
 }
 
 /** The policy of schedules that were created before policies existed: every occurrence runs. */
-const oldPolicy: SchedulePolicy = {
+const legacyPolicy: SchedulePolicy = {
   overlap: 'ALLOW_ALL',
   concurrentRunsMax: 1,
   bufferMax: 0,
@@ -235,7 +235,7 @@ const noCounts: ScheduleCounts = {
 }
 
 export const freshLife: ScheduleLife = {
-  policy: oldPolicy,
+  policy: legacyPolicy,
   skippedSpec: new Uint8Array(0),
   pause: undefined,
   pauses: [],
@@ -260,10 +260,10 @@ export const freshLife: ScheduleLife = {
 }
 
 export function lifeOf(schedule: ScheduleRecord): ScheduleLife {
-  return schedule.life ?? oldLife(schedule)
+  return schedule.life ?? deriveLegacyLife(schedule)
 }
 
-function oldLife(schedule: ScheduleRecord): ScheduleLife {
+function deriveLegacyLife(schedule: ScheduleRecord): ScheduleLife {
   const { firedCount, lastNominalMs, nextNominalMs, template } = schedule
   return {
     ...freshLife,

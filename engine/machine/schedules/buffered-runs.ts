@@ -2,12 +2,12 @@
 // It has a task id but no task record yet. This file lets clients read and cancel it by that id.
 //   SCHEDULE-14. A buffered occurrence that is cancelled becomes a CANCELLED task and never starts.
 
-import { follows } from '../level.ts'
-import { occurrenceKey, scheduleKeyIn } from './occurrence-name.ts'
+import { isRuleActive } from '../level.ts'
+import { occurrenceKey, extractScheduleKey } from './occurrence-name.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { type BufferedRun, lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
 import { changeSchedule, insertTask, removeTask, type State } from '../state.ts'
-import { initialTask, plainTask } from '../tasks/task-rules.ts'
+import { buildInitialTask, plainTask } from '../tasks/task-rules.ts'
 
 interface Records {
   readTask(key: string): TaskRecord | undefined
@@ -35,7 +35,7 @@ export function previewBufferedRun(schedule: ScheduleRecord, buffered: BufferedR
     requests: [],
     origin: { scheduleKey, nominalMs, run },
   }
-  return initialTask(fields, { number: 0, atMs: schedule.updatedAtMs })
+  return buildInitialTask(fields, { number: 0, atMs: schedule.updatedAtMs })
 }
 
 export function isBufferedRun(task: TaskRecord): boolean {
@@ -49,7 +49,7 @@ export function isBufferedRun(task: TaskRecord): boolean {
 export function readTaskOrBufferedRun(records: Records, key: string): TaskRecord | undefined {
   const task = records.readTask(key)
   if (task !== undefined && !wasPassedOver(task)) return task
-  const scheduleKey = scheduleKeyIn(key)
+  const scheduleKey = extractScheduleKey(key)
   const schedule = scheduleKey === undefined ? undefined : records.readSchedule(scheduleKey)
   if (schedule === undefined) return task
   const run = lifeOf(schedule).buffer.find(
@@ -60,7 +60,7 @@ export function readTaskOrBufferedRun(records: Records, key: string): TaskRecord
 
 /** Reads the target of a cancel or a delete. Call `storeIfBuffered` before changing it. */
 export function readCancellable(state: State, key: string): TaskRecord | undefined {
-  if (!follows(state, 'bufferedRunsCanBeCancelled')) return state.tasks.read(key)
+  if (!isRuleActive(state, 'bufferedRunsCanBeCancelled')) return state.tasks.read(key)
   const records: Records = {
     readTask: (taskKey) => state.tasks.read(taskKey),
     readSchedule: (scheduleKey) => state.schedules.read(scheduleKey),

@@ -12,7 +12,7 @@ let last = { nominalMs: -1, suffix: '', scheduleKey: '', key: '' }
 export function occurrenceKey(scheduleKey: string, nominalMs: number): string {
   const isSameTime = nominalMs === last.nominalMs
   if (isSameTime && scheduleKey === last.scheduleKey) return last.key
-  const suffix = isSameTime ? last.suffix : `@${basicUtc(nominalMs)}`
+  const suffix = isSameTime ? last.suffix : `@${formatBasicUtc(nominalMs)}`
   last = { nominalMs, suffix, scheduleKey, key: scheduleKey + suffix }
   return last.key
 }
@@ -21,20 +21,20 @@ export function occurrenceKey(scheduleKey: string, nominalMs: number): string {
  * Returns the part of a task key before the `@`. For a schedule's run, or a descendant of a run,
  * that is the schedule's key.
  */
-export function scheduleKeyIn(taskKey: string): string | undefined {
+export function extractScheduleKey(taskKey: string): string | undefined {
   const at = taskKey.indexOf('@')
   return at === -1 ? undefined : taskKey.slice(0, at)
 }
 
 /** Formats a time from 1970 on in the ISO 8601 basic format, with milliseconds. */
-export function basicUtc(timeMs: number): string {
+export function formatBasicUtc(timeMs: number): string {
   const ofDay = timeMs % dayMs
   const { year, month, day } = civilFromDays((timeMs - ofDay) / dayMs)
-  const date = padded(year, 4) + padded(month, 2) + padded(day, 2)
-  const hour = padded(quotient(ofDay, 3_600_000), 2)
-  const minute = padded(quotient(ofDay, 60_000) % 60, 2)
-  const second = padded(quotient(ofDay, 1_000) % 60, 2)
-  return `${date}T${hour}${minute}${second}.${padded(ofDay % 1_000, 3)}Z`
+  const date = padWithZeros(year, 4) + padWithZeros(month, 2) + padWithZeros(day, 2)
+  const hour = padWithZeros(quotient(ofDay, 3_600_000), 2)
+  const minute = padWithZeros(quotient(ofDay, 60_000) % 60, 2)
+  const second = padWithZeros(quotient(ofDay, 1_000) % 60, 2)
+  return `${date}T${hour}${minute}${second}.${padWithZeros(ofDay % 1_000, 3)}Z`
 }
 
 /**
@@ -59,6 +59,6 @@ function quotient(dividend: number, divisor: number): number {
   return (dividend - (dividend % divisor)) / divisor
 }
 
-function padded(value: number, digits: number): string {
+function padWithZeros(value: number, digits: number): string {
   return String(value).padStart(digits, '0')
 }

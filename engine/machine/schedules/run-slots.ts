@@ -6,9 +6,9 @@
 
 import type { Outcome } from '../command.ts'
 import { stageOf } from '../records/family-records.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
-import { editedDueMs, keepDoubt } from '../tasks/lost-period.ts'
+import { computeDueMsAfterEdit, markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
 import type { TaskRecord } from '../records/records.ts'
 import {
   type BufferedRun,
@@ -18,7 +18,7 @@ import {
 } from '../records/schedule-records.ts'
 import { addExtra, changeSchedule, changeTask, nowMs, type State } from '../state.ts'
 
-export function changeLife(
+export function updateScheduleLife(
   state: State,
   schedule: ScheduleRecord,
   change: Partial<ScheduleLife>,
@@ -41,7 +41,7 @@ export function scheduleOf(state: State, { origin }: TaskRecord): ScheduleRecord
 
 export function removeFromBuffer(state: State, schedule: ScheduleRecord, nominalMs: number): void {
   const buffer = lifeOf(schedule).buffer.filter((run) => run.nominalMs !== nominalMs)
-  changeLife(state, schedule, { buffer })
+  updateScheduleLife(state, schedule, { buffer })
 }
 
 /** Refuses a redrive that would make the schedule's record grow beyond its bound. */
@@ -55,7 +55,7 @@ export function refuseIfTooManyWait(state: State, task: TaskRecord): Outcome | u
 
 /** Gives a redriven run a slot, or a place in the buffer. It is called inside `changeTask`. */
 export function rejoinSchedule(state: State, task: TaskRecord): void {
-  if (task.origin === undefined || !follows(state, 'redrivesTakeSlots')) return
+  if (task.origin === undefined || !isRuleActive(state, 'redrivesTakeSlots')) return
   // The occurrence that was replacing this run no longer needs its slot. If the mark stayed, the
   // next failure would cancel the run instead of retrying it.
   if (task.extra?.isReplaced === true) addExtra(task, { isReplaced: undefined })
@@ -82,7 +82,7 @@ export function rejoinSchedule(state: State, task: TaskRecord): void {
     firstMissedMs: 0,
     isRedriven: true,
   }
-  changeLife(state, schedule, { buffer: [...life.buffer, run], endedAtMs: 0 })
+  updateScheduleLife(state, schedule, { buffer: [...life.buffer, run], endedAtMs: 0 })
 }
 
 /**
@@ -100,18 +100,18 @@ export function startRedrivenRun(state: State, task: TaskRecord): void {
     removeFromBuffer(state, schedule, task.origin.nominalMs)
     occupySlot(state, schedule, task.origin.nominalMs)
   }
-  keepDoubt(state, task)
+  markIfMayHaveRunBeforeRestore(state, task)
   changeTask(state, task, 'PENDING', (t) => {
     addExtra(t, { slot: 'TAKEN' })
     // The wait must not use up its start deadline or its maximum age.
     t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
-    t.nextAttemptAtMs = editedDueMs(state, t.definition)
+    t.nextAttemptAtMs = computeDueMsAfterEdit(state, t.definition)
   })
 }
 
 function occupySlot(state: State, schedule: ScheduleRecord, nominalMs: number): void {
   const { runs, runningCount } = lifeOf(schedule)
-  changeLife(state, schedule, {
+  updateScheduleLife(state, schedule, {
     runs: [...runs, nominalMs].slice(-limits.runsListedMax),
     runningCount: runningCount + 1,
     endedAtMs: 0,

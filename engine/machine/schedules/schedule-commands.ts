@@ -20,21 +20,21 @@ import type {
   StepSchedule,
   TriggerSchedule,
 } from '../command.ts'
-import { settleEnded } from '../tasks/task-ends.ts'
+import { processEndedTasks } from '../tasks/task-ends.ts'
 import { awaitsSlot } from '../records/family-records.ts'
 import {
   rememberCreation,
-  remembered,
+  findRememberedRequest,
   rememberRequest,
   wasCreated,
   withRequest,
 } from '../tasks/idempotency.ts'
 import { putBackSchedule } from '../dispatch/leader-view.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { ReservationRecord, TaskDefinition, TaskRecord } from '../records/records.ts'
-import { changeLife, startRedrivenRun } from './run-slots.ts'
+import { updateScheduleLife, startRedrivenRun } from './run-slots.ts'
 import {
   freshLife,
   lifeOf,
@@ -43,14 +43,14 @@ import {
   type TimeSpan,
 } from '../records/schedule-records.ts'
 import {
-  drain,
-  exhaust,
+  startBufferedRuns,
+  markExhausted,
   followsHeldRun,
   isOwn,
-  isUsedUp,
+  hasReachedRunsMax,
   offerRun,
   reviseSchedule,
-  settleEnd,
+  updateScheduleEnd,
   skip,
   skipOffer,
 } from './schedule-runs.ts'
@@ -65,7 +65,7 @@ import {
   type State,
   takeNumber,
 } from '../state.ts'
-import { cancelNow, previousOutcome, versionRefusal } from '../tasks/task-commands.ts'
+import { cancelNow, findPreviousOutcome, refuseIfVersionDiffers } from '../tasks/task-commands.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
 
 const notFound: Outcome = { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
@@ -76,8 +76,8 @@ export function stepSchedule(state: State, { key, step }: StepSchedule): Outcome
   const schedule = state.schedules.read(key)
   if (schedule === undefined) return notFound
   const isTaken = !schedule.paused && isCurrent(schedule, step)
-  if (isTaken) takeStep(state, schedule, step)
-  settleSchedule(state, key)
+  if (isTaken) applyStep(state, schedule, step)
+  releaseTakenSchedule(state, key)
   const { version } = schedule
   return isTaken ? ok(version) : { ok: false, code: 'STALE_OCCURRENCE', version }
 }
@@ -86,8 +86,8 @@ export function stepSchedule(state: State, { key, step }: StepSchedule): Outcome
  * Clears the "taken" mark that the leader put on a due schedule when it proposed this command. If
  * the schedule is still due, it is queued again.
  */
-function settleSchedule(state: State, key: string): void {
-  if (state.dueSchedules.settle(key)) putBackSchedule(state, key)
+function releaseTakenSchedule(state: State, key: string): void {
+  if (state.dueSchedules.clearTaken(key)) putBackSchedule(state, key)
 }
 
 /** Returns whether the step was computed for the schedule's current state (SCHEDULE-4). */
@@ -101,9 +101,9 @@ function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
   return leadsOn && step.settledMs >= life.settledMs
 }
 
-function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
+function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
   let lastNominalMs = schedule.lastNominalMs
-  if (step.isHeld === true) changeLife(state, schedule, { heldUntilMs: step.settledMs })
+  if (step.isHeld === true) updateScheduleLife(state, schedule, { heldUntilMs: step.settledMs })
   for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
@@ -112,15 +112,15 @@ function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): v
     else offerItem(state, schedule, item)
     // Process ended runs after each item, so that the result does not depend on how the leader
     // grouped occurrences into steps.
-    settleEnded(state)
+    processEndedTasks(state)
   }
   changeSchedule(state, schedule, (s) => {
     const life = lifeOf(s)
     s.lastNominalMs = lastNominalMs
     s.nextNominalMs = life.isExhausted ? 0 : step.nextNominalMs
-    s.life = { ...life, ...steppedLife(state, life, step) }
+    s.life = { ...life, ...computeLifeAfterStep(state, life, step) }
   })
-  settleEnd(state, schedule)
+  updateScheduleEnd(state, schedule)
 }
 
 /**
@@ -132,7 +132,7 @@ function countsAsOccurrence(
   { reason }: Extract<StepItem, { type: 'skip' }>,
 ): boolean {
   const isExcluded = reason === 'CALENDAR' || reason === 'DST_GAP'
-  return !isExcluded || !follows(state, 'excludedTimesAreNotLast')
+  return !isExcluded || !isRuleActive(state, 'excludedTimesAreNotLast')
 }
 
 function offerItem(
@@ -144,16 +144,20 @@ function offerItem(
   // Clear `heldUntilMs` once the runs that a pause delayed have ended. Otherwise a later backfill
   // or redrive of an old time would be mistaken for such a run.
   if (life.heldUntilMs !== undefined && !followsHeldRun(life, item)) {
-    changeLife(state, schedule, { heldUntilMs: undefined })
+    updateScheduleLife(state, schedule, { heldUntilMs: undefined })
   }
   const { overlap } = life.policy
   const answer = offerRun(state, schedule, { ...item, overlap })
   if (item.source !== 'CATCHUP' || answer === 'EXISTS') return
   const { counts } = lifeOf(schedule)
-  changeLife(state, schedule, { counts: { ...counts, missed: counts.missed + 1 } })
+  updateScheduleLife(state, schedule, { counts: { ...counts, missed: counts.missed + 1 } })
 }
 
-function steppedLife(state: State, life: ScheduleLife, step: ScheduleStep): Partial<ScheduleLife> {
+function computeLifeAfterStep(
+  state: State,
+  life: ScheduleLife,
+  step: ScheduleStep,
+): Partial<ScheduleLife> {
   const { settledMs, nextNominalMs, awaitsEnd, backlog } = step
   const pauses = life.pauses.filter(({ untilMs }) => untilMs > settledMs)
   if (life.isExhausted) return { settledMs, pauses, backlog: undefined }
@@ -172,7 +176,7 @@ export function defineSchedule(state: State, command: DefineSchedule): Outcome {
   const { key, expectedVersion } = command
   const existing = state.schedules.read(key)
   if (existing === undefined) return expectedVersion === 0 ? create(state, command) : notFound
-  const refused = refusal(existing, command)
+  const refused = checkWritePreconditions(existing, command)
   if (refused !== undefined) return refused
   if (expectedVersion !== 0) return redefine(state, existing, command)
   return { ok: false, code: 'SCHEDULE_EXISTS', version: existing.version }
@@ -206,7 +210,7 @@ function create(state: State, command: DefineSchedule): Outcome {
     },
   }
   insertSchedule(state, schedule)
-  settleEnd(state, schedule)
+  updateScheduleEnd(state, schedule)
   return ok(1)
 }
 
@@ -215,7 +219,7 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
   const { step, lastOccurrence } = command
   if (step !== undefined) {
     if (!isCurrent(schedule, step)) return { ok: false, code: 'STALE_OCCURRENCE', version }
-    takeStep(state, schedule, step)
+    applyStep(state, schedule, step)
   } else if (lastOccurrence !== undefined && lastOccurrence.nominalMs !== schedule.lastNominalMs) {
     // A run has started since the update was planned. The new times might repeat it.
     return { ok: false, code: 'STALE_OCCURRENCE', version }
@@ -223,7 +227,7 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
   const { spec, template, skippedSpec, policy, requestHash: hash, settledMs } = command
   reviseSchedule(state, schedule, hash, (s) => {
     const life = { ...lifeOf(s), policy }
-    const { nextNominalMs, awaitsEnd } = isUsedUp(life) ? noMore : command
+    const { nextNominalMs, awaitsEnd } = hasReachedRunsMax(life) ? noMore : command
     s.spec = spec
     s.template = template
     s.nextNominalMs = nextNominalMs
@@ -239,12 +243,12 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
       ...(lastOccurrence && { lastOccurrence, settledMs }),
     }
   })
-  if (isUsedUp(lifeOf(schedule)) && follows(state, 'loweredMaximumEndsBuffer')) {
-    exhaust(state, schedule)
+  if (hasReachedRunsMax(lifeOf(schedule)) && isRuleActive(state, 'loweredMaximumEndsBuffer')) {
+    markExhausted(state, schedule)
   }
   const changed = command.updatesRuns ? updateRuns(state, schedule, template) : noRuns
-  drain(state, schedule)
-  settleEnd(state, schedule)
+  startBufferedRuns(state, schedule)
+  updateScheduleEnd(state, schedule)
   return { ...ok(schedule.version), ...changed }
 }
 
@@ -263,12 +267,12 @@ interface Changed {
  */
 function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefinition): Changed {
   let changed: Changed = noRuns
-  for (const task of runsOf(state, schedule)) {
+  for (const task of listUnfinishedRuns(state, schedule)) {
     if (!isOwn(task.origin?.run?.source ?? 'MANUAL')) continue
-    changed = { ...inFlightOf(task), ...changed }
+    changed = { ...describeAttemptInFlight(task), ...changed }
     // A run that began as at-most-once has no retry, whatever the new template says.
     const mayBeRetried = task.definition.guarantee === 'AT_LEAST_ONCE'
-    if (!isWaiting(task) && !(mayBeRetried && follows(state, 'retriesTakeTemplate'))) continue
+    if (!isWaiting(task) && !(mayBeRetried && isRuleActive(state, 'retriesTakeTemplate'))) continue
     const { fireAtMs } = task.definition
     changeTask(state, task, task.state, (t) => {
       t.definition = { ...template, fireAtMs }
@@ -278,14 +282,14 @@ function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefini
   return changed
 }
 
-function inFlightOf(task: TaskRecord): Partial<Changed> {
+function describeAttemptInFlight(task: TaskRecord): Partial<Changed> {
   const { lease } = task
   if (lease === undefined) return {}
   return { inFlightAttempt: lease.attempt, inFlightTask: task.key }
 }
 
 /** The unfinished runs that have records, including redriven ones that wait for a slot. */
-function runsOf(state: State, schedule: ScheduleRecord): TaskRecord[] {
+function listUnfinishedRuns(state: State, schedule: ScheduleRecord): TaskRecord[] {
   const tasks: TaskRecord[] = []
   const { runs, buffer } = lifeOf(schedule)
   const redriven = buffer.filter((run) => run.isRedriven === true).map((run) => run.nominalMs)
@@ -301,7 +305,7 @@ function runsOf(state: State, schedule: ScheduleRecord): TaskRecord[] {
 export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
   const schedule = state.schedules.read(command.key)
   if (schedule === undefined) return notFound
-  const refused = refusal(schedule, command)
+  const refused = checkWritePreconditions(schedule, command)
   if (refused !== undefined) return refused
   const { reason, by, untilMs, requestHash: hash } = command
   reviseSchedule(state, schedule, hash, (s) => {
@@ -317,9 +321,9 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
 export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
   const schedule = state.schedules.read(command.key)
   if (schedule === undefined) return notFound
-  const refused = refusal(schedule, command)
+  const refused = checkWritePreconditions(schedule, command)
   if (refused !== undefined || !schedule.paused) {
-    settleSchedule(state, command.key)
+    releaseTakenSchedule(state, command.key)
     return refused ?? ok(schedule.version, true)
   }
   const { atMs, catchUp, isManual, requestHash: hash } = command
@@ -330,17 +334,17 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
     s.life = {
       ...life,
       pause: undefined,
-      pauses: catchUp ? life.pauses : withSpan(life.pauses, span),
+      pauses: catchUp ? life.pauses : appendPauseSpan(life.pauses, span),
       ...(isManual ? { failuresForgiven: life.failuresInRow } : {}),
     }
   })
-  drain(state, schedule)
-  settleEnd(state, schedule)
-  settleSchedule(state, command.key)
+  startBufferedRuns(state, schedule)
+  updateScheduleEnd(state, schedule)
+  releaseTakenSchedule(state, command.key)
   return ok(schedule.version)
 }
 
-function withSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {
+function appendPauseSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {
   if (span.untilMs <= span.fromMs) return [...spans]
   const [first, second, ...rest] = [...spans, span]
   if (first === undefined || second === undefined) return [span]
@@ -354,23 +358,27 @@ function withSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {
  */
 export function removeScheduleRecord(state: State, command: RemoveSchedule): Outcome {
   const { key, expectedVersion, cancelsRuns, requestHash: hash, memoryMs } = command
-  const before = remembered(state, key, hash)
-  if (before !== undefined) return repeatedRemoval(before)
+  const before = findRememberedRequest(state, key, hash)
+  if (before !== undefined) return rebuildRemovalOutcome(before)
   const schedule = state.schedules.read(key)
   if (schedule === undefined) return notFound
   const { version } = schedule
-  const refused = versionRefusal(schedule, expectedVersion)
+  const refused = refuseIfVersionDiffers(schedule, expectedVersion)
   if (refused !== undefined) {
-    settleSchedule(state, key)
+    releaseTakenSchedule(state, key)
     return refused
   }
   const { buffer } = lifeOf(schedule)
-  const runs = runsOf(state, schedule)
-  changeLife(state, schedule, { buffer: [] })
+  const runs = listUnfinishedRuns(state, schedule)
+  updateScheduleLife(state, schedule, { buffer: [] })
   for (const run of buffer) skipOffer(state, schedule, run, 'SCHEDULE_ENDED')
   let changed: Changed = noRuns
   for (const task of cancelsRuns ? runs : []) {
-    changed = { ...inFlightOf(task), ...changed, changedCount: changed.changedCount + 1 }
+    changed = {
+      ...describeAttemptInFlight(task),
+      ...changed,
+      changedCount: changed.changedCount + 1,
+    }
     cancelNow(state, task, { hash: 0, reason: '', end: 'SCHEDULE_DELETED' })
   }
   removeSchedule(state, schedule)
@@ -387,7 +395,7 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
 }
 
 /** Rebuilds the response that a repeated request got when it first removed the schedule. */
-function repeatedRemoval({ task, attempt = 0, cancelled = 0 }: ReservationRecord): Outcome {
+function rebuildRemovalOutcome({ task, attempt = 0, cancelled = 0 }: ReservationRecord): Outcome {
   const changed = { ...ok(0, true), changedCount: cancelled }
   return attempt === 0 ? changed : { ...changed, inFlightAttempt: attempt, inFlightTask: task }
 }
@@ -405,28 +413,28 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
     const runs = previous.map(({ nominalMs }) => ({ nominalMs, answer: 'EXISTS' as const }))
     return { ...ok(version, true), runs }
   }
-  const refused = versionRefusal(schedule, expectedVersion)
+  const refused = refuseIfVersionDiffers(schedule, expectedVersion)
   if (refused !== undefined) return refused
   if (definition !== undefined) assertDefinition(definition)
   const overlap = command.overlap ?? life.policy.overlap
   const runs = command.runs.map(({ nominalMs: wantedMs, fireAtMs }) => {
-    const nominalMs = isExact ? wantedMs : freeTime(state, schedule, wantedMs)
+    const nominalMs = isExact ? wantedMs : findFreeNominalTime(state, schedule, wantedMs)
     const offer = { nominalMs, fireAtMs, source, overlap, definition }
     const answer = offerRun(state, schedule, offer)
-    settleEnded(state)
+    processEndedTasks(state)
     return { nominalMs, answer }
   })
   if (hash !== 0) {
     const made = runs.map(({ nominalMs }) => ({ hash, nominalMs }))
     const triggers = [...lifeOf(schedule).triggers, ...made].slice(-limits.idempotencyRecordsMax)
-    changeLife(state, schedule, { triggers })
+    updateScheduleLife(state, schedule, { triggers })
   }
-  settleEnd(state, schedule)
+  updateScheduleEnd(state, schedule)
   return { ...ok(version), runs }
 }
 
 /** The first millisecond from `fromMs` on that no other run uses as its nominal time. */
-function freeTime(state: State, schedule: ScheduleRecord, fromMs: number): number {
+function findFreeNominalTime(state: State, schedule: ScheduleRecord, fromMs: number): number {
   const { buffer } = lifeOf(schedule)
   for (let tries = 0; tries < limits.nominalTriesMax; tries += 1) {
     const nominalMs = fromMs + tries
@@ -437,7 +445,12 @@ function freeTime(state: State, schedule: ScheduleRecord, fromMs: number): numbe
   return fromMs
 }
 
-function refusal(schedule: ScheduleRecord, command: ConditionalWrite): Outcome | undefined {
+function checkWritePreconditions(
+  schedule: ScheduleRecord,
+  command: ConditionalWrite,
+): Outcome | undefined {
   const { requestHash, expectedVersion } = command
-  return previousOutcome(schedule, requestHash) ?? versionRefusal(schedule, expectedVersion)
+  return (
+    findPreviousOutcome(schedule, requestHash) ?? refuseIfVersionDiffers(schedule, expectedVersion)
+  )
 }

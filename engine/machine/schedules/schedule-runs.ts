@@ -19,7 +19,7 @@ import { insertCallback } from '../tasks/callbacks.ts'
 import type { RunAnswer, StepItem } from '../command.ts'
 import { awaitsSlot } from '../records/family-records.ts'
 import { withRequest } from '../tasks/idempotency.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
 import { occurrenceKey } from './occurrence-name.ts'
@@ -32,7 +32,7 @@ import {
   type TaskRecord,
 } from '../records/records.ts'
 import {
-  changeLife,
+  updateScheduleLife,
   hasFreeSlot,
   removeFromBuffer,
   scheduleOf,
@@ -85,16 +85,17 @@ export function reviseSchedule(
 export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): RunAnswer {
   const { nominalMs, fireAtMs, source, overlap, definition } = offer
   const life = lifeOf(schedule)
-  if (!isOpen(state, schedule, offer)) return 'EXISTS'
+  if (!canCreateRun(state, schedule, offer)) return 'EXISTS'
   if (life.buffer.some((run) => run.nominalMs === nominalMs)) return 'EXISTS'
-  if (isOwn(source) && isUsedUp(life)) return skipOffer(state, schedule, offer, 'SCHEDULE_ENDED')
+  if (isOwn(source) && hasReachedRunsMax(life))
+    return skipOffer(state, schedule, offer, 'SCHEDULE_ENDED')
   const missed = isOwn(source) ? life : { missedCount: 0, firstMissedMs: 0 }
   const { missedCount, firstMissedMs } = missed
   const plain: BufferedRun = { nominalMs, fireAtMs, source, missedCount, firstMissedMs }
   const run = definition === undefined ? plain : { ...plain, definition }
   if (hasFreeSlot(life) || overlap === 'ALLOW_ALL') return startRun(state, schedule, run)
   if (offer.isOwed === true || followsHeldRun(life, offer)) {
-    const max = owedMax(life)
+    const max = computeOwedRunsMax(life)
     return buffer(state, schedule, { run: { ...run, isOwed: true }, max, reason: 'CATCHUP_LIMIT' })
   }
   switch (overlap) {
@@ -115,7 +116,7 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
       return buffer(state, schedule, { run, max, reason: 'OVERLAP', overtakes: true })
     }
     case 'TERMINATE_OTHER': {
-      const oldest = oldestRun(state, life, schedule)
+      const oldest = findOldestRun(state, life, schedule)
       if (oldest !== undefined) cancelNow(state, oldest, { hash: 0, reason: '', end: 'REPLACED' })
       return startRun(state, schedule, run)
     }
@@ -123,11 +124,11 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
 }
 
 /** Whether the occurrence has no task yet, or one that a backfill may replace. */
-function isOpen(state: State, schedule: ScheduleRecord, run: Occurrence): boolean {
+function canCreateRun(state: State, schedule: ScheduleRecord, run: Occurrence): boolean {
   const existing = state.tasks.read(occurrenceKey(schedule.key, run.nominalMs))
   if (existing === undefined) return true
   if (run.source !== 'BACKFILL') return false
-  if (!follows(state, 'backfillsRunUnattempted')) return existing.state === 'SKIPPED'
+  if (!isRuleActive(state, 'backfillsRunUnattempted')) return existing.state === 'SKIPPED'
   return wasPassedOver(existing)
 }
 
@@ -143,7 +144,7 @@ export function followsHeldRun(life: ScheduleLife, offer: Occurrence): boolean {
  * Computes how many owed runs may be buffered. That is the most that one outage can leave behind:
  * the missed runs, plus one late run for each second of the grace period.
  */
-function owedMax({ policy, heldUntilMs }: ScheduleLife): number {
+function computeOwedRunsMax({ policy, heldUntilMs }: ScheduleLife): number {
   const { catchupRunsMax, graceMs, overlap, bufferMax } = policy
   // A pause must not lose runs that the overlap policy alone would have kept.
   const keptAnyway = heldUntilMs !== undefined && overlap === 'BUFFER_ALL' ? bufferMax : 0
@@ -156,7 +157,7 @@ function owedMax({ policy, heldUntilMs }: ScheduleLife): number {
 function classify(state: State, run: BufferedRun): 'REDRIVEN' | 'OWED' | 'BACKFILL' | 'PLAIN' {
   if (run.isRedriven === true) return 'REDRIVEN'
   if (run.isOwed === true) return 'OWED'
-  const isBackfill = run.source === 'BACKFILL' && follows(state, 'backfillsKeepTheirPlaces')
+  const isBackfill = run.source === 'BACKFILL' && isRuleActive(state, 'backfillsKeepTheirPlaces')
   return isBackfill ? 'BACKFILL' : 'PLAIN'
 }
 
@@ -179,12 +180,12 @@ function buffer(state: State, schedule: ScheduleRecord, of: Buffering): RunAnswe
   const all = before.toSpliced(firstOther < 0 ? before.length : firstOther, 0, of.run)
   // A run that overtakes may be placed before older runs of its kind. It must still count as the
   // newest when the oldest are dropped.
-  const byAge = follows(state, 'backfillsKeepTheirPlaces') ? [...before, of.run] : all
+  const byAge = isRuleActive(state, 'backfillsKeepTheirPlaces') ? [...before, of.run] : all
   const alike = all.length > of.max ? byAge.filter(isAlike) : []
   const dropped = new Set(alike.slice(0, Math.max(0, alike.length - of.max)))
   const waiting = dropped.size === 0 ? all : all.filter((run) => !dropped.has(run))
   const noMissed = isOwn(of.run.source) ? { missedCount: 0, firstMissedMs: 0 } : {}
-  changeLife(state, schedule, { buffer: waiting, ...noMissed })
+  updateScheduleLife(state, schedule, { buffer: waiting, ...noMissed })
   for (const run of dropped) skipOffer(state, schedule, run, of.reason)
   return 'BUFFERED'
 }
@@ -198,12 +199,12 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
   const skipped = source === 'BACKFILL' ? state.tasks.read(key) : undefined
   if (skipped !== undefined) removeTask(state, skipped)
   const isInDoubt = isRunInDoubt(state, schedule, definition, run)
-  const fireAtMs = isInDoubt ? run.fireAtMs : startTime(state, definition, run)
+  const fireAtMs = isInDoubt ? run.fireAtMs : chooseStartTime(state, definition, run)
   insertTask(state, {
     key,
     definition: { ...definition, fireAtMs },
     requests: [],
-    origin: originOf(schedule, nominalMs, { source, missedCount, firstMissedMs }),
+    origin: buildOrigin(schedule, nominalMs, { source, missedCount, firstMissedMs }),
   })
   const own = isOwn(source) ? 1 : 0
   changeSchedule(state, schedule, (s) => {
@@ -224,7 +225,7 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
       endedAtMs: 0,
     }
   })
-  if (own === 1 && isUsedUp(lifeOf(schedule))) exhaust(state, schedule)
+  if (own === 1 && hasReachedRunsMax(lifeOf(schedule))) markExhausted(state, schedule)
   return 'STARTED'
 }
 
@@ -232,11 +233,11 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
  * A late run is due now, so that it gets its whole retry window, unless it has a start deadline.
  * "Now" is the shard clock, which a quorum agreed on; the proposer's own clock may be wrong.
  */
-function startTime(state: State, definition: TaskDefinition, run: BufferedRun): number {
+function chooseStartTime(state: State, definition: TaskDefinition, run: BufferedRun): number {
   return definition.startDeadlineMs > 0 ? run.fireAtMs : Math.max(run.fireAtMs, state.clockMs)
 }
 
-function originOf(
+function buildOrigin(
   schedule: ScheduleRecord,
   nominalMs: number,
   run: Pick<RunOrigin, 'source' | 'missedCount' | 'firstMissedMs'> & Partial<RunOrigin>,
@@ -249,7 +250,7 @@ function originOf(
  * Marks a schedule that has reached `runsMax` as exhausted. It gets no further occurrence, and its
  * own buffered runs are skipped.
  */
-export function exhaust(state: State, schedule: ScheduleRecord): void {
+export function markExhausted(state: State, schedule: ScheduleRecord): void {
   const { buffer: waiting } = lifeOf(schedule)
   changeSchedule(state, schedule, (s) => {
     s.nextNominalMs = 0
@@ -301,12 +302,12 @@ export function skip(
   insertSkipped(state, {
     key,
     definition: { ...schedule.template, fireAtMs: lastMs, spec: life.skippedSpec },
-    origin: originOf(schedule, lastMs, { source, ...range, skipReason: reason, ...times }),
+    origin: buildOrigin(schedule, lastMs, { source, ...range, skipReason: reason, ...times }),
   })
   const { counts, policy } = life
   const at = skipReasons.indexOf(reason as (typeof skipReasons)[number])
   const isStoodFor = reason === 'CATCHUP_POLICY' && policy.catchup === 'ONCE'
-  changeLife(state, schedule, {
+  updateScheduleLife(state, schedule, {
     counts: {
       ...counts,
       missed: counts.missed + (isMissed ? count : 0),
@@ -324,7 +325,7 @@ export function skip(
 
 // ------------------------------------------------------------------------------------ making room
 
-function oldestRun(
+function findOldestRun(
   state: State,
   life: ScheduleLife,
   schedule: ScheduleRecord,
@@ -339,7 +340,7 @@ function oldestRun(
 
 /** The oldest run gets no further attempt, and its executor is asked to stop the current one. */
 function replaceOldest(state: State, life: ScheduleLife, schedule: ScheduleRecord): void {
-  const oldest = oldestRun(state, life, schedule)
+  const oldest = findOldestRun(state, life, schedule)
   if (oldest === undefined) return
   if (isWaiting(oldest)) {
     cancelNow(state, oldest, { hash: 0, reason: '', end: 'REPLACED' })
@@ -353,7 +354,7 @@ function replaceOldest(state: State, life: ScheduleLife, schedule: ScheduleRecor
 
 // ------------------------------------------------------------------------------------ ends of runs
 
-export function runEnded(state: State, task: TaskRecord): void {
+export function handleRunEnded(state: State, task: TaskRecord): void {
   const { origin, extra } = task
   if (origin === undefined || task.state === 'SKIPPED') return
   const isRedriven = (extra?.redriveCount ?? 0) > 0
@@ -364,18 +365,18 @@ export function runEnded(state: State, task: TaskRecord): void {
   if (schedule === undefined) return
   if (extra?.slot === 'AWAITED') leaveBuffer(state, schedule, origin.nominalMs)
   else {
-    const ended = endedLife(state, lifeOf(schedule), task)
+    const ended = computeLifeAfterRun(state, lifeOf(schedule), task)
     const { counts, failuresInRow, failuresForgiven } = lifeOf(schedule)
     const change = isRedriven ? { ...ended, counts, failuresInRow, failuresForgiven } : ended
-    changeLife(state, schedule, change)
+    updateScheduleLife(state, schedule, change)
     if (task.state === 'CANCELLED') keepSlotWhileStopping(state, schedule, task)
   }
   if (!isRedriven && !hasFailedInDoubt(state, task)) {
     notifyScheduleEvents(state, schedule, task)
     pauseAfterFailures(state, schedule, task)
   }
-  drain(state, schedule)
-  settleEnd(state, schedule)
+  startBufferedRuns(state, schedule)
+  updateScheduleEnd(state, schedule)
 }
 
 function leaveBuffer(state: State, schedule: ScheduleRecord, nominalMs: number): void {
@@ -383,18 +384,22 @@ function leaveBuffer(state: State, schedule: ScheduleRecord, nominalMs: number):
   // If the schedule's interval counts from the end of a run, this may have been the only run that
   // it was waiting for. Make the leader evaluate the schedule again.
   const lookAtMs = Math.max(state.clockMs, 1)
-  if (lifeOf(schedule).awaitsEnd) changeLife(state, schedule, { lookAtMs })
+  if (lifeOf(schedule).awaitsEnd) updateScheduleLife(state, schedule, { lookAtMs })
 }
 
 /** The handler of a cancelled task has stopped, which may free a slot (SCHEDULE-15). */
-export function handlerStopped(state: State, task: TaskRecord): void {
+export function handleHandlerStopped(state: State, task: TaskRecord): void {
   const schedule = noteStopped(state, task)
   if (schedule === undefined) return
-  drain(state, schedule)
-  settleEnd(state, schedule)
+  startBufferedRuns(state, schedule)
+  updateScheduleEnd(state, schedule)
 }
 
-function endedLife(state: State, life: ScheduleLife, task: TaskRecord): Partial<ScheduleLife> {
+function computeLifeAfterRun(
+  state: State,
+  life: ScheduleLife,
+  task: TaskRecord,
+): Partial<ScheduleLife> {
   const { counts } = life
   const nominalMs = task.origin?.nominalMs
   const done = task.state === 'COMPLETED'
@@ -422,7 +427,7 @@ function pauseAfterFailures(state: State, schedule: ScheduleRecord, task: TaskRe
   if (failuresInRow - failuresForgiven < bound) return
   // Do not pause a schedule that has nothing left to start. While paused, it would never be deleted
   // after its end.
-  if (isExhausted && waiting.length === 0 && follows(state, 'lastRunsDoNotPause')) return
+  if (isExhausted && waiting.length === 0 && isRuleActive(state, 'lastRunsDoNotPause')) return
   const atMs = state.clockMs
   const reason = `${failuresInRow} runs failed in a row`
   const untilMs = resumeAfterMs === 0 ? 0 : atMs + resumeAfterMs
@@ -439,16 +444,16 @@ function notifyScheduleEvents(state: State, schedule: ScheduleRecord, task: Task
     if (task.state === 'FAILED' && callback.failures === failuresInRow) {
       if (!callback.events.includes('CONSECUTIVE_FAILURES')) continue
       insertCallback(state, task, callback, 'CONSECUTIVE_FAILURES')
-      changeLife(state, schedule, { toldFailures: true })
+      updateScheduleLife(state, schedule, { toldFailures: true })
     } else if (recovered && callback.events.includes('RECOVERY')) {
       insertCallback(state, task, callback, 'RECOVERY')
     }
   }
-  if (recovered) changeLife(state, schedule, { toldFailures: false })
+  if (recovered) updateScheduleLife(state, schedule, { toldFailures: false })
 }
 
 /** Starts buffered runs while the concurrency limit allows. */
-export function drain(state: State, schedule: ScheduleRecord): void {
+export function startBufferedRuns(state: State, schedule: ScheduleRecord): void {
   for (;;) {
     const life = lifeOf(schedule)
     if (!hasFreeSlot(life)) return
@@ -457,23 +462,25 @@ export function drain(state: State, schedule: ScheduleRecord): void {
     const at = waiting.findIndex((run) => !schedule.paused || !isOwn(run.source))
     const run = waiting[at]
     if (run === undefined) return
-    changeLife(state, schedule, { buffer: waiting.toSpliced(at, 1) })
+    updateScheduleLife(state, schedule, { buffer: waiting.toSpliced(at, 1) })
     if (run.isRedriven === true) {
       const task = state.tasks.read(occurrenceKey(schedule.key, run.nominalMs))
       if (task !== undefined && awaitsSlot(task)) startRedrivenRun(state, task)
-    } else if (isOpen(state, schedule, run)) startRun(state, schedule, run)
+    } else if (canCreateRun(state, schedule, run)) startRun(state, schedule, run)
   }
 }
 
 /** Sets or clears `endedAtMs`: a schedule has ended when it is exhausted and no run is left. */
-export function settleEnd(state: State, schedule: ScheduleRecord): void {
+export function updateScheduleEnd(state: State, schedule: ScheduleRecord): void {
   const { isExhausted, endedAtMs, runningCount, buffer: waiting } = lifeOf(schedule)
   const isOver = isExhausted && runningCount === 0 && waiting.length === 0
   if (isOver === endedAtMs > 0) return
-  changeLife(state, schedule, { endedAtMs: isOver ? Math.max(state.clockMs, state.atMs, 1) : 0 })
+  updateScheduleLife(state, schedule, {
+    endedAtMs: isOver ? Math.max(state.clockMs, state.atMs, 1) : 0,
+  })
 }
 
-export function isUsedUp({ policy, counts }: ScheduleLife): boolean {
+export function hasReachedRunsMax({ policy, counts }: ScheduleLife): boolean {
   return policy.runsMax > 0 && counts.ownRuns >= policy.runsMax
 }
 

@@ -4,10 +4,10 @@
 //       until neither it nor any of its descendants holds a lease.
 
 import { ancestorsOf } from '../groups/ancestors.ts'
-import { follows } from '../level.ts'
-import { scheduleKeyIn } from './occurrence-name.ts'
+import { isRuleActive } from '../level.ts'
+import { extractScheduleKey } from './occurrence-name.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { changeLife } from './run-slots.ts'
+import { updateScheduleLife } from './run-slots.ts'
 import { lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
 import { cancelNow } from '../tasks/task-commands.ts'
@@ -19,7 +19,7 @@ export function keepSlotWhileStopping(
   cancelled: TaskRecord,
 ): void {
   const { buffer, stopping = [] } = lifeOf(schedule)
-  if (buffer.length === 0 || !follows(state, 'stoppingRunsKeepSlots')) return
+  if (buffer.length === 0 || !isRuleActive(state, 'stoppingRunsKeepSlots')) return
   const members = findLeasedDescendants(state, schedule, cancelled)
   // Cancel the leased descendants now, because the gradual cancellation of a large family may reach
   // them only later. The lease of a cancelled task always ends with a call of `noteStopped`.
@@ -28,7 +28,9 @@ export function keepSlotWhileStopping(
   }
   const leased = [cancelled, ...members].filter(({ lease }) => lease !== undefined)
   if (leased.length === 0) return
-  changeLife(state, schedule, { stopping: [...stopping, leased.map(({ number }) => number)] })
+  updateScheduleLife(state, schedule, {
+    stopping: [...stopping, leased.map(({ number }) => number)],
+  })
 }
 
 const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
@@ -58,13 +60,13 @@ function findLeasedDescendants(
  * this, if there is one.
  */
 export function noteStopped(state: State, task: TaskRecord): ScheduleRecord | undefined {
-  const scheduleKey = scheduleKeyIn(task.key)
+  const scheduleKey = extractScheduleKey(task.key)
   const schedule = scheduleKey === undefined ? undefined : state.schedules.read(scheduleKey)
   const before = schedule?.life?.stopping ?? []
   if (schedule === undefined || !before.some((run) => run.includes(task.number))) return undefined
   const stopping = before
     .map((run) => run.filter((number) => number !== task.number))
     .filter((run) => run.length > 0)
-  changeLife(state, schedule, { stopping: stopping.length === 0 ? undefined : stopping })
+  updateScheduleLife(state, schedule, { stopping: stopping.length === 0 ? undefined : stopping })
   return schedule
 }

@@ -7,7 +7,7 @@ import { Slab } from '#base/slab'
 import type { TaskRecord } from '../records/records.ts'
 import { cacheIfActive, cacheIfNear } from './cache-admission.ts'
 import { freshLife, type ScheduleRecord } from '../records/schedule-records.ts'
-import { initialTask, plainDefinition } from '../tasks/task-rules.ts'
+import { buildInitialTask, plainDefinition } from '../tasks/task-rules.ts'
 
 const entry = Buffer.alloc(1 << 20, 7)
 const spec = entry.subarray(10, 30)
@@ -33,7 +33,7 @@ function taskDueAt(fireAtMs: number): TaskRecord {
     extra: { ...plainDefinition, basicSpec: entry.subarray(0, 0), handler: 'h' },
   }
   const made = { key: 'n/t', definition, requests: [], origin: undefined }
-  return initialTask(made, { number: 1, atMs: 0 })
+  return buildInitialTask(made, { number: 1, atMs: 0 })
 }
 
 test('a task that is due soon is kept as it was, without its log entry', () => {

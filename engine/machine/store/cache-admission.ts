@@ -28,8 +28,8 @@ export function cacheIfNear(
   const copy: Copy = (bytes) => slab.copy(bytes)
   // Copy only if that frees memory, so that a run keeps sharing the bytes of its schedule's
   // template.
-  if (retainsMore(definition.spec, definition.spec.length)) {
-    task.definition = detached(definition, copy)
+  if (retainsLargerBuffer(definition.spec, definition.spec.length)) {
+    task.definition = copyDefinitionBytes(definition, copy)
   }
   if (attempts.length > 0) {
     task.attempts = attempts.map((one) => ({ ...one, response: copy(one.response) }))
@@ -45,7 +45,7 @@ export function releaseRow(task: TaskRecord, slab: Slab): void {
   const { definition, attempts, extra } = task
   const hasOtherViews = attempts.length > 0 || extra !== undefined
   if (hasOtherViews || definition.spec.length > rowBytes) return
-  task.definition = detached(definition, (bytes) => slab.copy(bytes))
+  task.definition = copyDefinitionBytes(definition, (bytes) => slab.copy(bytes))
 }
 
 /**
@@ -60,29 +60,33 @@ export function cacheIfActive(schedule: ScheduleRecord, untilMs: number): boolea
   // A buffered run with its own definition would keep the log entry that triggered it alive.
   if (life.buffer.some((run) => run.definition !== undefined)) return false
   const { skippedSpec, policy } = life
-  if (!retainsMore(spec, spec.length + template.spec.length + skippedSpec.length)) return true
+  if (!retainsLargerBuffer(spec, spec.length + template.spec.length + skippedSpec.length))
+    return true
   // Do not allocate from the slab. A schedule may stay cached for months, and would keep a whole
   // slab block alive for that long.
   const copy: Copy = (bytes) => Uint8Array.prototype.slice.call(bytes)
-  const callbacks = policy.callbacks.map((one) => detachedCallback(one, copy))
+  const callbacks = policy.callbacks.map((one) => copyCallbackBytes(one, copy))
   schedule.spec = copy(spec)
-  schedule.template = detached(template, copy)
+  schedule.template = copyDefinitionBytes(template, copy)
   schedule.life = { ...life, skippedSpec: copy(skippedSpec), policy: { ...policy, callbacks } }
   return true
 }
 
-function retainsMore(view: Uint8Array, usedBytes: number): boolean {
+function retainsLargerBuffer(view: Uint8Array, usedBytes: number): boolean {
   return view.buffer.byteLength > usedBytes + rowBytes
 }
 
-function detached(definition: TaskDefinition, copy: Copy): TaskDefinition {
+function copyDefinitionBytes(definition: TaskDefinition, copy: Copy): TaskDefinition {
   const { spec, extra } = definition
   const own = { ...definition, spec: copy(spec) }
   if (extra === undefined) return own
-  const callbacks = extra.callbacks.map((one) => detachedCallback(one, copy))
+  const callbacks = extra.callbacks.map((one) => copyCallbackBytes(one, copy))
   return { ...own, extra: { ...extra, basicSpec: copy(extra.basicSpec), callbacks } }
 }
 
-function detachedCallback<C extends { readonly definition: TaskDefinition }>(of: C, copy: Copy): C {
-  return { ...of, definition: detached(of.definition, copy) }
+function copyCallbackBytes<C extends { readonly definition: TaskDefinition }>(
+  of: C,
+  copy: Copy,
+): C {
+  return { ...of, definition: copyDefinitionBytes(of.definition, copy) }
 }

@@ -33,7 +33,7 @@ class Notes {
     for (const { key, record } of this.overlay.freeze()) {
       if (record !== undefined) this.#records.set(key, { ...record })
     }
-    this.overlay.written()
+    this.overlay.confirmFlush()
     this.overlay.checkInvariants()
   }
 

@@ -110,7 +110,7 @@ export class Overlay<
     const slot = this.#slots.get(key)
     if (slot !== undefined) return slot.record
     const stored = this.#kind.readStored(key)
-    if (stored !== undefined) this.#keepClean(this.#newSlot(key, stored), stored)
+    if (stored !== undefined) this.#addToCache(this.#newSlot(key, stored), stored)
     return stored
   }
 
@@ -137,8 +137,8 @@ export class Overlay<
    */
   pin(key: string, round: number, extraBytes: number): R | undefined {
     const slot = this.#slots.get(key) ?? this.#newSlot(key, this.#kind.readStored(key))
-    if (slot.round > 0) this.#leavePinned(slot)
-    else if (this.#isCached(slot)) this.#leaveClean(slot)
+    if (slot.round > 0) this.#removeFromPinned(slot)
+    else if (this.#isCached(slot)) this.#removeFromCache(slot)
     const { record } = slot
     slot.round = round
     slot.heldBytes = extraBytes + (record === undefined ? 0 : this.#kind.bytesOf(record))
@@ -150,7 +150,7 @@ export class Overlay<
   unpin(key: string): void {
     const slot = this.#slots.get(key)
     assert(slot !== undefined && slot.round > 0, 'only a pinned key is unpinned', () => key)
-    this.#leavePinned(slot)
+    this.#removeFromPinned(slot)
     if (isClean(slot)) this.#drop(slot)
   }
 
@@ -166,7 +166,7 @@ export class Overlay<
     assert(found?.record === undefined, 'an inserted key is absent', () => key)
     const slot = found ?? this.#newSlot(key, record)
     slot.record = record
-    if (slot.dirty === undefined) return this.#mark(slot, record, false)
+    if (slot.dirty === undefined) return this.#markDirty(slot, record, false)
     slot.dirty.record = record
     return this.afterChange(record)
   }
@@ -181,16 +181,16 @@ export class Overlay<
       return dirty.putDue as D
     }
     if (frozen?.record === record) frozen.record = { ...record }
-    if (this.#isCached(slot)) this.#leaveClean(slot)
+    if (this.#isCached(slot)) this.#removeFromCache(slot)
     slot.record = record
-    return this.#mark(slot, record, true)
+    return this.#markDirty(slot, record, true)
   }
 
   /**
    * Marks a slot as dirty. `isStored` says that the record, in its current state, is on disk or is
    * being flushed (OVERLAY-3).
    */
-  #mark(slot: Slot<R, P, T>, record: R, isStored: boolean): D {
+  #markDirty(slot: Slot<R, P, T>, record: R, isStored: boolean): D {
     const due = this.#kind.timerOf(record)
     const bytes = this.#kind.bytesOf(record)
     slot.dirty = {
@@ -258,7 +258,7 @@ export class Overlay<
   /**
    * Confirms that the frozen changes are durable. Records that have not changed again become clean.
    */
-  written(): void {
+  confirmFlush(): void {
     assert(this.#frozen !== undefined, 'a flush is under way')
     for (const slot of this.#frozen) {
       const { record, dirty } = slot
@@ -271,7 +271,7 @@ export class Overlay<
         continue
       }
       const isKept = record !== undefined && this.#hasRoomFor(record) && this.#kind.keep(record)
-      if (isKept) this.#keepClean(slot, record)
+      if (isKept) this.#addToCache(slot, record)
       else this.#drop(slot)
     }
     this.#frozen = undefined
@@ -355,10 +355,10 @@ export class Overlay<
     return this.#clean.size < recordsMax && bytes <= bytesMax
   }
 
-  #keepClean(slot: Slot<R, P, T>, record: R): void {
+  #addToCache(slot: Slot<R, P, T>, record: R): void {
     while (this.#clean.first !== undefined && !this.#hasRoomFor(record)) {
       const oldest = this.#clean.first
-      this.#leaveClean(oldest)
+      this.#removeFromCache(oldest)
       this.#drop(oldest)
     }
     slot.heldBytes = this.#kind.bytesOf(record)
@@ -366,12 +366,12 @@ export class Overlay<
     this.#clean.push(slot)
   }
 
-  #leaveClean(slot: Slot<R, P, T>): void {
+  #removeFromCache(slot: Slot<R, P, T>): void {
     this.#clean.remove(slot)
     this.#cleanBytes -= slot.heldBytes
   }
 
-  #leavePinned(slot: Slot<R, P, T>): void {
+  #removeFromPinned(slot: Slot<R, P, T>): void {
     this.#pinned.remove(slot)
     this.#pinnedBytes -= slot.heldBytes
     slot.round = 0

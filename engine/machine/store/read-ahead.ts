@@ -15,7 +15,7 @@ const taskHeapBytes = 900
 /** The same overhead for a schedule, including the next step that the leader prepares for it. */
 const scheduleHeapBytes = 1_900
 
-export function readAheadOf(state: State): ReadAhead {
+export function createReadAhead(state: State): ReadAhead {
   const { tasks, schedules, timers } = state
   const slab = new Slab()
   return {

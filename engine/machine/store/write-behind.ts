@@ -10,7 +10,7 @@ import type { ShardMeta } from '../records/records.ts'
 import type { State } from '../state.ts'
 import { isTimerOf, timerOfReservation, timerOfSchedule, timerOfTask } from '../tasks/task-rules.ts'
 
-export function metaOf(state: State): ShardMeta {
+export function buildMeta(state: State): ShardMeta {
   const sessions = Array.from(state.sessions.byId.values(), (session) => ({ ...session }))
   return {
     appliedIndex: state.appliedIndex,
@@ -34,13 +34,13 @@ export function takeChanges(state: State): ChangeSet {
     ...state.schedules.freeze(),
     ...state.reservations.freeze(),
   ]
-  return { meta: metaOf(state), changes }
+  return { meta: buildMeta(state), changes }
 }
 
 export function changesWritten(state: State): void {
-  state.tasks.written()
-  state.schedules.written()
-  state.reservations.written()
+  state.tasks.confirmFlush()
+  state.schedules.confirmFlush()
+  state.reservations.confirmFlush()
 }
 
 export function beginLoad(state: State, untilMs: number): void {

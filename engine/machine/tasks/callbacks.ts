@@ -7,7 +7,7 @@
 //       after a restore from a backup, the callback has the same idempotency key.
 
 import { mix } from '../state-hash.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import {
   type AttemptRecord,
   type Callback,
@@ -51,9 +51,9 @@ export function insertCallback(
 ): void {
   const { includesPayload } = callback
   const atMs = nowMs(state)
-  const cause = { event, includesPayload, atMs, task: snapshotOf(task, includesPayload) }
+  const cause = { event, includesPayload, atMs, task: snapshotTask(task, includesPayload) }
   insertTask(state, {
-    key: freeCallbackKey(state, task, event),
+    key: chooseCallbackKey(state, task, event),
     // The retry window starts now. The shard clock can lag by days when nothing was due, so `atMs`
     // also uses the proposing leader's clock, which stays close to the majority's (CLOCK-3).
     definition: { ...callback.definition, fireAtMs: atMs },
@@ -67,8 +67,9 @@ export function insertCallback(
  * Derives an unused key from the task and the event (CALLBACK-2). Several callbacks for one event
  * get consecutive numbers.
  */
-function freeCallbackKey(state: State, task: TaskRecord, event: CallbackEvent): string {
-  if (!follows(state, 'callbacksAreNamedByEvent')) return callbackKey(task.key, state.nextNumber)
+function chooseCallbackKey(state: State, task: TaskRecord, event: CallbackEvent): string {
+  if (!isRuleActive(state, 'callbacksAreNamedByEvent'))
+    return callbackKey(task.key, state.nextNumber)
   const fingerprint = { high: 0, low: 0 }
   // A schedule's run that is recreated after a restore gets a new task number, so use the
   // schedule's number, which does not change.
@@ -88,7 +89,7 @@ function callbackKey(key: string, number: number): string {
 }
 
 /** Copies the task as it is at the event, because its record keeps changing. */
-function snapshotOf(task: TaskRecord, includesPayload: boolean): TaskRecord {
+function snapshotTask(task: TaskRecord, includesPayload: boolean): TaskRecord {
   // The task may itself be a callback. Its `cause` is dropped, so that snapshots never nest.
   const { extra, ...rest } = task
   const { extra: options, ...definition } = task.definition

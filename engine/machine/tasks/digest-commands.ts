@@ -8,32 +8,40 @@
 //       earlier ones.
 
 import type { CollectEvent, Outcome } from '../command.ts'
-import { holderOf, remembered, rememberRequest, reserve, withRequest } from './idempotency.ts'
-import { follows } from '../level.ts'
+import {
+  findLiveReservation,
+  findRememberedRequest,
+  rememberRequest,
+  reserve,
+  withRequest,
+} from './idempotency.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { isRestored } from './lost-period.ts'
 import type { Collected, TaskRecord } from '../records/records.ts'
 import { addExtra, changeTask, insertTask, nowMs, ok, type State } from '../state.ts'
-import { previousOutcome, withoutJitter } from './task-commands.ts'
+import { findPreviousOutcome, withoutJitter } from './task-commands.ts'
 import { collectedBytes, dueAtMs, plainTask } from './task-rules.ts'
 
 export function collectEvent(state: State, command: CollectEvent): Outcome {
   const { key, requestHash: hash, memoryMs } = command
   // Look the request up under the event's own key, because identical events in one batch share a
   // request hash.
-  const before = remembered(state, key, hash)
+  const before = findRememberedRequest(state, key, hash)
   if (before !== undefined) return { ...ok(0, true), existingTask: before.task }
   const own = state.tasks.read(key)
   if (own !== undefined) {
-    return previousOutcome(own, hash) ?? { ok: false, code: 'TASK_EXISTS', version: own.version }
+    return (
+      findPreviousOutcome(own, hash) ?? { ok: false, code: 'TASK_EXISTS', version: own.version }
+    )
   }
-  const task = appendToHolder(state, command) ?? begin(state, command)
+  const task = appendToHolder(state, command) ?? beginDigest(state, command)
   rememberRequest(state, { key, task: task.key, hash, memoryMs })
   if (hasReachedCount(task)) makeDue(state, task)
   return task.key === key ? ok(task.version) : { ...ok(task.version), existingTask: task.key }
 }
 
-function begin(state: State, command: CollectEvent): TaskRecord {
+function beginDigest(state: State, command: CollectEvent): TaskRecord {
   const { key, definition, reservation, countMax, requestHash: hash } = command
   const requests = withRequest([], { hash, version: 1, attempt: 0 })
   const collected = withEvent({ events: [], countMax }, command)
@@ -78,14 +86,15 @@ export function placeEvent(
 }
 
 function appendToHolder(state: State, command: CollectEvent): TaskRecord | undefined {
-  const holder = holderOf(state, command.reservation.key)
+  const holder = findLiveReservation(state, command.reservation.key)
   const task = holder && state.tasks.read(holder.task)
   const collected = task?.extra?.collected
   if (task === undefined || collected === undefined) return undefined
   // A digest that was restored from a backup takes no more events, because the old cluster may
   // already have delivered it (COLLECT-2).
   if (!placeEvent(measureRoom(task), command).fits || isRestored(state, task.number)) {
-    if (mayBeOvertaken(state, task) && follows(state, 'fullDigestsAreDue')) makeDue(state, task)
+    if (mayBeOvertaken(state, task) && isRuleActive(state, 'fullDigestsAreDue'))
+      makeDue(state, task)
     return undefined
   }
   changeTask(state, task, task.state, (t) =>
@@ -115,7 +124,7 @@ function withEvent({ events, countMax }: Collected, { event }: CollectEvent): Co
 
 function makeDue(state: State, task: TaskRecord): void {
   changeTask(state, task, 'PENDING', (t) => {
-    if (follows(state, 'fullDigestsAreDue')) {
+    if (isRuleActive(state, 'fullDigestsAreDue')) {
       t.definition = withoutJitter({ ...t.definition, fireAtMs: dueAtMs(t.definition) })
     }
     t.definition = { ...t.definition, fireAtMs: Math.min(t.definition.fireAtMs, nowMs(state)) }

@@ -11,7 +11,7 @@
 
 import type { Outcome } from '../command.ts'
 import { mix } from '../state-hash.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import type {
   IdempotencyRecord,
@@ -36,7 +36,7 @@ export function findRequest(record: Versioned, hash: number): IdempotencyRecord 
 }
 
 /** Refuses a request id that was used before with different content. */
-export function reuseRefusal(record: Versioned, hash: number): Outcome | undefined {
+export function refuseIfRequestReused(record: Versioned, hash: number): Outcome | undefined {
   if (hash === 0) return undefined
   const isReused = record.requests.some(
     (request) => request.hash !== hash && request.hash % requestSpan === hash % requestSpan,
@@ -54,7 +54,7 @@ export function withRequest(
 }
 
 /** Returns the reservation of a key, unless it has expired. */
-export function holderOf(state: State, key: string): ReservationRecord | undefined {
+export function findLiveReservation(state: State, key: string): ReservationRecord | undefined {
   const reservation = state.reservations.read(key)
   if (reservation === undefined) return undefined
   return reservation.untilMs === 0 || reservation.untilMs > state.clockMs ? reservation : undefined
@@ -71,7 +71,7 @@ export function exclusiveKeyOf({ extra }: TaskRecord): Reservation | undefined {
 /** Reserves a dedupe key for a task. */
 export function reserve(state: State, reservation: Reservation, task: string): void {
   const { key, windowMs } = reservation
-  hold(state, { key, task }, windowMs === 0 ? 0 : nowMs(state) + windowMs)
+  putReservation(state, { key, task }, windowMs === 0 ? 0 : nowMs(state) + windowMs)
 }
 
 /** Makes a reservation whose only purpose is to expire, which gives a task a second timer. */
@@ -80,7 +80,7 @@ export function setReminder(
   reminder: Pick<ReservationRecord, 'key' | 'task'>,
   dueMs: number,
 ): void {
-  hold(state, reminder, dueMs)
+  putReservation(state, reminder, dueMs)
 }
 
 /** Remembers a request after the record that it changed has ended or was removed. */
@@ -104,12 +104,20 @@ export function rememberRequest(
 ): void {
   const { key, hash, memoryMs, task = key, attempt = 0, cancelled = 0 } = request
   if (hash === 0 || memoryMs === 0) return
-  hold(state, { key: requestName(key, hash), task, attempt, cancelled }, nowMs(state) + memoryMs)
+  putReservation(
+    state,
+    { key: buildRequestKey(key, hash), task, attempt, cancelled },
+    nowMs(state) + memoryMs,
+  )
 }
 
 /** Returns the result that `rememberRequest` stored for this request. */
-export function remembered(state: State, key: string, hash: number): ReservationRecord | undefined {
-  return hash === 0 ? undefined : holderOf(state, requestName(key, hash))
+export function findRememberedRequest(
+  state: State,
+  key: string,
+  hash: number,
+): ReservationRecord | undefined {
+  return hash === 0 ? undefined : findLiveReservation(state, buildRequestKey(key, hash))
 }
 
 /** Guards against a delayed retry of any of the `requests` that created a record (TASK-4). */
@@ -131,7 +139,9 @@ export function rememberCreation(
  * unless some record was removed recently.
  */
 export function wasCreated(state: State, key: string, hash: number): boolean {
-  return state.creationsUntilMs > state.clockMs && remembered(state, key, hash) !== undefined
+  return (
+    state.creationsUntilMs > state.clockMs && findRememberedRequest(state, key, hash) !== undefined
+  )
 }
 
 /** Frees the dedupe key of an ended task, unless the reservation has a window. */
@@ -149,7 +159,7 @@ export function releaseReservation(state: State, task: TaskRecord): void {
  */
 export function releaseUnused(state: State, { key, attempts, extra }: TaskRecord): void {
   if (extra?.reservation === undefined || attempts.length > 0 || extra.snoozeCount > 0) return
-  if (!follows(state, 'unusedKeysAreFreed')) return
+  if (!isRuleActive(state, 'unusedKeysAreFreed')) return
   const held = state.reservations.read(extra.reservation.key)
   if (held?.task === key) removeReservation(state, held)
 }
@@ -160,7 +170,7 @@ export function removeReservation(state: State, reservation: ReservationRecord):
   mix(state.stateHash, 0)
 }
 
-function hold(
+function putReservation(
   state: State,
   holder: Omit<ReservationRecord, 'number' | 'untilMs'>,
   untilMs: number,
@@ -179,6 +189,6 @@ function hold(
 }
 
 /** Builds the key of the reservation that remembers a request. */
-export function requestName(key: string, hash: number): string {
+export function buildRequestKey(key: string, hash: number): string {
   return `${key}\n${hash}`
 }

@@ -10,13 +10,13 @@
 
 import { ancestorsOf } from '../groups/ancestors.ts'
 import { awaitsSlot, type Stage, stageOf } from '../records/family-records.ts'
-import { follows } from '../level.ts'
+import { isRuleActive } from '../level.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import type { BufferedRun, ScheduleRecord } from '../records/schedule-records.ts'
 import {
   addExtra,
   addFamily,
-  amendTask,
+  amendFamily,
   changeTask,
   markEnded,
   nowMs,
@@ -52,12 +52,12 @@ export function failIfInDoubt(state: State, task: TaskRecord): boolean {
  * Marks a task that may have run in the old cluster. That is normally inferred from the task's
  * times, so call this before changing them (RESTORED-2).
  */
-export function keepDoubt(state: State, task: TaskRecord): void {
+export function markIfMayHaveRunBeforeRestore(state: State, task: TaskRecord): void {
   if (state.lostPeriod === undefined) return
-  if (task.extra?.family === undefined && !follows(state, 'doubtsOutlastMoves')) return
+  if (task.extra?.family === undefined && !isRuleActive(state, 'doubtsOutlastMoves')) return
   const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'
   if (isOnce ? isInDoubt(state, task) : mayHaveRun(state, task)) {
-    amendTask(state, task, { isInDoubt: true })
+    amendFamily(state, task, { isInDoubt: true })
   }
 }
 
@@ -66,7 +66,7 @@ export function keepDoubt(state: State, task: TaskRecord): void {
  * the lost period would put an AT_MOST_ONCE task in doubt, so it is moved to just after the period.
  * That moment is in the past too, so the task is not delayed.
  */
-export function editedDueMs({ lostPeriod }: State, definition: TaskDefinition): number {
+export function computeDueMsAfterEdit({ lostPeriod }: State, definition: TaskDefinition): number {
   const dueMs = dueAtMs(definition)
   if (lostPeriod === undefined || definition.guarantee !== 'AT_MOST_ONCE') return dueMs
   return Math.max(dueMs, lostPeriod.untilMs + 1)
@@ -76,7 +76,10 @@ export function editedDueMs({ lostPeriod }: State, definition: TaskDefinition): 
 export function hasFailedInDoubt(state: State, task: TaskRecord): boolean {
   if (task.endReason !== 'OUTCOME_UNKNOWN') return false
   if (task.extra?.endNote === endNote) return true
-  return isRestored(state, task.number) && isLost(state, task.attempts.at(-1)?.startedAtMs ?? 0)
+  return (
+    isRestored(state, task.number) &&
+    isBeforeLostPeriodEnd(state, task.attempts.at(-1)?.startedAtMs ?? 0)
+  )
 }
 
 /**
@@ -90,14 +93,18 @@ export function isRunInDoubt(
   { fireAtMs }: BufferedRun,
 ): boolean {
   if (guarantee !== 'AT_MOST_ONCE') return false
-  return isRestored(state, schedule.number) && isLost(state, fireAtMs)
+  return isRestored(state, schedule.number) && isBeforeLostPeriodEnd(state, fireAtMs)
 }
 
 /**
  * Returns whether the old cluster may already have started the children that are being added to
  * `parent` (RESTORED-2).
  */
-export function mayStartAgain(state: State, parent: TaskRecord, stage: Stage): boolean {
+export function mayHaveStartedChildrenBeforeRestore(
+  state: State,
+  parent: TaskRecord,
+  stage: Stage,
+): boolean {
   if (state.lostPeriod === undefined) return false
   const line = [parent, ...ancestorsOf(state.tasks, parent)]
   const stageAt = (at: number): Stage | undefined =>
@@ -109,10 +116,10 @@ function mayHaveRun(state: State, { number, definition, origin, extra }: TaskRec
   if (extra?.family?.isInDoubt === true) return true
   if (isRestored(state, number)) {
     // A redrive has overwritten the original due time, so assume that the task may have run.
-    return (extra?.redriveCount ?? 0) > 0 || isLost(state, dueAtMs(definition))
+    return (extra?.redriveCount ?? 0) > 0 || isBeforeLostPeriodEnd(state, dueAtMs(definition))
   }
   if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
-  return isLost(state, origin.nominalMs)
+  return isBeforeLostPeriodEnd(state, origin.nominalMs)
 }
 
 function isInDoubt(state: State, task: TaskRecord): boolean {
@@ -122,20 +129,23 @@ function isInDoubt(state: State, task: TaskRecord): boolean {
   const stage = stageOf(task)
   if (stage === 'started') return false
   if (extra?.family?.isInDoubt === true) return true
-  if (awaitsSlot(task)) return isRestored(state, task.number) && isLost(state, dueAtMs(definition))
+  if (awaitsSlot(task))
+    return isRestored(state, task.number) && isBeforeLostPeriodEnd(state, dueAtMs(definition))
   if (stage === 'before') {
     const earliestMs = Math.max(extra?.family?.before?.sinceMs ?? 0, dueAtMs(definition))
-    return isRestored(state, task.number) && isLost(state, earliestMs)
+    return isRestored(state, task.number) && isBeforeLostPeriodEnd(state, earliestMs)
   }
-  if (isRestored(state, task.number)) return isLost(state, task.nextAttemptAtMs)
+  if (isRestored(state, task.number)) return isBeforeLostPeriodEnd(state, task.nextAttemptAtMs)
   // The task was created after the restore. It can still be in doubt if it belongs to a restored
   // schedule, which creates the runs of the lost period a second time.
   if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
   if ((task.extra?.redriveCount ?? 0) > 0) return false
-  if (origin.run.source !== 'BACKFILL') return isLost(state, origin.nominalMs)
-  // If an edit moved the run into the lost period, it is not in doubt. `editedDueMs` has then made
-  // it due later than its definition says.
-  return isLost(state, definition.fireAtMs) && task.nextAttemptAtMs <= dueAtMs(definition)
+  if (origin.run.source !== 'BACKFILL') return isBeforeLostPeriodEnd(state, origin.nominalMs)
+  // If an edit moved the run into the lost period, it is not in doubt. `computeDueMsAfterEdit` has
+  // then made it due later than its definition says.
+  return (
+    isBeforeLostPeriodEnd(state, definition.fireAtMs) && task.nextAttemptAtMs <= dueAtMs(definition)
+  )
 }
 
 export function isRestored({ lostPeriod }: State, number: number): boolean {
@@ -146,6 +156,6 @@ export function isRestored({ lostPeriod }: State, number: number): boolean {
  * Returns whether a time is at or before the end of the lost period. Until that end is fixed, the
  * period extends to the present.
  */
-function isLost(state: State, ms: number): boolean {
+function isBeforeLostPeriodEnd(state: State, ms: number): boolean {
   return ms <= (state.lostPeriod?.untilMs || nowMs(state))
 }

@@ -2,15 +2,15 @@
 // run now, cancel, redrive and delete. A repeated request gets its first response, whatever has
 // happened since. The holder of a dedupe key is the task that has reserved it.
 
-import { isBelowCancelled, keeperOf } from '../groups/ancestors.ts'
-import { attemptEnded, withAttempt } from '../attempts/attempts.ts'
+import { hasCancelledAncestor, findRemovalBlocker } from '../groups/ancestors.ts'
+import { buildUnreportedAttempt, appendAttempt } from '../attempts/attempts.ts'
 import {
   countRedrive,
   hasFailedWaiting,
   markRedriven,
-  pass,
+  passBarrier,
   revive,
-  settleWait,
+  endWaitIfComplete,
 } from '../groups/barriers.ts'
 import { readCancellable, storeIfBuffered } from '../schedules/buffered-runs.ts'
 import type {
@@ -28,19 +28,23 @@ import { awaitsSlot, barrierOf, isBlocked, isTolerable } from '../records/family
 import {
   exclusiveKeyOf,
   findRequest,
-  holderOf,
+  findLiveReservation,
   rememberCreation,
   releaseUnused,
-  remembered,
+  findRememberedRequest,
   rememberRequest,
   reserve,
-  reuseRefusal,
+  refuseIfRequestReused,
   type Versioned,
   wasCreated,
   withRequest,
 } from './idempotency.ts'
-import { follows } from '../level.ts'
-import { editedDueMs, failIfInDoubt, keepDoubt } from './lost-period.ts'
+import { isRuleActive } from '../level.ts'
+import {
+  computeDueMsAfterEdit,
+  failIfInDoubt,
+  markIfMayHaveRunBeforeRestore,
+} from './lost-period.ts'
 import type {
   EndReason,
   Reservation,
@@ -52,7 +56,7 @@ import { unlinkChild } from '../groups/siblings.ts'
 import { refuseIfTooManyWait, startRedrivenRun } from '../schedules/run-slots.ts'
 import {
   addExtra,
-  amendTask,
+  amendFamily,
   assertDefinition,
   changeTask,
   type Done,
@@ -72,7 +76,7 @@ export function createTask(state: State, command: CreateTask): Outcome {
   if (existing !== undefined) {
     const previous = findRequest(existing, requestHash)
     if (previous !== undefined) return ok(previous.version, true)
-    const reused = reuseRefusal(existing, requestHash)
+    const reused = refuseIfRequestReused(existing, requestHash)
     if (reused !== undefined) return reused
   }
   if (command.replaces === true) return replaceTask(state, existing, command)
@@ -83,12 +87,12 @@ export function createTask(state: State, command: CreateTask): Outcome {
   if (reservation === undefined) return insertNew(state, command)
   // The holder that this request changed may have ended and freed the key since. A repetition must
   // still not create a second task.
-  const before = remembered(state, reservation.key, requestHash)
+  const before = findRememberedRequest(state, reservation.key, requestHash)
   if (before !== undefined) {
     const version = state.tasks.read(before.task)?.version ?? 0
     return { ...ok(version, true), existingTask: before.task }
   }
-  const holder = holderOf(state, reservation.key)
+  const holder = findLiveReservation(state, reservation.key)
   if (holder !== undefined) return resolveConflict(state, command, reservation, holder)
   return insertNew(state, command)
 }
@@ -110,9 +114,9 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   const { key, definition, requestHash: hash, memoryMs = 0 } = command
   // A delayed repetition must not undo a later replacement or deletion. Those remove the old
   // record, so the request is remembered separately.
-  if (remembered(state, key, hash) !== undefined) return ok(task?.version ?? 0, true)
+  if (findRememberedRequest(state, key, hash) !== undefined) return ok(task?.version ?? 0, true)
   if (task !== undefined) {
-    const needed = removalRefusal(state, task)
+    const needed = refuseIfStillNeeded(state, task)
     if (needed !== undefined) return needed
     failIfInDoubt(state, task)
     const { version, lease } = task
@@ -167,7 +171,7 @@ function resolveConflict(
   // The holder's record may have been removed within the dedupe window, leaving no task to return.
   // A new task with the same id does not hold the key, and must not be changed.
   const isLost = task?.extra?.reservation?.key !== reservation.key
-  if (isLost && isFollowed(reservation)) return insertNew(state, command)
+  if (isLost && createsTaskForLateEdit(reservation)) return insertNew(state, command)
   if (isLost) return refused
   const previous = findRequest(task, command.requestHash)
   // Every repetition of the request must return this holder, even after it has ended (DEDUPE-1).
@@ -178,7 +182,7 @@ function resolveConflict(
     return { ...ok(version, true), existingTask: task.key }
   }
   if (previous !== undefined) return returned(previous.version)
-  const reused = reuseRefusal(task, command.requestHash)
+  const reused = refuseIfRequestReused(task, command.requestHash)
   if (reused !== undefined) return reused
   switch (reservation.onConflict) {
     case 'REJECT':
@@ -188,12 +192,12 @@ function resolveConflict(
       return returned(version)
     case 'REPLACE':
     case 'DEBOUNCE': {
-      if (failIfInDoubt(state, task) && !isFollowed(reservation)) {
+      if (failIfInDoubt(state, task) && !createsTaskForLateEdit(reservation)) {
         return { ...refused, version: task.version }
       }
       // A task that has started children cannot be edited, because they belong to its old content.
       const isEditable = isWaiting(task) && task.extra?.family?.started === undefined
-      if (isFollowed(reservation) && !isEditable) {
+      if (createsTaskForLateEdit(reservation) && !isEditable) {
         // A retry of the old content must not arrive after the new task, which takes the key.
         if (task.state === 'RETRYING') {
           cancelNow(state, task, { hash: 0, reason: '', end: 'REPLACED' })
@@ -204,8 +208,9 @@ function resolveConflict(
         }
         return insertNew(state, command)
       }
-      if (!isEditable || (task.attemptCount > 0 && !isFollowed(reservation))) return refused
-      const definition = bounded(command, task)
+      if (!isEditable || (task.attemptCount > 0 && !createsTaskForLateEdit(reservation)))
+        return refused
+      const definition = capDebounceDelay(command, task)
       redefine(state, task, { definition, hash, resetsRetries: task.attemptCount > 0 })
       rememberRequest(state, answered)
       // Renew with the holder's own window: a duplicate does not change the reservation's terms.
@@ -220,7 +225,7 @@ function resolveConflict(
  * Returns whether an edit that comes too late to change the holder becomes a new task, so that it
  * is still delivered.
  */
-function isFollowed({ onConflict, maxWaitMs }: Reservation): boolean {
+function createsTaskForLateEdit({ onConflict, maxWaitMs }: Reservation): boolean {
   return onConflict === 'DEBOUNCE' && maxWaitMs !== undefined
 }
 
@@ -228,7 +233,7 @@ function isFollowed({ onConflict, maxWaitMs }: Reservation): boolean {
  * Caps the new due time, so that continuous edits postpone a debounced task by at most `maxWaitMs`.
  * The cap never shortens the backoff of a retry.
  */
-function bounded(
+function capDebounceDelay(
   { definition, reservation }: CreateTask,
   { createdAtMs, nextAttemptAtMs }: TaskRecord,
 ): TaskDefinition {
@@ -257,30 +262,31 @@ function redefine(
     t.definition = definition
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     if (resetsRetries) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
-    if (isWaiting(t)) t.nextAttemptAtMs = editedDueMs(state, definition)
+    if (isWaiting(t)) t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
   })
 }
 
 export function updateTask(state: State, command: UpdateTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
-  const refused = refusal(task, command) ?? doubtRefusal(state, task)
+  const refused =
+    checkWritePreconditions(task, command) ?? refuseIfMayHaveRunBeforeRestore(state, task)
   if (refused !== undefined) return refused
   const { definition, requestHash: hash } = command
   const attempt = task.lease?.attempt ?? 0
   assertDefinition(definition)
   const moved = dueAtMs(definition) !== dueAtMs(task.definition)
-  if (moved && definition.guarantee === 'AT_LEAST_ONCE') keepDoubt(state, task)
+  if (moved && definition.guarantee === 'AT_LEAST_ONCE') markIfMayHaveRunBeforeRestore(state, task)
   changeTask(state, task, task.state, (t) => {
     t.definition = definition
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps its time unless the client gives a new one. If an attempt is in flight, the new
     // time applies to the next attempt.
     if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {
-      t.nextAttemptAtMs = editedDueMs(state, definition)
+      t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
     }
   })
-  return inFlight(ok(task.version), attempt)
+  return withInFlightAttempt(ok(task.version), attempt)
 }
 
 /**
@@ -290,13 +296,14 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
 export function rescheduleTask(state: State, command: RescheduleTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
-  const refused = refusal(task, command) ?? doubtRefusal(state, task)
+  const refused =
+    checkWritePreconditions(task, command) ?? refuseIfMayHaveRunBeforeRestore(state, task)
   if (refused !== undefined) return refused
   const attempt = task.lease?.attempt ?? 0
   const { fireAtMs, requestHash: hash } = command
-  keepDoubt(state, task)
+  markIfMayHaveRunBeforeRestore(state, task)
   redefine(state, task, { definition: { ...task.definition, fireAtMs }, hash })
-  return inFlight(ok(task.version), attempt)
+  return withInFlightAttempt(ok(task.version), attempt)
 }
 
 /** Makes a task due now. A task that is already due keeps its time. */
@@ -305,10 +312,10 @@ export function runTask(state: State, command: RunTask): Outcome {
   if (task === undefined) return notFound
   const { requestHash: hash, atMs, expectedVersion } = command
   const refused = hasFailedWaiting(task)
-    ? (previousOutcome(task, hash) ??
-      versionRefusal(task, expectedVersion) ??
-      cancelledRefusal(state, task))
-    : refusal(task, command)
+    ? (findPreviousOutcome(task, hash) ??
+      refuseIfVersionDiffers(task, expectedVersion) ??
+      refuseIfAncestorCancelled(state, task))
+    : checkWritePreconditions(task, command)
   if (refused !== undefined) return refused
   if (hasFailedWaiting(task)) {
     revive(state, task)
@@ -324,7 +331,7 @@ export function runTask(state: State, command: RunTask): Outcome {
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
   if (awaitsSlot(task)) startRedrivenRun(state, task)
-  if (isBlocked(task)) pass(state, task, 'FORCED')
+  if (isBlocked(task)) passBarrier(state, task, 'FORCED')
   return ok(task.version)
 }
 
@@ -338,26 +345,29 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
   if (task === undefined) return notFound
   if (task.state === 'CANCELLED') {
     const previous = findRequest(task, command.requestHash)
-    return inFlight(ok(previous?.version ?? task.version, true), cutAttempt(task))
+    return withInFlightAttempt(
+      ok(previous?.version ?? task.version, true),
+      findCancelledAttempt(task),
+    )
   }
-  if (hasEnded(task) && versionRefusal(task, command.expectedVersion) === undefined) {
-    cancelBelow(state, task)
+  if (hasEnded(task) && refuseIfVersionDiffers(task, command.expectedVersion) === undefined) {
+    cancelDescendants(state, task)
   }
-  const refused = refusal(task, command)
+  const refused = checkWritePreconditions(task, command)
   if (refused !== undefined) return refused
   task = storeIfBuffered(state, task)
   const { requestHash: hash, reason = '' } = command
-  return inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))
+  return withInFlightAttempt(ok(task.version + 1), cancelNow(state, task, { hash, reason }))
 }
 
 /**
  * Starts to cancel the descendants of a task that has already ended. The task keeps its final
  * state, but its descendants may be unfinished, for example after WAIT_TIMEOUT (GROUP-3).
  */
-function cancelBelow(state: State, task: TaskRecord): void {
+function cancelDescendants(state: State, task: TaskRecord): void {
   const { lastChild: next = '', sweep } = task.extra?.family ?? {}
   if (next === '' || sweep !== undefined) return
-  amendTask(state, task, { sweep: { next, dueMs: Math.max(state.clockMs, 1) } })
+  amendFamily(state, task, { sweep: { next, dueMs: Math.max(state.clockMs, 1) } })
 }
 
 /**
@@ -370,10 +380,10 @@ export function cancelNow(
 ): number {
   const { lease } = task
   const attempt = lease?.attempt ?? 0
-  const isKept = lease?.worker !== undefined && follows(state, 'leasesOutlastCancels')
+  const isKept = lease?.worker !== undefined && isRuleActive(state, 'leasesOutlastCancels')
   changeTask(state, task, 'CANCELLED', (t) => {
     if (lease !== undefined) {
-      withAttempt(t, attemptEnded(state, lease, 'CANCELLED'))
+      appendAttempt(t, buildUnreportedAttempt(state, lease, 'CANCELLED'))
       if (!isKept) t.lease = undefined
     }
     if (by.reason !== '') addExtra(t, { endNote: by.reason })
@@ -388,7 +398,7 @@ export function cancelNow(
 }
 
 /** Returns the number of the attempt that an earlier cancel interrupted, or 0 if there was none. */
-function cutAttempt(task: TaskRecord): number {
+function findCancelledAttempt(task: TaskRecord): number {
   const last = task.attempts.at(-1)
   return last?.outcome === 'CANCELLED' ? last.attempt : 0
 }
@@ -401,29 +411,29 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
   const { requestHash: hash } = command
-  const repeated = previousOutcome(task, hash)
+  const repeated = findPreviousOutcome(task, hash)
   if (repeated !== undefined) return repeated
   if (task.state !== 'FAILED') return { ok: false, code: 'TASK_NOT_FAILED', version: task.version }
   const refused =
-    versionRefusal(task, command.expectedVersion) ??
-    dedupeRefusal(state, task) ??
-    cancelledRefusal(state, task) ??
+    refuseIfVersionDiffers(task, command.expectedVersion) ??
+    refuseIfDedupeKeyTaken(state, task) ??
+    refuseIfAncestorCancelled(state, task) ??
     refuseIfTooManyWait(state, task) ??
-    failingRefusal(task)
+    refuseIfStillFailing(task)
   if (refused !== undefined) return refused
   const fireAtMs = chooseRedriveTime(state, task, command)
   const definition = { ...(command.definition ?? task.definition), fireAtMs }
   assertDefinition(definition)
   changeTask(state, task, 'PENDING', (t) => {
     t.definition = definition
-    t.nextAttemptAtMs = editedDueMs(state, definition)
+    t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
     markRedriven(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
   const reservation = exclusiveKeyOf(task)
   if (reservation?.windowMs === 0) reserve(state, reservation, task.key)
   countRedrive(state, task)
-  settleWait(state, task)
+  endWaitIfComplete(state, task)
   return ok(task.version)
 }
 
@@ -432,21 +442,21 @@ export function retryTask(state: State, command: RetryTask): Outcome {
  * own due time, and a redrive must not make it run early.
  */
 function chooseRedriveTime(state: State, task: TaskRecord, command: RetryTask): number {
-  const keepsTime = hasFailedWaiting(task) && follows(state, 'redrivenWaitersKeepTime')
+  const keepsTime = hasFailedWaiting(task) && isRuleActive(state, 'redrivenWaitersKeepTime')
   if (!keepsTime || command.isTimeChosen === true) return command.fireAtMs
   return Math.max(command.fireAtMs, task.definition.fireAtMs)
 }
 
-function cancelledRefusal(state: State, task: TaskRecord): Outcome | undefined {
+function refuseIfAncestorCancelled(state: State, task: TaskRecord): Outcome | undefined {
   // The task's own children may still be being cancelled after the cancelled ancestor's record is
   // gone.
   const isSwept = task.extra?.family?.sweep !== undefined
-  if (!isSwept && !isBelowCancelled(state.tasks, task)) return undefined
+  if (!isSwept && !hasCancelledAncestor(state.tasks, task)) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CANCELLED_ABOVE' }
 }
 
 /** Refuses a redrive that would fail again at once, because too many awaited tasks have failed. */
-function failingRefusal(task: TaskRecord): Outcome | undefined {
+function refuseIfStillFailing(task: TaskRecord): Outcome | undefined {
   const barrier = barrierOf(task)
   if (barrier?.state !== 'SEALED' || barrier.unfinished > 0 || isTolerable(barrier))
     return undefined
@@ -454,16 +464,16 @@ function failingRefusal(task: TaskRecord): Outcome | undefined {
 }
 
 /** Refuses to remove a task whose record its parent, siblings or children still need (GROUP-4). */
-function removalRefusal(state: State, task: TaskRecord): Outcome | undefined {
-  const heldBy = keeperOf(state.tasks, task)?.key
+function refuseIfStillNeeded(state: State, task: TaskRecord): Outcome | undefined {
+  const heldBy = findRemovalBlocker(state.tasks, task)?.key
   if (heldBy === undefined) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'STILL_NEEDED', heldBy }
 }
 
 /** Refuses a redrive if another task has taken the dedupe key since this task ended. */
-function dedupeRefusal(state: State, task: TaskRecord): Outcome | undefined {
+function refuseIfDedupeKeyTaken(state: State, task: TaskRecord): Outcome | undefined {
   const reservation = exclusiveKeyOf(task)
-  const holder = reservation === undefined ? undefined : holderOf(state, reservation.key)
+  const holder = reservation === undefined ? undefined : findLiveReservation(state, reservation.key)
   if (holder === undefined || holder.task === task.key) return undefined
   return { ok: false, code: 'DEDUPE_KEY_HELD', version: task.version, heldBy: holder.task }
 }
@@ -471,11 +481,11 @@ function dedupeRefusal(state: State, task: TaskRecord): Outcome | undefined {
 export function deleteTask(state: State, command: DeleteTask): Outcome {
   const { key, requestHash: hash, expectedVersion, force, memoryMs } = command
   // Check this first, because a delayed repetition must not delete a new task with the same id.
-  const before = remembered(state, key, hash)
-  if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)
+  const before = findRememberedRequest(state, key, hash)
+  if (before !== undefined) return withInFlightAttempt(ok(0, true), before.attempt ?? 0)
   let task = readCancellable(state, key)
   if (task === undefined) return notFound
-  const refused = versionRefusal(task, expectedVersion) ?? removalRefusal(state, task)
+  const refused = refuseIfVersionDiffers(task, expectedVersion) ?? refuseIfStillNeeded(state, task)
   if (refused !== undefined) return refused
   let attempt = 0
   if (!hasEnded(task)) {
@@ -483,7 +493,7 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
     task = storeIfBuffered(state, task)
     attempt = cancelNow(state, task, { hash: 0, reason: '' })
   } else if (task.state === 'CANCELLED') {
-    attempt = cutAttempt(task)
+    attempt = findCancelledAttempt(task)
   }
   const { version } = task
   releaseUnused(state, task)
@@ -499,39 +509,42 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
   if (task.extra?.collected === undefined) {
     rememberCreation(state, { key, createdAtMs, requests }, command.creationMemoryMs)
   }
-  return inFlight(ok(version), attempt)
+  return withInFlightAttempt(ok(version), attempt)
 }
 
 /**
  * Returns the outcome of a write that is refused or was already applied, or undefined if the write
  * may proceed.
  */
-function refusal(task: TaskRecord, command: ConditionalWrite): Outcome | undefined {
-  const repeated = previousOutcome(task, command.requestHash)
+function checkWritePreconditions(task: TaskRecord, command: ConditionalWrite): Outcome | undefined {
+  const repeated = findPreviousOutcome(task, command.requestHash)
   if (repeated !== undefined) return repeated
   if (hasEnded(task)) return { ok: false, code: 'TASK_ENDED', version: task.version }
-  return versionRefusal(task, command.expectedVersion)
+  return refuseIfVersionDiffers(task, command.expectedVersion)
 }
 
 /**
  * Refuses an edit and fails the task if it is AT_MOST_ONCE and may have run before the cluster was
  * restored from a backup. An edit must not make such a task runnable (RESTORED-1).
  */
-function doubtRefusal(state: State, task: TaskRecord): Outcome | undefined {
+function refuseIfMayHaveRunBeforeRestore(state: State, task: TaskRecord): Outcome | undefined {
   // A task that waits for others is only marked. If it failed before the end of its wait, neither a
   // redrive of its children nor RunTask would revive it.
-  if (isBlocked(task)) keepDoubt(state, task)
+  if (isBlocked(task)) markIfMayHaveRunBeforeRestore(state, task)
   if (isBlocked(task) || !failIfInDoubt(state, task)) return undefined
   return { ok: false, code: 'TASK_ENDED', version: task.version }
 }
 
-export function previousOutcome(record: Versioned, hash: number): Outcome | undefined {
+export function findPreviousOutcome(record: Versioned, hash: number): Outcome | undefined {
   const previous = findRequest(record, hash)
-  if (previous === undefined) return reuseRefusal(record, hash)
-  return inFlight(ok(previous.version, true), previous.attempt)
+  if (previous === undefined) return refuseIfRequestReused(record, hash)
+  return withInFlightAttempt(ok(previous.version, true), previous.attempt)
 }
 
-export function versionRefusal({ version }: Versioned, expected: number): Outcome | undefined {
+export function refuseIfVersionDiffers(
+  { version }: Versioned,
+  expected: number,
+): Outcome | undefined {
   if (expected === 0 || expected === version) return undefined
   return { ok: false, code: 'VERSION_MISMATCH', version }
 }
@@ -539,6 +552,6 @@ export function versionRefusal({ version }: Versioned, expected: number): Outcom
 const notFound: Outcome = { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
 
 /** Adds to the outcome the attempt that may still reach its target with the old definition. */
-function inFlight(outcome: Done, attempt: number): Outcome {
+function withInFlightAttempt(outcome: Done, attempt: number): Outcome {
   return attempt !== 0 ? { ...outcome, inFlightAttempt: attempt } : outcome
 }

@@ -7,7 +7,7 @@
 import { countEnd } from '../groups/barriers.ts'
 import { notifyEnd } from './callbacks.ts'
 import { releaseReservation } from './idempotency.ts'
-import { handlerStopped, runEnded } from '../schedules/schedule-runs.ts'
+import { handleHandlerStopped, handleRunEnded } from '../schedules/schedule-runs.ts'
 import type { State } from '../state.ts'
 import { sweepChildren } from '../groups/cancel-descendants.ts'
 
@@ -15,9 +15,9 @@ import { sweepChildren } from '../groups/cancel-descendants.ts'
  * Processes the queue of ended tasks. Any further tasks that this ends are handled by the same
  * loop.
  */
-export function settleEnded(state: State): void {
+export function processEndedTasks(state: State): void {
   const { ended, stopped } = state
-  if (stopped.length > 0) for (const task of stopped.splice(0)) handlerStopped(state, task)
+  if (stopped.length > 0) for (const task of stopped.splice(0)) handleHandlerStopped(state, task)
   if (ended.length === 0) return
   // The task's record may already be removed.
   for (const task of ended) {
@@ -27,7 +27,7 @@ export function settleEnded(state: State): void {
       if (task.state === 'CANCELLED') sweepChildren(state, task)
       countEnd(state, task)
     }
-    if (task.origin?.run !== undefined) runEnded(state, task)
+    if (task.origin?.run !== undefined) handleRunEnded(state, task)
   }
   ended.length = 0
 }
@@ -36,6 +36,6 @@ export function settleEnded(state: State): void {
  * Processes the queue early if a parent or child task has ended. This runs between two timers of
  * one command, because the next timer may time out or remove a task that depends on that end.
  */
-export function settleEndedMembers(state: State): void {
-  if (state.ended.some(({ extra }) => extra?.family !== undefined)) settleEnded(state)
+export function processEndedFamilyTasks(state: State): void {
+  if (state.ended.some(({ extra }) => extra?.family !== undefined)) processEndedTasks(state)
 }

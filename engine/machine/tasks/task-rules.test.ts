@@ -10,7 +10,7 @@ import { createMachine } from '../create-machine.ts'
 import { emptyShardMeta } from '../records/records.ts'
 import { freshLife } from '../records/schedule-records.ts'
 import { type TaskState, taskStates } from '../records/states.ts'
-import { isLegal } from './task-rules.ts'
+import { isLegalTransition } from './task-rules.ts'
 import { MemoryRecords } from '../testing/memory-records.ts'
 import { ModelShell } from '../testing/model-shell.ts'
 import { anyDefinition as definition } from '../testing/plain-definition.ts'
@@ -24,7 +24,7 @@ test('only FAILED leaves its end (TASK-1), and only the untried expire', () => {
   assert.equal(states.length, waiting.length + leased.length + ended.length)
   for (const from of states) {
     for (const to of states) {
-      const isStep = isLegal(from, to)
+      const isStep = isLegalTransition(from, to)
       if (ended.includes(from)) assert.equal(isStep, from === 'FAILED' && to === 'PENDING')
       // A task that started children is PENDING between its success and its end.
       // A late success takes the same steps from RETRYING (LEASE-9).

@@ -46,7 +46,7 @@ const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
 export type InitialFields = Pick<TaskRecord, 'key' | 'definition' | 'requests' | 'origin'>
 
 /** Builds the record of a newly created task. */
-export function initialTask(
+export function buildInitialTask(
   { key, definition, requests, origin }: InitialFields,
   { number, atMs }: { readonly number: number; readonly atMs: number },
 ): TaskRecord {
@@ -69,7 +69,7 @@ export function initialTask(
   }
 }
 
-export function isLegal(from: TaskState, to: TaskState): boolean {
+export function isLegalTransition(from: TaskState, to: TaskState): boolean {
   return transitions[from].includes(to)
 }
 
@@ -146,7 +146,7 @@ export function contentBytes(task: TaskRecord): number {
 }
 
 /** Returns whether the task's start deadline has passed without a first attempt. */
-export function missedStart(task: TaskRecord, clockMs: number): boolean {
+export function hasMissedStartDeadline(task: TaskRecord, clockMs: number): boolean {
   const { startDeadlineMs } = task.definition
   if (startDeadlineMs === 0 || task.state !== 'PENDING' || isBlocked(task)) return false
   return clockMs > dueAtMs(task.definition) + startDeadlineMs
@@ -220,31 +220,31 @@ export function timerOfTask(task: TaskRecord): DueRow {
     priority: isFire ? laneOf(task.definition) : 0,
     key: task.key,
   }
-  const extra = isFire ? dueExtraOf(task) : undefined
+  const extra = isFire ? buildDueExtra(task) : undefined
   return extra === undefined ? row : { ...row, extra }
 }
 
 /** Builds the fairness and ordering data for a task's timer. Most tasks have none. */
-export function dueExtraOf(task: TaskRecord): DueExtra | undefined {
+export function buildDueExtra(task: TaskRecord): DueExtra | undefined {
   const { queue, extra, fireAtMs: atMs } = task.definition
   if (extra === undefined) return undefined
   const { fairness, concurrencyKey = '' } = extra
   const { key: fairnessKey, weight } = fairness ?? { key: concurrencyKey, weight: 1 }
-  const among = orderOf(task)
+  const among = qualifyOrderingKey(task)
   if (among === undefined) return fairnessKey === '' ? undefined : { queue, fairnessKey, weight }
   const turn = { among, atMs, isBetween: task.state === 'RETRYING' }
   return { queue, fairnessKey, weight, turn }
 }
 
 /** The ordering key, qualified by namespace and queue. */
-export function orderOf({ key, definition }: TaskRecord): string | undefined {
+export function qualifyOrderingKey({ key, definition }: TaskRecord): string | undefined {
   const orderingKey = definition.extra?.orderingKey
   if (orderingKey === undefined) return undefined
   return `${siblingKey(key, definition.queue)}\n${orderingKey}`
 }
 
 /** Whether the row's task holds a lease, or blocks its ordering key between attempts. */
-export function isHolder({ kind, extra }: DueRow): boolean {
+export function holdsLeaseOrOrderingKey({ kind, extra }: DueRow): boolean {
   return kind === 'LEASE' || extra?.turn?.isBetween === true
 }
 
@@ -274,13 +274,16 @@ export function timerOfReservation(reservation: ReservationRecord): DueRow | und
   return dueMs === 0 ? undefined : { dueMs, number, kind: 'RESERVATION', priority: 0, key }
 }
 
-export function storedPartOf(task: TaskRecord): StoredTaskPart {
+export function pickIndexedFields(task: TaskRecord): StoredTaskPart {
   const { number, state, endedAtMs, definition, extra } = task
   return { number, state, endedAtMs, definition, extra }
 }
 
 /** Builds a task's row in the dead-letter index, or returns undefined if the task is not FAILED. */
-export function deadRowOf(key: string, task: StoredTaskPart | undefined): DeadRow | undefined {
+export function buildDeadLetterRow(
+  key: string,
+  task: StoredTaskPart | undefined,
+): DeadRow | undefined {
   if (task?.state !== 'FAILED') return undefined
   const { number, endedAtMs, definition } = task
   return { namespace: namespaceOf(key), queue: definition.queue, endedAtMs, number }

@@ -15,7 +15,11 @@ export const plain: TaskDefinition = { ...anyDefinition, retentionMs: 1_000_000_
 export const once: TaskDefinition = { ...plain, guarantee: 'AT_MOST_ONCE' }
 export const strict = { toleratedFailures: 0, timeoutMs: 1_000_000 }
 export const tolerant = { ...strict, toleratedFailures: -1 }
-export const aimAt = (id: string) => ({ key: `n/${id}`, expectedVersion: 0, requestHash: 0 })
+export const buildWriteTarget = (id: string) => ({
+  key: `n/${id}`,
+  expectedVersion: 0,
+  requestHash: 0,
+})
 
 export function child(name: string, more: Partial<NewChild> = {}): NewChild {
   const options = { keepsExisting: false, after: [], runsIfFailed: false, group: undefined }
@@ -69,7 +73,7 @@ export class Shard {
   }
 
   group(children: NewChild[], definition = plain, policy = strict): string {
-    const root = { ...aimAt('root'), definition, policy }
+    const root = { ...buildWriteTarget('root'), definition, policy }
     return this.apply({ type: 'CreateGroup', ...root, children, seals: true })
   }
 
@@ -107,6 +111,10 @@ export class Shard {
   }
 
   redrive(id: string): string {
-    return this.apply({ type: 'RetryTask', ...aimAt(id), fireAtMs: this.shell.machine.clockMs })
+    return this.apply({
+      type: 'RetryTask',
+      ...buildWriteTarget(id),
+      fireAtMs: this.shell.machine.clockMs,
+    })
   }
 }

@@ -13,7 +13,7 @@ import {
   type TaskRecord,
 } from '../records/records.ts'
 import type { ScheduleRecord } from '../records/schedule-records.ts'
-import { deadRowOf } from '../tasks/task-rules.ts'
+import { buildDeadLetterRow } from '../tasks/task-rules.ts'
 
 export class MemoryRecords implements RecordReader {
   readonly #tasks = new Map<string, TaskRecord>()
@@ -24,15 +24,15 @@ export class MemoryRecords implements RecordReader {
   meta: ShardMeta = emptyShardMeta
 
   readTask(key: string): TaskRecord | undefined {
-    return copyOf(this.#tasks.get(key))
+    return copyRecord(this.#tasks.get(key))
   }
 
   readSchedule(key: string): ScheduleRecord | undefined {
-    return copyOf(this.#schedules.get(key))
+    return copyRecord(this.#schedules.get(key))
   }
 
   readReservation(key: string): ReservationRecord | undefined {
-    return copyOf(this.#reservations.get(key))
+    return copyRecord(this.#reservations.get(key))
   }
 
   /** Returns all reservations, sorted by key. */
@@ -77,24 +77,24 @@ export class MemoryRecords implements RecordReader {
 
   #writeRow({ removeDue, putDue }: RecordChange): void {
     if (removeDue !== undefined) {
-      const stored = this.#due.get(nameOf(removeDue))
+      const stored = this.#due.get(formatRowKey(removeDue))
       assert(stored?.kind === removeDue.kind, 'a removed row is stored', () => removeDue)
-      this.#due.delete(nameOf(removeDue))
+      this.#due.delete(formatRowKey(removeDue))
     }
     if (putDue === undefined) return
-    assert(!this.#due.has(nameOf(putDue)), 'a new row is not stored yet', () => putDue)
-    this.#due.set(nameOf(putDue), { ...putDue })
+    assert(!this.#due.has(formatRowKey(putDue)), 'a new row is not stored yet', () => putDue)
+    this.#due.set(formatRowKey(putDue), { ...putDue })
   }
 
   #writeDead({ key, stored, record }: Extract<RecordChange, { type: 'task' }>): void {
-    const removed = deadRowOf(key, stored)
+    const removed = buildDeadLetterRow(key, stored)
     if (removed !== undefined) {
       const row = this.#dead.get(key)
       assert(row?.endedAtMs === removed.endedAtMs, 'a removed row is stored', () => removed)
       assert(row.queue === removed.queue, 'a removed row is stored', () => removed)
       this.#dead.delete(key)
     }
-    const put = deadRowOf(key, record)
+    const put = buildDeadLetterRow(key, record)
     assert(!this.#dead.has(key), 'a new row is not stored yet', () => key)
     if (put !== undefined) this.#dead.set(key, put)
   }
@@ -122,10 +122,10 @@ export class MemoryRecords implements RecordReader {
   }
 }
 
-function nameOf(row: DueRow): string {
+function formatRowKey(row: DueRow): string {
   return `${row.dueMs}/${row.number}`
 }
 
-function copyOf<R extends object>(record: R | undefined): R | undefined {
+function copyRecord<R extends object>(record: R | undefined): R | undefined {
   return record === undefined ? undefined : { ...record }
 }

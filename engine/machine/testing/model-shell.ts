@@ -8,7 +8,7 @@ import type { CommandBatch, Outcome } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import type { ChangeSet, DueRow, Machine } from '../machine.ts'
 import type { Bounds } from '../state.ts'
-import { isHolder, timerOfTask } from '../tasks/task-rules.ts'
+import { holdsLeaseOrOrderingKey, timerOfTask } from '../tasks/task-rules.ts'
 import { MemoryRecords } from './memory-records.ts'
 
 export class ModelShell {
@@ -96,7 +96,7 @@ export class ModelShell {
       bounds: this.#bounds,
     })
     for (const task of this.records.tasks())
-      if (isHolder(timerOfTask(task))) machine.restoreHolder(task)
+      if (holdsLeaseOrOrderingKey(timerOfTask(task))) machine.restoreHolder(task)
     return machine
   }
 

@@ -2,14 +2,14 @@
 // by looking at every task record.
 
 import type { TaskRecord } from '../records/records.ts'
-import { isReady, orderOf } from '../tasks/task-rules.ts'
+import { isReady, qualifyOrderingKey } from '../tasks/task-rules.ts'
 
 /** Whether none of `all` keeps the task from starting. */
 export function isItsTurn(task: TaskRecord, all: readonly TaskRecord[], clockMs: number): boolean {
-  const order = orderOf(task)
+  const order = qualifyOrderingKey(task)
   if (order === undefined) return true
   return all.every((other) => {
-    if (other.key === task.key || orderOf(other) !== order) return true
+    if (other.key === task.key || qualifyOrderingKey(other) !== order) return true
     if (other.lease !== undefined) return false
     const waits = other.state === 'RETRYING' || isReady(other, clockMs)
     return !waits || isBefore(task, other)

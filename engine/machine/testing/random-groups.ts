@@ -20,12 +20,12 @@ export function randomGroupBatch(
 ): CommandBatch {
   const { atMs, commands } = randomBatch(prng, leader)
   const members = tasks.filter(({ extra }) => extra?.family ?? extra?.collected)
-  const aimed = commands.map((command) => aim(prng, command, members, leader))
+  const aimed = commands.map((command) => retargetCommand(prng, command, members, leader))
   const own = randomGroupCommand(prng, leader, members)
   return { atMs, commands: aimed.toSpliced(prng.range(0, aimed.length + 1), 0, ...own) }
 }
 
-function aim(
+function retargetCommand(
   prng: Prng,
   command: Command,
   members: readonly TaskRecord[],
@@ -41,7 +41,7 @@ function aim(
       // Limit the jump, so that the machine never forgets the request of a collected event.
       return { ...command, clockMs: Math.min(command.clockMs, leader.clockMs + 100_000_000) }
     case 'UpdateTask':
-      return { ...command, ...among(members), definition: unordered(command.definition) }
+      return { ...command, ...among(members), definition: withoutOrderingKey(command.definition) }
     case 'RetryTask': {
       const { definition: _, ...retry } = command
       return { ...retry, ...among(members.filter(({ state }) => state === 'FAILED')) }
@@ -147,10 +147,10 @@ function randomPolicy(prng: Prng): WaitPolicy {
 }
 
 function memberDefinition(prng: Prng, leader: Machine): TaskDefinition {
-  return unordered(randomDefinition(prng, leader.clockMs))
+  return withoutOrderingKey(randomDefinition(prng, leader.clockMs))
 }
 
-function unordered(definition: TaskDefinition): TaskDefinition {
+function withoutOrderingKey(definition: TaskDefinition): TaskDefinition {
   const { extra } = definition
   return extra ? { ...definition, extra: { ...extra, orderingKey: undefined } } : definition
 }

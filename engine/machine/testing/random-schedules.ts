@@ -28,7 +28,7 @@ export function randomScheduleCommand(prng: Prng, leader: Machine, key: string):
   const change = { key, expectedVersion: prng.pick([0, version, version + 1]), requestHash }
   switch (prng.range(0, 7)) {
     case 0:
-      return { type: 'PauseSchedule', ...change, ...pauseOf(prng, nowMs) }
+      return { type: 'PauseSchedule', ...change, ...randomPause(prng, nowMs) }
     case 1: {
       const catchUp = prng.range(0, 2) === 0
       const isManual = prng.range(0, 2) === 0
@@ -51,7 +51,7 @@ export function randomScheduleCommand(prng: Prng, leader: Machine, key: string):
   }
 }
 
-function pauseOf(prng: Prng, nowMs: number): { reason: string; by: string; untilMs: number } {
+function randomPause(prng: Prng, nowMs: number): { reason: string; by: string; untilMs: number } {
   return { reason: 'noise', by: 'x', untilMs: prng.pick([0, nowMs + 900]) }
 }
 

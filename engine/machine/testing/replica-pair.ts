@@ -11,7 +11,7 @@ import type { TaskRecord } from '../records/records.ts'
 import { awaitsSlot } from '../records/family-records.ts'
 import { lifeOf } from '../records/schedule-records.ts'
 import {
-  deadRowOf,
+  buildDeadLetterRow,
   hasEnded,
   isReady,
   scheduleDueMs,
@@ -87,7 +87,7 @@ function propose(world: World, batch: CommandBatch): readonly Outcome[] {
 }
 
 /** Applies up to `count` more entries to the replica, which must match the leader after each. */
-function follow(world: World, count: number): void {
+function catchUpReplica(world: World, count: number): void {
   const { replica, log } = world
   for (let left = count; left > 0; left -= 1) {
     const index = replica.machine.appliedIndex + 1
@@ -120,13 +120,13 @@ export function playRandomly(
     if (maybe(prng, 3)) leader.disturb()
     for (let left = prng.range(0, 4); left > 0; left -= 1) {
       replica.disturb()
-      follow(world, prng.range(0, 3))
+      catchUpReplica(world, prng.range(0, 3))
     }
     if (maybe(prng, 30)) replica.restart()
     if (maybe(prng, 20)) leader.machine.checkInvariants()
     if (maybe(prng, 20)) replica.machine.checkInvariants()
   }
-  follow(world, Infinity)
+  catchUpReplica(world, Infinity)
 }
 
 export function assertReplicasAgree(world: World): void {
@@ -156,7 +156,7 @@ function assertRecordsAreWhole({ records, machine }: ModelShell): void {
   ]
   rows.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number)
   assert.deepEqual(records.dueRows(0, Infinity), rows, 'TASK-2: one row per record')
-  const dead = tasks.flatMap((task) => deadRowOf(task.key, task) ?? [])
+  const dead = tasks.flatMap((task) => buildDeadLetterRow(task.key, task) ?? [])
   assert.deepEqual(records.deadRows(), dead, 'one row per dead letter')
   assert.deepEqual(machine.counts(), countTasks(tasks), 'COUNT-1: counted as they are')
   assertReservationsHold(records)
@@ -259,13 +259,13 @@ export function assertAllEnd(world: World): void {
     shell.flushAll()
     shell.restart()
   }
-  heal(world, shell)
+  runUntilIdle(world, shell)
   shell.flushAll()
   for (const task of shell.records.tasks()) assert.ok(hasEnded(task), `${task.key} ${task.state}`)
 }
 
 /** Runs all remaining tasks with successful attempts, until nothing is due any more. */
-function heal(world: World, shell: ModelShell): void {
+function runUntilIdle(world: World, shell: ModelShell): void {
   let index = shell.machine.appliedIndex
   const sessionId = 9
   shell.flushAll()

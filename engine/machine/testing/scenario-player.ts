@@ -17,10 +17,16 @@ import type {
 } from '../records/records.ts'
 import type { Bounds } from '../state.ts'
 import { countedStates } from '../records/states.ts'
-import { isHolder, timerOfTask } from '../tasks/task-rules.ts'
+import { holdsLeaseOrOrderingKey, timerOfTask } from '../tasks/task-rules.ts'
 import { MemoryRecords } from './memory-records.ts'
 import { createPlainSchedule, fireOccurrence } from './plain-schedule.ts'
-import { describeSchedule, type Line, numberOf, scheduleVerbs, word } from './scenario-schedules.ts'
+import {
+  describeSchedule,
+  type Line,
+  parseNumberOption,
+  scheduleVerbs,
+  wordAt,
+} from './scenario-schedules.ts'
 
 /** A time after every scenario's end. Loading timers up to this time loads them all. */
 const foreverMs = 10_000_000_000_000
@@ -41,11 +47,11 @@ export class ScenarioPlayer {
   play(lines: readonly string[]): string[] {
     const parsed = lines.map(parseLine)
     const asked = parsed[0] as Line
-    const question = this.#questions[asked.verb]
+    const question = this.#queries[asked.verb]
     if (question !== undefined) return question(asked)
     const commands = parsed.map((line) => {
       const ofSchedule = scheduleVerbs[line.verb]
-      if (ofSchedule !== undefined) return ofSchedule(line, this.#machine, definitionOf(line))
+      if (ofSchedule !== undefined) return ofSchedule(line, this.#machine, parseDefinition(line))
       const verb = this.#verbs[line.verb]
       assert(verb !== undefined, 'a scenario uses known words', () => line.verb)
       return verb(line)
@@ -56,7 +62,7 @@ export class ScenarioPlayer {
       (outcome, at) =>
         `#${index} ${describeOutcome(this.#machine, commands[at] as Command, outcome)}`,
     )
-    return [...told, ...this.#differences()]
+    return [...told, ...this.#describeChangedTasks()]
   }
 
   #open(): Machine {
@@ -66,7 +72,7 @@ export class ScenarioPlayer {
       bounds: this.#bounds,
     })
     for (const task of this.#records.tasks())
-      if (isHolder(timerOfTask(task))) machine.restoreHolder(task)
+      if (holdsLeaseOrOrderingKey(timerOfTask(task))) machine.restoreHolder(task)
     machine.beginLoad(foreverMs)
     machine.addLoaded(this.#records.dueRows(0, foreverMs))
     machine.endLoad()
@@ -74,7 +80,7 @@ export class ScenarioPlayer {
   }
 
   /** Describes the tasks whose description has changed since the last call, sorted by key. */
-  #differences(): string[] {
+  #describeChangedTasks(): string[] {
     const keys = new Set([...this.#seen.keys(), ...this.#machine.dirtyTasks().keys()])
     const told: string[] = []
     for (const key of [...keys].sort()) {
@@ -92,12 +98,12 @@ export class ScenarioPlayer {
     return defined(this.#machine.readTask(key), `the scenario's task ${key}`)
   }
 
-  readonly #questions: Readonly<Record<string, (line: Line) => string[]>> = {
+  readonly #queries: Readonly<Record<string, (line: Line) => string[]>> = {
     /** Lowers the work limits of an entry. This must be the first line of a scenario. */
     limits: ({ options }) => {
       this.#bounds = {
-        expiriesPerEntryMax: numberOf(options, 'expiry', 1_000),
-        leasesLostPerEntryMax: numberOf(options, 'leases', 1_000),
+        expiriesPerEntryMax: parseNumberOption(options, 'expiry', 1_000),
+        leasesLostPerEntryMax: parseNumberOption(options, 'leases', 1_000),
       }
       this.#machine = this.#open()
       return ['ok']
@@ -119,7 +125,7 @@ export class ScenarioPlayer {
     },
     ready: ({ options }) => {
       this.#machine.collectDue(1_000)
-      const taken = this.#machine.takeReady(numberOf(options, 'max', 1_000))
+      const taken = this.#machine.takeReady(parseNumberOption(options, 'max', 1_000))
       for (const { key } of taken.toReversed()) this.#machine.putBackReady(key)
       return [taken.length === 0 ? 'nothing' : taken.map((task) => task.key).join(' ')]
     },
@@ -142,7 +148,7 @@ export class ScenarioPlayer {
     },
     /** Describes the state of a schedule. */
     plan: (line) => {
-      const schedule = this.#machine.readSchedule(word(line, 0))
+      const schedule = this.#machine.readSchedule(wordAt(line, 0))
       return schedule === undefined ? ['not there'] : describeSchedule(schedule)
     },
     /** Lists the schedules that are due. */
@@ -161,7 +167,7 @@ export class ScenarioPlayer {
     },
     /** Shows which task holds a dedupe key. */
     reservation: (line) => {
-      const reservation = this.#machine.readReservation(word(line, 0))
+      const reservation = this.#machine.readReservation(wordAt(line, 0))
       if (reservation === undefined) return ['free']
       return [`${reservation.task} until=${reservation.untilMs || 'its end'}`]
     },
@@ -185,87 +191,87 @@ export class ScenarioPlayer {
   readonly #verbs: Readonly<Record<string, Verb>> = {
     submit: (line) => ({
       type: 'CreateTask',
-      key: word(line, 0),
-      definition: definitionOf(line),
-      requestHash: numberOf(line.options, 'request', 0),
-      ...reservationOf(line),
+      key: wordAt(line, 0),
+      definition: parseDefinition(line),
+      requestHash: parseNumberOption(line.options, 'request', 0),
+      ...parseReservation(line),
     }),
     update: (line) => ({
       type: 'UpdateTask',
-      key: word(line, 0),
-      expectedVersion: numberOf(line.options, 'version', 0),
-      definition: definitionOf(line, this.#machine.readTask(word(line, 0))?.definition),
-      requestHash: numberOf(line.options, 'request', 0),
+      key: wordAt(line, 0),
+      expectedVersion: parseNumberOption(line.options, 'version', 0),
+      definition: parseDefinition(line, this.#machine.readTask(wordAt(line, 0))?.definition),
+      requestHash: parseNumberOption(line.options, 'request', 0),
     }),
     cancel: (line) => ({
       type: 'CancelTask',
-      key: word(line, 0),
-      expectedVersion: numberOf(line.options, 'version', 0),
-      requestHash: numberOf(line.options, 'request', 0),
+      key: wordAt(line, 0),
+      expectedVersion: parseNumberOption(line.options, 'version', 0),
+      requestHash: parseNumberOption(line.options, 'request', 0),
       ...(line.options.has('reason') ? { reason: line.options.get('reason') } : {}),
     }),
     run: (line) => ({
       type: 'RunTask',
-      key: word(line, 0),
-      expectedVersion: numberOf(line.options, 'version', 0),
-      atMs: numberOf(line.options, 'at', this.#atMs),
-      requestHash: numberOf(line.options, 'request', 0),
+      key: wordAt(line, 0),
+      expectedVersion: parseNumberOption(line.options, 'version', 0),
+      atMs: parseNumberOption(line.options, 'at', this.#atMs),
+      requestHash: parseNumberOption(line.options, 'request', 0),
     }),
     reschedule: (line) => ({
       type: 'RescheduleTask',
-      key: word(line, 0),
-      expectedVersion: numberOf(line.options, 'version', 0),
-      fireAtMs: numberOf(line.options, 'fire-at', 0),
-      requestHash: numberOf(line.options, 'request', 0),
+      key: wordAt(line, 0),
+      expectedVersion: parseNumberOption(line.options, 'version', 0),
+      fireAtMs: parseNumberOption(line.options, 'fire-at', 0),
+      requestHash: parseNumberOption(line.options, 'request', 0),
     }),
     /** Redrives a task. The options `attempts`, `priority` and `queue` also edit its definition. */
     retry: (line) => {
-      const key = word(line, 0)
+      const key = wordAt(line, 0)
       const edits = ['attempts', 'priority', 'queue'].some((name) => line.options.has(name))
       const definition = edits
-        ? definitionOf(line, this.#machine.readTask(key)?.definition)
+        ? parseDefinition(line, this.#machine.readTask(key)?.definition)
         : undefined
       return {
         type: 'RetryTask',
         key,
-        expectedVersion: numberOf(line.options, 'version', 0),
-        fireAtMs: numberOf(line.options, 'fire-at', this.#atMs),
+        expectedVersion: parseNumberOption(line.options, 'version', 0),
+        fireAtMs: parseNumberOption(line.options, 'fire-at', this.#atMs),
         ...(definition === undefined ? {} : { definition }),
-        requestHash: numberOf(line.options, 'request', 0),
+        requestHash: parseNumberOption(line.options, 'request', 0),
       }
     },
     delete: (line) => ({
       type: 'DeleteTask',
-      key: word(line, 0),
-      expectedVersion: numberOf(line.options, 'version', 0),
+      key: wordAt(line, 0),
+      expectedVersion: parseNumberOption(line.options, 'version', 0),
       force: line.words.includes('force'),
-      requestHash: numberOf(line.options, 'request', 0),
-      memoryMs: numberOf(line.options, 'memory', 60_000),
+      requestHash: parseNumberOption(line.options, 'request', 0),
+      memoryMs: parseNumberOption(line.options, 'memory', 60_000),
       ...(line.options.has('creation')
-        ? { creationMemoryMs: numberOf(line.options, 'creation', 0) }
+        ? { creationMemoryMs: parseNumberOption(line.options, 'creation', 0) }
         : {}),
     }),
     advance: (line) => {
-      const clockMs = Number(word(line, 0))
+      const clockMs = Number(wordAt(line, 0))
       this.#atMs = Math.max(this.#atMs, clockMs)
       const sparesSessions = line.options.has('spares-sessions')
       const removals = line.options.get('removals')
       const limit = removals === undefined ? {} : { removalsMax: Number(removals) }
-      const token = numberOf(line.options, 'spares-tokens', 0)
-      const sparedLeases = { token, untilMs: numberOf(line.options, 'until', 0) }
+      const token = parseNumberOption(line.options, 'spares-tokens', 0)
+      const sparedLeases = { token, untilMs: parseNumberOption(line.options, 'until', 0) }
       return { type: 'AdvanceClock', clockMs, sparesSessions, sparedLeases, ...limit }
     },
     open: (line) => ({
       type: 'OpenSession',
-      sessionId: sessionOf(line),
+      sessionId: parseSessionId(line),
       nodeId: 1,
-      ttlMs: numberOf(line.options, 'ttl', 10_000),
+      ttlMs: parseNumberOption(line.options, 'ttl', 10_000),
     }),
-    renew: (line) => ({ type: 'RenewSession', sessionId: sessionOf(line) }),
-    close: (line) => ({ type: 'CloseSession', sessionId: sessionOf(line) }),
+    renew: (line) => ({ type: 'RenewSession', sessionId: parseSessionId(line) }),
+    close: (line) => ({ type: 'CloseSession', sessionId: parseSessionId(line) }),
     lease: (line) => ({
       type: 'GrantLeases',
-      sessionId: sessionOf(line),
+      sessionId: parseSessionId(line),
       start: false,
       keys: line.words.slice(1),
       worker: line.options.get('worker'),
@@ -273,14 +279,14 @@ export class ScenarioPlayer {
     }),
     start: (line) => ({
       type: 'GrantLeases',
-      sessionId: sessionOf(line),
+      sessionId: parseSessionId(line),
       start: true,
       keys: line.words.slice(1),
     }),
     /** Reports progress, for example `touch s1 t1 started progress=half token=4`. */
     touch: (line) => {
-      const task = this.#task(word(line, 1))
-      const token = numberOf(line.options, 'token', task.lease?.token ?? 0)
+      const task = this.#task(wordAt(line, 1))
+      const token = parseNumberOption(line.options, 'token', task.lease?.token ?? 0)
       const hasTimedOut = line.words.includes('timed-out')
       const item = {
         task: task.number,
@@ -290,9 +296,9 @@ export class ScenarioPlayer {
       }
       const progress = line.options.get('progress')
       const items = [progress === undefined ? item : { ...item, progress }]
-      return { type: 'TouchLeases', sessionId: sessionOf(line), items }
+      return { type: 'TouchLeases', sessionId: parseSessionId(line), items }
     },
-    level: (line) => ({ type: 'RaiseLevel', level: Number(word(line, 0)) }),
+    level: (line) => ({ type: 'RaiseLevel', level: Number(wordAt(line, 0)) }),
     expire: (line) => ({ type: 'ExpireTasks', keys: line.words }),
     /**
      * Ends tasks that waited too long. In `end-wait t1 for=host`, `for` says what they waited for.
@@ -316,27 +322,31 @@ export class ScenarioPlayer {
     accept: (line) => this.#report(line, 'ACCEPTED'),
     schedule: (line) =>
       createPlainSchedule({
-        key: word(line, 0),
+        key: wordAt(line, 0),
         spec: new Uint8Array(0),
-        template: definitionOf(line),
-        nextNominalMs: numberOf(line.options, 'next', 0),
-        requestHash: numberOf(line.options, 'request', 0),
+        template: parseDefinition(line),
+        nextNominalMs: parseNumberOption(line.options, 'next', 0),
+        requestHash: parseNumberOption(line.options, 'request', 0),
       }),
     unschedule: (line) => ({
       type: 'RemoveSchedule',
       expectedVersion: 0,
       cancelsRuns: false,
       memoryMs: 0,
-      key: word(line, 0),
+      key: wordAt(line, 0),
       requestHash: 0,
     }),
     fire: (line) =>
       fireOccurrence({
-        key: word(line, 0),
-        expectedVersion: numberOf(line.options, 'version', 1),
-        nominalMs: numberOf(line.options, 'nominal', 0),
-        fireAtMs: numberOf(line.options, 'fire-at', numberOf(line.options, 'nominal', 0)),
-        nextNominalMs: numberOf(line.options, 'next', 0),
+        key: wordAt(line, 0),
+        expectedVersion: parseNumberOption(line.options, 'version', 1),
+        nominalMs: parseNumberOption(line.options, 'nominal', 0),
+        fireAtMs: parseNumberOption(
+          line.options,
+          'fire-at',
+          parseNumberOption(line.options, 'nominal', 0),
+        ),
+        nextNominalMs: parseNumberOption(line.options, 'next', 0),
       }),
   }
 
@@ -345,24 +355,26 @@ export class ScenarioPlayer {
    * one.
    */
   #report(line: Line, outcome: AttemptResult['outcome']): Command {
-    const task = this.#task(word(line, 1))
+    const task = this.#task(wordAt(line, 1))
     const result: AttemptResult = {
       task: task.number,
-      token: numberOf(line.options, 'token', task.lease?.token ?? 0),
+      token: parseNumberOption(line.options, 'token', task.lease?.token ?? 0),
       outcome,
       status: 0,
       error: '',
       response: new Uint8Array(0),
       startedAtMs: 0,
       endedAtMs: 0,
-      retryAfterMs: numberOf(line.options, 'retry-after', 0),
-      jitter: numberOf(line.options, 'jitter', 0),
-      ...(line.options.has('wait') ? { backoffMs: numberOf(line.options, 'wait', 0) } : {}),
+      retryAfterMs: parseNumberOption(line.options, 'retry-after', 0),
+      jitter: parseNumberOption(line.options, 'jitter', 0),
+      ...(line.options.has('wait')
+        ? { backoffMs: parseNumberOption(line.options, 'wait', 0) }
+        : {}),
       ...(line.options.get('ages') === 'anew' ? { agesAnew: true } : {}),
       ...(line.options.get('by') === 'stop' ? { isInterrupted: true } : {}),
       ...(line.words.includes('late') ? { key: task.key } : {}),
     }
-    return { type: 'CompleteAttempts', sessionId: sessionOf(line), results: [result] }
+    return { type: 'CompleteAttempts', sessionId: parseSessionId(line), results: [result] }
   }
 }
 
@@ -377,12 +389,13 @@ function parseLine(text: string): Line {
 }
 
 /** Parses a session name such as `s3` into its id. */
-function sessionOf(line: Line): number {
-  return Number(word(line, 0).slice(1))
+function parseSessionId(line: Line): number {
+  return Number(wordAt(line, 0).slice(1))
 }
 
-function definitionOf({ options }: Line, base?: TaskDefinition): TaskDefinition {
-  const number = (name: string, otherwise: number): number => numberOf(options, name, otherwise)
+function parseDefinition({ options }: Line, base?: TaskDefinition): TaskDefinition {
+  const number = (name: string, otherwise: number): number =>
+    parseNumberOption(options, name, otherwise)
   const isOnce = options.get('guarantee') === 'AT_MOST_ONCE' || base?.guarantee === 'AT_MOST_ONCE'
   return {
     fireAtMs: number('fire-at', base?.fireAtMs ?? 0),
@@ -401,7 +414,7 @@ function definitionOf({ options }: Line, base?: TaskDefinition): TaskDefinition 
     guarantee: isOnce ? 'AT_MOST_ONCE' : 'AT_LEAST_ONCE',
     retentionMs: number('retention', base?.retentionMs ?? 60_000),
     spec: new Uint8Array(0),
-    ...extraOf(options, base),
+    ...parseDefinitionExtra(options, base),
   }
 }
 
@@ -409,7 +422,7 @@ function definitionOf({ options }: Line, base?: TaskDefinition): TaskDefinition 
  * Parses the options `jitter=<ms>`, `order=<key>` and `tells=SUCCESS,DEAD_LETTER`. The last one
  * adds a single callback for all the listed events.
  */
-function extraOf(
+function parseDefinitionExtra(
   options: ReadonlyMap<string, string>,
   base?: TaskDefinition,
 ): Pick<TaskDefinition, 'extra'> {
@@ -421,24 +434,24 @@ function extraOf(
   const plain = { verb: '', words: [], options: new Map() }
   const callback = (events: string): Callback => ({
     events: events.split(',') as CallbackEvent[],
-    definition: definitionOf(plain),
+    definition: parseDefinition(plain),
     includesPayload: false,
   })
   const callbacks = tells === undefined ? [] : [callback(tells)]
-  const jitterMs = numberOf(options, 'jitter', 0)
+  const jitterMs = parseNumberOption(options, 'jitter', 0)
   return { extra: { jitterMs, callbacks, basicSpec: new Uint8Array(0), orderingKey } }
 }
 
 /** Parses the options `key=<dedupe key> window=<ms> conflict=REJECT max-wait=<ms>`. */
-function reservationOf({ options }: Line): { readonly reservation?: Reservation } {
+function parseReservation({ options }: Line): { readonly reservation?: Reservation } {
   const key = options.get('key')
   if (key === undefined) return {}
   const onConflict = (options.get('conflict') ?? 'REJECT') as Reservation['onConflict']
-  const reservation = { key, windowMs: numberOf(options, 'window', 0), onConflict }
+  const reservation = { key, windowMs: parseNumberOption(options, 'window', 0), onConflict }
   const hasWait = options.has('max-wait')
   return {
     reservation: hasWait
-      ? { ...reservation, maxWaitMs: numberOf(options, 'max-wait', 0) }
+      ? { ...reservation, maxWaitMs: parseNumberOption(options, 'max-wait', 0) }
       : reservation,
   }
 }

@@ -26,11 +26,11 @@ export interface Line {
   readonly options: ReadonlyMap<string, string>
 }
 
-export function word(line: Line, at: number): string {
+export function wordAt(line: Line, at: number): string {
   return defined(line.words[at], `word ${at} of ${line.verb}`)
 }
 
-export function numberOf(
+export function parseNumberOption(
   options: ReadonlyMap<string, string>,
   name: string,
   otherwise: number,
@@ -43,83 +43,83 @@ type Verb = (line: Line, machine: Machine, template: TaskDefinition) => Command
 
 export const scheduleVerbs: Readonly<Record<string, Verb>> = {
   define: (line, machine, template) => {
-    const schedule = machine.readSchedule(word(line, 0))
+    const schedule = machine.readSchedule(wordAt(line, 0))
     const reason = line.options.get('pause')
     const before = schedule === undefined ? undefined : lifeOf(schedule).policy
     return {
       type: 'DefineSchedule',
-      key: word(line, 0),
-      expectedVersion: numberOf(line.options, 'version', 0),
+      key: wordAt(line, 0),
+      expectedVersion: parseNumberOption(line.options, 'version', 0),
       spec: new Uint8Array(0),
       template: schedule !== undefined && line.options.size < 3 ? schedule.template : template,
       skippedSpec: new Uint8Array(0),
-      policy: policyOf(line, template, before),
-      settledMs: numberOf(line.options, 'settled', 0),
-      nextNominalMs: numberOf(line.options, 'next', 0),
+      policy: parsePolicy(line, template, before),
+      settledMs: parseNumberOption(line.options, 'settled', 0),
+      nextNominalMs: parseNumberOption(line.options, 'next', 0),
       awaitsEnd: line.words.includes('awaits-end'),
       ...(reason === undefined ? {} : { pause: { reason, by: 'somebody' } }),
-      ...(line.words.some(isItem) ? { step: stepOf(line, machine) } : {}),
+      ...(line.words.some(isItem) ? { step: parseStep(line, machine) } : {}),
       updatesRuns: line.words.includes('runs-too'),
-      requestHash: numberOf(line.options, 'request', 0),
+      requestHash: parseNumberOption(line.options, 'request', 0),
     }
   },
   step: (line, machine) => ({
     type: 'StepSchedule',
-    key: word(line, 0),
-    step: stepOf(line, machine),
+    key: wordAt(line, 0),
+    step: parseStep(line, machine),
   }),
   pause: (line) => ({
     type: 'PauseSchedule',
-    key: word(line, 0),
-    expectedVersion: numberOf(line.options, 'version', 0),
+    key: wordAt(line, 0),
+    expectedVersion: parseNumberOption(line.options, 'version', 0),
     reason: line.options.get('reason') ?? '',
     by: 'somebody',
-    untilMs: numberOf(line.options, 'until', 0),
-    requestHash: numberOf(line.options, 'request', 0),
+    untilMs: parseNumberOption(line.options, 'until', 0),
+    requestHash: parseNumberOption(line.options, 'request', 0),
   }),
   resume: (line) => ({
     type: 'ResumeSchedule',
-    key: word(line, 0),
-    expectedVersion: numberOf(line.options, 'version', 0),
-    atMs: numberOf(line.options, 'at', 0),
+    key: wordAt(line, 0),
+    expectedVersion: parseNumberOption(line.options, 'version', 0),
+    atMs: parseNumberOption(line.options, 'at', 0),
     catchUp: line.words.includes('catch-up'),
     isManual: !line.words.includes('by-itself'),
-    requestHash: numberOf(line.options, 'request', 0),
+    requestHash: parseNumberOption(line.options, 'request', 0),
   }),
   /** Requests manual runs at the listed times, for example `trigger nightly 2000 3000 exact`. */
   trigger: (line, _, template) => ({
     type: 'TriggerSchedule',
-    key: word(line, 0),
-    expectedVersion: numberOf(line.options, 'version', 0),
+    key: wordAt(line, 0),
+    expectedVersion: parseNumberOption(line.options, 'version', 0),
     source: line.words.includes('backfill') ? 'BACKFILL' : 'MANUAL',
     runs: line.words
       .filter((one) => /^\d+$/.test(one))
       .map((one) => ({ nominalMs: Number(one), fireAtMs: Number(one) })),
     isExact: line.words.includes('exact'),
-    ...(line.options.has('overlap') ? { overlap: overlapOf(line) } : {}),
+    ...(line.options.has('overlap') ? { overlap: parseOverlap(line) } : {}),
     ...(line.options.has('priority') ? { definition: template } : {}),
-    requestHash: numberOf(line.options, 'request', 0),
+    requestHash: parseNumberOption(line.options, 'request', 0),
   }),
   remove: (line) => ({
     type: 'RemoveSchedule',
-    key: word(line, 0),
-    expectedVersion: numberOf(line.options, 'version', 0),
+    key: wordAt(line, 0),
+    expectedVersion: parseNumberOption(line.options, 'version', 0),
     cancelsRuns: line.words.includes('cancel'),
-    requestHash: numberOf(line.options, 'request', 0),
-    memoryMs: numberOf(line.options, 'memory', 60_000),
+    requestHash: parseNumberOption(line.options, 'request', 0),
+    memoryMs: parseNumberOption(line.options, 'memory', 60_000),
     ...(line.options.has('creation')
-      ? { creationMemoryMs: numberOf(line.options, 'creation', 0) }
+      ? { creationMemoryMs: parseNumberOption(line.options, 'creation', 0) }
       : {}),
   }),
 }
 
-function policyOf(
+function parsePolicy(
   line: Line,
   template: TaskDefinition,
   before: SchedulePolicy | undefined,
 ): SchedulePolicy {
   const number = (name: string, otherwise: number): number =>
-    numberOf(line.options, name, otherwise)
+    parseNumberOption(line.options, name, otherwise)
   const deleteAfter = number('delete-after', before?.deleteAfterMs ?? -1)
   const tells = number('tells', 0)
   const callback: ScheduleCallback = {
@@ -129,7 +129,7 @@ function policyOf(
     failures: tells,
   }
   return {
-    overlap: line.options.has('overlap') ? overlapOf(line) : (before?.overlap ?? 'SKIP'),
+    overlap: line.options.has('overlap') ? parseOverlap(line) : (before?.overlap ?? 'SKIP'),
     concurrentRunsMax: number('max', before?.concurrentRunsMax ?? 1),
     bufferMax: number('buffer', before?.bufferMax ?? 1_000),
     catchup: (line.options.get('catchup') ?? before?.catchup ?? 'ONCE') as 'ONCE',
@@ -145,7 +145,7 @@ function policyOf(
   }
 }
 
-function overlapOf(line: Line): OverlapPolicy {
+function parseOverlap(line: Line): OverlapPolicy {
   return line.options.get('overlap') as OverlapPolicy
 }
 
@@ -157,7 +157,7 @@ function isItem(text: string): boolean {
  * Parses an item such as `run:2000:CATCHUP` or `skip:1000-3000:3:PAUSED`. `missed:` has the same
  * form as `skip:`, and also counts the occurrences as missed.
  */
-function itemOf(text: string): StepItem {
+function parseStepItem(text: string): StepItem {
   const [kind, when = '', more = '', reason = ''] = text.split(':')
   if (kind === 'run') {
     const [nominal, fireAt = nominal] = when.split('+')
@@ -179,21 +179,24 @@ function itemOf(text: string): StepItem {
  * Parses a step. Its preconditions default to the schedule's current state, as if an up-to-date
  * leader had proposed it.
  */
-function stepOf(line: Line, machine: Machine): Extract<Command, { type: 'StepSchedule' }>['step'] {
-  const schedule = machine.readSchedule(word(line, 0))
+function parseStep(
+  line: Line,
+  machine: Machine,
+): Extract<Command, { type: 'StepSchedule' }>['step'] {
+  const schedule = machine.readSchedule(wordAt(line, 0))
   const life = schedule === undefined ? undefined : lifeOf(schedule)
-  const items = line.words.filter(isItem).map(itemOf)
+  const items = line.words.filter(isItem).map(parseStepItem)
   const last = items.at(-1)
   const lastMs = last?.type === 'run' ? last.nominalMs : (last?.lastMs ?? life?.settledMs ?? 0)
   return {
-    expectedVersion: numberOf(line.options, 'of', schedule?.version ?? 1),
-    expectedNextMs: numberOf(line.options, 'due', schedule?.nextNominalMs ?? 0),
-    expectedEndMs: numberOf(line.options, 'end', life?.lastEndMs ?? 0),
+    expectedVersion: parseNumberOption(line.options, 'of', schedule?.version ?? 1),
+    expectedNextMs: parseNumberOption(line.options, 'due', schedule?.nextNominalMs ?? 0),
+    expectedEndMs: parseNumberOption(line.options, 'end', life?.lastEndMs ?? 0),
     items,
-    settledMs: numberOf(line.options, 'settled', lastMs),
-    nextNominalMs: numberOf(line.options, 'next', 0),
+    settledMs: parseNumberOption(line.options, 'settled', lastMs),
+    nextNominalMs: parseNumberOption(line.options, 'next', 0),
     awaitsEnd: line.words.includes('awaits-end'),
-    lookAtMs: numberOf(line.options, 'look-at', 0),
+    lookAtMs: parseNumberOption(line.options, 'look-at', 0),
     backlog: undefined,
   }
 }

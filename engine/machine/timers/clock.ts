@@ -9,30 +9,30 @@
 // that replayed the log may also have stale timers. To keep them identical, each timer is checked
 // against its record, and only valid timers count against the budget.
 
-import { keeperOf } from '../groups/ancestors.ts'
+import { findRemovalBlocker } from '../groups/ancestors.ts'
 import { expireLease } from '../attempts/attempts.ts'
 import { timeOutWait } from '../groups/barriers.ts'
 import type { AdvanceClock, Outcome, SparedLeases } from '../command.ts'
 import { mix } from '../state-hash.ts'
-import { settleEndedMembers } from '../tasks/task-ends.ts'
+import { processEndedFamilyTasks } from '../tasks/task-ends.ts'
 import { removeReservation } from '../tasks/idempotency.ts'
 import { limits } from '../limits.ts'
 import { closeLostPeriod } from '../tasks/lost-period.ts'
 import type { DueRow } from '../machine.ts'
-import { expireSessions, spareSessions } from '../attempts/sessions.ts'
+import { expireSessions, extendLiveSessions } from '../attempts/sessions.ts'
 import { unlinkChild } from '../groups/siblings.ts'
-import { amendTask, ok, removeTask, type State } from '../state.ts'
+import { amendFamily, ok, removeTask, type State } from '../state.ts'
 import { resumeSweep, sweepChildren } from '../groups/cancel-descendants.ts'
 import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule } from '../tasks/task-rules.ts'
 
 export function advanceClock(state: State, command: AdvanceClock): Outcome {
   const jumpMs = Math.max(0, command.clockMs - state.clockMs)
-  if (command.sparesSessions) spareSessions(state, jumpMs)
+  if (command.sparesSessions) extendLiveSessions(state, jumpMs)
   state.clockMs += jumpMs
   if (jumpMs > 0) closeLostPeriod(state)
   mix(state.stateHash, state.clockMs)
   expireSessions(state)
-  settleEndedMembers(state)
+  processEndedFamilyTasks(state)
   runMaintenance(state, command.removalsMax ?? Infinity, command.sparedLeases)
   return ok(0)
 }
@@ -44,15 +44,15 @@ function runMaintenance(state: State, removalsMax: number, spared?: SparedLeases
   while (state.expiriesLeft > 0) {
     const row = state.timers.popExpired(state.clockMs, removalCount < removalsMax)
     if (row === undefined) return
-    if (!actOn(state, row, spared)) continue
+    if (!handleExpiredTimer(state, row, spared)) continue
     state.expiriesLeft -= 1
-    settleEndedMembers(state)
+    processEndedFamilyTasks(state)
     if (row.kind === 'RETENTION') removalCount += 1
   }
 }
 
 /** Handles an expired timer. Returns false, and does nothing, if the timer is stale. */
-function actOn(state: State, row: DueRow, spared?: SparedLeases): boolean {
+function handleExpiredTimer(state: State, row: DueRow, spared?: SparedLeases): boolean {
   if (row.kind === 'LEASE') {
     if (isStaleLease(state, row)) return false
     expireLease(state, row.key, spared)
@@ -69,10 +69,10 @@ function actOn(state: State, row: DueRow, spared?: SparedLeases): boolean {
   if (task === undefined || !isTimerOf(task, row)) return false
   if (row.kind === 'WAIT') timeOutWait(state, task)
   else if (row.kind === 'SWEEP') sweepChildren(state, task)
-  else if (keeperOf(state.tasks, task) === undefined) {
+  else if (findRemovalBlocker(state.tasks, task) === undefined) {
     unlinkChild(state, task)
     removeTask(state, task)
-  } else amendTask(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })
+  } else amendFamily(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })
   return true
 }
 

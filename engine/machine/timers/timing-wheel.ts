@@ -102,14 +102,14 @@ export class TimingWheel {
   /** Returns the next timer if it is due by `untilMs`, without removing it. */
   peek(untilMs: number): DueRow | undefined {
     const timer = this.#gather(untilMs)
-    return timer === none ? undefined : this.#row(timer)
+    return timer === none ? undefined : this.#buildRow(timer)
   }
 
   /** Removes and returns the next timer if it is due by `clockMs`. */
   pop(clockMs: number): DueRow | undefined {
     const timer = this.#gather(clockMs)
     if (timer === none) return undefined
-    const row = this.#row(timer)
+    const row = this.#buildRow(timer)
     if (timer === this.#run[this.#runHead]) this.#runHead += 1
     else this.#late.pop()
     this.#release(timer)
@@ -118,13 +118,13 @@ export class TimingWheel {
 
   /** Drops every timer for which `isStale` returns true. This visits all timers. */
   sweep(isStale: (row: DueRow) => boolean): void {
-    const all = this.#everywhere()
+    const all = this.#listAllTimers()
     for (let slot = 0; slot < slotCount; slot += 1) this.#detach(slot)
     this.#run = []
     this.#runHead = 0
     this.#late.clear()
     for (const timer of all) {
-      if (isStale(this.#row(timer))) this.#release(timer)
+      if (isStale(this.#buildRow(timer))) this.#release(timer)
       else this.#place(timer)
     }
   }
@@ -136,13 +136,13 @@ export class TimingWheel {
   *between(fromMs: number, untilMs: number): Generator<DueRow, void> {
     for (let timer = 0; timer < this.#used && this.#count > 0; timer += 1) {
       const dueMs = this.#dueOf(timer)
-      if (dueMs >= fromMs && dueMs < untilMs && this.#key[timer] !== '') yield this.#row(timer)
+      if (dueMs >= fromMs && dueMs < untilMs && this.#key[timer] !== '') yield this.#buildRow(timer)
     }
   }
 
   /** Returns all timers in no particular order, for invariant checks. */
   rows(): DueRow[] {
-    return this.#everywhere().map((timer) => this.#row(timer))
+    return this.#listAllTimers().map((timer) => this.#buildRow(timer))
   }
 
   /**
@@ -150,7 +150,7 @@ export class TimingWheel {
    * bitmap match their timers.
    */
   checkInvariants(): void {
-    const seen = new Set<number>(this.#everywhere())
+    const seen = new Set<number>(this.#listAllTimers())
     assert(seen.size === this.#count, 'WHEEL-2: a timer is in one place')
     for (let slot = 0; slot < slotCount; slot += 1) {
       let earliest = Infinity
@@ -191,11 +191,11 @@ export class TimingWheel {
     }
     const slot = this.#slotFor(due)
     this.#slots[slot]?.push(timer)
-    this.#note(slot, due)
+    this.#markSlotUsed(slot, due)
   }
 
   /** Updates a slot's time range and bitmap for a new timer. */
-  #note(slot: number, due: number): void {
+  #markSlotUsed(slot: number, due: number): void {
     if (due < (this.#earliest[slot] as number)) this.#earliest[slot] = due
     if (due > (this.#latest[slot] as number)) this.#latest[slot] = due
     if (slot !== overflowSlot)
@@ -231,25 +231,25 @@ export class TimingWheel {
     this.#base = to
     if (to - this.#blockStart >= blockMs) {
       this.#blockStart = Math.floor(to / blockMs) * blockMs
-      this.#scatter(overflowSlot)
+      this.#cascade(overflowSlot)
       return
     }
     const offset = to - this.#blockStart
     const differs = offset ^ from
-    if (differs >= 2 ** 20) this.#scatter(levelStart[3] + ((offset >> 20) & 63))
-    else if (differs >= 2 ** 14) this.#scatter(levelStart[2] + ((offset >> 14) & 63))
-    else if (differs >= 2 ** 8) this.#scatter(levelStart[1] + ((offset >> 8) & 63))
+    if (differs >= 2 ** 20) this.#cascade(levelStart[3] + ((offset >> 20) & 63))
+    else if (differs >= 2 ** 14) this.#cascade(levelStart[2] + ((offset >> 14) & 63))
+    else if (differs >= 2 ** 8) this.#cascade(levelStart[1] + ((offset >> 8) & 63))
   }
 
   /** Cascades a slot's timers to finer slots. A burst within one millisecond moves as a whole. */
-  #scatter(slot: number): void {
+  #cascade(slot: number): void {
     const due = this.#earliest[slot] as number
     const isBurst = due === this.#latest[slot]
     const timers = this.#detach(slot)
     const finer = isBurst ? this.#slotFor(due) : none
     if (isBurst && this.#slots[finer]?.length === 0) {
       this.#slots[finer] = timers
-      this.#note(finer, due)
+      this.#markSlotUsed(finer, due)
     } else for (const timer of timers) this.#place(timer)
   }
 
@@ -323,7 +323,7 @@ export class TimingWheel {
     this.#links[timer * 6 + 4] = next
   }
 
-  #row(timer: number): DueRow {
+  #buildRow(timer: number): DueRow {
     const meta = this.#links[timer * 6 + 5] as number
     const row = {
       dueMs: this.#dueOf(timer),
@@ -365,7 +365,7 @@ export class TimingWheel {
     this.#links = new Int32Array(times.buffer)
   }
 
-  #everywhere(): number[] {
+  #listAllTimers(): number[] {
     return this.#run.slice(this.#runHead).concat(this.#late.all(), ...this.#slots)
   }
 }

@@ -34,7 +34,7 @@ export class EarlyStarts {
    * Inspects a command from after the restored point. The grant of a lease may be missing from the
    * archive, but the earlier change that made the task due is always there (ARCHIVE-11).
    */
-  note(command: Command): void {
+  inspect(command: Command): void {
     switch (command.type) {
       case 'GrantLeases':
         for (const key of command.keys) this.move(key, 0)

@@ -9,7 +9,7 @@ import { unpack } from 'msgpackr'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { compareText } from '#base/order'
-import { removalsOf } from '#engine/catalog/resource-table'
+import { buildRemovals } from '#engine/catalog/resource-table'
 import { noMembership } from '#engine/cluster/membership/member-record'
 import {
   encodeMetadataCommand,
@@ -33,8 +33,8 @@ export interface OfflineRaftGroup {
   timeOf(entry: Entry): number
   stateHashAt(index: number): IndexedStateHash | undefined
   /** Inspects an entry after the restored point for changes that must not be undone. */
-  noteLater(entry: Entry): void
-  /** Applies what `noteLater` has found (ARCHIVE-9). */
+  inspectLaterEntry(entry: Entry): void
+  /** Applies what `inspectLaterEntry` has found (ARCHIVE-9). */
   keepIrreversible(lost: LostTimes): Promise<void>
   /** Flushes the state to the store. */
   close(): Promise<void>
@@ -64,7 +64,7 @@ export function openMetadataMachine(store: StateStore): Promise<MetadataMachine>
 
 async function openMetadata(store: StateStore): Promise<OfflineRaftGroup> {
   const machine = await openMetadataMachine(store)
-  machine.bind(handleAt(() => machine.durable))
+  machine.bind(createStubHandle(() => machine.durable))
   const revoked = new Set<string>()
   const commandOf = ({ kind, payload }: Entry): MetadataCommand | undefined =>
     kind === 'command' ? (unpack(payload) as MetadataCommand) : undefined
@@ -78,7 +78,7 @@ async function openMetadata(store: StateStore): Promise<OfflineRaftGroup> {
       return Math.max(0, ...[...command.events, ...command.audits].map(({ atMs }) => atMs))
     },
     stateHashAt: () => undefined,
-    noteLater(entry) {
+    inspectLaterEntry(entry) {
       const command = commandOf(entry)
       if (command?.type !== 'ChangeResources') return
       for (const { kind, key, value } of command.set.changes) {
@@ -90,9 +90,9 @@ async function openMetadata(store: StateStore): Promise<OfflineRaftGroup> {
         const records = (['apiKey', 'apiKeyUse'] as const).flatMap(
           (kind) => machine.resources.get(kind, key) ?? [],
         )
-        const set = { changes: removalsOf(records), requestHash: 0, atMs }
+        const set = { changes: buildRemovals(records), requestHash: 0, atMs }
         const payload = encodeMetadataCommand({ type: 'ChangeResources', set })
-        machine.apply([entryAfter(machine.durable, payload)], [])
+        machine.apply([buildNextEntry(machine.durable, payload)], [])
       }
     },
     close: () => machine.flush(),
@@ -109,7 +109,7 @@ async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<Off
   const position = (): SnapshotMeta => {
     return { index: replica.appliedIndex, term: replica.appliedTerm, membership: noMembership }
   }
-  replica.bind(handleAt(position), () => {})
+  replica.bind(createStubHandle(position), () => {})
   const apply = async (entry: Entry): Promise<void> => {
     while (replica.apply([entry], []) === 0) {
       await Promise.race([new Promise<void>((resolve) => replica.attach(resolve)), failure.promise])
@@ -123,19 +123,21 @@ async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<Off
     apply,
     timeOf: (entry) => coder.decode(entry).atMs,
     stateHashAt: (index) => replica.stateHashes.at(index),
-    noteLater(entry) {
-      for (const command of coder.decode(entry).commands) early.note(command)
+    inspectLaterEntry(entry) {
+      for (const command of coder.decode(entry).commands) early.inspect(command)
     },
     async keepIrreversible(lost) {
       for (const command of early.commands(lost)) {
-        await apply(entryAfter(position(), encodeBatch(lost.fromMs, [commandToFields(command)])))
+        await apply(
+          buildNextEntry(position(), encodeBatch(lost.fromMs, [commandToFields(command)])),
+        )
       }
     },
     close: () => Promise.race([failure.promise, replica.stop()]),
   }
 }
 
-function entryAfter(
+function buildNextEntry(
   at: { readonly index: number; readonly term: Term },
   payload: Uint8Array,
 ): Entry {
@@ -143,7 +145,7 @@ function entryAfter(
 }
 
 /** Creates a stub Raft handle with the only two methods that a state machine calls. */
-function handleAt(appliedMeta: () => SnapshotMeta): RaftGroupHandle {
+function createStubHandle(appliedMeta: () => SnapshotMeta): RaftGroupHandle {
   const handle: Pick<RaftGroupHandle, 'appliedMeta' | 'flushed'> = {
     appliedMeta,
     flushed: () => {},

@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { type RaftGroupId, logIndex, type Term } from '#base/brand'
 import { ArchiveReader, surveyArchive } from '#engine/cluster/backup/archive-reader'
-import { encodeSegment, type Run, segmentPlace } from '#engine/cluster/backup/archive-segment'
-import { backupIdOf, beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
+import { encodeSegment, type Run, buildSegmentPath } from '#engine/cluster/backup/archive-segment'
+import { formatBackupId, beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { partName } from '#engine/cluster/backup/part-file'
 import { pruneBackups } from '#engine/cluster/backup/retention'
@@ -26,7 +26,7 @@ const hourMs = 3_600_000
 const part = { index: 0, term: 0, rows: 0, checksum: 0, bytes: 0 }
 
 function manifestAt(createdMs: number) {
-  const backupId = backupIdOf(createdMs, scheduleId)
+  const backupId = formatBackupId(createdMs, scheduleId)
   const parts = [0, shard].map((raftGroup) => ({ ...part, group: raftGroup }))
   const times = { createdMs, completedMs: createdMs }
   return { backupId, scheduleId, clusterName: 'c', shards: 1, version: 't', parts, ...times }
@@ -51,7 +51,7 @@ async function archiveOf(t: TestContext, runs: readonly Written[]) {
       cutMs: 99_000,
       runs: [{ ...run, group: shard, completeMs, entries }],
     }
-    const { folder, name } = segmentPlace(scheduleId, at, 'node-1-00000000')
+    const { folder, name } = buildSegmentPath(scheduleId, at, 'node-1-00000000')
     await source.prepare(folder)
     await source.write(folder, name, encodeSegment(content, undefined))
     paths.push(join(source.location, folder, name))
@@ -118,8 +118,10 @@ test('retention keeps the archive from the oldest kept backup on (ARCHIVE-10)', 
     await beginBackup(store, manifest)
     await completeBackup(store, manifest)
   }
-  const own = [1, 2, 4].map((hour) => segmentPlace(scheduleId, hour * hourMs, 'node-1-00000000'))
-  const places = [...own, segmentPlace('ffffffff', 0, 'node-1-00000000')]
+  const own = [1, 2, 4].map((hour) =>
+    buildSegmentPath(scheduleId, hour * hourMs, 'node-1-00000000'),
+  )
+  const places = [...own, buildSegmentPath('ffffffff', 0, 'node-1-00000000')]
   for (const { folder, name } of places) {
     await store.prepare(folder)
     await store.write(folder, name, [])

@@ -9,13 +9,13 @@ import { crc32 } from 'node:zlib'
 import { defined } from '#base/assert'
 import type { RaftGroupId, LogIndex } from '#base/brand'
 import type { ArchivedRun, ArchiveReader } from '#engine/cluster/backup/archive-reader'
-import { flaw } from '#engine/cluster/backup/part-file'
+import { createDamageError } from '#engine/cluster/backup/part-file'
 import { archiveWaitMsMax } from '#engine/scheduler/limits/archive-wait'
 import type { Entry } from '#raft/core'
 import type { StateStore } from '#storage'
 import { type OfflineRaftGroup, openOfflineRaftGroup } from './offline-raft-group.ts'
 
-export interface ReplayOrder {
+export interface ReplayOptions {
   readonly store: StateStore
   readonly reader: ArchiveReader
   readonly groups: readonly RaftGroupId[]
@@ -33,7 +33,7 @@ interface Replay {
 }
 
 /** Returns how many entries it applied. */
-export async function replayArchive(order: ReplayOrder): Promise<number> {
+export async function replayArchive(order: ReplayOptions): Promise<number> {
   const { store, reader, groups, toMs, completeMs } = order
   const replays = new Map<number, Replay>()
   const replayOf = (id: number): Replay => defined(replays.get(id), 'only own groups are read')
@@ -48,14 +48,14 @@ export async function replayArchive(order: ReplayOrder): Promise<number> {
       })
     }
     const starts = new Map([...replays].map(([id, { from }]) => [id, from]))
-    for await (const run of reader.continuing(starts)) {
+    for await (const run of reader.readRunsAfter(starts)) {
       await applyRun(replayOf(run.group), run, toMs)
       if ([...replays.values()].every(({ isCut }) => isCut)) break
     }
     const appliedOf = (id: number): number => replays.get(id)?.group.appliedIndex() ?? Infinity
-    for await (const run of reader.runsWhere(({ group, last }) => last > appliedOf(group))) {
+    for await (const run of reader.readRunsWhere(({ group, last }) => last > appliedOf(group))) {
       const later = run.entries.filter(({ index }) => index > appliedOf(run.group))
-      for (const entry of later) replayOf(run.group).group.noteLater(entry)
+      for (const entry of later) replayOf(run.group).group.inspectLaterEntry(entry)
     }
     const lost = { fromMs: completeMs, untilMs: reader.survey.endMs + archiveWaitMsMax }
     for (const { group } of replays.values()) await group.keepIrreversible(lost)
@@ -72,7 +72,7 @@ async function applyRun(replay: Replay, run: ArchivedRun, toMs: number | undefin
     const before = checksums[entry.index - from - 1]
     if (before !== undefined && before !== checksumOf(entry)) {
       const what = `entry ${entry.index} of group ${run.group} differs from an earlier copy`
-      throw flaw(run.path, `${what}; two clusters have written to this archive`)
+      throw createDamageError(run.path, `${what}; two clusters have written to this archive`)
     }
     if (before !== undefined) continue
     // An entry is older than the archive segment that holds it, whatever its leader's clock showed.
@@ -85,7 +85,10 @@ async function applyRun(replay: Replay, run: ArchivedRun, toMs: number | undefin
   const stateHash = group.stateHashAt(run.last)
   if (run.digest === undefined || stateHash === undefined) return
   if (stateHash.high === run.digest[0] && stateHash.low === run.digest[1]) return
-  throw flaw(run.path, `shard ${run.group} does not reach the state that it had at ${run.last}`)
+  throw createDamageError(
+    run.path,
+    `shard ${run.group} does not reach the state that it had at ${run.last}`,
+  )
 }
 
 function checksumOf({ term, kind, payload }: Entry): number {

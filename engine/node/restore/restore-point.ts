@@ -5,9 +5,9 @@ import { type ArchiveSurvey, surveyArchive } from '#engine/cluster/backup/archiv
 import {
   listBackups,
   type Manifest,
-  readBegun,
+  readStartMarker,
   readManifest,
-  timeOfId,
+  parseBackupTime,
 } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 
@@ -39,25 +39,25 @@ export interface RestorePoint {
   readonly passedOver?: RestorePoint
 }
 
-export const timeText = (ms: number): string => new Date(ms).toISOString()
+export const formatIsoTime = (ms: number): string => new Date(ms).toISOString()
 
 export async function choosePoint(source: BackupStore, asked: PointRequest): Promise<RestorePoint> {
   const { backupId } = asked
   if (backupId !== undefined)
-    return await pointOf(source, await wholeBackup(source, backupId), asked)
-  const candidates = await candidatesAt(source, asked.toMs)
+    return await resolvePoint(source, await readCompleteManifest(source, backupId), asked)
+  const candidates = await listCandidates(source, asked.toMs)
   const [newest] = candidates
   if (newest === undefined) {
-    const which = asked.toMs === undefined ? '' : ` from before ${timeText(asked.toMs)}`
+    const which = asked.toMs === undefined ? '' : ` from before ${formatIsoTime(asked.toMs)}`
     throw new RestoreError(`there is no complete backup${which} at ${source.location}`)
   }
   // Prefer the newest scheduled backup. Only scheduled backups have an archive, and it usually
   // reaches past any later manual backup.
   const scheduled = candidates.find(({ scheduleId }) => scheduleId !== undefined) ?? newest
-  const point = await pointOf(source, scheduled, asked)
+  const point = await resolvePoint(source, scheduled, asked)
   const isBest = scheduled === newest || point.completeMs > newest.createdMs
   if (isBest) return point
-  const manual = await pointOf(source, newest, asked)
+  const manual = await resolvePoint(source, newest, asked)
   const { problems = [], endMs = 0 } = point.archive ?? {}
   return problems.length > 0 || endMs > newest.createdMs ? { ...manual, passedOver: point } : manual
 }
@@ -66,11 +66,14 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
  * Returns a backup's manifest. Throws {@link RestoreError} unless the backup exists and is
  * complete.
  */
-export async function wholeBackup(source: BackupStore, backupId: string): Promise<Manifest> {
+export async function readCompleteManifest(
+  source: BackupStore,
+  backupId: string,
+): Promise<Manifest> {
   const { location } = source
   const manifest = await readManifest(source, backupId)
   if (manifest !== undefined) return manifest
-  const isBegun = (await readBegun(source, backupId)) !== undefined
+  const isBegun = (await readStartMarker(source, backupId)) !== undefined
   throw new RestoreError(
     isBegun
       ? `backup ${backupId} at ${location} was never completed; choose another one`
@@ -79,10 +82,10 @@ export async function wholeBackup(source: BackupStore, backupId: string): Promis
 }
 
 /** Returns the backups that were completed by `toMs`, newest first. */
-async function candidatesAt(source: BackupStore, toMs = Infinity): Promise<Manifest[]> {
+async function listCandidates(source: BackupStore, toMs = Infinity): Promise<Manifest[]> {
   const found: Manifest[] = []
   for (const id of await listBackups(source)) {
-    if (timeOfId(id) > toMs) continue
+    if (parseBackupTime(id) > toMs) continue
     // Fail if the newest backup is unreadable. A person must decide whether to fall back to an
     // older one.
     const manifest = await readManifest(source, id).catch((error: unknown) =>
@@ -98,7 +101,7 @@ async function candidatesAt(source: BackupStore, toMs = Infinity): Promise<Manif
   )
 }
 
-async function pointOf(
+async function resolvePoint(
   source: BackupStore,
   manifest: Manifest,
   { toMs, ignoresArchive }: PointRequest,
@@ -116,17 +119,17 @@ async function pointOf(
       endMs: Math.max(completedMs, archive?.endMs ?? 0),
     }
   }
-  const refusal = `backup ${backupId} can not be restored to ${timeText(toMs)}`
+  const refusal = `backup ${backupId} can not be restored to ${formatIsoTime(toMs)}`
   if (toMs < completedMs) {
     throw new RestoreError(
-      `${refusal}: it was completed later, at ${timeText(completedMs)}; take an older one`,
+      `${refusal}: it was completed later, at ${formatIsoTime(completedMs)}; take an older one`,
     )
   }
   if (archive === undefined) {
     throw new RestoreError(`${refusal}: no archive continues it; that needs backup.continuous`)
   }
   if (toMs > completeMs) {
-    const reach = `the archive is complete only until ${timeText(completeMs)}`
+    const reach = `the archive is complete only until ${formatIsoTime(completeMs)}`
     const remedy = 'give an earlier time, or none to restore all that there is'
     throw new RestoreError(`${refusal}: ${[reach, ...archive.problems, remedy].join('; ')}`)
   }

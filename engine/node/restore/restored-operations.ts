@@ -10,16 +10,19 @@ import { toTimestamp } from '#engine/kernel/wire-time'
  * Returns the resources with their operations adjusted. It also drops the record of the backup
  * schedule, which owns the old cluster's backups.
  */
-export function restoredOperations(resources: StoredResources, lostMs: number): StoredResources {
+export function adjustOperationsForRestore(
+  resources: StoredResources,
+  lostMs: number,
+): StoredResources {
   const records = resources.records.flatMap((record) => {
     if (record.kind !== 'operation') return record.kind === 'backupSchedule' ? [] : [record]
-    const value = restored(record.value, lostMs)
+    const value = adjustOperation(record.value, lostMs)
     return value === undefined ? [] : [{ ...record, value }]
   })
   return { ...resources, records }
 }
 
-function restored(value: Uint8Array, lostMs: number): Uint8Array | undefined {
+function adjustOperation(value: Uint8Array, lostMs: number): Uint8Array | undefined {
   const record = decodeOperation(value)
   const { operation, request } = record
   if (hasEnded(operation)) return value

@@ -2,54 +2,54 @@
 // its secrets need.
 
 import { readFileSync } from 'node:fs'
-import { clusterPauseOf, putClusterPause } from '#engine/catalog/cluster-pause'
-import { stateChanges, stateOf } from '#engine/catalog/notification-records'
+import { readClusterPause, putClusterPause } from '#engine/catalog/cluster-pause'
+import { buildRuleStateChanges, decodeRuleState } from '#engine/catalog/notification-records'
 import {
-  removalsOf,
+  buildRemovals,
   type ResourceChange,
   ResourceTable,
   type StoredResources,
 } from '#engine/catalog/resource-table'
 import { Keyring } from '#engine/catalog/secrets/keyring'
-import { missingKeyIds } from '#engine/catalog/secrets/secret-records'
+import { findMissingKeyIds } from '#engine/catalog/secrets/secret-records'
 import type { NodeConfig } from '#engine/kernel/config'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec } from '#proto'
 import type { StateStore } from '#storage'
 import { openMetadataMachine } from './offline-raft-group.ts'
-import { restoredOperations } from './restored-operations.ts'
+import { adjustOperationsForRestore } from './restored-operations.ts'
 import { RestoreError, type RestorePoint } from './restore-point.ts'
 
-export function restoredResources(
+export function adjustResourcesForRestore(
   stored: StoredResources,
   { manifest, completeMs: atMs }: RestorePoint,
   { isPaused }: { readonly isPaused: boolean },
 ): StoredResources {
-  const table = new ResourceTable(restoredOperations(stored, atMs))
+  const table = new ResourceTable(adjustOperationsForRestore(stored, atMs))
   const change = (changes: readonly ResourceChange[]): void =>
     void table.apply({ changes, requestHash: 0, atMs })
   // Drop the old cluster's version. The new cluster has the features of the build that restores it
   // (version-in-force.ts).
-  change(removalsOf(table.list('clusterVersion')))
+  change(buildRemovals(table.list('clusterVersion')))
   for (const record of table.list('ruleState')) {
-    const state = stateOf(record)
+    const state = decodeRuleState(record)
     const alerts = state.alerts.map((alert) => ({ raisedBy: manifest.clusterName, ...alert }))
-    change(stateChanges(table, record.key, { ...state, alerts }))
+    change(buildRuleStateChanges(table, record.key, { ...state, alerts }))
   }
   if (isPaused) {
     const codec = apiCodec('PauseInfo')
     const reason = `restored from backup ${manifest.backupId}`
     const pause = codec.decode(codec.encode({ reason, pauseTime: toTimestamp(atMs) }))
-    change([putClusterPause(clusterPauseOf(table), { pause, resumedMs: 0 })])
+    change([putClusterPause(readClusterPause(table), { pause, resumedMs: 0 })])
   }
-  return table.stored()
+  return table.toStored()
 }
 
 /**
  * Returns the ids of the keys that the stored secrets are encrypted with, but that the
  * configuration lacks.
  */
-export async function keysLackedBy(
+export async function findMissingSecretKeys(
   secrets: NodeConfig['secrets'],
   store: StateStore,
 ): Promise<string[]> {
@@ -59,10 +59,10 @@ export async function keysLackedBy(
     (path) => readFileSync(path, 'utf8'),
     () => 0,
   )
-  return missingKeyIds(keyring, (await openMetadataMachine(store)).resources)
+  return findMissingKeyIds(keyring, (await openMetadataMachine(store)).resources)
 }
 
-export function lackedKeysError(ids: readonly string[]): RestoreError {
+export function missingKeysError(ids: readonly string[]): RestoreError {
   return new RestoreError(
     `its secrets are encrypted under the key ${ids.join(' and ')}, which the configuration ` +
       'lacks: name the file in secrets.keyFile or secrets.oldKeyFiles. If it is lost for good, ' +

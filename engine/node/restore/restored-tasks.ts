@@ -3,13 +3,13 @@
 
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
-import { createOverdueEnder } from '#engine/cluster/backup/overdue-tasks'
-import { flaw } from '#engine/cluster/backup/part-file'
+import { createOverdueRewriter } from '#engine/cluster/backup/overdue-tasks'
+import { createDamageError } from '#engine/cluster/backup/part-file'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
 import { dueAtMs, hasEnded, isBlocked, stageOf, type TaskRecord } from '#machine'
 import { keys, type StateStore } from '#storage'
 
-export interface TaskOutlook {
+export interface RestoredTaskCounts {
   /** The number of waiting tasks that are already due. */
   overdue: number
   /**
@@ -30,20 +30,21 @@ export interface TaskPass {
   readonly lostUntilMs: number
   readonly expireUntilMs: number | undefined
   /** The totals to which the scan adds its counts. */
-  readonly outlook: TaskOutlook
+  readonly outlook: RestoredTaskCounts
 }
 
-export async function passOverTasks(raftGroup: RaftGroupId, pass: TaskPass): Promise<void> {
+export async function scanRestoredTasks(raftGroup: RaftGroupId, pass: TaskPass): Promise<void> {
   const { store, expireUntilMs } = pass
   const headKey = keys.metaKey(raftGroup)
   const head = defined(store.get(headKey), 'a restored shard has a head')
   if (decodeMeta(head).shard.taskCount === 0) return
-  const end = expireUntilMs === undefined ? undefined : createOverdueEnder(raftGroup, expireUntilMs)
+  const end =
+    expireUntilMs === undefined ? undefined : createOverdueRewriter(raftGroup, expireUntilMs)
   end?.({ key: keys.rowOfKey(headKey), value: head })
   for await (const page of store.scan(keys.taskRange(raftGroup))) {
     const batch = store.batch()
     for (const { key, value } of page) {
-      count(decoded(raftGroup, value), pass)
+      count(decodeOrReportDamage(raftGroup, value), pass)
       const ended = end?.({ key: keys.rowOfKey(key), value }).value ?? value
       if (ended !== value) batch.put(key, ended)
     }
@@ -51,11 +52,14 @@ export async function passOverTasks(raftGroup: RaftGroupId, pass: TaskPass): Pro
   }
 }
 
-function decoded(raftGroup: RaftGroupId, value: Uint8Array): TaskRecord {
+function decodeOrReportDamage(raftGroup: RaftGroupId, value: Uint8Array): TaskRecord {
   try {
     return decodeTask(value)
   } catch (error) {
-    throw flaw(`shard ${raftGroup} of the backup`, `a task can not be read (${String(error)})`)
+    throw createDamageError(
+      `shard ${raftGroup} of the backup`,
+      `a task can not be read (${String(error)})`,
+    )
   }
 }
 

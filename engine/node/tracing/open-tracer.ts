@@ -2,7 +2,7 @@
 
 import { systemClock } from '#base/clock'
 import type { NodeConfig } from '#engine/kernel/config'
-import { tracingSettings } from '#engine/kernel/tracing-config'
+import { resolveTracingSettings } from '#engine/kernel/tracing-config'
 import type { NodeLog } from '../log.ts'
 import type { NodeTracer } from './tracer.ts'
 
@@ -10,7 +10,7 @@ export async function openTracer(
   config: NodeConfig,
   { logger }: NodeLog,
 ): Promise<NodeTracer | undefined> {
-  const settings = tracingSettings(config.tracing, process.env)
+  const settings = resolveTracingSettings(config.tracing, process.env)
   if (settings === undefined) return undefined
   if (typeof settings === 'string') {
     logger.warn({ event: 'warning' }, `tracing is off: ${settings}`)

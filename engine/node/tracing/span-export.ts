@@ -62,7 +62,7 @@ export class SpanExport {
   constructor(options: SpanExportOptions) {
     this.options = options
     const processor = new BatchSpanProcessor({
-      exporter: this.counting(options.exporter),
+      exporter: this.wrapExporter(options.exporter),
       maxQueueSize: spansPendingMax,
       maxExportBatchSize: spansPerRequestMax,
       scheduledDelayMillis: spanDelayMs,
@@ -82,7 +82,7 @@ export class SpanExport {
 
   add(ended: EndedSpan): void {
     if (this.pendingCount >= spansPendingMax) {
-      this.lose(1, 'the collector takes spans more slowly than they are made')
+      this.recordDropped(1, 'the collector takes spans more slowly than they are made')
       return
     }
     const { name, kind, attributes, parent, link, startMs, endMs } = ended
@@ -98,7 +98,7 @@ export class SpanExport {
     span.end(new Date(Math.max(startMs, endMs)))
   }
 
-  lose(count: number, cause: string): void {
+  recordDropped(count: number, cause: string): void {
     this.lostCount += count
     const nowMs = this.options.clock.monotonicMs()
     if (nowMs - this.loggedAtMs < lossLogIntervalMs) return
@@ -118,7 +118,7 @@ export class SpanExport {
    * Wraps the exporter to count lost spans and to allow concurrent requests. The batch processor
    * waits for each export, so the wrapper reports completion as soon as another request may begin.
    */
-  private counting(exporter: SpanExporter): SpanExporter {
+  private wrapExporter(exporter: SpanExporter): SpanExporter {
     let requestCount = 0
     const waiting: (() => void)[] = []
     return {
@@ -132,7 +132,8 @@ export class SpanExport {
         exporter.export(spans, (result) => {
           requestCount -= 1
           this.pendingCount -= spans.length
-          if (result.error !== undefined) this.lose(spans.length, causeOf(result.error))
+          if (result.error !== undefined)
+            this.recordDropped(spans.length, describeExportError(result.error))
           waiting.shift()?.()
         })
       },
@@ -145,7 +146,7 @@ export class SpanExport {
  * Describes an export error, by its code if it has one. A refused connection to a host with several
  * addresses has a code but no message.
  */
-function causeOf({ code, message }: Error & { readonly code?: unknown }): string {
+function describeExportError({ code, message }: Error & { readonly code?: unknown }): string {
   if (typeof code === 'number') return `the collector answered with status ${code}`
   return `the export failed (${typeof code === 'string' ? code : message})`
 }

@@ -33,7 +33,7 @@ export interface EndedSpan {
 /**
  * Returns the span that a transition ends, or undefined if it ends none or the task is not sampled.
  */
-export function spanOf(
+export function buildEndedSpan(
   { was, task }: TaskTransition,
   rules: TraceRules,
   nowMs: number,
@@ -44,13 +44,13 @@ export function spanOf(
   if (was !== undefined && !endedLease && !endsWait && !isEdit) return undefined
   const trace = new TaskTrace(task, rules)
   if (!trace.isSampled) return undefined
-  if (was === undefined) return creationSpan('create task', task, trace, nowMs)
-  if (endedLease) return attemptSpan({ was, task }, endedLease, trace)
-  if (endsWait) return waitSpan({ was, task }, trace)
+  if (was === undefined) return buildCreationSpan('create task', task, trace, nowMs)
+  if (endedLease) return buildAttemptSpan({ was, task }, endedLease, trace)
+  if (endsWait) return buildWaitSpan({ was, task }, trace)
   // A debounced task moves to the trace of its last caller. Its later spans need a parent span in
   // that trace.
   const hasMoved = new TaskTrace(was, rules).creation.spanId !== trace.creation.spanId
-  return hasMoved ? creationSpan('update task', task, trace, nowMs) : undefined
+  return hasMoved ? buildCreationSpan('update task', task, trace, nowMs) : undefined
 }
 
 interface Change {
@@ -63,7 +63,12 @@ function isWaiting(task: TaskRecord): boolean {
 }
 
 /** Builds the span from the proposal of the change to its commit. */
-function creationSpan(name: string, task: TaskRecord, trace: TaskTrace, nowMs: number): EndedSpan {
+function buildCreationSpan(
+  name: string,
+  task: TaskRecord,
+  trace: TaskTrace,
+  nowMs: number,
+): EndedSpan {
   const attributes = taskAttributes(task)
   const trigger = triggerSourceOf(task)
   attributes['schedd.task.trigger'] = trigger
@@ -81,7 +86,7 @@ function creationSpan(name: string, task: TaskRecord, trace: TaskTrace, nowMs: n
 }
 
 /** Builds the span of a wait, which lasts until a lease is granted or the task ends without one. */
-function waitSpan({ was, task }: Change, trace: TaskTrace): EndedSpan {
+function buildWaitSpan({ was, task }: Change, trace: TaskTrace): EndedSpan {
   const attributes = taskAttributes(task)
   const endMs = task.updatedAtMs
   const isFirst = was.state === 'PENDING' && was.attemptCount === 0
@@ -99,7 +104,7 @@ function waitSpan({ was, task }: Change, trace: TaskTrace): EndedSpan {
  * Builds the span of an attempt, from the grant of its lease until the lease's end is committed,
  * whatever ended it.
  */
-function attemptSpan({ was, task }: Change, lease: Lease, trace: TaskTrace): EndedSpan {
+function buildAttemptSpan({ was, task }: Change, lease: Lease, trace: TaskTrace): EndedSpan {
   const { target } = trace.spec
   const attributes = Object.assign(taskAttributes(task), targetAttributes(target))
   attributes['schedd.attempt.number'] = lease.attempt

@@ -36,12 +36,12 @@ export class TaskTrace {
     this.isSampled =
       this.parent !== undefined && rules.followsParent
         ? (this.parent.traceFlags & TraceFlags.SAMPLED) !== 0
-        : shareOf(this.traceId) < rules.sampleRatio
+        : toSamplingValue(this.traceId) < rules.sampleRatio
   }
 
   /** The parent of all other spans of the task. */
   get creation(): SpanContext {
-    return this.contextOf('creation')
+    return this.deriveSpanContext('creation')
   }
 
   /**
@@ -49,7 +49,7 @@ export class TaskTrace {
    * wait.
    */
   wait(version: number): SpanContext {
-    return this.contextOf(`wait ${version}`)
+    return this.deriveSpanContext(`wait ${version}`)
   }
 
   /**
@@ -57,10 +57,10 @@ export class TaskTrace {
    * snoozed attempt's number is used again.
    */
   attempt(token: number): SpanContext {
-    return this.contextOf(`attempt ${token}`)
+    return this.deriveSpanContext(`attempt ${token}`)
   }
 
-  private contextOf(name: string): SpanContext {
+  private deriveSpanContext(name: string): SpanContext {
     const context = {
       traceId: this.traceId,
       spanId: hash('sha256', `${this.seed} ${name}`).slice(0, 16),
@@ -81,6 +81,6 @@ function parentOf(task: TaskRecord, spec: Spec, rules: TraceRules): SpanContext 
  * Maps a trace id to a number in [0, 1) for sampling. It uses the end of the id, which is the
  * random part.
  */
-function shareOf(traceId: string): number {
+function toSamplingValue(traceId: string): number {
   return Number.parseInt(traceId.slice(-13), 16) / 2 ** 52
 }

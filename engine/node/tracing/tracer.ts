@@ -12,7 +12,7 @@ import { version } from '#engine/kernel/version'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import { createOtlpExporter } from './otlp-exporter.ts'
 import { SpanExport, type SpanExportOptions } from './span-export.ts'
-import { spanOf } from './task-spans.ts'
+import { buildEndedSpan } from './task-spans.ts'
 import { TaskTrace } from './task-trace.ts'
 import { formatHeaders, parseHeaders } from './trace-headers.ts'
 
@@ -34,7 +34,7 @@ export function createTracer(
   })
   const spans: SpanExport = new SpanExport({
     ...options,
-    exporter: createOtlpExporter(settings, (count, cause) => spans.lose(count, cause)),
+    exporter: createOtlpExporter(settings, (count, cause) => spans.recordDropped(count, cause)),
     resource: defaultResource()
       .merge(own)
       .merge(detectResources({ detectors: [envDetector] })),
@@ -45,10 +45,10 @@ export function createTracer(
         // This runs while a log entry is being applied, so it must not throw. A task with an
         // unreadable definition only loses its span.
         try {
-          const span = spanOf(transition, rules, nowMs)
+          const span = buildEndedSpan(transition, rules, nowMs)
           if (span !== undefined) spans.add(span)
         } catch {
-          spans.lose(1, `task ${transition.task.key} can not be described`)
+          spans.recordDropped(1, `task ${transition.task.key} can not be described`)
         }
       }
     },

@@ -38,15 +38,15 @@ export const strangeZones = [
 /**
  * A zone and a time to test around. `changes` says whether the zone's clock changes at that time.
  */
-export interface Place {
+export interface TestPoint {
   readonly zone: string
   readonly atMs: number
   readonly changes: boolean
 }
 
 /** Every change of every zone in 2026–2030, and one time of each zone that has none. */
-export function everyPlace(): Place[] {
-  return Intl.supportedValuesOf('timeZone').flatMap((zone, i): Place[] => {
+export function listTestPoints(): TestPoint[] {
+  return Intl.supportedValuesOf('timeZone').flatMap((zone, i): TestPoint[] => {
     const found = findChanges(zone, from2026, until2031)
     if (found.length > 0) return found.map((atMs) => ({ zone, atMs, changes: true }))
     return [{ zone, atMs: from2026 + (i % 1_800) * dayMs, changes: false }]
@@ -63,7 +63,7 @@ export interface OracleTally {
 export const newTally = (): OracleTally => ({ cases: 0, times: 0, starts: 0, inGaps: 0 })
 
 /** Scans the five days around a time. Only the middle three are compared. */
-export function windowAt({ zone, atMs }: Pick<Place, 'zone' | 'atMs'>): Window {
+export function windowAt({ zone, atMs }: Pick<TestPoint, 'zone' | 'atMs'>): Window {
   return scanWindow(zone, atMs - 2.5 * dayMs, atMs + 2.5 * dayMs)
 }
 

@@ -75,7 +75,7 @@ export function scanWindow(zone: string, fromMs: number, untilMs: number): Windo
   const missing: Minute[] = []
   const byClock = new Map<number, Minute[]>()
   for (let utcMs = fromMs; utcMs < untilMs; utcMs += minuteMs) {
-    const wall = wallOf(readWall(format, utcMs))
+    const wall = toWall(readWall(format, utcMs))
     const previous = minutes.at(-1)
     const minute = { utcMs, wall }
     minutes.push(minute)
@@ -86,7 +86,7 @@ export function scanWindow(zone: string, fromMs: number, untilMs: number): Windo
     occurrences.set(wall.fakeMs, [...(occurrences.get(wall.fakeMs) ?? []), utcMs])
     if (previous === undefined) continue
     for (let ms = previous.wall.fakeMs + minuteMs; ms < wall.fakeMs; ms += minuteMs) {
-      missing.push({ utcMs: previous.utcMs + ms - previous.wall.fakeMs, wall: wallOf(ms) })
+      missing.push({ utcMs: previous.utcMs + ms - previous.wall.fakeMs, wall: toWall(ms) })
     }
   }
   const inner = { fromMs: fromMs + dayMs, untilMs: untilMs - dayMs }
@@ -101,7 +101,7 @@ function readWall(format: Intl.DateTimeFormat, utcMs: number): number {
   return Date.UTC(at(6, 10), at(3, 5) - 1, at(0, 2), at(12, 14), at(15, 17))
 }
 
-function wallOf(fakeMs: number): Wall {
+function toWall(fakeMs: number): Wall {
   const date = new Date(fakeMs)
   return {
     fakeMs,
@@ -123,7 +123,7 @@ export function everyDays(zone: string, firstMs: number, days: number): OraclePa
     timeStyle: 'medium',
   })
   const second = Math.floor(firstMs / 1000) % 60
-  const first = wallOf(readWall(format, firstMs - second * 1000))
+  const first = toWall(readWall(format, firstMs - second * 1000))
   const dayOf = ({ fakeMs }: Wall): number => Math.floor(fakeMs / dayMs)
   return {
     text: '',
@@ -172,7 +172,7 @@ function addPattern(
   to: { readonly pattern: OraclePattern; readonly times: Set<number> },
 ): void {
   const { pattern, times } = to
-  for (const { utcMs, wall } of shownBy(window, pattern)) {
+  for (const { utcMs, wall } of findMatchingMinutes(window, pattern)) {
     if (!pattern.dayMatches(wall)) continue
     const passes = window.occurrences.get(wall.fakeMs) ?? []
     if (!pattern.hourIsWild) {
@@ -195,7 +195,10 @@ function addPattern(
 }
 
 /** Yields every minute whose local hour and minute match the pattern. */
-function* shownBy(window: Window, { hours, minutes }: OraclePattern): Generator<Minute> {
+function* findMatchingMinutes(
+  window: Window,
+  { hours, minutes }: OraclePattern,
+): Generator<Minute> {
   for (const hour of hours) {
     for (const minute of minutes) yield* window.byClock.get(hour * 60 + minute) ?? []
   }

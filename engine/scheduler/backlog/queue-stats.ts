@@ -9,10 +9,10 @@ import {
   joinKey,
   type Machine,
   type TaskState,
-  workerWaitListsIn,
+  parseWorkerWaitLists,
 } from '#machine'
-import { type HostDelay, joinedDelays } from '../limits/host-delays.ts'
-import { type HoldReason, reasonAt, type WaitReasons } from './task-hold.ts'
+import { type HostDelay, mergeHostDelays } from '../limits/host-delays.ts'
+import { type HoldReason, toHoldReason, type WaitReasons } from './task-hold.ts'
 
 export interface QueueStatsQuery {
   readonly namespace: string
@@ -35,13 +35,13 @@ export interface ShardQueueStats {
   readonly hostDelays: readonly HostDelay[]
 }
 
-export function shardQueueStats(
+export function computeShardQueueStats(
   machine: Machine,
   { namespace, queue }: QueueStatsQuery,
   known: { readonly due: DueOfQueue; readonly rates: QueueRates; readonly reasons: WaitReasons },
 ): ShardQueueStats {
   const { pending, retrying, oldestMs } = known.due
-  const forWorkers = workerWaitListsIn(machine.waitLists()).filter(
+  const forWorkers = parseWorkerWaitLists(machine.waitLists()).filter(
     (list) => list.queue === joinKey(namespace, queue),
   )
   return {
@@ -64,7 +64,7 @@ export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons)
   const found = new Set<HoldReason>()
   for (const waitList of machine.waitLists()) {
     if (isWaitList(waitList, 'work') || machine.heldCount(waitList, queue) === 0) continue
-    const reason = reasonAt(waitList, reasons)
+    const reason = toHoldReason(waitList, reasons)
     if (reason !== undefined) found.add(reason)
   }
   return [...found]
@@ -87,7 +87,7 @@ export interface QueueNumbers {
   readonly hostDelays: readonly HostDelay[]
 }
 
-export function combined(parts: readonly ShardQueueStats[]): QueueNumbers {
+export function combineQueueStats(parts: readonly ShardQueueStats[]): QueueNumbers {
   const sum = (value: (part: ShardQueueStats) => number): number =>
     parts.reduce((total, part) => total + value(part), 0)
   const byState = {} as Record<TaskState, number>
@@ -114,6 +114,6 @@ export function combined(parts: readonly ShardQueueStats[]): QueueNumbers {
     delayP99Ms: quantileMs(delays, 0.99),
     limitedBy: [...new Set(parts.flatMap((part) => part.limitedBy))],
     handlersWaiting: [...new Set(parts.flatMap((part) => part.handlersWaiting))],
-    hostDelays: joinedDelays(parts.flatMap((part) => part.hostDelays)),
+    hostDelays: mergeHostDelays(parts.flatMap((part) => part.hostDelays)),
   }
 }

@@ -6,7 +6,7 @@
 //       from a bounded number of reads. It says where it is incomplete.
 
 import { type Clock, nextTurn } from '#base/clock'
-import { scheduleKeyOf } from '#engine/shard/ended-runs'
+import { parseScheduleKeyOfRun } from '#engine/shard/ended-runs'
 import type { DueTally } from '#engine/shard/query/due-tally'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
@@ -20,7 +20,7 @@ import {
   namespaceOf,
   parseWaitList,
   siblingKey,
-  workerWaitListsIn,
+  parseWorkerWaitLists,
 } from '#machine'
 import type { ReceiverStats } from '../limits/receiver-stats.ts'
 import { FailureSamples, type QueueSamples } from '#engine/shard/stats/failure-samples'
@@ -106,7 +106,7 @@ interface ConditionSource extends TaskSource {
  * The state that a leader updates from events. The first request creates it, so that other replicas
  * do not pay for it.
  */
-interface Followed {
+interface TrackedState {
   readonly schedules: ScheduleTroubles
   readonly missed: MissedTally
   readonly reading: AsyncGenerator<void>
@@ -118,7 +118,7 @@ const retryingAt = countedStates.indexOf('RETRYING')
 export class ConditionReader {
   private readonly clock: Clock
   private readonly dueTally: DueTally
-  private followed: Followed | undefined
+  private followed: TrackedState | undefined
   private samples: FailureSamples | undefined
 
   constructor(clock: Clock, dueTally: DueTally) {
@@ -142,7 +142,7 @@ export class ConditionReader {
       const { type, key, queue } = event
       const hasFailed = type === 'TASK_FAILED' || type === 'TASK_RETRYING'
       if (hasFailed) samples?.invalidate(siblingKey(key, queue))
-      if (followed !== undefined) follow(followed, machine, event)
+      if (followed !== undefined) trackEvent(followed, machine, event)
     }
   }
 
@@ -151,19 +151,19 @@ export class ConditionReader {
     const isWatched = (queue: string): boolean =>
       scopes.has(queue) || scopes.has(keyPrefix(namespaceOf(queue)))
     const followed = query.readsSchedules
-      ? (this.followed ??= startFollowing(source, this.clock))
+      ? (this.followed ??= startTracking(source, this.clock))
       : undefined
     const hasAllPaused = followed !== undefined && (await this.catchUp(followed))
     const nowMs = this.clock.wallMs()
-    const due = query.readsDue ? oldestDue(source.machine, isWatched) : undefined
+    const due = query.readsDue ? findOldestDue(source.machine, isWatched) : undefined
     const stored = source.machine.counts().map(({ namespace, queue }) => joinKey(namespace, queue))
     // A queue that retains no finished tasks may have recent attempts but no stored task.
     const names = [...new Set([...stored, ...source.rates.trackedQueues()])].filter(isWatched)
-    const blocked = blockedHosts(source, isWatched)
+    const blocked = findBlockedHosts(source, isWatched)
     const queues = names.flatMap((queue): QueueRow[] => {
       const [namespace, id] = [namespaceOf(queue), idOf(queue)]
       const counts = source.machine.countsOf(namespace, id) ?? []
-      const { started, failed } = source.rates.of(namespace, id, nowMs)
+      const { started, failed } = source.rates.readRates(namespace, id, nowMs)
       const lateMs = Math.max(0, nowMs - (due?.byQueue.get(queue) ?? nowMs))
       const [dead, retrying] = [counts[deadAt] ?? 0, counts[retryingAt] ?? 0]
       const host = blocked.get(queue) ?? ''
@@ -175,10 +175,10 @@ export class ConditionReader {
       queues,
       unseenLateMs: Math.max(0, nowMs - (due?.unseenFromMs ?? 0)),
       hasAllPaused,
-      ...(followed?.schedules.groups(isWatched) ?? { paused: [] }),
-      missed: followed?.missed.rows(source.machine, isWatched, nowMs) ?? [],
+      ...(followed?.schedules.groupByQueue(isWatched) ?? { paused: [] }),
+      missed: followed?.missed.listMisses(source.machine, isWatched, nowMs) ?? [],
       receivers: namespaces.map((namespace) => [namespace, source.reasons.receiversOf(namespace)]),
-      details: query.readsDetails === true ? await this.detailsOf(source, queues) : [],
+      details: query.readsDetails === true ? await this.collectDetails(source, queues) : [],
     }
   }
 
@@ -186,7 +186,7 @@ export class ConditionReader {
    * Continues the first scan for a limited time, and returns whether it is complete. Concurrent
    * calls advance the same scan.
    */
-  private async catchUp(followed: Followed): Promise<boolean> {
+  private async catchUp(followed: TrackedState): Promise<boolean> {
     const untilMs = this.clock.monotonicMs() + conditionLimits.catchUpMsMax
     try {
       while ((await followed.reading.next()).done !== true) {
@@ -201,19 +201,19 @@ export class ConditionReader {
     return this.followed === followed
   }
 
-  private async detailsOf(
+  private async collectDetails(
     source: ConditionSource,
     rows: readonly QueueRow[],
   ): Promise<QueueDetails[]> {
     const samples = (this.samples ??= new FailureSamples())
-    const handlers = waitingHandlers(source.machine)
+    const handlers = countWaitingByHandler(source.machine)
     const late = rows.filter((row) => row[5] > 0).sort((a, b) => b[5] - a[5])
     const limits = new Map(
       late
         .slice(0, conditionLimits.blockedQueuesMax)
         .map(([queue]) => [queue, limitedBy(source.machine, queue, source.reasons)]),
     )
-    const due = late.length === 0 ? undefined : await this.dueTally.look()
+    const due = late.length === 0 ? undefined : await this.dueTally.countByQueue()
     await samples.refresh(
       source,
       rows.map(([queue, dead, retrying]) => ({ queue, dead, retrying })),
@@ -226,13 +226,13 @@ export class ConditionReader {
         dueCount: lateMs === 0 ? 0 : Math.max(1, pending + again),
         limitedBy: limits.get(queue) ?? [],
         handlers: handlers.get(queue) ?? [],
-        ...samples.of(queue),
+        ...samples.get(queue),
       }
     })
   }
 }
 
-function startFollowing(source: ConditionSource, clock: Clock): Followed {
+function startTracking(source: ConditionSource, clock: Clock): TrackedState {
   const [schedules, missed] = [new ScheduleTroubles(), new MissedTally()]
   async function* read(): AsyncGenerator<void> {
     await source.written()
@@ -242,13 +242,17 @@ function startFollowing(source: ConditionSource, clock: Clock): Followed {
   return { schedules, missed, reading: read() }
 }
 
-function follow({ schedules, missed }: Followed, machine: Machine, event: MachineEvent): void {
+function trackEvent(
+  { schedules, missed }: TrackedState,
+  machine: Machine,
+  event: MachineEvent,
+): void {
   const { type, key } = event
   if (type === 'TASK_EXPIRED' || type === 'TASK_SKIPPED') {
     const task = machine.readTask(key)
     if (task?.state === event.state && task !== undefined) missed.note(task)
   } else if (type === 'TASK_FAILED' || type === 'TASK_COMPLETED') {
-    const schedule = scheduleKeyOf(key)
+    const schedule = parseScheduleKeyOfRun(key)
     if (schedule === undefined) return
     if (type === 'TASK_FAILED') schedules.note(machine, schedule, key)
     else if (schedules.has(schedule)) schedules.note(machine, schedule)
@@ -256,9 +260,9 @@ function follow({ schedules, missed }: Followed, machine: Machine, event: Machin
 }
 
 /** Counts the tasks that wait for a worker, by `namespace/queue` and handler. */
-function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
+function countWaitingByHandler(machine: Machine): Map<string, [string, number][]> {
   const found = new Map<string, [string, number][]>()
-  for (const { key, queue, handler } of workerWaitListsIn(machine.waitLists())) {
+  for (const { key, queue, handler } of parseWorkerWaitLists(machine.waitLists())) {
     const handlers = found.get(queue) ?? []
     found.set(queue, handlers)
     handlers.push([handler, machine.heldCount(key)])
@@ -270,7 +274,7 @@ function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
  * Finds the oldest due time in each queue. A sample of all due tasks would not do, because one
  * queue's backlog would hide the other queues.
  */
-function oldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
+function findOldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
   const { dueReadsMax } = conditionLimits
   const { keys, cutAt } = machine.longestWaiting(isWatched, dueReadsMax)
   const byQueue = new Map<string, number>()
@@ -289,7 +293,7 @@ function oldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
 /**
  * Finds, for each `namespace/queue`, a host with an open circuit breaker that its tasks wait for.
  */
-function blockedHosts(
+function findBlockedHosts(
   { machine, reasons }: ConditionSource,
   isWatched: (queue: string) => boolean,
 ) {

@@ -53,7 +53,7 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
   BUSY: 'HOST_BUSY',
 }
 
-export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
+export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason {
   const list = parseWaitList(waitList)
   switch (list.type) {
     case 'order':
@@ -68,12 +68,12 @@ export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
       return hostReasons[reasons.hostReasonAt(list.breaker)]
     case 'pause': {
       if (list.scope === clusterScope) return 'CLUSTER_PAUSED'
-      const what = scopeOf(list.scope)
+      const what = classifyScope(list.scope)
       if (what === 'NAMESPACE') return what
       return what === 'QUEUE' ? 'QUEUE_PAUSED' : 'KEY_PAUSED'
     }
     case 'limit': {
-      const what = scopeOf(list.scope)
+      const what = classifyScope(list.scope)
       if (what === 'NAMESPACE') return what
       // If no limit blocks at this instant, the tasks are waiting for the next token.
       const isFull = reasons.limitKindAt(list.scope) === 'concurrency'
@@ -83,17 +83,17 @@ export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
 }
 
 /** Counts the due tasks that are held back, by reason. */
-export function heldByReason(machine: Machine, reasons: WaitReasons): Map<HoldReason, number> {
+export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<HoldReason, number> {
   const found = new Map<HoldReason, number>()
   for (const waitList of machine.waitLists()) {
-    const reason = reasonAt(waitList, reasons)
+    const reason = toHoldReason(waitList, reasons)
     found.set(reason, (found.get(reason) ?? 0) + machine.heldCount(waitList))
   }
   return found
 }
 
 /** Classifies `namespace/`, `namespace/queue`, `namespace/queue/key` and `namespace//host`. */
-function scopeOf(scope: string): 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST' {
+function classifyScope(scope: string): 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST' {
   const queueAt = scope.indexOf('/') + 1
   if (queueAt === scope.length) return 'NAMESPACE'
   if (scope[queueAt] === '/') return 'HOST'
@@ -121,14 +121,14 @@ export interface TaskAhead {
 /**
  * Returns why a task is held back, or undefined if it is not due or only needs an executor slot.
  */
-export function holdOf(
+export function findHold(
   machine: Machine,
   task: TaskRecord,
   reasons: WaitReasons,
 ): TaskHold | undefined {
   if (machine.stateOf(task) !== 'READY') return undefined
   const waitList = machine.heldAt(task.key)
-  const reason = waitList === undefined ? undefined : reasonAt(waitList, reasons)
+  const reason = waitList === undefined ? undefined : toHoldReason(waitList, reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not
   // been moved to its list yet.
   if (reason === undefined || reason === 'HOST_BUSY') {
@@ -139,14 +139,14 @@ export function holdOf(
   return reason && { reason }
 }
 
-/** Returns the result of `holdOf`, with details that cost further reads. */
-export function explainedHold(
+/** Returns the result of `findHold`, with details that cost further reads. */
+export function findHoldWithDetails(
   machine: Machine,
   task: TaskRecord,
   reasons: WaitReasons,
 ): TaskHold | undefined {
-  const hold = holdOf(machine, task, reasons)
-  if (hold?.reason === 'ORDERING') return { ...hold, ahead: aheadOf(machine, task) }
+  const hold = findHold(machine, task, reasons)
+  if (hold?.reason === 'ORDERING') return { ...hold, ahead: findTaskAhead(machine, task) }
   const list = parseWaitList(machine.heldAt(task.key) ?? '')
   if (hold === undefined || list.type !== 'host') return hold
   return {
@@ -155,8 +155,8 @@ export function explainedHold(
   }
 }
 
-function aheadOf(machine: Machine, task: TaskRecord): TaskAhead | undefined {
-  const ahead = machine.readTask(machine.aheadOf(task) ?? '')
+function findTaskAhead(machine: Machine, task: TaskRecord): TaskAhead | undefined {
+  const ahead = machine.readTask(machine.findOrderBlocker(task) ?? '')
   if (ahead === undefined) return undefined
   const { key, lease, nextAttemptAtMs } = ahead
   return { key, state: machine.stateOf(ahead), atMs: lease?.grantedAtMs ?? nextAttemptAtMs }

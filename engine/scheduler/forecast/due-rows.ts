@@ -11,7 +11,7 @@ import { keys, type ReadView, scanIndex, visitDueEntries } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'
 import type { Span } from '#engine/kernel/time-span'
 
-export interface Reading {
+export interface ScanContext {
   readonly view: Pick<ReadView, 'get' | 'scan'>
   readonly group: RaftGroupId
   readonly pacer: Pacer
@@ -35,7 +35,7 @@ const fireKind = timerKinds.indexOf('FIRE')
  * stops if that returns false.
  */
 export async function visitDueTasks(
-  { view, group, pacer }: Reading,
+  { view, group, pacer }: ScanContext,
   span: Span,
   visit: (task: DueTask) => void,
   shouldContinue: () => boolean,
@@ -47,30 +47,30 @@ export async function visitDueTasks(
   for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
     for (const row of rows) {
       const entryCount = visitDueEntries(row, visitEntry)
-      if (pacer.spend(workCosts.row + entryCount * workCosts.entry)) await pacer.rest()
+      if (pacer.spend(workCosts.row + entryCount * workCosts.entry)) await pacer.waitForNextSlice()
     }
     if (!shouldContinue()) return
   }
 }
 
 /** Returns whether the span has at most `timerCount` timers. It stops reading once it has more. */
-export async function hasAtMost(
-  { view, group, pacer }: Reading,
+export async function hasAtMostTimers(
+  { view, group, pacer }: ScanContext,
   span: Span,
   timerCount: number,
 ): Promise<boolean> {
   let left = timerCount
   for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
     for (const row of rows) left -= visitDueEntries(row, () => {})
-    if (pacer.spend(rows.length * workCosts.row)) await pacer.rest()
+    if (pacer.spend(rows.length * workCosts.row)) await pacer.waitForNextSlice()
     if (left < 0) return false
   }
   return true
 }
 
 /** Returns a map from task number to `namespace/queue` for all tasks in these queues. */
-export async function membersOf(
-  { view, group, pacer }: Reading,
+export async function readQueueMembers(
+  { view, group, pacer }: ScanContext,
   queues: readonly string[],
 ): Promise<Map<number, string>> {
   const members = new Map<number, string>()
@@ -79,9 +79,9 @@ export async function membersOf(
     const range = keys.indexTermRange(group, indexTermOf.queue(namespace, id))
     for await (const rows of scanIndex(view, range)) {
       for (const { key } of rows) {
-        members.set(defined(keys.indexEntryOf(key), 'a term has index entries').number, queue)
+        members.set(defined(keys.tryParseIndexEntry(key), 'a term has index entries').number, queue)
       }
-      if (pacer.spend(rows.length * workCosts.row)) await pacer.rest()
+      if (pacer.spend(rows.length * workCosts.row)) await pacer.waitForNextSlice()
     }
   }
   return members
@@ -92,7 +92,7 @@ export async function membersOf(
  * entry per namespace.
  */
 export async function hasBlockedTasks(
-  { view, group, pacer }: Reading,
+  { view, group, pacer }: ScanContext,
   namespaces: Iterable<string>,
 ): Promise<boolean> {
   for (const namespace of namespaces) {
@@ -100,12 +100,12 @@ export async function hasBlockedTasks(
     for await (const rows of scanIndex(view, { ...range, limitRows: 1 })) {
       if (rows.length > 0) return true
     }
-    if (pacer.spend(workCosts.taskRecord)) await pacer.rest()
+    if (pacer.spend(workCosts.taskRecord)) await pacer.waitForNextSlice()
   }
   return false
 }
 
-export function queueInRecord({ view, group, pacer }: Reading, key: string): string {
+export function readTaskQueue({ view, group, pacer }: ScanContext, key: string): string {
   pacer.spend(workCosts.taskRecord)
   const bytes = view.get(keys.taskKey(group, key))
   return decodeTask(defined(bytes, 'a row of the due index has a task')).definition.queue

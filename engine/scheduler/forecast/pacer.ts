@@ -34,7 +34,10 @@ export class Pacer {
     this.#clock = background.clock
   }
 
-  /** Charges work to the slice. Returns true if it is used up, and the caller must await `rest`. */
+  /**
+   * Charges work to the slice. Returns true if it is used up, and the caller must await
+   * `waitForNextSlice`.
+   */
   spend(work: number): boolean {
     this.workCount += work
     this.#sliceWork += work
@@ -46,7 +49,7 @@ export class Pacer {
    * is for work that may take a thousand times its estimate, such as the search for the next time
    * of a schedule that never fires. The next `spend` reports whether the slice is used up.
    */
-  timed<T>(cost: number, work: () => T): T {
+  runTimed<T>(cost: number, work: () => T): T {
     const fromMs = this.#clock.monotonicMs()
     const result = work()
     this.#sliceWork += Math.max(0, (this.#clock.monotonicMs() - fromMs) * 1_000 - cost)
@@ -54,7 +57,7 @@ export class Pacer {
   }
 
   /** Waits for the next slice. Waiting callers resume one at a time, in order of arrival. */
-  rest(): Promise<void> {
+  waitForNextSlice(): Promise<void> {
     this.#sliceWork = 0
     return this.#background.nextSlice()
   }
@@ -63,7 +66,7 @@ export class Pacer {
    * Runs `job` after all earlier jobs have ended. Each job holds a read view of the store, and the
    * number of open views is limited.
    */
-  exclusively(job: () => Promise<void>): Promise<void> {
+  runExclusively(job: () => Promise<void>): Promise<void> {
     const done = this.#lastExclusive.then(job)
     this.#lastExclusive = done.catch(() => {})
     return done

@@ -43,7 +43,7 @@ export interface QueuePlan {
 }
 
 /** Returns the queues that have waiting tasks, the smallest first. */
-export function busyQueues(all: readonly QueueCounts[]): BusyQueue[] {
+export function findBusyQueues(all: readonly QueueCounts[]): BusyQueue[] {
   const sum = (counts: readonly number[]): number => counts.reduce((a, b) => a + b, 0)
   return all
     .map(({ namespace, queue, counts }) => ({
@@ -75,6 +75,6 @@ export function planQueues(busy: readonly BusyQueue[], listedMax: number): Queue
 }
 
 /** Returns the queues whose tasks cannot be distinguished without reading their records. */
-export function mixedQueues({ others }: QueuePlan): string[] {
+export function findAmbiguousQueues({ others }: QueuePlan): string[] {
   return [...others.values()].filter((names) => names.length > 1).flat()
 }

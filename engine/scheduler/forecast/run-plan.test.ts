@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { plainSources } from '../schedules/schedule-times.ts'
 import { paceLimits, Pacer } from './pacer.ts'
@@ -11,7 +11,7 @@ import { RunPlan } from './run-plan.ts'
 import type { ScheduleGroup } from './schedule-groups.ts'
 
 /** A clock on which every measured step appears to take a whole time slice. */
-class SlowClock extends StandingClock {
+class SlowClock extends FrozenClock {
   override monotonicMs(): number {
     this.monotonic += paceLimits.sliceMax / 1_000 + 1
     return this.monotonic
@@ -34,7 +34,7 @@ test('FORECAST-2: a plan rests after each search that takes far longer than esti
   }
   const grouped = { groups: [group], changedIds: [], changedCount: 0, scheduleCount: 1 }
   const pacer = new Pacer(new BackgroundScheduler(clock, assert.ifError))
-  const rests = t.mock.method(pacer, 'rest')
+  const rests = t.mock.method(pacer, 'waitForNextSlice')
   const hours = 5
   await RunPlan.build(grouped, clock.wallMs() + hours * 3_600_000, { sources: plainSources, pacer })
   assert.equal(rests.mock.callCount(), hours + 1)

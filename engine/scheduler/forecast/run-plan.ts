@@ -4,7 +4,7 @@
 // policies are ignored, so a run that will be skipped still counts.
 
 import type { Evaluator } from '#engine/schedule/index'
-import { compiledOf, type TimeSources } from '../schedules/schedule-times.ts'
+import { compileScheduleTimes, type TimeSources } from '../schedules/schedule-times.ts'
 import { type Pacer, workCosts } from './pacer.ts'
 import { type GroupedSchedules, type ScheduleGroup, sourceIdsMax } from './schedule-groups.ts'
 import type { Span } from '#engine/kernel/time-span'
@@ -69,9 +69,9 @@ export class RunPlan {
     const share = Math.max(timesPerGroupMin, Math.floor(timesMax / grouped.groups.length))
     const bounds = { untilMs, timesMax: Math.min(share, timesPerGroupMax) }
     for (const group of grouped.groups) {
-      if (plan.#spend(workCosts.compilation)) await pacer.rest()
-      const evaluator = pacer.timed(workCosts.compilation, () => tryCompile(group, sources))
-      const timed = evaluator && (await plan.#timesOf(group, evaluator, bounds))
+      if (plan.#spend(workCosts.compilation)) await pacer.waitForNextSlice()
+      const evaluator = pacer.runTimed(workCosts.compilation, () => tryCompile(group, sources))
+      const timed = evaluator && (await plan.#computeTimes(group, evaluator, bounds))
       if (timed?.periodMs !== Infinity) plan.approximateCount += memberCount(group)
       if (timed !== undefined) await plan.#add(timed, untilMs)
     }
@@ -79,12 +79,13 @@ export class RunPlan {
   }
 
   /** Returns the sources of the runs that fall due in the span, in no particular order. */
-  async sourcesIn(span: Span, isWanted: (queue: string) => boolean): Promise<RunSource[]> {
+  async findSources(span: Span, isWanted: (queue: string) => boolean): Promise<RunSource[]> {
     const sources: RunSource[] = []
     for (const timed of this.#groups) {
       const { queue, times, stored, byOffset } = timed.group
       if (!isWanted(queue)) continue
-      if (this.#pacer.spend(byOffset.size * workCosts.addition * 4)) await this.#pacer.rest()
+      if (this.#pacer.spend(byOffset.size * workCosts.addition * 4))
+        await this.#pacer.waitForNextSlice()
       const timeZone = stored.message.spec?.timeZone || 'UTC'
       const named = { queue, times, timeZone, jitterMs: stored.jitter.maxMs }
       for (const [offsetMs, { count: scheduleCount, ids: scheduleIds }] of byOffset) {
@@ -94,21 +95,21 @@ export class RunPlan {
         if (count > 0) sources.push({ ...named, count, scheduleCount, scheduleIds, firstMs })
       }
     }
-    return mergedSources(sources)
+    return mergeSources(sources)
   }
 
-  async #timesOf(
+  async #computeTimes(
     group: ScheduleGroup,
     evaluator: Evaluator,
     { untilMs, timesMax }: { readonly untilMs: number; readonly timesMax: number },
   ): Promise<TimedGroup> {
     const timesMs: number[] = []
     const next = (afterMs: number): number =>
-      this.#pacer.timed(workCosts.nextTime, () => timeAfter(evaluator, afterMs))
+      this.#pacer.runTimed(workCosts.nextTime, () => computeNextTime(evaluator, afterMs))
     let atMs = group.nextMs > group.afterMs ? group.nextMs : next(group.afterMs)
     while (atMs < untilMs && timesMs.length < group.runsMax) {
       if (timesMs.length === timesMax) return { group, timesMs, periodMs: atMs - (timesMs[0] ?? 0) }
-      if (this.#spend(workCosts.nextTime)) await this.#pacer.rest()
+      if (this.#spend(workCosts.nextTime)) await this.#pacer.waitForNextSlice()
       timesMs.push(atMs)
       atMs = next(atMs)
     }
@@ -120,7 +121,7 @@ export class RunPlan {
     const runCount = countBefore(timed, untilMs)
     if (runCount > 0) this.#groups.push(timed)
     for (let run = 0; run < runCount; run += 1) {
-      if (this.#spend(byOffset.size * workCosts.addition)) await this.#pacer.rest()
+      if (this.#spend(byOffset.size * workCosts.addition)) await this.#pacer.waitForNextSlice()
       const atMs = timeAt(timed, run)
       for (const [offsetMs, { count }] of byOffset) this.counts.add(queue, atMs + offsetMs, count)
     }
@@ -133,7 +134,7 @@ export class RunPlan {
 }
 
 /** Adds up the sources that have the same queue, times and jitter. */
-export function mergedSources(sources: readonly RunSource[]): RunSource[] {
+export function mergeSources(sources: readonly RunSource[]): RunSource[] {
   const merged = new Map<string, RunSource>()
   for (const source of sources) {
     const name = `${source.queue}\n${source.times}\n${source.timeZone}\n${source.jitterMs}`
@@ -157,7 +158,7 @@ export function mergedSources(sources: readonly RunSource[]): RunSource[] {
  */
 function tryCompile({ key, stored }: ScheduleGroup, sources: TimeSources): Evaluator | undefined {
   try {
-    return compiledOf(key, stored, sources).evaluator
+    return compileScheduleTimes(key, stored, sources).evaluator
   } catch {
     return undefined
   }
@@ -167,7 +168,7 @@ function tryCompile({ key, stored }: ScheduleGroup, sources: TimeSources): Evalu
  * Returns the next time after `afterMs`, or Infinity. For an interval that counts from the end of
  * the previous run, it assumes that runs take no time.
  */
-function timeAfter(evaluator: Evaluator, afterMs: number): number {
+function computeNextTime(evaluator: Evaluator, afterMs: number): number {
   const afterEndMs = evaluator.followsRuns ? evaluator.nextAfterEnd(afterMs, afterMs) : undefined
   return Math.min(evaluator.next(afterMs) ?? Infinity, afterEndMs ?? Infinity)
 }

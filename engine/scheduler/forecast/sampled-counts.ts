@@ -32,7 +32,7 @@ export class SampledCounts {
   }
 
   /** Registers the queues whose tasks will be added. They must be sorted with the largest last. */
-  expect(queues: readonly string[]): void {
+  registerQueues(queues: readonly string[]): void {
     for (const queue of queues) this.#largest.set(keyPrefix(namespaceOf(queue)), queue)
   }
 
@@ -63,7 +63,7 @@ export class SampledCounts {
    * their samples.
    */
   read(namespace: string, span: Span): QueueSlots[] {
-    const { bySlot, overall } = this.#samplesOf(namespace, span)
+    const { bySlot, overall } = this.#collectSamples(namespace, span)
     if (overall.size === 0) overall.set(this.#largest.get(namespace) ?? namespace, 1)
     const { slots, counts } = this.#sums.read(namespace, span)
     const sums = slots.map((slot, at) => ({ slot, count: counts[at] ?? 0 }))
@@ -83,7 +83,7 @@ export class SampledCounts {
     return [...splits.values()].filter((one) => one.slots.length > 0)
   }
 
-  #samplesOf(namespace: string, span: Span): { bySlot: Map<number, Shares>; overall: Shares } {
+  #collectSamples(namespace: string, span: Span): { bySlot: Map<number, Shares>; overall: Shares } {
     const bySlot = new Map<number, Shares>()
     const overall: Shares = new Map()
     for (const queue of this.#sample.queues().filter((name) => name.startsWith(namespace))) {

@@ -84,16 +84,16 @@ export async function groupSchedules(
   const range = keys.scheduleRange(shard, { prefix: namespace === '' ? '' : keyPrefix(namespace) })
   for await (const page of store.scan(range)) {
     for (const row of page) {
-      if (pacer.spend(workCosts.schedule)) await pacer.rest()
+      if (pacer.spend(workCosts.schedule)) await pacer.waitForNextSlice()
       found.scheduleCount += 1
       const record = decodeRecord(row.value)
-      const stored = timesOf(record, decoded)
+      const stored = decodeTimes(record, decoded)
       const isNamed = ids.size === 0 || ids.has(idOf(record.key))
-      const changed = whatIf && isNamed ? tryChange(record, stored, whatIf) : undefined
+      const changed = whatIf && isNamed ? applyWhatIf(record, stored, whatIf) : undefined
       if (changed !== undefined && (found.changedCount += 1) <= changedIdsMax) {
         found.changedIds.push(idOf(record.key))
       }
-      join(groups, record, changed ?? stored, nowMs)
+      addToGroup(groups, record, changed ?? stored, nowMs)
     }
   }
   return { ...found, groups: [...groups.values()] }
@@ -103,17 +103,20 @@ export async function groupSchedules(
  * Decodes a schedule's times, with `decoded` as a cache. The returned `message` may come from
  * another schedule with the same times, so only its `spec` may be used.
  */
-function timesOf({ spec }: ScheduleRecord, decoded: Map<string, StoredSchedule>): StoredSchedule {
+function decodeTimes(
+  { spec }: ScheduleRecord,
+  decoded: Map<string, StoredSchedule>,
+): StoredSchedule {
   const { times, anchorMs, jitter } = splitSchedule(spec)
   const stored = decoded.get(times) ?? decodeSchedule(spec)
   if (decoded.size < decodedMax) decoded.set(times, stored)
   return { ...stored, anchorMs, jitter }
 }
 
-const textOf = memoized((spec: Spec) => JSON.stringify(spec))
+const serializeSpec = memoized((spec: Spec) => JSON.stringify(spec))
 
 /** Returns the schedule with the what-if applied, or undefined if the filters do not match it. */
-function tryChange(
+function applyWhatIf(
   { template }: ScheduleRecord,
   stored: StoredSchedule,
   { times, queue, timeZone = '', currentJitterMs, cron, jitterMs }: WhatIf,
@@ -121,7 +124,7 @@ function tryChange(
   const { spec } = stored.message
   if (spec === null || (cron !== '' && spec.cron.length === 0)) return undefined
   if (queue !== '' && queue !== template.queue) return undefined
-  if (times !== '' && times !== timesText(spec)) return undefined
+  if (times !== '' && times !== formatTimes(spec)) return undefined
   if (timeZone !== '' && timeZone !== (spec.timeZone || 'UTC')) return undefined
   if (currentJitterMs !== undefined && currentJitterMs !== stored.jitter.maxMs) return undefined
   return {
@@ -131,7 +134,7 @@ function tryChange(
   }
 }
 
-function join(
+function addToGroup(
   groups: Map<string, ScheduleGroup>,
   record: ScheduleRecord,
   stored: StoredSchedule,
@@ -149,12 +152,13 @@ function join(
     nextMs: policy.followsRuns ? nextNominalMs : 0,
   }
   const name =
-    JSON.stringify([own, stored.jitter.maxMs, hiddenInputs(key, stored, spec)]) + textOf(spec)
+    JSON.stringify([own, stored.jitter.maxMs, collectExtraInputs(key, stored, spec)]) +
+    serializeSpec(spec)
   const group = groups.get(name) ?? {
     ...own,
     key,
     stored,
-    times: timesText(spec),
+    times: formatTimes(spec),
     byOffset: new Map(),
   }
   groups.set(name, group)
@@ -167,7 +171,11 @@ function join(
 }
 
 /** Returns the inputs besides the spec that affect the times, such as the key for a cron `H`. */
-function hiddenInputs(key: string, { anchorMs, localDays }: StoredSchedule, spec: Spec): unknown {
+function collectExtraInputs(
+  key: string,
+  { anchorMs, localDays }: StoredSchedule,
+  spec: Spec,
+): unknown {
   const isHashed = [...spec.cron, ...spec.excludeCron].some((text) => /(?:^|[\s,])H/i.test(text))
   const isAnchored =
     spec.rrules.length > 0 ||
@@ -181,7 +189,7 @@ function hiddenInputs(key: string, { anchorMs, localDays }: StoredSchedule, spec
 }
 
 /** Formats a schedule's times as the text that users see and that a what-if filters by. */
-function timesText({ cron, intervals, rrules, times }: Spec): string {
+function formatTimes({ cron, intervals, rrules, times }: Spec): string {
   const every = intervals.map((one) => `every ${(durationMs(one.every) ?? 0) / 1_000}s`)
   return [...cron, ...every, ...rrules, ...(times.length > 0 ? ['listed times'] : [])].join('; ')
 }

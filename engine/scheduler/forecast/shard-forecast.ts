@@ -14,7 +14,7 @@ import type { LimitView } from '../limits/limit-view.ts'
 import { plainSources, type TimeSources } from '../schedules/schedule-times.ts'
 import { hasBlockedTasks } from './due-rows.ts'
 import { pacerOf } from './pacer.ts'
-import { busyQueues } from './queue-plan.ts'
+import { findBusyQueues } from './queue-plan.ts'
 import { RunPlan, type RunSource } from './run-plan.ts'
 import { type GroupQuery, groupSchedules } from './schedule-groups.ts'
 import type { Span } from '#engine/kernel/time-span'
@@ -136,7 +136,7 @@ export class ShardForecaster {
       isSlowStart,
     })
     replica.listen({
-      flushed: (changes) => this.#flushed(changes),
+      flushed: (changes) => this.#onFlush(changes),
       applied: (_entry, summary) => this.#meter.note(summary),
     })
   }
@@ -144,25 +144,25 @@ export class ShardForecaster {
   async answer(query: ForecastQuery): Promise<ShardForecast> {
     const { replica, store, clock } = this.#options
     this.#askedMs = clock.monotonicMs()
-    await replica.written()
+    await replica.waitUntilFlushed()
     if (this.#tasks?.isValid !== true || this.#isRecountDue(this.#tasks, query)) {
       this.#tasks = new TaskHistogram({ replica, store, pacer: pacerOf(replica.background) })
       this.#countedFromMs = query.fromMs
     }
     const tasks = this.#tasks
-    const cached = this.#planFor(query)
+    const cached = this.#getOrBuildPlan(query)
     // A query with a `focus` returns no task counts, so it does not wait for them.
     const counting = query.focus === undefined ? tasks.extend(query) : undefined
-    await atMost(clock, Promise.all([counting, cached.building]))
+    await awaitWithTimeLimit(clock, Promise.all([counting, cached.building]))
     const { plan, span } = cached.built ?? {}
     const isWanted = (queue: string): boolean => matches(query, queue)
-    const sources = (await plan?.sourcesIn(query.focus ?? query, isWanted)) ?? []
+    const sources = (await plan?.findSources(query.focus ?? query, isWanted)) ?? []
     const taskSlots = await this.#readTasks(tasks, query)
     const runSlots = await this.#read(plan?.counts, query)
     const isWhole = taskSlots.isWhole && runSlots.isWhole
     const plannedUntilMs = Math.min(span?.untilMs ?? 0, plan?.counts.limitMs ?? 0)
     const nowMs = clock.wallMs()
-    const queues = this.#meter.ofQueues(nowMs).filter(({ queue }) => isWanted(queue))
+    const queues = this.#meter.getQueueThroughputs(nowMs).filter(({ queue }) => isWanted(queue))
     return {
       taskSlots: taskSlots.found,
       sampledQueues: taskSlots.sampledQueues,
@@ -175,16 +175,16 @@ export class ShardForecaster {
       changedIds: plan?.schedules.changedIds ?? [],
       changedCount: plan?.schedules.changedCount ?? 0,
       narrowsWhatIf: true,
-      ...this.#meter.ofShard(nowMs),
+      ...this.#meter.getShardThroughput(nowMs),
       queues,
       nodeId: this.#options.nodeId ?? 0,
-      hostRates: this.#hostRatesOf(queues),
+      hostRates: this.#collectHostRates(queues),
     }
   }
 
   #hasBlockedTasks(query: ForecastQuery): Promise<boolean> {
     const { replica, store } = this.#options
-    const queues = busyQueues(replica.durable.shard.counts ?? []).map(({ name }) => name)
+    const queues = findBusyQueues(replica.durable.shard.counts ?? []).map(({ name }) => name)
     const namespaces = new Set(queues.filter((name) => matches(query, name)).map(namespaceOf))
     return hasBlockedTasks(
       { view: store, group: replica.group, pacer: pacerOf(replica.background) },
@@ -192,7 +192,7 @@ export class ShardForecaster {
     )
   }
 
-  #hostRatesOf(queues: readonly QueueThroughput[]): [string, number][] {
+  #collectHostRates(queues: readonly QueueThroughput[]): [string, number][] {
     const names = new Set(queues.flatMap(({ hosts = [] }) => hosts.map(([host]) => host)))
     return [...names].flatMap((host) => {
       const rate = this.#options.hostRateOf?.(host)
@@ -200,7 +200,7 @@ export class ShardForecaster {
     })
   }
 
-  #flushed(changes: readonly RecordChange[]): void {
+  #onFlush(changes: readonly RecordChange[]): void {
     if (this.#options.clock.monotonicMs() - this.#askedMs > shardForecastLimits.unaskedMaxMs) {
       this.#tasks = undefined
       this.#plans.clear()
@@ -221,7 +221,7 @@ export class ShardForecaster {
    * Returns the query's cache entry, and starts a build unless its plan is fresh. The old plan is
    * used until the build is done.
    */
-  #planFor(query: ForecastQuery): CachedPlan {
+  #getOrBuildPlan(query: ForecastQuery): CachedPlan {
     const name = JSON.stringify([query.namespace, query.whatIf])
     const cached = this.#plans.get(name) ?? {}
     setBounded(this.#plans, name, cached, shardForecastLimits.plansMax)
@@ -300,7 +300,7 @@ function matches({ namespace, queue }: ForecastQuery, name: string): boolean {
 }
 
 /** Waits for `work`, but not longer than `waitMs`. If it fails later, the next call finds out. */
-function atMost(clock: Clock, work: Promise<unknown>): Promise<unknown> {
+function awaitWithTimeLimit(clock: Clock, work: Promise<unknown>): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const timer = clock.after(shardForecastLimits.waitMs, () => resolve(undefined))
     void work.then(resolve, reject).finally(() => timer.cancel())

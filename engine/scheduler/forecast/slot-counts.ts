@@ -47,7 +47,7 @@ export class SlotCounts {
   add(queue: string, atMs: number, count: number): void {
     if (atMs >= this.#limitMs) return
     const hour = Math.floor(atMs / pageMs)
-    const page = this.#pageOf(queue, hour)
+    const page = this.#getOrCreatePage(queue, hour)
     const slot = Math.floor((atMs - hour * pageMs) / slotMs)
     const before = page.counts[slot] ?? 0
     page.counts[slot] = before + count
@@ -79,7 +79,7 @@ export class SlotCounts {
     return found
   }
 
-  #pageOf(queue: string, hour: number): Page {
+  #getOrCreatePage(queue: string, hour: number): Page {
     if (this.#last?.hour !== hour || this.#last.queue !== queue) {
       this.#last = this.#queues.get(queue)?.get(hour) ?? this.#newPage(queue, hour)
     }

@@ -59,13 +59,13 @@ test('FORECAST-1: the histogram equals the waiting tasks, however scans and flus
       for (const [at, { type, key, queue, afterMs, next }] of all.entries()) {
         const definition = { ...anyDefinition, queue, fireAtMs: fromMs + afterMs }
         await apply(shard, [{ type, key, definition, ...guards }])
-        if (next === 'settle') await Promise.all([...pending, replica.written()])
+        if (next === 'settle') await Promise.all([...pending, replica.waitUntilFlushed()])
         if (next === 'flush') pending.push(replica.flush())
         if (next === 'scan')
           pending.push(histogram.extend({ fromMs, untilMs: fromMs + at * pageMs }))
       }
       const span = { fromMs, untilMs: fromMs + 3 * dayMs }
-      await Promise.all([...pending, histogram.extend(span), replica.written()])
+      await Promise.all([...pending, histogram.extend(span), replica.waitUntilFlushed()])
       const { counts: exact, sampled } = histogram
       const isGuess = limits.sampleEvery > 1 && sampled.namespaces().length > 0
       const nameOf = (queue: string): string => (isGuess ? queue.charAt(0) : queue)
@@ -113,7 +113,7 @@ async function filledShard(t: TestContext, taskCount: number, place: Placed) {
       Array.from({ length: 500 }, (_, at) => create(first + at)),
     )
   }
-  await shard.replica.written()
+  await shard.replica.waitUntilFlushed()
   const all = { namespace: '', queue: '', whatIf: undefined, focus: undefined }
   const span = { fromMs, untilMs: fromMs + dayMs }
   const forecast = async () => {

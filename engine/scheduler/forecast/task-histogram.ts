@@ -19,18 +19,18 @@ import {
 import type { ReadView, StateStore } from '#storage'
 import {
   type DueTask,
-  hasAtMost,
-  membersOf,
-  queueInRecord,
-  type Reading,
+  hasAtMostTimers,
+  readQueueMembers,
+  readTaskQueue,
+  type ScanContext,
   visitDueTasks,
 } from './due-rows.ts'
 import type { Pacer } from './pacer.ts'
 import {
-  busyQueues,
+  findBusyQueues,
   type CountLimits,
   countLimits,
-  mixedQueues,
+  findAmbiguousQueues,
   planQueues,
   type QueuePlan,
   waitingStates,
@@ -103,7 +103,7 @@ export class TaskHistogram {
 
   /** Counts up to the end of the span. The scan continues even if the caller stops waiting. */
   async extend({ untilMs }: Span): Promise<void> {
-    this.#wantedUntilMs = Math.max(this.#wantedUntilMs, hourAfter(untilMs))
+    this.#wantedUntilMs = Math.max(this.#wantedUntilMs, startOfNextHour(untilMs))
     if (this.#scannedUntilMs >= untilMs) return
     this.#counting ??= this.#count().finally(() => (this.#counting = undefined))
     await this.#counting
@@ -130,7 +130,7 @@ export class TaskHistogram {
 
   #correct({ key, number, dueMs }: DueTask, queueId: string, by: number): void {
     if (dueMs >= this.#boundMs) return
-    const [namespace, queue] = this.#namer.of(key, queueId)
+    const [namespace, queue] = this.#namer.buildNames(key, queueId)
     if (!this.#isInSampledSpan(number, dueMs, queue)) this.counts.add(queue, dueMs, by)
     else this.sampled.add(namespace, this.sampled.isSampled(number) ? queue : undefined, dueMs, by)
   }
@@ -146,7 +146,7 @@ export class TaskHistogram {
     try {
       while (this.isValid && this.#scannedUntilMs < this.#wantedUntilMs) {
         const span = { fromMs: this.#scannedUntilMs, untilMs: this.#wantedUntilMs }
-        await this.#options.pacer.exclusively(() => this.#countSpan(span))
+        await this.#options.pacer.runExclusively(() => this.#countSpan(span))
       }
     } catch (error) {
       this.#hasFailed = true
@@ -157,7 +157,7 @@ export class TaskHistogram {
   async #countSpan(span: Span): Promise<void> {
     const { replica, store, pacer } = this.#options
     const { group } = replica
-    const isFew = await this.#isFew(span)
+    const isFew = await this.#canReadAllRecords(span)
     let cut: { view: ReadView; plan: QueuePlan } | undefined
     // Open the view and move the bound while no flush is in progress. Each change is then either in
     // the view or corrected by `flushed`, never both.
@@ -178,26 +178,26 @@ export class TaskHistogram {
   }
 
   /** Whether reading the record of every task in the span is cheap. */
-  async #isFew(span: Span): Promise<boolean> {
+  async #canReadAllRecords(span: Span): Promise<boolean> {
     const { replica, store, pacer } = this.#options
     const { recordsMax } = this.#limits
-    const busy = busyQueues(replica.durable.shard.counts ?? [])
+    const busy = findBusyQueues(replica.durable.shard.counts ?? [])
     if (busy.reduce((sum, queue) => sum + queue.waitingCount, 0) <= recordsMax) return true
-    if (mixedQueues(planQueues(busy, 0)).length === 0) return false
-    return await hasAtMost({ view: store, group: replica.group, pacer }, span, recordsMax)
+    if (findAmbiguousQueues(planQueues(busy, 0)).length === 0) return false
+    return await hasAtMostTimers({ view: store, group: replica.group, pacer }, span, recordsMax)
   }
 
   #plan(span: Span, { counts = [], nextNumber }: ShardMeta, isFew: boolean): QueuePlan {
-    const plan = planQueues(busyQueues(counts), isFew ? 0 : this.#limits.listedMax)
-    const mixed = isFew ? [] : mixedQueues(plan)
+    const plan = planQueues(findBusyQueues(counts), isFew ? 0 : this.#limits.listedMax)
+    const mixed = isFew ? [] : findAmbiguousQueues(plan)
     if (mixed.length === 0) return plan
-    this.sampled.expect(mixed)
+    this.sampled.registerQueues(mixed)
     this.#sampledSpans.push({ ...span, queues: new Set(mixed), untilNumber: nextNumber })
     return plan
   }
 
-  async #scan(reading: Reading, span: Span, { listed, others }: QueuePlan): Promise<void> {
-    const members = await membersOf(reading, listed)
+  async #scan(reading: ScanContext, span: Span, { listed, others }: QueuePlan): Promise<void> {
+    const members = await readQueueMembers(reading, listed)
     const isSampling = this.#sampledSpans.at(-1)?.fromMs === span.fromMs
     let namespace = '/'
     let candidates: readonly string[] = []
@@ -208,14 +208,14 @@ export class TaskHistogram {
       }
       const known = members.get(number) ?? (candidates.length === 1 ? candidates[0] : undefined)
       if (known !== undefined) this.counts.add(known, dueMs, 1)
-      else if (!isSampling) this.counts.add(namespace + queueInRecord(reading, key), dueMs, 1)
+      else if (!isSampling) this.counts.add(namespace + readTaskQueue(reading, key), dueMs, 1)
       else if (!this.sampled.isSampled(number)) this.sampled.add(namespace, undefined, dueMs, 1)
-      else this.sampled.add(namespace, namespace + queueInRecord(reading, key), dueMs, 1)
+      else this.sampled.add(namespace, namespace + readTaskQueue(reading, key), dueMs, 1)
     }
     await visitDueTasks(reading, span, count, () => this.isValid)
   }
 }
 
-function hourAfter(atMs: number): number {
+function startOfNextHour(atMs: number): number {
   return (Math.floor(atMs / pageMs) + 1) * pageMs
 }

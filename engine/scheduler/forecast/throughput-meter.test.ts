@@ -6,7 +6,7 @@ import test from 'node:test'
 import { EntrySummary } from '#engine/shard/entry-summary'
 import { attempted, started } from '#engine/shard/testing/sample-measurements'
 import type { AttemptOutcome } from '#machine'
-import { meterLimits, rateOf, ThroughputMeter } from './throughput-meter.ts'
+import { meterLimits, computeDrainRate, ThroughputMeter } from './throughput-meter.ts'
 
 const free = { isLimited: () => false, isSlowStart: () => false }
 const definition = { spec: new Uint8Array() }
@@ -45,8 +45,11 @@ function start(meter: ThroughputMeter, of: Starts): void {
 }
 
 function ratesOf(meter: ThroughputMeter, nowMs = 0): (number | undefined)[] {
-  const drains = [meter.ofShard(nowMs).drain, ...meter.ofQueues(nowMs).map(({ drain }) => drain)]
-  return drains.map((drain) => drain && Math.round(rateOf(drain)))
+  const drains = [
+    meter.getShardThroughput(nowMs).drain,
+    ...meter.getQueueThroughputs(nowMs).map(({ drain }) => drain),
+  ]
+  return drains.map((drain) => drain && Math.round(computeDrainRate(drain)))
 }
 
 test('only a backlog is a measurement, and the pause before it does not count', () => {
@@ -71,7 +74,7 @@ test('the probes of an open circuit measure nothing, and do not slow what follow
   const late = { queue: 'q', dueMs: 0 }
   start(meter, { ...late, fromMs: 4_000, count: 150, rate: 0.25, outcome: 'FAILED_RETRYABLE' })
   assert.deepEqual(ratesOf(meter), [undefined, undefined])
-  assert.equal(meter.ofQueues(0)[0]?.attemptMs, undefined)
+  assert.equal(meter.getQueueThroughputs(0)[0]?.attemptMs, undefined)
   start(meter, { ...late, fromMs: 604_000, count: 1_000, rate: 200, outcome: 'SUCCEEDED' })
   assert.deepEqual(ratesOf(meter), [200, 200])
 })
@@ -84,8 +87,8 @@ test('a standstill within a backlog is left out, but a slow and steady pace is m
   }
   assert.deepEqual(ratesOf(meter), [100, 100])
   start(meter, { queue: 'q', fromMs: 100_000, count: 100, rate: 0.2, dueMs: 0 })
-  const drain = meter.ofQueues(0)[0]?.drain
-  assert.equal(drain && rateOf(drain), 0.2)
+  const drain = meter.getQueueThroughputs(0)[0]?.drain
+  assert.equal(drain && computeDrainRate(drain), 0.2)
 })
 
 test('the slow start after a pause of the cluster measures nothing', () => {
@@ -105,7 +108,7 @@ test('batches count with all their tasks, and the mix of hosts follows the recen
     meter.note(new EntrySummary(atMs, batch.flat()))
   }
   assert.deepEqual(ratesOf(meter), [1_000, 1_000])
-  const { attemptMs, hosts = [] } = meter.ofQueues(0)[0] ?? {}
+  const { attemptMs, hosts = [] } = meter.getQueueThroughputs(0)[0] ?? {}
   assert.equal(attemptMs, 20)
   assert.deepEqual(
     hosts.map(([host]) => host),

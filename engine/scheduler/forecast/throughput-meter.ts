@@ -95,12 +95,12 @@ class DrainMeter {
     this.#isInterrupted = true
   }
 
-  startedLate(atMs: number, attemptMs: number, count: number): void {
+  recordLateStarts(atMs: number, attemptMs: number, count: number): void {
     const { gapMaxMs, stallMinMs, stallFactor, busyMinMs } = meterLimits
     const gapMs = Math.max(0, atMs - this.#lateStartMs)
     this.#lateStartMs = atMs
     if (this.#current === undefined || gapMs > gapMaxMs) {
-      this.fastest = faster([this.fastest, this.latest], atMs)
+      this.fastest = findFastestDrain([this.fastest, this.latest], atMs)
       this.#current = { fromMs: atMs, startCount: 0, busyMs: 0 }
       this.#isCounting = false
       this.#lastGapMs = 0
@@ -120,7 +120,7 @@ class DrainMeter {
     if (this.#bursts.length > 0) this.#bursts = []
   }
 
-  succeeded(atMs: number, { count, durationMaxMs }: AttemptGroup): void {
+  recordSuccesses(atMs: number, { count, durationMaxMs }: AttemptGroup): void {
     const fromMs = atMs - durationMaxMs
     if (fromMs <= this.#drainedMs) return
     const minute = Math.floor(atMs / minuteMs)
@@ -180,15 +180,18 @@ export class ThroughputMeter {
    * Returns the shard's throughput. It uses the fastest drain, because a slow one may have been
    * limited by the receiver and not by the cluster.
    */
-  ofShard(nowMs: number): Required<Throughput> {
+  getShardThroughput(nowMs: number): Required<Throughput> {
     const shard = this.#shard
-    return { drain: faster([shard.fastest, shard.latest], nowMs), bursts: shard.burstsAt(nowMs) }
+    return {
+      drain: findFastestDrain([shard.fastest, shard.latest], nowMs),
+      bursts: shard.burstsAt(nowMs),
+    }
   }
 
-  ofQueues(nowMs: number): QueueThroughput[] {
+  getQueueThroughputs(nowMs: number): QueueThroughput[] {
     return [...this.#queues].map(([queue, { meter, mix, attemptCount, attemptMs }]) => ({
       queue,
-      drain: faster([meter.latest], nowMs),
+      drain: findFastestDrain([meter.latest], nowMs),
       bursts: meter.burstsAt(nowMs),
       attemptMs: attemptCount === 0 ? undefined : attemptMs,
       hosts: mix.counts(),
@@ -206,8 +209,8 @@ export class ThroughputMeter {
     for (const group of successes) {
       count += group.count
       sumMs += group.durationSumMs
-      queue.meter.succeeded(atMs, group)
-      this.#shard.succeeded(atMs, group)
+      queue.meter.recordSuccesses(atMs, group)
+      this.#shard.recordSuccesses(atMs, group)
     }
     queue.attemptCount = Math.min(queue.attemptCount, meterLimits.attemptsAveraged) + count
     queue.attemptMs += (sumMs - count * queue.attemptMs) / queue.attemptCount
@@ -221,10 +224,10 @@ export class ThroughputMeter {
         queue.meter.interrupt()
         this.#shard.interrupt()
       } else if (!queue.isFailing) {
-        queue.meter.startedLate(atMs, queue.attemptMs, count)
+        queue.meter.recordLateStarts(atMs, queue.attemptMs, count)
         // A backlog caused by a configured limit says nothing about the cluster's capacity.
         isLimited ??= this.#conditions.isLimited(name)
-        if (!isLimited) this.#shard.startedLate(atMs, queue.attemptMs, count)
+        if (!isLimited) this.#shard.recordLateStarts(atMs, queue.attemptMs, count)
       }
     }
   }
@@ -243,7 +246,7 @@ export class ThroughputMeter {
 }
 
 /** Returns the drain's rate in starts per second. */
-export function rateOf({ startCount, busyMs }: Drain): number {
+export function computeDrainRate({ startCount, busyMs }: Drain): number {
   return (startCount * 1_000) / busyMs
 }
 
@@ -252,9 +255,12 @@ function isKept(endedMs: number, nowMs: number): boolean {
 }
 
 /** Returns the fastest of the drains that have not expired. */
-function faster(drains: readonly (Drain | undefined)[], nowMs: number): Drain | undefined {
+function findFastestDrain(
+  drains: readonly (Drain | undefined)[],
+  nowMs: number,
+): Drain | undefined {
   return drains
     .filter((drain) => drain !== undefined)
     .filter(({ fromMs, busyMs }) => isKept(fromMs + busyMs, nowMs))
-    .toSorted((a, b) => rateOf(b) - rateOf(a))[0]
+    .toSorted((a, b) => computeDrainRate(b) - computeDrainRate(a))[0]
 }

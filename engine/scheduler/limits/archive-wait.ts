@@ -15,7 +15,7 @@ import type { StartCondition } from './start-conditions.ts'
 export const archiveWaitMsMax = 10_000
 /** Tasks that were changed within the same time slot of this length share a wait list. */
 const slotMs = 250
-const lookAgainMs = 50
+const recheckMs = 50
 
 export interface ShardArchive {
   /** Whether `backup.continuous` is set. */
@@ -61,7 +61,7 @@ export class ArchiveWait implements StartCondition {
 
   waitListFor(task: TaskRecord, asOfMs: number): string | undefined {
     const { archive, appliedIndex } = this.options
-    if (!mayBeAhead(task) || !archive.isOn()) return undefined
+    if (!mayRunAheadOfArchive(task) || !archive.isOn()) return undefined
     const untilMs = task.updatedAtMs - (task.updatedAtMs % slotMs) + archiveWaitMsMax
     // A change dated far in the future was stamped by a leader with a wrong clock, so do not wait
     // for it.
@@ -80,7 +80,7 @@ export class ArchiveWait implements StartCondition {
     const { archive, wakeIn } = this.options
     const slot = this.slots.get(waitList)
     if (slot === undefined || !archive.isOn() || archive.demand(slot.index)) return Infinity
-    wakeIn(lookAgainMs)
+    wakeIn(recheckMs)
     return 0
   }
 }
@@ -90,7 +90,7 @@ export class ArchiveWait implements StartCondition {
  * an edited task, and to a manual run for a future occurrence, which a restored schedule would run
  * again.
  */
-function mayBeAhead({ definition, version, origin, createdAtMs }: TaskRecord): boolean {
+function mayRunAheadOfArchive({ definition, version, origin, createdAtMs }: TaskRecord): boolean {
   if (definition.guarantee !== 'AT_MOST_ONCE') return false
   return version > 1 || (origin?.run?.source === 'MANUAL' && origin.nominalMs > createdAtMs)
 }

@@ -6,19 +6,19 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { RaftGroupId } from '#base/brand'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import {
-  LimitPlay,
+  LimitSimulation,
   type LimitWorld,
-  oneScope,
-  playScopes,
-  taskOfKey,
+  createSingleLimitView,
+  simulatedScopes,
+  createTaskWithKey,
   tryStart,
 } from '../testing/limit-simulation.ts'
 import { GrantLimits } from './grant-limits.ts'
 import { allowanceLimits, RateLimiterHome } from './rate-limiter.ts'
 
-const { queue: place } = playScopes
+const { queue: place } = simulatedScopes
 const home = 1 as RaftGroupId
 
 const free = Number.POSITIVE_INFINITY
@@ -38,10 +38,10 @@ test('what is in flight stays within the concurrency, and all of it runs (B2-B4)
   ): Promise<void> => {
     const limit = { ratePerSecond: free, burst: 1, concurrentMax, slowStartMs: 0 }
     const runMs = 15_000 + (world.tasks / concurrentMax) * 1_500
-    const play = new LimitPlay({ ...world, view: oneScope(limit), runMs })
+    const play = new LimitSimulation({ ...world, view: createSingleLimitView(limit), runMs })
     await play.run()
     assert.ok(play.peak <= concurrentMax, `${play.peak} in flight`)
-    if (world.lost <= 50) assert.equal(play.left(), 0, 'all were started')
+    if (world.lost <= 50) assert.equal(play.countWaiting(), 0, 'all were started')
   }
   await fc.assert(fc.asyncProperty(worlds, fc.integer({ min: 1, max: 40 }), run), { numRuns: 60 })
 })
@@ -49,7 +49,7 @@ test('what is in flight stays within the concurrency, and all of it runs (B2-B4)
 test('a limit below the number of shards goes around them', async () => {
   const limit = { ratePerSecond: free, burst: 1, concurrentMax: 1, slowStartMs: 0 }
   const world = { shards: 4, tasks: 4_000, seed: 3, lost: 0, homeChangesAt: 0, runMs: 40_000 }
-  const play = new LimitPlay({ ...world, view: oneScope(limit) })
+  const play = new LimitSimulation({ ...world, view: createSingleLimitView(limit) })
   await play.run()
   assert.ok(Math.min(...play.startedOf) >= 15, `${play.startedOf.join(', ')} of the shards`)
 })
@@ -58,10 +58,10 @@ test('starts in any span stay within the rate and one bucket (LIMIT-1)', async (
   const run = async (world: Omit<LimitWorld, 'view' | 'runMs'>, rate: number): Promise<void> => {
     const limit = { ratePerSecond: rate, burst: 5, concurrentMax: free, slowStartMs: 0 }
     const runMs = 5_000 + (world.tasks / rate) * 2_000
-    const play = new LimitPlay({ ...world, view: oneScope(limit), runMs })
+    const play = new LimitSimulation({ ...world, view: createSingleLimitView(limit), runMs })
     await play.run()
     assertRate(play.startedMs, rate, 5)
-    if (world.lost === 0) assert.equal(play.left(), 0, 'all were started')
+    if (world.lost === 0) assert.equal(play.countWaiting(), 0, 'all were started')
   }
   const rates = fc.constantFrom(2, 10, 50, 200)
   await fc.assert(fc.asyncProperty(worlds, rates, run), { numRuns: 60 })
@@ -70,7 +70,7 @@ test('starts in any span stay within the rate and one bucket (LIMIT-1)', async (
 test('a rate is used up while there is enough to start', async () => {
   const limit = { ratePerSecond: 100, burst: 10, concurrentMax: free, slowStartMs: 0 }
   const world = { shards: 16, tasks: 5_000, seed: 1, lost: 0, homeChangesAt: 0, runMs: 20_000 }
-  const play = new LimitPlay({ ...world, view: oneScope(limit) })
+  const play = new LimitSimulation({ ...world, view: createSingleLimitView(limit) })
   await play.run()
   assert.ok(play.startedMs.length >= 1_900, `${play.startedMs.length} of 2,000`)
 })
@@ -78,7 +78,7 @@ test('a rate is used up while there is enough to start', async () => {
 test('a rate begins with a tenth and grows', async () => {
   const limit = { ratePerSecond: 100, burst: 10, concurrentMax: free, slowStartMs: 10_000 }
   const world = { shards: 4, tasks: 5_000, seed: 2, lost: 0, homeChangesAt: 0, runMs: 12_000 }
-  const play = new LimitPlay({ ...world, view: oneScope(limit) })
+  const play = new LimitSimulation({ ...world, view: createSingleLimitView(limit) })
   await play.run()
   const within = (fromMs: number, untilMs: number): number => {
     const zeroMs = play.startedMs[0] ?? 0
@@ -89,7 +89,7 @@ test('a rate begins with a tenth and grows', async () => {
 })
 
 test('another leadership of the home gives no share that the one before may have given', () => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const limit = { ratePerSecond: free, burst: 1, concurrentMax: 5, slowStartMs: 0 }
   const limiterHome = new RateLimiterHome({ limitOf: () => limit }, clock)
   const shareOf = (used: number): number | undefined =>
@@ -105,13 +105,16 @@ test('another leadership of the home gives no share that the one before may have
 })
 
 test('scopes rotate when one request cannot hold them all', async () => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const asked = new Set<string>()
   const count = allowanceLimits.scopesMax * 2 + 1
   const names = Array.from({ length: count }, (_, at) => `default/mail/${at}`)
   const limit = { ratePerSecond: 1, burst: 1, concurrentMax: free, slowStartMs: 0 }
   const limits = new GrantLimits({
-    view: { ...oneScope(limit), scopesOf: (_task, _queue, key) => [`default/mail/${key}`] },
+    view: {
+      ...createSingleLimitView(limit),
+      scopesOf: (_task, _queue, key) => [`default/mail/${key}`],
+    },
     clock,
     used: () => 0,
     waiting: () => 1,
@@ -122,7 +125,7 @@ test('scopes rotate when one request cannot hold them all', async () => {
     },
     onAllowance: () => {},
   })
-  for (let at = 0; at < count; at += 1) tryStart(limits, taskOfKey(String(at)))
+  for (let at = 0; at < count; at += 1) tryStart(limits, createTaskWithKey(String(at)))
   for (let round = 0; round < 3; round += 1) {
     limits.requestAllowances()
     await new Promise((resolve) => setImmediate(resolve))
@@ -138,20 +141,20 @@ for (const ratePerSecond of [free, 100]) {
   test(`a slot that was just freed is no rate limit, at ${ratePerSecond} a second`, async () => {
     let used = 1
     const limits = new GrantLimits({
-      view: oneScope({ ratePerSecond, burst: 10, concurrentMax: 1, slowStartMs: 0 }),
-      clock: new StandingClock(),
+      view: createSingleLimitView({ ratePerSecond, burst: 10, concurrentMax: 1, slowStartMs: 0 }),
+      clock: new FrozenClock(),
       used: () => used,
       waiting: () => 1,
       homeOf: () => home,
       request: async () => [{ tokens: 10, share: 1 }],
       onAllowance: () => {},
     })
-    limits.blockedAt(place)
+    limits.findBlockingLimit(place)
     limits.requestAllowances()
     await new Promise((resolve) => setImmediate(resolve))
-    assert.equal(limits.blockedAt(place), 'concurrency')
+    assert.equal(limits.findBlockingLimit(place), 'concurrency')
     used = 0
-    assert.equal(limits.blockedAt(place), undefined)
+    assert.equal(limits.findBlockingLimit(place), undefined)
     assert.equal(limits.waitReasonAt(place), 'concurrency')
     limits.take(Array(10).fill(place))
     limits.begin()

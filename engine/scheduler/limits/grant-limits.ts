@@ -11,7 +11,7 @@ import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hostOfTask } from '#engine/shard/task-host'
 import type { TaskRecord } from '#machine'
-import { type LimitScope, type LimitView, type ScopeLimit, scopeOfHost } from './limit-view.ts'
+import { type LimitScope, type LimitView, type ScopeLimit, toHostScope } from './limit-view.ts'
 import { type Allowance, type AllowanceDemand, allowanceLimits } from './rate-limiter.ts'
 
 /** The kind of limit that blocks a scope. */
@@ -97,7 +97,7 @@ export class GrantLimits {
   hostScopeOf(task: Pick<TaskRecord, 'key' | 'definition'>): LimitScope | undefined {
     const hosts = this.options.view.limitedHosts()
     if (hosts.size === 0) return undefined
-    const scope = scopeOfHost(hostOfTask(task))
+    const scope = toHostScope(hostOfTask(task))
     return hosts.has(scope) ? scope : undefined
   }
 
@@ -127,29 +127,30 @@ export class GrantLimits {
     const limit = this.options.view.limitOf(scope)
     if (limit === undefined) return Number.POSITIVE_INFINITY
     const { tokens, share } = this.validAllowance(scope, limit)
-    return Math.max(0, Math.min(tokens, share - this.usedAt(scope)))
+    return Math.max(0, Math.min(tokens, share - this.countInFlight(scope)))
   }
 
   /** Returns the kind of limit that blocks the scope now, if any. */
-  blockedAt(scope: LimitScope): LimitKind | undefined {
+  findBlockingLimit(scope: LimitScope): LimitKind | undefined {
     const limit = this.options.view.limitOf(scope)
     if (limit === undefined) return undefined
     const { tokens, share } = this.validAllowance(scope, limit)
-    const kind = this.usedAt(scope) >= share ? 'concurrency' : tokens < 1 ? 'rate' : undefined
+    const kind =
+      this.countInFlight(scope) >= share ? 'concurrency' : tokens < 1 ? 'rate' : undefined
     if (kind !== undefined) this.balanceOf(scope).blockedBy = kind
     return kind
   }
 
   /**
-   * Returns which limit the scope's waiting tasks are held by. Unlike `blockedAt`, it also has an
-   * answer when capacity has just become free and the tasks are not released yet.
+   * Returns which limit the scope's waiting tasks are held by. Unlike `findBlockingLimit`, it also
+   * has an answer when capacity has just become free and the tasks are not released yet.
    */
   waitReasonAt(scope: LimitScope): LimitKind {
     if (this.options.view.limitOf(scope)?.ratePerSecond === Infinity) return 'concurrency'
-    return this.blockedAt(scope) ?? this.balances.get(scope)?.blockedBy ?? 'rate'
+    return this.findBlockingLimit(scope) ?? this.balances.get(scope)?.blockedBy ?? 'rate'
   }
 
-  private usedAt(scope: LimitScope): number {
+  private countInFlight(scope: LimitScope): number {
     return this.options.used(scope) + this.balanceOf(scope).taken
   }
 
@@ -184,7 +185,7 @@ export class GrantLimits {
     let againMs = Number.POSITIVE_INFINITY
     for (const [scope, balance] of this.balances) {
       const wanted = this.options.waiting(scope)
-      const used = this.usedAt(scope)
+      const used = this.countInFlight(scope)
       if (wanted === 0 && used === 0) {
         if (nowMs >= balance.untilMs) this.balances.delete(scope)
         continue
@@ -230,7 +231,7 @@ export class GrantLimits {
       this.requesting.delete(home)
       for (const [position, answer] of answers.entries()) {
         const scope = demands[position]?.place
-        if (scope !== undefined) this.received(scope, answer, nowMs)
+        if (scope !== undefined) this.storeAllowance(scope, answer, nowMs)
       }
       this.options.onAllowance()
     }
@@ -238,7 +239,7 @@ export class GrantLimits {
     this.options.request(home, demands).then(settle, () => settle([]))
   }
 
-  private received(scope: LimitScope, answer: Allowance, requestedMs: number): void {
+  private storeAllowance(scope: LimitScope, answer: Allowance, requestedMs: number): void {
     const { tokens, share, growsForMs = 0 } = answer
     const balance = this.balanceOf(scope)
     const nowMs = this.options.clock.monotonicMs()

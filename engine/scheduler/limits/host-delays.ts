@@ -22,7 +22,7 @@ export const hostDelaysMax = 20
  * Merges the delays into one per host, with its earliest next try. The host with the most waiting
  * tasks comes first.
  */
-export function joinedDelays(delays: readonly HostDelay[]): HostDelay[] {
+export function mergeHostDelays(delays: readonly HostDelay[]): HostDelay[] {
   const byHost = new Map<string, HostDelay>()
   for (const delay of delays) {
     const known = byHost.get(delay.host)

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
-import { LimitView, scopeOfHost } from './limit-view.ts'
+import { LimitView, toHostScope } from './limit-view.ts'
 import { RateLimiterHome } from './rate-limiter.ts'
 
 const messages = {
@@ -69,7 +69,7 @@ test('hosts have limits beside those of queues; the set changes only with its me
   const store = new SoloTable()
   const view = new LimitView({ table: () => store.table })
   assert.equal(view.limitedHosts().size, 0)
-  const place = scopeOfHost('n/https://api.example:8443')
+  const place = toHostScope('n/https://api.example:8443')
   put(store, 'hostLimit', place, { limit: { maxConcurrentDispatches: 4 } })
   const hosts = view.limitedHosts()
   assert.deepEqual([...hosts], [place])
@@ -83,7 +83,7 @@ test('hosts have limits beside those of queues; the set changes only with its me
 
 test('a home issues nothing for a queue that it does not know yet (LIMIT-19)', () => {
   const store = new SoloTable()
-  const home = new RateLimiterHome(new LimitView({ table: () => store.table }), new StandingClock())
+  const home = new RateLimiterHome(new LimitView({ table: () => store.table }), new FrozenClock())
   const places = ['n/mail', 'n/mail/key', 'n/default', 'n/', 'n//host']
   const asks = places.map((place) => ({ place, wanted: 5, used: 0, share: 0 }))
   const askForShares = (): number[] => home.answer({ shard: 1, asks }).map(({ share }) => share)

@@ -109,14 +109,14 @@ export class LimitView {
     for (const { key, value } of table.list('queue')) {
       const { rateLimit, defaultKeyLimit, slowStart } = apiCodec('Queue').decode(value)
       const slowStartMs = durationMs(slowStart) ?? slowStartDefaultMs
-      const own = limitFrom(rateLimit, slowStartMs)
-      const ofKeys = limitFrom(defaultKeyLimit, slowStartMs)
+      const own = toScopeLimit(rateLimit, slowStartMs)
+      const ofKeys = toScopeLimit(defaultKeyLimit, slowStartMs)
       if (own !== undefined || ofKeys !== undefined) queues.set(key, { own, ofKeys, slowStartMs })
     }
     // A namespace's limit is kept as that of a queue with an empty name, which no real queue has.
     for (const { key, value } of table.list('namespace')) {
       const { quotas } = apiCodec('Namespace').decode(value)
-      const own = quotas === null ? undefined : limitFrom({ ...quotas, maxBurstSize: 0 }, 0)
+      const own = quotas === null ? undefined : toScopeLimit({ ...quotas, maxBurstSize: 0 }, 0)
       if (own !== undefined) queues.set(keyPrefix(key), { own, ofKeys: undefined, slowStartMs: 0 })
     }
     const keys = new Map<LimitScope, ScopeLimit | undefined>()
@@ -126,7 +126,7 @@ export class LimitView {
       if (weight > 0) weights.set(key, weight)
       if (limit === null) continue
       const queue = queues.get(key.slice(0, key.indexOf('/', key.indexOf('/') + 1)))
-      keys.set(key, limitFrom(limit, queue?.slowStartMs ?? slowStartDefaultMs))
+      keys.set(key, toScopeLimit(limit, queue?.slowStartMs ?? slowStartDefaultMs))
     }
     const hosts: LimitScope[] = []
     const settings = new Map<string, ConnectionSetting>()
@@ -137,7 +137,7 @@ export class LimitView {
         settings.set(joinKey(namespace, host), { max, isAdaptive: connections.adaptive })
       }
       if (limit === null) continue
-      keys.set(key, limitFrom(limit, 0))
+      keys.set(key, toScopeLimit(limit, 0))
       hosts.push(key)
     }
     this.connections = settings
@@ -151,7 +151,7 @@ export class LimitView {
 
 const none: readonly LimitScope[] = []
 
-function limitFrom(limit: RateLimit | null, slowStartMs: number): ScopeLimit | undefined {
+function toScopeLimit(limit: RateLimit | null, slowStartMs: number): ScopeLimit | undefined {
   if (limit === null) return undefined
   const { maxDispatchesPerSecond: rate, maxBurstSize, maxConcurrentDispatches } = limit
   if (rate <= 0 && maxConcurrentDispatches <= 0) return undefined
@@ -164,6 +164,6 @@ function limitFrom(limit: RateLimit | null, slowStartMs: number): ScopeLimit | u
 }
 
 /** Converts a circuit breaker's name, `namespace/host`, to the host's limit scope. */
-export function scopeOfHost(host: string): LimitScope {
+export function toHostScope(host: string): LimitScope {
   return host.replace('/', '//')
 }

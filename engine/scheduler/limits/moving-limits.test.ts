@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { apiCodec } from '#proto'
-import { LimitPlay, playScopes } from '../testing/limit-simulation.ts'
+import { LimitSimulation, simulatedScopes } from '../testing/limit-simulation.ts'
 import { LimitView } from './limit-view.ts'
 import { allowanceLimits, DistributedRateLimiter } from './rate-limiter.ts'
 
@@ -34,7 +34,7 @@ const records = {
 }
 
 function setLimit({ table }: SoloTable, kind: keyof typeof records, limit: Limit): void {
-  const key = playScopes[kind === 'hostLimit' ? 'host' : kind]
+  const key = simulatedScopes[kind === 'hostLimit' ? 'host' : kind]
   const expected = table.get(kind, key)?.version ?? 'absent'
   const changes = [{ kind, key, expected, value: records[kind](limit) } as const]
   assert.ok(table.apply({ changes, requestHash: 0, atMs: 1 }).ok)
@@ -46,11 +46,11 @@ async function play(
   kind: keyof typeof records,
   limit: Limit,
   moves: { readonly movesEveryMs: number; readonly unledMs: number },
-): Promise<LimitPlay> {
+): Promise<LimitSimulation> {
   const store = new SoloTable()
   setLimit(store, kind, limit)
   const view = new LimitView({ table: () => store.table })
-  const played = new LimitPlay({ ...world, view, ...moves })
+  const played = new LimitSimulation({ ...world, view, ...moves })
   await played.run()
   return played
 }
@@ -99,7 +99,7 @@ test('a limit that is changed counts from then on', async () => {
   const store = new SoloTable()
   const view = new LimitView({ table: () => store.table })
   const spanMs = 20_000
-  const played = new LimitPlay({ ...world, view, runMs: spanMs })
+  const played = new LimitSimulation({ ...world, view, runMs: spanMs })
   const startsUnder = async (kind: 'hostLimit' | 'queue', limit: Limit): Promise<number> => {
     setLimit(store, kind, limit)
     const before = played.startedMs.length
@@ -133,7 +133,7 @@ test('a low rate holds for what comes now and then, however many scopes there ar
     const atMs = minute * 60_000 + 61_000
     for (const place of [...others, 'default/q']) {
       const asked = { place, wanted: 1, used: 0, share: 0 }
-      const { tokens } = limiter.give(1, asked, limit, atMs)
+      const { tokens } = limiter.issueAllowance(1, asked, limit, atMs)
       if (place === 'default/q') given += tokens
     }
     // Rename the other scopes, so that each round adds many new ones.
@@ -149,7 +149,8 @@ test('a burst that nobody has used starts at once, and fills again', () => {
   const limit = { ratePerSecond: 1, burst: 50, concurrentMax: Infinity, slowStartMs: 0 }
   const limiter = new DistributedRateLimiter(0)
   const give = (atMs: number): number =>
-    limiter.give(1, { place: 'default/q', wanted: 80, used: 0, share: 0 }, limit, atMs).tokens
+    limiter.issueAllowance(1, { place: 'default/q', wanted: 80, used: 0, share: 0 }, limit, atMs)
+      .tokens
   const given = [60_000, 60_050, 70_050, 130_000].map(give)
   assert.deepEqual(given, [50, 0, 10, 50])
 })

@@ -96,8 +96,13 @@ export class DistributedRateLimiter {
   }
 
   /** Records a shard's demand and returns its allowance. `nowMs` is on a monotonic clock. */
-  give(shard: number, request: AllowanceDemand, limit: ScopeLimit, nowMs: number): Allowance {
-    const bucket = this.bucketOf(request.place, nowMs)
+  issueAllowance(
+    shard: number,
+    request: AllowanceDemand,
+    limit: ScopeLimit,
+    nowMs: number,
+  ): Allowance {
+    const bucket = this.getOrCreateBucket(request.place, nowMs)
     this.resumeSlowStart(bucket, request.growsForMs ?? 0, nowMs)
     const { validMs, graceMs } = allowanceLimits
     for (const [id, { untilMs }] of bucket.shards) if (untilMs <= nowMs) bucket.shards.delete(id)
@@ -105,10 +110,10 @@ export class DistributedRateLimiter {
     const { wanted, used } = request
     const requester = { wanted, used, mayStart: 0, share: Math.max(request.share, used), untilMs }
     bucket.shards.set(shard, requester)
-    const share = this.shareFor(bucket, shard, limit, nowMs)
+    const share = this.allocateShare(bucket, shard, limit, nowMs)
     const mayStart = share === -1 ? wanted : Math.max(0, Math.min(wanted, share - used))
     requester.mayStart = mayStart
-    const tokens = this.tokensFor(bucket, mayStart, limit, nowMs)
+    const tokens = this.allocateTokens(bucket, mayStart, limit, nowMs)
     const isIdle = nowMs - bucket.wantedMs >= allowanceLimits.idleMs
     return { tokens, share, growsForMs: isIdle ? 0 : nowMs - bucket.rampFromMs }
   }
@@ -127,7 +132,7 @@ export class DistributedRateLimiter {
     bucket.wantedMs = nowMs
   }
 
-  private bucketOf(name: LimitScope, nowMs: number): Bucket {
+  private getOrCreateBucket(name: LimitScope, nowMs: number): Bucket {
     const known = this.buckets.get(name)
     if (known !== undefined) {
       known.usedMs = nowMs
@@ -164,7 +169,7 @@ export class DistributedRateLimiter {
    * new limiter confirms only the attempts in flight until its predecessor's shares have expired
    * (LIMIT-3).
    */
-  private shareFor(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
+  private allocateShare(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
     if (limit.concurrentMax === Number.POSITIVE_INFINITY) return -1
     const requester = bucket.shards.get(shard) as ShareOfShard
     const { validMs, graceMs } = allowanceLimits
@@ -177,7 +182,7 @@ export class DistributedRateLimiter {
     }
     const own = requester.used + requester.wanted
     const isEnough = demand <= limit.concurrentMax
-    const wanted = isEnough ? own : Math.min(own, fairShare(bucket, shard, limit, nowMs))
+    const wanted = isEnough ? own : Math.min(own, computeFairShare(bucket, shard, limit, nowMs))
     // The share may be less than the shard has in flight. Attempts that end are then not replaced.
     const share = Math.max(0, Math.min(wanted, limit.concurrentMax - others))
     // Remember the larger share, because the shard keeps its previous one if the response is lost.
@@ -186,9 +191,17 @@ export class DistributedRateLimiter {
   }
 
   /** Refills the bucket and takes the shard's part of the tokens out of it (LIMIT-1). */
-  private tokensFor(bucket: Bucket, mayStart: number, limit: ScopeLimit, nowMs: number): number {
+  private allocateTokens(
+    bucket: Bucket,
+    mayStart: number,
+    limit: ScopeLimit,
+    nowMs: number,
+  ): number {
     if (limit.ratePerSecond === Number.POSITIVE_INFINITY) return mayStart
-    bucket.tokens = Math.min(capacityOf(limit), bucket.tokens + filled(bucket, limit, nowMs))
+    bucket.tokens = Math.min(
+      capacityOf(limit),
+      bucket.tokens + computeAccruedTokens(bucket, limit, nowMs),
+    )
     bucket.filledMs = nowMs
     if (mayStart > 0) {
       if (nowMs - bucket.wantedMs >= allowanceLimits.idleMs) beginSlowStart(bucket, limit, nowMs)
@@ -228,7 +241,7 @@ function capacityOf({ burst, ratePerSecond }: ScopeLimit): number {
  * Computes a shard's share in proportion to its running and waiting tasks. The remainder rotates,
  * so that a limit below the number of shards does not always go to the same shards.
  */
-function fairShare(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
+function computeFairShare(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
   const demands = [...bucket.shards]
     .map(([id, { used, wanted }]) => ({ id, demand: used + wanted }))
     .filter(({ demand }) => demand > 0)
@@ -244,7 +257,7 @@ function fairShare(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: numb
 }
 
 /** Returns the tokens accrued since the last refill. The rate is reduced during a slow start. */
-function filled(bucket: Bucket, limit: ScopeLimit, nowMs: number): number {
+function computeAccruedTokens(bucket: Bucket, limit: ScopeLimit, nowMs: number): number {
   const { ratePerSecond, slowStartMs } = limit
   const sinceMs = nowMs - bucket.filledMs
   const middleMs = bucket.filledMs + sinceMs / 2 - bucket.rampFromMs
@@ -296,7 +309,7 @@ export class RateLimiterHome {
       const limit = this.view.limitOf(ask.place)
       // The asking shard knows a limit that has not reached this node yet (LIMIT-19).
       if (!limit && this.view.lacksQueue?.(ask.place)) return { tokens: 0, share: 0 }
-      return limiter.give(shard, ask, limit ?? unlimited, nowMs)
+      return limiter.issueAllowance(shard, ask, limit ?? unlimited, nowMs)
     })
   }
 }

@@ -37,7 +37,7 @@ export interface ReceiverStats {
   readonly connectionsMax?: number
 }
 
-export function quietReceiver(host: string): ReceiverStats {
+export function emptyReceiverStats(host: string): ReceiverStats {
   const counts = { attemptCount: 0, failureCount: 0, waitingCount: 0 }
   const times = { lastSuccessMs: 0, lastFailureMs: 0, openSinceMs: 0, nextProbeMs: 0 }
   return { host, ...counts, ...times, lastError: '', reason: '' }
@@ -61,7 +61,7 @@ export class ReceiverTracker {
   }
 
   private add({ host, outcome, count, lastEndedAtMs, lastError }: AttemptGroup): void {
-    const tracked = this.hosts.get(host) ?? this.added(host)
+    const tracked = this.hosts.get(host) ?? this.startTracking(host)
     tracked.counts.add(columns.attempts, lastEndedAtMs, count)
     if (outcome === 'SUCCEEDED') {
       tracked.lastSuccessMs = Math.max(tracked.lastSuccessMs, lastEndedAtMs)
@@ -74,17 +74,19 @@ export class ReceiverTracker {
   }
 
   /** Returns the statistics of a namespace's hosts that had an attempt within the window. */
-  of(namespace: string, nowMs: number): ReceiverStats[] {
+  listStats(namespace: string, nowMs: number): ReceiverStats[] {
     const prefix = keyPrefix(namespace)
     return [...this.hosts].flatMap(([name, { counts, ...last }]) => {
       const attemptCount = name.startsWith(prefix) ? counts.total(columns.attempts, nowMs) : 0
       if (attemptCount === 0) return []
       const failureCount = counts.total(columns.failures, nowMs)
-      return [{ ...quietReceiver(name.slice(prefix.length)), ...last, attemptCount, failureCount }]
+      return [
+        { ...emptyReceiverStats(name.slice(prefix.length)), ...last, attemptCount, failureCount },
+      ]
     })
   }
 
-  private added(host: string): Tracked {
+  private startTracking(host: string): Tracked {
     const [oldest] = this.hosts.keys()
     if (this.hosts.size >= receiverLimits.hostsMax) this.hosts.delete(oldest ?? '')
     const counts = new CounterRing(shape)
@@ -105,7 +107,7 @@ export function joinReceivers(parts: readonly ReceiverStats[]): ReceiverStats[] 
   const byHost = new Map<string, ReceiverStats>()
   const earliest = (a: number, b: number): number => Math.min(a || b, b || a)
   for (const b of parts) {
-    const a = byHost.get(b.host) ?? quietReceiver(b.host)
+    const a = byHost.get(b.host) ?? emptyReceiverStats(b.host)
     byHost.set(b.host, {
       ...(a.lastFailureMs >= b.lastFailureMs ? a : b),
       attemptCount: a.attemptCount + b.attemptCount,

@@ -17,19 +17,19 @@ import type {
   HostSignal,
   HostWait,
 } from '#engine/delivery/circuit-breaker'
-import { signalOf } from '#engine/delivery/host-of'
+import { toHostSignal } from '#engine/delivery/host-of'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
   type AttemptRecord,
   type BreakerWaitList,
   childKey,
-  dueExtraOf,
+  buildDueExtra,
   idOf,
   isSnoozed,
   isWaitList,
   joinKey,
   type Machine,
-  missedStart,
+  hasMissedStartDeadline,
   namespaceOf,
   parseWaitList,
   siblingKey,
@@ -38,11 +38,11 @@ import {
 } from '#machine'
 import {
   joinReceivers,
-  quietReceiver,
+  emptyReceiverStats,
   type ReceiverStats,
   ReceiverTracker,
 } from './receiver-stats.ts'
-import { type HostDelay, joinedDelays } from './host-delays.ts'
+import { type HostDelay, mergeHostDelays } from './host-delays.ts'
 import type { StartCondition } from './start-conditions.ts'
 
 /** A resource that attempts occupy, and how an attempt's result reflects its health. */
@@ -53,7 +53,7 @@ export interface LimitedResource {
   readonly signalOf: (attempt: AttemptRecord | undefined) => HostSignal
 }
 
-const hosts: LimitedResource = { type: 'host', nameOf: hostOfTask, signalOf }
+const hosts: LimitedResource = { type: 'host', nameOf: hostOfTask, signalOf: toHostSignal }
 
 /**
  * A concurrency key is limited like a host, except that a missing response counts only against the
@@ -66,7 +66,7 @@ export const concurrencyKeys: LimitedResource = {
     return concurrencyKey === '' ? '' : childKey(siblingKey(key, queue), concurrencyKey)
   },
   signalOf: (attempt) => {
-    const signal = signalOf(attempt)
+    const signal = toHostSignal(attempt)
     return signal === 'SILENT' ? 'NONE' : signal
   },
 }
@@ -171,7 +171,7 @@ export class ResourceQueues {
       types: [this.of.type],
       waitListFor: (task, asOfMs) => {
         // A task past its start deadline makes no attempt, so it need not wait.
-        const host = missedStart(task, asOfMs) ? '' : this.hostOf(task)
+        const host = hasMissedStartDeadline(task, asOfMs) ? '' : this.hostOf(task)
         if (host === '') return undefined
         const waitList = this.waitListOf(task, host)
         const ready = machine()
@@ -180,16 +180,16 @@ export class ResourceQueues {
         const nowMs = this.monotonicMs()
         const hasRoom = this.breakers.roomAt(host, nowMs) - reserved >= 1
         if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
-        const weight = this.weightOfMove(host, nowMs)
+        const weight = this.computeMoveCost(host, nowMs)
         this.metQuick ||= weight >= quickMoveWeight
         this.moved += weight
         return waitList
       },
       acquire: (task, asOfMs) => {
-        if (!missedStart(task, asOfMs)) this.acquire(task)
+        if (!hasMissedStartDeadline(task, asOfMs)) this.acquire(task)
       },
       roomAt: (waitList) =>
-        this.breakers.roomAt(this.parsed(waitList)?.breaker ?? '', this.monotonicMs()) -
+        this.breakers.roomAt(this.parseOwnWaitList(waitList)?.breaker ?? '', this.monotonicMs()) -
         machine().releasedCount(waitList),
     }
   }
@@ -199,7 +199,7 @@ export class ResourceQueues {
    * host. That would give its key more than its fair share (LIMIT-15).
    */
   private wouldOvertake(task: TaskRecord, waitList: string, ready: Machine): boolean {
-    const fairnessKey = dueExtraOf(task)?.fairnessKey ?? ''
+    const fairnessKey = buildDueExtra(task)?.fairnessKey ?? ''
     if (fairnessKey === '' || ready.wasReleased(task.key)) return false
     return ready.heldCount(waitList) > 0 || ready.releasedCount(waitList) > 0
   }
@@ -208,9 +208,9 @@ export class ResourceQueues {
    * Returns the budget that moving one of the host's tasks costs. The sooner a host will have room,
    * the less is gained by setting its tasks aside to reach those behind them.
    */
-  private weightOfMove(host: string, nowMs: number): number {
+  private computeMoveCost(host: string, nowMs: number): number {
     if (this.breakers.isFresh(host, nowMs)) return quickMoveWeight
-    return 1 + Math.floor(this.breakers.answersOf(host, nowMs) / answersPerWeight)
+    return 1 + Math.floor(this.breakers.countResponses(host, nowMs) / answersPerWeight)
   }
 
   private hostOf(task: TaskRecord): string {
@@ -225,10 +225,10 @@ export class ResourceQueues {
   }
 
   /** Marks the permits of these tasks as used by another node, which has stolen the work. */
-  moveAway(tasks: readonly TaskRecord[]): void {
+  markRemote(tasks: readonly TaskRecord[]): void {
     for (const { key } of tasks) {
       const planned = this.planned.get(key)
-      if (planned !== undefined) this.breakers.moveAway(planned.permit)
+      if (planned !== undefined) this.breakers.markRemote(planned.permit)
     }
   }
 
@@ -236,7 +236,7 @@ export class ResourceQueues {
    * Called when the entry with the grants was applied or has failed. Releases the permits of tasks
    * that got no lease.
    */
-  settled(machine: Machine): void {
+  settleGrants(machine: Machine): void {
     for (const [key, { permit, task }] of this.planned) {
       const token = machine.leaseTokenOf(task)
       if (token === undefined) this.breakers.leave(permit, 'NONE', this.monotonicMs())
@@ -246,21 +246,21 @@ export class ResourceQueues {
   }
 
   /** Returns whether any task waits for a resource of this kind. */
-  waits(machine: Machine): boolean {
+  hasWaitingTasks(machine: Machine): boolean {
     return machine.waitLists().some((waitList) => isWaitList(waitList, this.of.type))
   }
 
   /** Returns why tasks wait for a host. */
   reasonAt(host: string): HostWait['reason'] {
-    return this.breakers.waitAt(host, this.monotonicMs())?.reason ?? 'BUSY'
+    return this.breakers.explainWait(host, this.monotonicMs())?.reason ?? 'BUSY'
   }
 
   /**
    * Describes the host of a wait list if its circuit breaker is open. Returns '' if the breaker is
    * closed, and undefined if the wait list is not a host's.
    */
-  troubleAt(waitList: string): string | undefined {
-    const host = this.parsed(waitList)?.breaker
+  describeOpenBreaker(waitList: string): string | undefined {
+    const host = this.parseOwnWaitList(waitList)?.breaker
     if (host === undefined) return undefined
     const reason = this.breakers.openReason(host)
     if (reason === undefined) return ''
@@ -268,38 +268,42 @@ export class ResourceQueues {
   }
 
   /** Lists the hosts that tasks of `queue` (`namespace/queue`) wait for. */
-  delaysOf(machine: Machine, queue: string, wallMs: number): HostDelay[] {
+  listHostDelays(machine: Machine, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.monotonicMs()
     const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
-      const list = this.parsed(waitList)
+      const list = this.parseOwnWaitList(waitList)
       if (list?.queue !== queue) return []
       const host = list.breaker
-      const wait = this.breakers.waitAt(host, nowMs)
+      const wait = this.breakers.explainWait(host, nowMs)
       if (wait === undefined) return []
       const { reason, untilMs, sinceMs } = wait
       const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
       const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
       return [{ host, reason, nextTryMs, waiting: machine.heldCount(waitList), sinceMs: openedMs }]
     })
-    return joinedDelays(delays)
+    return mergeHostDelays(delays)
   }
 
   /** Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. */
-  receiversOf(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
+  listReceivers(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
     const nowMs = this.monotonicMs()
     const waitedFor = machine.waitLists().flatMap((waitList) => {
-      const list = this.parsed(waitList)
+      const list = this.parseOwnWaitList(waitList)
       if (list === undefined || namespaceOf(list.queue) !== namespace) return []
-      return [{ ...quietReceiver(idOf(list.breaker)), waitingCount: machine.heldCount(waitList) }]
+      return [
+        { ...emptyReceiverStats(idOf(list.breaker)), waitingCount: machine.heldCount(waitList) },
+      ]
     })
     const open = new Map(this.breakers.openHosts().map(({ host, wait }) => [host, wait]))
-    const onWall = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
-    return joinReceivers([...this.receivers.of(namespace, wallMs), ...waitedFor]).map((stats) => {
-      const host = joinKey(namespace, stats.host)
-      const wait = open.get(host) ?? this.breakers.waitAt(host, nowMs)
-      const [openSinceMs, nextProbeMs] = [onWall(wait?.sinceMs), onWall(wait?.untilMs)]
-      return { ...stats, reason: wait?.reason ?? '', openSinceMs, nextProbeMs }
-    })
+    const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
+    return joinReceivers([...this.receivers.listStats(namespace, wallMs), ...waitedFor]).map(
+      (stats) => {
+        const host = joinKey(namespace, stats.host)
+        const wait = open.get(host) ?? this.breakers.explainWait(host, nowMs)
+        const [openSinceMs, nextProbeMs] = [toWallMs(wait?.sinceMs), toWallMs(wait?.untilMs)]
+        return { ...stats, reason: wait?.reason ?? '', openSinceMs, nextProbeMs }
+      },
+    )
   }
 
   /**
@@ -310,16 +314,16 @@ export class ResourceQueues {
     const nowMs = this.monotonicMs()
     let inMs = Number.POSITIVE_INFINITY
     for (const waitList of machine.waitLists()) {
-      const list = this.parsed(waitList)
+      const list = this.parseOwnWaitList(waitList)
       if (list === undefined) continue
-      const untilMs = this.breakers.waitAt(list.breaker, nowMs)?.untilMs ?? 0
+      const untilMs = this.breakers.explainWait(list.breaker, nowMs)?.untilMs ?? 0
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
     }
     return inMs
   }
 
   /** Parses a wait list's name. Returns undefined if it belongs to another kind of resource. */
-  private parsed(waitList: string): BreakerWaitList | undefined {
+  private parseOwnWaitList(waitList: string): BreakerWaitList | undefined {
     const list = isWaitList(waitList, this.of.type) ? parseWaitList(waitList) : undefined
     return list && 'breaker' in list ? list : undefined
   }

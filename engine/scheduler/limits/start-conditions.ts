@@ -7,7 +7,7 @@
 import type { Holds } from '#engine/catalog/holds'
 import {
   type Machine,
-  missedStart,
+  hasMissedStartDeadline,
   parseWaitList,
   type TaskRecord,
   waitListKey,
@@ -82,7 +82,7 @@ export const externalWaitLists: StartCondition = {
  * because it makes no attempt.
  */
 export function limitCondition(
-  limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'blockedAt' | 'take' | 'roomAt'>,
+  limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'findBlockingLimit' | 'take' | 'roomAt'>,
   machine: () => Pick<Machine, 'heldCount' | 'releasedCount' | 'wasReleased'>,
 ): StartCondition {
   const scopesOf = (task: TaskRecord): readonly string[] => {
@@ -100,15 +100,15 @@ export function limitCondition(
   return {
     types: ['limit'],
     waitListFor: (task, asOfMs) => {
-      if (missedStart(task, asOfMs)) return undefined
+      if (hasMissedStartDeadline(task, asOfMs)) return undefined
       for (const scope of scopesOf(task)) {
         const waiting = waitListKey({ type: 'limit', scope })
-        if (limits.blockedAt(scope) !== undefined || isBehind(task, waiting)) return waiting
+        if (limits.findBlockingLimit(scope) !== undefined || isBehind(task, waiting)) return waiting
       }
       return undefined
     },
     acquire: (task, asOfMs) => {
-      if (!missedStart(task, asOfMs)) limits.take(scopesOf(task))
+      if (!hasMissedStartDeadline(task, asOfMs)) limits.take(scopesOf(task))
     },
     roomAt: (waiting) => {
       const list = parseWaitList(waiting)

@@ -10,7 +10,7 @@ const firstWindowMs = 60_000
 /** The maximum number of times that a window with too many times is shrunk. */
 const halvingsMax = 30
 
-interface Wanted {
+interface TimesQuery {
   readonly fromMs: number
   readonly untilMs: number
   readonly count: number
@@ -21,9 +21,9 @@ interface Wanted {
  * Returns the newest `count` times in [fromMs, untilMs) that pass `isWanted`, in ascending order,
  * and the number of times evaluated. There may be fewer than `count`.
  */
-export function newestTimes(
+export function findNewestTimes(
   evaluator: Pick<Evaluator, 'next'>,
-  wanted: Wanted,
+  wanted: TimesQuery,
 ): { readonly times: number[]; readonly looks: number } {
   const { fromMs, untilMs, count } = wanted
   const looksMax = 4 * count + spareLooks
@@ -33,7 +33,7 @@ export function newestTimes(
   let few = 0
   let windowMs = Math.min(firstWindowMs, untilMs - fromMs)
   for (let halvings = 0; halvings < halvingsMax; ) {
-    const found = timesIn(evaluator, { ...wanted, fromMs: untilMs - windowMs }, looksMax)
+    const found = listTimes(evaluator, { ...wanted, fromMs: untilMs - windowMs }, looksMax)
     looks += found.looks
     if (found.isCut) {
       // The evaluation hit its limit before it reached the end of the window, so shrink the window.
@@ -51,9 +51,9 @@ export function newestTimes(
   return { times: best.slice(-count), looks }
 }
 
-function timesIn(
+function listTimes(
   evaluator: Pick<Evaluator, 'next'>,
-  { fromMs, untilMs, isWanted }: Wanted,
+  { fromMs, untilMs, isWanted }: TimesQuery,
   looksMax: number,
 ): { readonly times: number[]; readonly looks: number; readonly isCut: boolean } {
   const times: number[] = []

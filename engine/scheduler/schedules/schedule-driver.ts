@@ -70,7 +70,7 @@ export class ScheduleDriver {
     while (schedules.length < schedulesMax && runs < runsMax && looks < looksMax) {
       const schedule = machine.takeDueSchedules(1, asOfMs)[0]
       if (schedule === undefined) break
-      const plain = plainCommand(schedule)
+      const plain = planResumeOrRemoval(schedule)
       if (plain !== undefined) {
         schedules.push(schedule)
         commands.push(plain)
@@ -142,7 +142,7 @@ export class ScheduleDriver {
  * Returns the command that ends a pause or removes an ended schedule. Returns undefined if the
  * schedule needs a step instead.
  */
-function plainCommand(schedule: ScheduleRecord): CommandFields | undefined {
+function planResumeOrRemoval(schedule: ScheduleRecord): CommandFields | undefined {
   const { key, version: expectedVersion, paused } = schedule
   const { pause, endedAtMs } = lifeOf(schedule)
   if (paused) {

@@ -8,7 +8,7 @@ import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { ModelShell } from '#engine/machine/testing/model-shell'
 import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import {
   type Command,
@@ -20,7 +20,7 @@ import {
   type ScheduleStep,
 } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
-import { newestTimes } from './newest-times.ts'
+import { findNewestTimes } from './newest-times.ts'
 import { ScheduleDriver, scheduleDriverLimits } from './schedule-driver.ts'
 import { planAgain, planStep } from './schedule-steps.ts'
 import { plainSources, ScheduleCache } from './schedule-times.ts'
@@ -205,7 +205,7 @@ test('the newest times are found backwards, also before a crowd', () => {
     const next = (after: number): number | undefined => times.find((timeMs) => timeMs > after)
     const [fromMs, untilMs, count] = [prng.range(0, 300_000), prng.range(300_000, 950_000), 5]
     const isWanted = (timeMs: number): boolean => timeMs % 7 !== 0
-    const found = newestTimes({ next }, { fromMs, untilMs, count, isWanted })
+    const found = findNewestTimes({ next }, { fromMs, untilMs, count, isWanted })
     const all = times.filter((ms) => ms >= fromMs && ms < untilMs && isWanted(ms))
     assert.deepEqual(found.times, [...new Set(all)].slice(-count))
   }
@@ -226,7 +226,7 @@ test('a schedule that can not be evaluated harms no other, and is logged (SCHEDU
   shell.apply(1, { atMs: startMs, commands })
   shell.machine.collectDue(100)
   const warned: string[] = []
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const driver = new ScheduleDriver({
     allowsOwedRuns: () => true,
     machine: () => shell.machine,

@@ -21,7 +21,7 @@ import {
   type StepItem,
 } from '#machine'
 import { apiLimits } from '#proto/limits'
-import { newestTimes } from './newest-times.ts'
+import { findNewestTimes } from './newest-times.ts'
 import type { ScheduleTimes } from './schedule-times.ts'
 
 export const stepLimits = {
@@ -131,16 +131,16 @@ class StepPlanner {
     const { nowMs, runsMax, looksMax } = this.bounds
     let timeMs = this.schedule.nextNominalMs
     const isDue = timeMs !== 0 && timeMs <= nowMs
-    if (!isDue) return this.stepTo(this.nextAfter(this.settledMs))
-    timeMs = this.underCurrentRules(timeMs)
+    if (!isDue) return this.buildStep(this.findNextTime(this.settledMs))
+    timeMs = this.reevaluateDueTime(timeMs)
     while (timeMs !== 0 && timeMs <= nowMs) {
       if (this.runs >= runsMax || this.looks >= looksMax) break
       if (!this.skipExcluded(timeMs)) break
       this.decide(timeMs)
       this.settledMs = Math.max(this.settledMs, timeMs)
-      timeMs = this.nextAfter(timeMs)
+      timeMs = this.findNextTime(timeMs)
     }
-    return this.stepTo(timeMs)
+    return this.buildStep(timeMs)
   }
 
   /** Plans the step after a calendar change. It starts no run for a past time (SCHEDULE-11). */
@@ -150,19 +150,19 @@ class StepPlanner {
     const { lookAtMs, isExhausted } = this.life
     const isDue = [plannedMs, lookAtMs].some((ms) => ms !== 0 && ms <= nowMs)
     if (isDue || isExhausted || this.times.evaluator.moves) return undefined
-    const timeMs = this.nextAfter(Math.max(this.settledMs, nowMs))
+    const timeMs = this.findNextTime(Math.max(this.settledMs, nowMs))
     if (timeMs === plannedMs || this.mayHaveRun(timeMs)) return undefined
     // An older version stored no settled time for a schedule that has never run.
     if (this.settledMs === 0) this.settledMs = this.schedule.createdAtMs
     if (!this.skipExcluded(nowMs + 1)) {
       this.lookAtMs = lookAtMs
-      return this.stepTo(plannedMs)
+      return this.buildStep(plannedMs)
     }
     this.settledMs = Math.max(this.settledMs, nowMs)
     // The calendar excludes all remaining times. That change may be reverted, so check again at the
     // planned time instead of ending the schedule now.
     if (timeMs === 0 && !this.awaitsEnd && this.lookAtMs === 0) this.lookAtMs = plannedMs
-    return this.stepTo(timeMs)
+    return this.buildStep(timeMs)
   }
 
   planExcludedTimes(earlier: ScheduleStep | undefined): PlannedStep | undefined {
@@ -174,7 +174,7 @@ class StepPlanner {
     this.awaitsEnd = awaitsEnd
     this.lookAtMs = lookAtMs
     this.skipExcluded(Math.min(this.bounds.nowMs + 1, nextNominalMs || Infinity))
-    return this.looks === 0 ? undefined : this.stepTo(nextNominalMs)
+    return this.looks === 0 ? undefined : this.buildStep(nextNominalMs)
   }
 
   /**
@@ -190,7 +190,7 @@ class StepPlanner {
     return !evaluator.isListed(lastNominalMs)
   }
 
-  private stepTo(timeMs: number): PlannedStep {
+  private buildStep(timeMs: number): PlannedStep {
     this.closeSeries()
     const isPast = this.backlog !== undefined && (timeMs === 0 || timeMs > this.backlog.untilMs)
     const { version, nextNominalMs } = this.schedule
@@ -213,7 +213,7 @@ class StepPlanner {
    * stored. The search starts halfway between the previous occurrence and this one. Otherwise the
    * previous occurrence, which ran under the old rules, could run again at its new time.
    */
-  private underCurrentRules(timeMs: number): number {
+  private reevaluateDueTime(timeMs: number): number {
     const { evaluator } = this.times
     if (evaluator.followsRuns) return timeMs
     // An older version stored no settled time for a schedule that has never run.
@@ -254,7 +254,7 @@ class StepPlanner {
     }
     const backlog = this.backlogAt(timeMs)
     if (backlog !== undefined && timeMs < backlog.runFromMs) {
-      this.skip(timeMs, this.reasonFor(timeMs, backlog), true)
+      this.skip(timeMs, this.chooseSkipReason(timeMs, backlog), true)
       return
     }
     this.closeSeries()
@@ -284,7 +284,7 @@ class StepPlanner {
     return pauses.some(({ fromMs, untilMs }) => timeMs >= fromMs && timeMs < untilMs)
   }
 
-  private reasonFor(timeMs: number, { untilMs }: Backlog): SkipReason {
+  private chooseSkipReason(timeMs: number, { untilMs }: Backlog): SkipReason {
     const { catchup, catchupWindowMs } = this.life.policy
     if (timeMs < untilMs - catchupWindowMs) return 'CATCHUP_WINDOW'
     return catchup === 'ALL' ? 'CATCHUP_LIMIT' : 'CATCHUP_POLICY'
@@ -300,47 +300,47 @@ class StepPlanner {
     const isMissed = timeMs < missedUntilMs
     // An outage shorter than the grace period misses no occurrence, but several may be due at once.
     const pilesUp = this.owesRuns && (this.times.evaluator.next(timeMs) ?? Infinity) <= nowMs
-    const runFromMs = isMissed ? this.runFrom(timeMs, missedUntilMs) : timeMs
+    const runFromMs = isMissed ? this.findFirstTimeToRun(timeMs, missedUntilMs) : timeMs
     this.backlog = isMissed || pilesUp ? { untilMs: nowMs, missedUntilMs, runFromMs } : undefined
     return this.backlog
   }
 
   /** Returns the time from which the catch-up policy lets occurrences run. */
-  private runFrom(timeMs: number, missedUntilMs: number): number {
+  private findFirstTimeToRun(timeMs: number, missedUntilMs: number): number {
     const { catchup, catchupRunsMax } = this.life.policy
     if (catchup === 'SKIP') return missedUntilMs
     if (catchup === 'ONCE') {
       // If an occurrence is still within the grace period, the newest one runs in place of all
       // earlier ones, even those that are only late and not missed.
-      const inTimeMs = this.newest(missedUntilMs, this.bounds.nowMs + 1, 1)
+      const inTimeMs = this.findStartOfNewest(missedUntilMs, this.bounds.nowMs + 1, 1)
       if (inTimeMs !== undefined) return inTimeMs
     }
-    const windowFromMs = this.windowFrom(timeMs, missedUntilMs)
+    const windowFromMs = this.findCatchUpWindowStart(timeMs, missedUntilMs)
     if (windowFromMs >= missedUntilMs) return missedUntilMs
     const count = catchup === 'ONCE' ? 1 : catchupRunsMax
     if (count >= Number.MAX_SAFE_INTEGER) return windowFromMs
     // Times that count from the end of a run cannot be listed, so the first in the window runs.
     const otherwiseMs = this.times.evaluator.followsRuns ? windowFromMs : missedUntilMs
-    return this.newest(windowFromMs, missedUntilMs, count) ?? otherwiseMs
+    return this.findStartOfNewest(windowFromMs, missedUntilMs, count) ?? otherwiseMs
   }
 
   /**
    * Returns the start of the catch-up window. The default window always includes the newest missed
    * time: a monthly schedule should not lose its run because an outage took two days.
    */
-  private windowFrom(timeMs: number, missedUntilMs: number): number {
+  private findCatchUpWindowStart(timeMs: number, missedUntilMs: number): number {
     const { catchupWindowMs } = this.life.policy
     const fromMs = Math.max(timeMs, this.bounds.nowMs - catchupWindowMs)
     const isDefault = catchupWindowMs === apiLimits.catchupWindowMsDefault
     if (!isDefault || fromMs === timeMs) return fromMs
-    return Math.min(fromMs, this.newest(timeMs, missedUntilMs, 1) ?? fromMs)
+    return Math.min(fromMs, this.findStartOfNewest(timeMs, missedUntilMs, 1) ?? fromMs)
   }
 
   /** Returns the earliest of the newest `count` unpaused occurrences in a range. */
-  private newest(fromMs: number, untilMs: number, count: number): number | undefined {
+  private findStartOfNewest(fromMs: number, untilMs: number, count: number): number | undefined {
     const { evaluator } = this.times
     const isWanted = (timeMs: number): boolean => !this.isPaused(timeMs)
-    const found = newestTimes(evaluator, { fromMs, untilMs, count, isWanted })
+    const found = findNewestTimes(evaluator, { fromMs, untilMs, count, isWanted })
     this.looks += found.looks
     // The evaluator cannot list a time that counts from the end of a run, so add the stored one.
     const due = this.schedule.nextNominalMs
@@ -400,7 +400,7 @@ class StepPlanner {
   // ----------------------------------------------------------------------------------- next time
 
   /** Returns the next time after `afterMs`, or 0 if there is none or it is not known yet. */
-  private nextAfter(afterMs: number): number {
+  private findNextTime(afterMs: number): number {
     const { evaluator } = this.times
     const { timeMs: listedMs, isComplete, searchedMs } = evaluator.search(afterMs)
     this.looks += 1

@@ -9,7 +9,7 @@ import { catchupModes, freshLife, type ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
 import { PreparedSteps } from './prepared-steps.ts'
 import { planStep } from './schedule-steps.ts'
-import { compiledOf, plainSources, ScheduleCache } from './schedule-times.ts'
+import { compileScheduleTimes, plainSources, ScheduleCache } from './schedule-times.ts'
 
 const midnightMs = Date.UTC(2026, 0, 1)
 const hourMs = 3_600_000
@@ -98,7 +98,7 @@ test('schedules share an evaluator only where their times are the same', () => {
       const stored = { ...decodeSchedule(scheduleOf(spec).spec), ...more }
       const both = [
         cache.timesOf({ key, spec: encodeSchedule(stored) }),
-        compiledOf(key, stored, sources),
+        compileScheduleTimes(key, stored, sources),
       ]
       const [shared, own] = both.map((times) => [
         times.evaluator.preview(midnightMs, 3),

@@ -14,7 +14,7 @@ import {
 } from '#engine/schedule/index'
 import {
   decodeSchedule,
-  plainSpecOf,
+  toPlainSpec,
   splitSchedule,
   type StoredSchedule,
 } from '#engine/shard/codec/schedule-spec'
@@ -30,7 +30,7 @@ export interface Calendars {
 }
 
 /** Returns a live view of the calendars in this node's replica of the metadata. */
-export function calendarsOf(view: () => ResourceView): Calendars {
+export function createCalendarLookup(view: () => ResourceView): Calendars {
   return {
     get generation() {
       return view().generation
@@ -50,8 +50,8 @@ export interface TimeSources {
   readonly random: RandomInt
 }
 
-export function sourcesOf(view: () => ResourceView, random: RandomInt): TimeSources {
-  return { calendars: calendarsOf(view), random }
+export function createTimeSources(view: () => ResourceView, random: RandomInt): TimeSources {
+  return { calendars: createCalendarLookup(view), random }
 }
 
 /** Sources without calendars and without random jitter, for tests. */
@@ -97,11 +97,15 @@ export class ScheduleCache {
     let known = this.compiled.get(name)
     if (known !== undefined && !fits(known)) known = this.compiled.get((name = `${key}\n${times}`))
     if (known === undefined || !fits(known) || !this.isCurrent(known)) {
-      const { evaluator, generation } = compiledOf(key, decodeSchedule(spec), this.sources)
+      const { evaluator, generation } = compileScheduleTimes(
+        key,
+        decodeSchedule(spec),
+        this.sources,
+      )
       known = { evaluator, generation, key, anchorMs }
       setBounded(this.compiled, name, known, compiledMax)
     }
-    return new LazyTimes(spec, known, jitterOf(key, jitter, this.sources))
+    return new LazyTimes(spec, known, createJitter(key, jitter, this.sources))
   }
 
   isCurrent({ generation }: Pick<ScheduleTimes, 'generation'>): boolean {
@@ -130,7 +134,7 @@ class LazyTimes implements ScheduleTimes {
 }
 
 /** Compiles a schedule without the cache. `key` seeds the cron field `H` and stable jitter. */
-export function compiledOf(
+export function compileScheduleTimes(
   key: string,
   stored: StoredSchedule,
   sources: TimeSources,
@@ -142,13 +146,13 @@ export function compiledOf(
   const calendarOf = (id: string): PlainCalendar | undefined => calendars.calendar(namespace, id)
   return {
     stored,
-    evaluator: compileSpec(plainSpecOf(spec, stored, calendarOf), key),
+    evaluator: compileSpec(toPlainSpec(spec, stored, calendarOf), key),
     generation: spec.calendars.length > 0 ? calendars.generation : undefined,
-    jitterMs: jitterOf(key, stored.jitter, sources),
+    jitterMs: createJitter(key, stored.jitter, sources),
   }
 }
 
-function jitterOf(
+function createJitter(
   key: string,
   { maxMs, isRandom }: StoredSchedule['jitter'],
   { random }: TimeSources,

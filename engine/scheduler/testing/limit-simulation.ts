@@ -6,7 +6,7 @@
 import type { RaftGroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
 import { GrantLimits, type GrantLimitsOptions } from '../limits/grant-limits.ts'
@@ -23,18 +23,18 @@ const home = 1 as RaftGroupId
 const homeShard = 0
 const stepMs = 5
 const queue = 'mail'
-const playedKey = 'k'
+const simulatedKey = 'k'
 const targetUrl = 'https://api.example/hook'
 
 /** The limit scopes that every simulated task belongs to. */
-export const playScopes = {
+export const simulatedScopes = {
   queue: `default/${queue}`,
-  key: `default/${queue}/${playedKey}`,
+  key: `default/${queue}/${simulatedKey}`,
   host: `default//${new URL(targetUrl).origin}`,
 } as const
 
 /** The parts of a task that the limits read. */
-type PlayedTask = Pick<TaskRecord, 'key' | 'definition'>
+type SimulatedTask = Pick<TaskRecord, 'key' | 'definition'>
 
 const spec = encodeSpec({
   target: { webhook: { url: targetUrl, method: 1, headers: {} } },
@@ -44,12 +44,12 @@ const spec = encodeSpec({
   metadata: {},
 })
 
-export function taskOfKey(concurrencyKey: string): PlayedTask {
+export function createTaskWithKey(concurrencyKey: string): SimulatedTask {
   const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(0), concurrencyKey }
   return { key: 'default/a', definition: { ...anyDefinition, queue, extra, spec } }
 }
 
-const playedTask = taskOfKey(playedKey)
+const simulatedTask = createTaskWithKey(simulatedKey)
 
 export interface LimitWorld {
   readonly view: GrantLimitsOptions['view']
@@ -68,9 +68,9 @@ export interface LimitWorld {
 }
 
 /** Returns a configuration in which this one limit applies to every task. */
-export function oneScope(limit: ScopeLimit): LimitWorld['view'] {
+export function createSingleLimitView(limit: ScopeLimit): LimitWorld['view'] {
   return {
-    scopesOf: () => [playScopes.queue],
+    scopesOf: () => [simulatedScopes.queue],
     limitOf: () => limit,
     limitedHosts: () => new Set(),
     weightOf: () => 0,
@@ -85,20 +85,20 @@ interface Call {
 }
 
 /** Starts a task as the scheduler does: it takes tokens only if none of its limits blocks it. */
-export function tryStart(limits: GrantLimits, task: PlayedTask): boolean {
+export function tryStart(limits: GrantLimits, task: SimulatedTask): boolean {
   const { key, definition } = task
   const host = limits.hostScopeOf(task)
   const scopes = [
     ...(host === undefined ? [] : [host]),
     ...limits.scopesOf(key, definition.queue, definition.extra?.concurrencyKey),
   ]
-  if (scopes.some((at) => limits.blockedAt(at) !== undefined)) return false
+  if (scopes.some((at) => limits.findBlockingLimit(at) !== undefined)) return false
   limits.take(scopes)
   return true
 }
 
-export class LimitPlay {
-  readonly clock = new StandingClock()
+export class LimitSimulation {
+  readonly clock = new FrozenClock()
   readonly startedMs: number[] = []
   readonly used: number[]
   /** The number of tasks that each shard has started. */
@@ -126,10 +126,10 @@ export class LimitPlay {
       this.waiting[shard] = (this.waiting[shard] ?? 0) + 1
     }
     this.limiterHome = new RateLimiterHome(world.view, this.clock)
-    this.limits = this.used.map((_, shard) => this.limitsOf(shard))
+    this.limits = this.used.map((_, shard) => this.createShardLimits(shard))
   }
 
-  private limitsOf(shard: number): GrantLimits {
+  private createShardLimits(shard: number): GrantLimits {
     return new GrantLimits({
       view: this.w.view,
       clock: this.clock,
@@ -142,18 +142,18 @@ export class LimitPlay {
   }
 
   private ask(shard: number, asks: readonly AllowanceDemand[]): Promise<readonly Allowance[]> {
-    const isLost = this.random(0, 1_000) < this.w.lost || !this.isLed(homeShard)
-    const arrives = this.isLed(homeShard) && (!isLost || this.random(0, 2) === 0)
+    const isLost = this.random(0, 1_000) < this.w.lost || !this.hasLeader(homeShard)
+    const arrives = this.hasLeader(homeShard) && (!isLost || this.random(0, 2) === 0)
     const answers = arrives ? this.limiterHome.answer({ shard, asks }) : undefined
     // While the home has no leader, the request fails only when a new one would be elected.
-    const lateMs = this.isLed(homeShard) ? allowanceLimits.timeoutMs : (this.w.unledMs ?? 0)
+    const lateMs = this.hasLeader(homeShard) ? allowanceLimits.timeoutMs : (this.w.unledMs ?? 0)
     const atMs = this.clock.monotonicMs() + (isLost ? lateMs : this.random(0, 20))
     return new Promise((resolve, reject) => {
       this.calls.push({ atMs, resolve, reject, answers: isLost ? undefined : answers })
     })
   }
 
-  private isLed(shard: number): boolean {
+  private hasLeader(shard: number): boolean {
     return this.clock.monotonicMs() >= (this.unledUntilMs[shard] ?? 0)
   }
 
@@ -192,18 +192,18 @@ export class LimitPlay {
       else this.used[end.shard] = (this.used[end.shard] ?? 0) - 1
     }
     for (const [shard, limits] of this.limits.entries()) {
-      if (!this.isLed(shard)) continue
+      if (!this.hasLeader(shard)) continue
       limits.begin()
-      this.startAt(shard, limits, nowMs)
+      this.startTasks(shard, limits, nowMs)
       limits.requestAllowances()
     }
     this.peak = Math.max(this.peak, sum(this.used))
   }
 
-  private startAt(shard: number, limits: GrantLimits, nowMs: number): void {
+  private startTasks(shard: number, limits: GrantLimits, nowMs: number): void {
     let started = 0
     while (started < (this.waiting[shard] ?? 0)) {
-      if (!tryStart(limits, playedTask)) break
+      if (!tryStart(limits, simulatedTask)) break
       started += 1
       this.startedMs.push(nowMs)
       this.ends.push({ shard, atMs: nowMs + this.random(0, 400) })
@@ -215,7 +215,7 @@ export class LimitPlay {
     if (started > 0) limits.begin()
   }
 
-  left(): number {
+  countWaiting(): number {
     return sum(this.waiting)
   }
 }

@@ -32,7 +32,7 @@ export class ScheduleModel {
   runs: ModelRun[] = []
   buffer: Waiting[] = []
   /** The outcome of each occurrence, keyed by nominal time. */
-  readonly fates = new Map<number, string>()
+  readonly outcomes = new Map<number, string>()
   /** The runs that have ended and are still retained, by nominal time. */
   readonly ends = new Map<number, { readonly run: ModelRun; readonly atMs: number }>()
   /** Cancelled runs that keep their slots until their handlers have stopped. */
@@ -64,15 +64,15 @@ export class ScheduleModel {
     if (this.pausedAtMs !== undefined || this.isExhausted) return
     const due = this.timesUntil(nowMs)
     const missedUntilMs = nowMs - this.policy.graceMs
-    const catchUp = this.caughtUp(due, nowMs)
-    const standInMs = this.standIn(due, missedUntilMs)
+    const catchUp = this.selectCatchUpRuns(due, nowMs)
+    const standInMs = this.findReplacingOccurrence(due, missedUntilMs)
     const firstMs = due.find((timeMs) => !this.isInPause(timeMs)) ?? nowMs
     const havePiledUp = firstMs < missedUntilMs || firstMs !== due.at(-1)
     const offer = (timeMs: number): void => {
       const unfinished = [timeMs, ...[...this.runs, ...this.buffer].map((run) => run.nominalMs)]
       const catchesUp = this.policy.catchup === 'ALL'
       if (!catchesUp || unfinished.every((ms) => ms > this.heldUntilMs)) this.heldUntilMs = 0
-      if (catchesUp && (havePiledUp || this.heldUntilMs > 0)) this.owe(timeMs)
+      if (catchesUp && (havePiledUp || this.heldUntilMs > 0)) this.queueOwedRun(timeMs)
       else this.offer(timeMs, this.policy.overlap, true)
     }
     for (const timeMs of due) {
@@ -100,7 +100,7 @@ export class ScheduleModel {
     return times
   }
 
-  private caughtUp(due: readonly number[], nowMs: number): ReadonlySet<number> {
+  private selectCatchUpRuns(due: readonly number[], nowMs: number): ReadonlySet<number> {
     const { catchup, catchupWindowMs, catchupRunsMax, graceMs } = this.policy
     const open = due.filter((timeMs) => !this.isInPause(timeMs))
     const missed = open.filter((timeMs) => timeMs < nowMs - graceMs)
@@ -114,7 +114,7 @@ export class ScheduleModel {
    * With catch-up ONCE, returns the newest on-time occurrence if it runs in place of missed ones.
    * Otherwise returns 0.
    */
-  private standIn(due: readonly number[], missedUntilMs: number): number {
+  private findReplacingOccurrence(due: readonly number[], missedUntilMs: number): number {
     const open = due.filter((timeMs) => !this.isInPause(timeMs))
     const newestMs = open.at(-1) ?? 0
     const isMissed = (open[0] ?? missedUntilMs) < missedUntilMs
@@ -133,16 +133,16 @@ export class ScheduleModel {
 
   /** Marks an occurrence as skipped, unless a user has already run it. */
   private skip(timeMs: number, reason: SkipReason): void {
-    if (!this.hasRun(timeMs)) this.fates.set(timeMs, `SKIPPED ${reason}`)
+    if (!this.hasRun(timeMs)) this.outcomes.set(timeMs, `SKIPPED ${reason}`)
   }
 
   private hasRun(timeMs: number): boolean {
-    const fate = this.fates.get(timeMs)
+    const fate = this.outcomes.get(timeMs)
     return fate !== undefined && !fate.startsWith('SKIPPED')
   }
 
   private isKnown(nominalMs: number): boolean {
-    return this.fates.has(nominalMs) || this.buffer.some((one) => one.nominalMs === nominalMs)
+    return this.outcomes.has(nominalMs) || this.buffer.some((one) => one.nominalMs === nominalMs)
   }
 
   private get hasRoom(): boolean {
@@ -150,14 +150,14 @@ export class ScheduleModel {
   }
 
   /** Starts a piled-up occurrence, or queues it until the earlier ones have run. */
-  private owe(nominalMs: number): void {
+  private queueOwedRun(nominalMs: number): void {
     const { overlap, catchupRunsMax, graceMs, bufferMax } = this.policy
     if (this.isKnown(nominalMs)) return
     const min = overlap === 'BUFFER_ALL' && this.heldUntilMs > 0 ? bufferMax : 0
     const max = Math.max(min, catchupRunsMax + graceMs / 1_000 + 1)
     const run = { nominalMs, isOwn: true, kind: 'OWED' } as const
     if (this.hasRoom || overlap === 'ALLOW_ALL') this.start(run)
-    else this.wait(run, { max, reason: 'CATCHUP_LIMIT' })
+    else this.addToBuffer(run, { max, reason: 'CATCHUP_LIMIT' })
   }
 
   offer(nominalMs: number, overlap: OverlapPolicy, isOwn: boolean): void {
@@ -174,7 +174,7 @@ export class ScheduleModel {
         this.skip(run.nominalMs, 'OVERLAP')
         return
       case 'BUFFER_ONE':
-        this.wait(run, { max: 1, reason: 'BUFFER_FULL' })
+        this.addToBuffer(run, { max: 1, reason: 'BUFFER_FULL' })
         return
       case 'BUFFER_ALL': {
         const count = this.waiting(undefined).length + this.waiting('BACKFILL').length
@@ -189,8 +189,8 @@ export class ScheduleModel {
         this.end(oldest, 'CANCELLED')
         return
       case 'CANCEL_OTHER':
-        this.wait(run, { max: this.policy.concurrentRunsMax, reason: 'OVERLAP' })
-        this.overtake(run)
+        this.addToBuffer(run, { max: this.policy.concurrentRunsMax, reason: 'OVERLAP' })
+        this.moveAheadInBuffer(run)
         if (oldest === undefined) return
         oldest.isReplaced = true
         if (!oldest.isLeased) this.end(oldest, 'CANCELLED')
@@ -202,7 +202,7 @@ export class ScheduleModel {
     return this.timesBetween(fromMs - 1, untilMs - 1).filter((nominalMs) => {
       if (this.buffer.some((run) => run.nominalMs === nominalMs)) return false
       const run = this.ends.get(nominalMs)?.run
-      const wasGivenUp = this.fates.get(nominalMs) === 'EXPIRED' || run?.isReplaced === true
+      const wasGivenUp = this.outcomes.get(nominalMs) === 'EXPIRED' || run?.isReplaced === true
       if (this.hasRun(nominalMs) && (!wasGivenUp || run?.wasAttempted === true)) return false
       this.applyOverlap({ nominalMs, isOwn: false, kind: 'BACKFILL' }, overlap)
       return true
@@ -233,14 +233,14 @@ export class ScheduleModel {
   forget(nominalMs: number): void {
     const run = this.ends.get(nominalMs)?.run
     this.ends.delete(nominalMs)
-    this.fates.delete(nominalMs)
+    this.outcomes.delete(nominalMs)
     if (run?.isLeased === true) this.noteStopped(run)
   }
 
   listDeadLetters(): ModelRun[] {
     return [...this.ends.values()]
       .map(({ run }) => run)
-      .filter(({ nominalMs }) => this.fates.get(nominalMs) === 'FAILED')
+      .filter(({ nominalMs }) => this.outcomes.get(nominalMs) === 'FAILED')
       .sort((a, b) => a.nominalMs - b.nominalMs)
   }
 
@@ -254,7 +254,7 @@ export class ScheduleModel {
     const { nominalMs, member } = failed
     const run = { nominalMs, isOwn: false, kind: 'REDRIVEN' } as const
     this.ends.delete(nominalMs)
-    this.fates.set(nominalMs, 'RUNS')
+    this.outcomes.set(nominalMs, 'RUNS')
     if (member !== undefined) this.runs.push({ ...failed, isRedriven: true })
     else if (this.hasRoom || this.policy.overlap === 'ALLOW_ALL') this.start(run)
     else this.buffer.push(run)
@@ -276,18 +276,21 @@ export class ScheduleModel {
 
   /** Returns the state that the API should report for each occurrence so far, the oldest first. */
   occurrences(nowMs: number): [number, string][] {
-    const told = new Map(this.fates)
-    for (const { nominalMs } of this.buffer) told.set(nominalMs, 'RUNS')
+    const reported = new Map(this.outcomes)
+    for (const { nominalMs } of this.buffer) reported.set(nominalMs, 'RUNS')
     const { pausedAtMs } = this
     if (pausedAtMs !== undefined && !this.isExhausted) {
       for (const timeMs of this.timesUntil(nowMs)) {
-        if (!told.has(timeMs)) told.set(timeMs, 'SKIPPED PAUSED')
+        if (!reported.has(timeMs)) reported.set(timeMs, 'SKIPPED PAUSED')
       }
     }
-    return [...told].sort(([a], [b]) => a - b)
+    return [...reported].sort(([a], [b]) => a - b)
   }
 
-  private wait(waiting: Waiting, of: { readonly max: number; readonly reason: SkipReason }): void {
+  private addToBuffer(
+    waiting: Waiting,
+    of: { readonly max: number; readonly reason: SkipReason },
+  ): void {
     this.buffer.push(waiting)
     for (const dropped of this.waiting(waiting.kind).slice(0, -of.max)) {
       this.buffer.splice(this.buffer.indexOf(dropped), 1)
@@ -305,14 +308,14 @@ export class ScheduleModel {
     return run
   }
 
-  private overtake(newest: Waiting): void {
+  private moveAheadInBuffer(newest: Waiting): void {
     const at = this.buffer.findIndex(({ kind }) => kind !== newest.kind)
     if (at >= 0) this.buffer.splice(at, 0, ...this.buffer.splice(-1))
   }
 
   private start({ nominalMs, isOwn, kind }: Waiting): void {
     const isRedriven = kind === 'REDRIVEN'
-    this.fates.set(nominalMs, 'RUNS')
+    this.outcomes.set(nominalMs, 'RUNS')
     this.ends.delete(nominalMs)
     this.runs.push({
       nominalMs,
@@ -336,7 +339,7 @@ export class ScheduleModel {
 
   end(run: ModelRun, how: 'COMPLETED' | 'FAILED' | 'CANCELLED' | 'EXPIRED', nowMs = 0): void {
     this.runs = this.runs.filter((other) => other !== run)
-    this.fates.set(run.nominalMs, how)
+    this.outcomes.set(run.nominalMs, how)
     this.ends.set(run.nominalMs, { run, atMs: nowMs })
     const isBusy = this.hasWorkers && (run.isLeased || run.member !== undefined)
     if (how === 'CANCELLED' && isBusy && this.buffer.length > 0) this.stopping.push(run)

@@ -48,7 +48,10 @@ export interface Fixture extends SoloShard {
 }
 
 /** Creates the shard's limits, with a local rate limiter that answers its requests directly. */
-function limitsOf({ clock, replica }: SoloShard, limit: () => ScopeLimit | undefined): GrantLimits {
+function createLimits(
+  { clock, replica }: SoloShard,
+  limit: () => ScopeLimit | undefined,
+): GrantLimits {
   const limitOf = limit
   const scopesOf = (): string[] => (limit() === undefined ? [] : ['default/default'])
   const limiterHome = new RateLimiterHome({ limitOf }, clock)
@@ -84,7 +87,7 @@ export async function startScheduler(
     nodeId: soloNode,
     ttlMs,
     clock,
-    executor: executorInto(started, ends),
+    executor: createRecordingExecutor(started, ends),
     random: () => 0,
     onResult: () => {},
   })
@@ -114,7 +117,7 @@ export async function startScheduler(
       isHeld: (place) => place === fixture.heldQueue,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
-    limits: limitsOf(shard, () => fixture.limit),
+    limits: createLimits(shard, () => fixture.limit),
     agingMsOf: () => 60_000,
     wakeAt: () => {},
     ...own,
@@ -155,7 +158,7 @@ const success: AttemptReport = {
 }
 
 /** Creates an executor that only records attempts, and leaves it to the test to end them. */
-function executorInto(started: Attempt[], ends: EndAttempt[]): Executor {
+function createRecordingExecutor(started: Attempt[], ends: EndAttempt[]): Executor {
   return {
     inFlight: 0,
     room: 10,

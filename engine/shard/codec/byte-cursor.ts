@@ -11,7 +11,7 @@ const numberBytes = 8
  * A compact number is either a single byte, or one of these markers followed by the number in that
  * form.
  */
-const follows = { u16: 0xfd, u32: 0xfe, double: 0xff } as const
+const compactMarkers = { u16: 0xfd, u32: 0xfe, double: 0xff } as const
 /**
  * All empty fields share this buffer. An empty view would take 100 bytes of the heap, and keep its
  * log entry in memory.
@@ -21,7 +21,7 @@ const noBytes = Buffer.alloc(0)
 export class PackedWriter {
   readonly #scratch = new Scratch()
   #bytes: Buffer = this.#scratch.bytes
-  #view = viewOf(this.#bytes)
+  #view = toDataView(this.#bytes)
   #at = 0
 
   /** Begins a record. The caller fills the first `headBytes` at once, through the view. */
@@ -49,14 +49,14 @@ export class PackedWriter {
     this.#reserve(1 + numberBytes)
     const at = this.#at
     if (value >>> 0 !== value) {
-      this.#view.setUint8(at, follows.double)
+      this.#view.setUint8(at, compactMarkers.double)
       this.#view.setFloat64(at + 1, value, true)
       this.#at += 1 + numberBytes
-    } else if (value < follows.u16) {
+    } else if (value < compactMarkers.u16) {
       this.#view.setUint8(at, value)
       this.#at += 1
     } else {
-      this.#view.setUint8(at, value > 0xffff ? follows.u32 : follows.u16)
+      this.#view.setUint8(at, value > 0xffff ? compactMarkers.u32 : compactMarkers.u16)
       this.#view.setUint32(at + 1, value, true)
       this.#at += value > 0xffff ? 5 : 3
     }
@@ -64,13 +64,13 @@ export class PackedWriter {
 
   text(value: string): void {
     this.#reserve(lengthBytes + value.length * bytesPerCharMax)
-    this.#passOver(writeText(this.#bytes, value, this.#at + lengthBytes))
+    this.#finishField(writeText(this.#bytes, value, this.#at + lengthBytes))
   }
 
   bytes(value: Uint8Array): void {
     this.#reserve(lengthBytes + value.length)
     if (value.length > 0) this.#bytes.set(value, this.#at + lengthBytes)
-    this.#passOver(value.length)
+    this.#finishField(value.length)
   }
 
   /** Returns a view of the record, which is valid until the next record is begun. */
@@ -78,7 +78,7 @@ export class PackedWriter {
     return this.#scratch.lend(this.#at)
   }
 
-  #passOver(length: number): void {
+  #finishField(length: number): void {
     this.#view.setUint32(this.#at, length, true)
     this.#at += lengthBytes + length
   }
@@ -90,7 +90,7 @@ export class PackedWriter {
   #grow(bytes: number): void {
     this.#scratch.reserve(this.#at + bytes)
     this.#bytes = this.#scratch.bytes
-    this.#view = viewOf(this.#bytes)
+    this.#view = toDataView(this.#bytes)
   }
 }
 
@@ -104,7 +104,7 @@ export class PackedReader {
     this.#bytes = Buffer.isBuffer(bytes)
       ? bytes
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-    this.view = viewOf(bytes)
+    this.view = toDataView(bytes)
     this.#at = headBytes
   }
 
@@ -124,25 +124,29 @@ export class PackedReader {
 
   compact(): number {
     const first = this.byte()
-    if (first < follows.u16) return first
-    if (first === follows.double) return this.number()
+    if (first < compactMarkers.u16) return first
+    if (first === compactMarkers.double) return this.number()
     const at = this.#at
-    this.#at += first === follows.u16 ? 2 : 4
-    return first === follows.u16 ? this.view.getUint16(at, true) : this.view.getUint32(at, true)
+    this.#at += first === compactMarkers.u16 ? 2 : 4
+    return first === compactMarkers.u16
+      ? this.view.getUint16(at, true)
+      : this.view.getUint32(at, true)
   }
 
   /**
    * Reads a string. If it equals `expected`, that string is returned, which saves an allocation.
    */
   text(expected = ''): string {
-    const from = this.#passOver()
+    const from = this.#skipField()
     if (from === this.#at) return ''
-    return this.#isAscii(expected, from) ? expected : this.#bytes.toString('utf8', from, this.#at)
+    return this.#equalsAscii(expected, from)
+      ? expected
+      : this.#bytes.toString('utf8', from, this.#at)
   }
 
   /** Reads a byte array as a view of the record, without copying it. */
   bytes(): Uint8Array {
-    const from = this.#passOver()
+    const from = this.#skipField()
     return from === this.#at ? noBytes : this.#bytes.subarray(from, this.#at)
   }
 
@@ -154,7 +158,7 @@ export class PackedReader {
     return list
   }
 
-  #isAscii(text: string, from: number): boolean {
+  #equalsAscii(text: string, from: number): boolean {
     if (text.length !== this.#at - from) return false
     const bytes = this.#bytes
     for (let at = 0; at < text.length; at += 1) {
@@ -164,7 +168,7 @@ export class PackedReader {
     return true
   }
 
-  #passOver(): number {
+  #skipField(): number {
     const from = this.#at + lengthBytes
     this.#at = from + this.view.getUint32(this.#at, true)
     assert(this.#at <= this.#bytes.length, 'a field ends within its record')
@@ -172,6 +176,6 @@ export class PackedReader {
   }
 }
 
-function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+function toDataView({ buffer, byteOffset, length }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, length)
 }

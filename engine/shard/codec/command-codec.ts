@@ -284,7 +284,7 @@ export function levelsIn(commands: readonly CommandFields[]): number {
  * stops at the entry instead of diverging. Levels above 7 need no format of their own, because
  * their entries are packed (packed-entry.ts).
  */
-function formatOf(commands: readonly CommandFields[]): number {
+function chooseBatchFormat(commands: readonly CommandFields[]): number {
   const levels = levelsIn(commands)
   if (levels & (1 << 7)) return latestFormat
   return levels & (1 << 6) || commands.some(remembersHolder) ? 2 : 1
@@ -302,7 +302,7 @@ function remembersHolder(command: CommandFields): boolean {
 }
 
 export function encodeBatch(atMs: number, commands: readonly CommandFields[]): Uint8Array {
-  return packr.pack([formatOf(commands), atMs, commands])
+  return packr.pack([chooseBatchFormat(commands), atMs, commands])
 }
 
 export function decodeBatch(payload: Uint8Array): CommandBatch {

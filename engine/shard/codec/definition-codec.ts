@@ -27,7 +27,7 @@ import {
   oneOf,
   optional,
   recordLayout,
-  sameIn,
+  compileEquality,
   text,
 } from './layout.ts'
 
@@ -73,21 +73,22 @@ const retryFields = recordLayout<RetryPolicy>(7, {
   waitsMs: optional(listOf(number), { since: 10 }),
 })
 
-const isSamePolicy = sameIn<RetryPolicy>(Object.keys(retryFields.shape.fields))
+const isSamePolicy = compileEquality<RetryPolicy>(Object.keys(retryFields.shape.fields))
 
 const retry: Codec<RetryPolicy> = {
   encode: (policy) => (isSamePolicy(policy, firstRetryPolicy) ? 0 : retryFields.encode(policy)),
-  decode: (stored) => (stored === 0 ? firstRetryPolicy : sharedPolicy(retryFields.decode(stored))),
+  decode: (stored) =>
+    stored === 0 ? firstRetryPolicy : internRetryPolicy(retryFields.decode(stored)),
   levelsIn: (stored) => (stored === 0 ? 0 : retryFields.levelsIn(stored)),
   shape: {
     ...retryFields.shape,
-    intern: sharedPolicy,
+    intern: internRetryPolicy,
     note: 'or 0 for the default of 0.1.0: ten attempts, with waits of up to an hour',
   },
 }
 
 /** Returns the shared default object for a policy that equals it. Most tasks have the default. */
-function sharedPolicy(policy: RetryPolicy): RetryPolicy {
+function internRetryPolicy(policy: RetryPolicy): RetryPolicy {
   return isSamePolicy(policy, defaultRetryPolicy) ? defaultRetryPolicy : policy
 }
 

@@ -26,7 +26,7 @@ export function encodeDueValue({ kind, priority, key, extra }: DueRow): Uint8Arr
 const plainHeads: Uint8Array[][] = timerKinds.map(() => [])
 
 /** Encodes the part of a row's value that precedes the record's key. */
-export function dueHeadOf(row: DueRow): Uint8Array {
+export function encodeDueHead(row: DueRow): Uint8Array {
   if (row.extra !== undefined) return encodeDueValue({ ...row, key: '' })
   const heads = plainHeads[timerKind.encode(row.kind)] as Uint8Array[]
   return (heads[row.priority] ??= new Uint8Array(encodeDueValue({ ...row, key: '' })))

@@ -86,14 +86,16 @@ const out = new PackedWriter()
 export function encodeEvents(entries: readonly EntryEvents[], format: StateFormat): Uint8Array {
   if (format >= packedEvents) return packEvents(entries)
   const fields = entries.flatMap(({ index, events }) =>
-    events.map((event, place) => fieldsOf(event, index, place)),
+    events.map((event, place) => eventToFields(event, index, place)),
   )
   return packr.pack(fields)
 }
 
 export function decodeEvents(stored: Uint8Array): ShardEvent[] {
   const isPacked = stored[0] === packedEvents
-  return (isPacked ? unpackFields(stored) : (packr.unpack(stored) as EventFields[])).map(eventOf)
+  return (isPacked ? unpackFields(stored) : (packr.unpack(stored) as EventFields[])).map(
+    eventFromFields,
+  )
 }
 
 function packEvents(entries: readonly EntryEvents[]): Uint8Array {
@@ -159,7 +161,7 @@ type EventFields = [
   ...([] | [message: string, shard: number]),
 ]
 
-function fieldsOf(event: LoggedEvent, index: number, place: number): EventFields {
+function eventToFields(event: LoggedEvent, index: number, place: number): EventFields {
   const { type, atMs, key, queue, attempt, message, shard } = event
   const typeCode = eventTypes.indexOf(type)
   const stateCode = stateCodeOf(event)
@@ -170,7 +172,7 @@ function fieldsOf(event: LoggedEvent, index: number, place: number): EventFields
   return [index, place, typeCode, atMs, key, queue, stateCode, attempt, ...more]
 }
 
-function eventOf(fields: EventFields): ShardEvent {
+function eventFromFields(fields: EventFields): ShardEvent {
   const [index, place, type, atMs, key, queue, state, attempt, message = '', shard = 0] = fields
   return {
     index,

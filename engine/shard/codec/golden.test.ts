@@ -22,7 +22,7 @@ import {
 } from '../testing/golden-groups.ts'
 import { metas } from '../testing/golden-metas.ts'
 import {
-  livedSchedule,
+  withFullLife,
   runOrigins,
   scheduleCommands,
   scheduleSpec,
@@ -253,7 +253,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
         { ...result, outcome: 'SNOOZED', backoffMs: 7_000 },
       ],
     },
-    ...workers.laterResults(result),
+    ...workers.buildDeferredResults(result),
   ],
   ...scheduleCommands(definition),
 }
@@ -360,7 +360,7 @@ const schedule: ScheduleRecord = {
   updatedAtMs: 1_800_000_000_000,
   requests: [{ hash, version: 1, attempt: 0 }],
 }
-const lived = livedSchedule(schedule)
+const lived = withFullLife(schedule)
 const spec = {
   target: { webhook: { url: 'https://example.com/hook', method: 2, headers: { 'x-a': 'b' } } },
   payload: bytesOf('{}'),
@@ -406,7 +406,7 @@ const firstCases: readonly Case[] = [
   ...workers
     .workerLeases(task.lease)
     .map((lease, i) => ofTask(`leased.${i + 1}`, { ...task, lease })),
-  ...workers.workedTasks(task).map((worked, i) => ofTask(`worked.${i + 1}`, worked)),
+  ...workers.buildWorkerTasks(task).map((worked, i) => ofTask(`worked.${i + 1}`, worked)),
   ofTask('targetDisabled', { ...task, state: 'FAILED', endReason: 'TARGET_DISABLED' }),
   { name: 'claim', bytes: encodeReservation(held), value: held, read: decodeReservation },
   { name: 'claim.cut', bytes: encodeReservation(cut), value: cut, read: decodeReservation },
@@ -455,7 +455,9 @@ const firstCases: readonly Case[] = [
         encodeDueValue({ dueMs: 1, number: 2, kind, priority: 9, key: 'default/a' }),
       ),
   ),
-  ...workers.dueInLine.map(([name, row]) => bytesOnly(`due.FIRE.${name}`, encodeDueValue(row))),
+  ...workers.dueRowsWithExtra.map(([name, row]) =>
+    bytesOnly(`due.FIRE.${name}`, encodeDueValue(row)),
+  ),
   ...metadataCommands.map(([name, bytes]) => bytesOnly(`directory.${name}`, bytes)),
 ]
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PackedReader, PackedWriter } from './byte-cursor.ts'
 import { flag, layout, listOf, number, oneOf, optional, recordLayout, text } from './layout.ts'
-import { packed } from './packed-layout.ts'
+import { compilePacking } from './packed-layout.ts'
 
 interface Sample {
   readonly lane?: number
@@ -57,8 +57,11 @@ test('FORMAT-3: a value with a field that its packing does not list does not fit
     many: listOf(inner),
     other: optional(inner, { since: 0 }),
   })
-  const item = packed<Sample>(inner, { flags: ['isSet', 'lane'], body: { lane: 'compact' } })
-  const { fits, write, read } = packed<Outer>(outer, {
+  const item = compilePacking<Sample>(inner, {
+    flags: ['isSet', 'lane'],
+    body: { lane: 'compact' },
+  })
+  const { fits, write, read } = compilePacking<Outer>(outer, {
     flags: ['other', 'other.isSet'],
     body: { 'one.isSet': 'byte', many: item },
   })
@@ -72,7 +75,10 @@ test('FORMAT-3: a value with a field that its packing does not list does not fit
   for (const change of [{ one: more }, { other: more }, { many: [plain, more] }]) {
     assert.equal(fits({ ...usual, ...change }), false, Object.keys(change).join())
   }
-  assert.throws(() => packed<Sample>(inner, { body: {} }), /the required field isSet is packed/)
+  assert.throws(
+    () => compilePacking<Sample>(inner, { body: {} }),
+    /the required field isSet is packed/,
+  )
 })
 
 test('a wrong field count fails when the layout is declared', () => {

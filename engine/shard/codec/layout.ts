@@ -178,7 +178,9 @@ export function recordLayout<T>(fieldCount: number, fields: NoInfer<Fields<T>>):
  */
 export function layout<T>(declared: NoInfer<Fields<T>>): Layout<T> {
   const fields = declared as RecordShape['fields']
-  const parts = positionsOf(fields).map((names, at) => sourceOf(fields, names, at))
+  const parts = groupFieldsByPosition(fields).map((names, at) =>
+    generateFieldSource(fields, names, at),
+  )
   const tailFrom = parts.findLastIndex((part) => part.isPresent === undefined) + 1
   const tail = parts.slice(tailFrom).map(({ write }, at, all) => {
     const isNeeded = all.slice(at).map((part) => part.isPresent)
@@ -206,7 +208,7 @@ export function compile<T>(source: string, scope: Readonly<Record<string, unknow
  * Lists the field names at each position of the array. Flags that are stored as bits share a
  * position.
  */
-export function positionsOf(fields: RecordShape['fields']): string[][] {
+export function groupFieldsByPosition(fields: RecordShape['fields']): string[][] {
   const positions: string[][] = []
   for (const [name, field] of Object.entries(fields)) {
     if ((field.optional?.bit ?? 1) === 1) positions.push([])
@@ -216,7 +218,7 @@ export function positionsOf(fields: RecordShape['fields']): string[][] {
 }
 
 /** Generates the source code that writes and reads one position, and finds its feature levels. */
-function sourceOf(fields: RecordShape['fields'], names: readonly string[], at: number) {
+function generateFieldSource(fields: RecordShape['fields'], names: readonly string[], at: number) {
   const [name = ''] = names
   const declared = fields[name] as Field & Partial<Codec<unknown>>
   const [field, value, stored] = [`$${name}`, `value.${name}`, `stored[${at}]`]
@@ -253,7 +255,7 @@ function sourceOf(fields: RecordShape['fields'], names: readonly string[], at: n
 }
 
 /** Compiles a comparison by `===` of these properties, which may be paths such as `a.b`. */
-export function sameIn<T>(paths: readonly string[]): (a: T, b: T) => boolean {
+export function compileEquality<T>(paths: readonly string[]): (a: T, b: T) => boolean {
   const tests = paths.map((path) => `a.${path} === b.${path}`)
   return compile(`return (a, b) => a === b || (${tests.join(' && ')})`, {})
 }

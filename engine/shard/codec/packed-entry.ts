@@ -18,8 +18,8 @@ import type {
 import { PackedReader, PackedWriter } from './byte-cursor.ts'
 import { type CommandFields, commandFromFields, commandLayouts, result } from './command-codec.ts'
 import { definition } from './definition-codec.ts'
-import { packr, sameIn } from './layout.ts'
-import { packed } from './packed-layout.ts'
+import { packr, compileEquality } from './layout.ts'
+import { compilePacking } from './packed-layout.ts'
 
 /** The first byte of a packed entry. Older formats are msgpack arrays, which begin with 0x93. */
 export const packedEntryFormat = 4
@@ -30,7 +30,7 @@ export const forms = { others: 0, settings: 1, creation: 2, grant: 3, results: 4
  * The task settings that apply to all following creations, until the next settings part. The tasks
  * of a batch mostly share them.
  */
-const settings = packed<TaskDefinition, never, Partial<TaskDefinition>>(definition, {
+const settings = compilePacking<TaskDefinition, never, Partial<TaskDefinition>>(definition, {
   isExact: true,
   body: {
     queue: 'text',
@@ -50,27 +50,30 @@ const settings = packed<TaskDefinition, never, Partial<TaskDefinition>>(definiti
   readRest: () => ({}),
 })
 const settingPaths = Object.keys(settings.packing.body)
-const isSameSettings = sameIn<TaskDefinition>(settingPaths)
+const isSameSettings = compileEquality<TaskDefinition>(settingPaths)
 const settingNames = settingPaths.map((path) => path.replace(/\..*/, ''))
 
-const creation = packed<CreateTask, TaskDefinition, TaskDefinition>(commandLayouts.CreateTask, {
-  isExact: true,
-  body: {
-    requestHash: 'compact',
-    'definition.fireAtMs': 'compact',
-    'definition.spec': 'bytes',
-    key: 'text',
+const creation = compilePacking<CreateTask, TaskDefinition, TaskDefinition>(
+  commandLayouts.CreateTask,
+  {
+    isExact: true,
+    body: {
+      requestHash: 'compact',
+      'definition.fireAtMs': 'compact',
+      'definition.spec': 'bytes',
+      key: 'text',
+    },
+    rest: Object.fromEntries(settingNames.map((name) => [`definition.${name}`, name])),
+    readRest: (_, shared) => shared,
   },
-  rest: Object.fromEntries(settingNames.map((name) => [`definition.${name}`, name])),
-  readRest: (_, shared) => shared,
-})
+)
 
-const grant = packed<GrantLeases>(commandLayouts.GrantLeases, {
+const grant = compilePacking<GrantLeases>(commandLayouts.GrantLeases, {
   isExact: true,
   body: { sessionId: 'compact', start: 'byte', keys: 'texts' },
 })
 
-const packedResult = packed<AttemptResult>(result, {
+const packedResult = compilePacking<AttemptResult>(result, {
   isExact: true,
   flags: [
     'details',
@@ -98,7 +101,7 @@ const packedResult = packed<AttemptResult>(result, {
   },
 })
 
-const results = packed<CompleteAttempts>(commandLayouts.CompleteAttempts, {
+const results = compilePacking<CompleteAttempts>(commandLayouts.CompleteAttempts, {
   body: { sessionId: 'compact', results: packedResult },
 })
 
@@ -161,7 +164,7 @@ export function unpackEntry(payload: Uint8Array): CommandBatch {
     else if (form === forms.creation && shared) commands.push(creation.read(from, shared))
     else if (form === forms.grant) commands.push(grant.read(from))
     else if (form === forms.results) commands.push(results.read(from))
-    else if (form === forms.others) commands.push(...othersOf(from.bytes()))
+    else if (form === forms.others) commands.push(...decodeOthers(from.bytes()))
     else throw new AssertionFailure(`a part of a packed entry is known: ${form}`)
   }
   return { atMs, commands }
@@ -182,9 +185,9 @@ function writeOthers(commands: readonly CommandFields[]): Command[] {
   const bytes = packr.pack(commands)
   out.byte(forms.others)
   out.bytes(bytes)
-  return othersOf(bytes)
+  return decodeOthers(bytes)
 }
 
-function othersOf(bytes: Uint8Array): Command[] {
+function decodeOthers(bytes: Uint8Array): Command[] {
   return (packr.unpack(bytes) as CommandFields[]).map(commandFromFields)
 }

@@ -71,7 +71,7 @@ export interface Declared {
   readonly isExact?: true
 }
 
-export function packed<T, Context = never, Rest = unknown>(
+export function compilePacking<T, Context = never, Rest = unknown>(
   { shape }: Described,
   declared: Packing<T, Context, Rest>,
 ): Packed<T, Context> {
@@ -80,7 +80,7 @@ export function packed<T, Context = never, Rest = unknown>(
   const { format, readRest } = declared
   const { headOffsets, headBytes } = code
   const hasHead = format !== undefined
-  const value = code.objectOf(shape, '')
+  const value = code.generateObject(shape, '')
   const source = `let lastText = ''; return {
     fits: (value) => ${['true', ...code.conditions].join(' && ')},
     write(out, value) {
@@ -131,35 +131,40 @@ class PackingSource {
    * Adds the statements that build the record at `prefix`, with its properties in their declared
    * order. Returns the expression for that record.
    */
-  objectOf(shape: Shape, prefix: string): string {
+  generateObject(shape: Shape, prefix: string): string {
     assert(shape.type === 'record', `FORMAT-3: the required field ${prefix} is packed`)
-    const name = `object_${nameOf(prefix)}`
+    const name = `object_${toIdentifier(prefix)}`
     const required: string[] = []
     const optionals: string[] = []
     for (const [key, field] of Object.entries(shape.fields)) {
       const path = prefix === '' ? key : `${prefix}.${key}`
-      if (field.optional === undefined) required.push(`${key}: ${this.#valueOf(field, path)}`)
+      if (field.optional === undefined) required.push(`${key}: ${this.#generateValue(field, path)}`)
       else if (path in this.#packing.rest) {
-        const value = this.#valueOf(field, path)
+        const value = this.#generateValue(field, path)
         optionals.push(`if (${value} !== undefined) ${name}.${key} = ${value}`)
       } else if (this.#packing.flags.includes(path)) {
         const from = this.builds.length
-        const assignment = `${name}.${key} = ${this.#valueOf(field, path)}`
-        optionals.push(`if (${this.#isSet(path)}) {`, ...this.builds.splice(from), assignment, '}')
-        if (field.shape.type === 'flag') this.conditions.push(`${reach(path)} !== false`)
-      } else this.conditions.push(`${reach(path)} === undefined`)
+        const assignment = `${name}.${key} = ${this.#generateValue(field, path)}`
+        optionals.push(
+          `if (${this.#generateFlagTest(path)}) {`,
+          ...this.builds.splice(from),
+          assignment,
+          '}',
+        )
+        if (field.shape.type === 'flag') this.conditions.push(`${toOptionalChain(path)} !== false`)
+      } else this.conditions.push(`${toOptionalChain(path)} === undefined`)
     }
     this.builds.push(`const ${name} = { ${required.join()} }`, ...optionals)
     return shape.intern ? `${this.#bind(shape.intern)}(${name})` : name
   }
 
-  #valueOf({ shape }: Field, path: string): string {
+  #generateValue({ shape }: Field, path: string): string {
     const { head, flags, body, rest } = this.#packing
     if (shape.type === 'constant') return JSON.stringify(shape.value)
     if (path in rest) return `rest.${rest[path]}`
-    if (path in head || path in body) return `field_${nameOf(path)}`
-    if (shape.type === 'flag' && flags.includes(path)) return this.#isSet(path)
-    return this.objectOf(shape, path)
+    if (path in head || path in body) return `field_${toIdentifier(path)}`
+    if (shape.type === 'flag' && flags.includes(path)) return this.#generateFlagTest(path)
+    return this.generateObject(shape, path)
   }
 
   #addToHead(path: string, form: 'byte' | 'number'): void {
@@ -167,10 +172,10 @@ class PackingSource {
     const order = form === 'byte' ? '' : ', true'
     const read = `head.get${type}(${at}${order})`
     const isList = this.#fieldAt(path).shape.type === 'list'
-    const written = isList ? `value.${path}.length` : this.#encoded(path)
+    const written = isList ? `value.${path}.length` : this.#generateEncode(path)
     this.writes.push(`head.set${type}(${at}, ${written}${order})`)
-    if (isList) this.reads.push(`const count_${nameOf(path)} = ${read}`)
-    else this.reads.push(`const field_${nameOf(path)} = ${this.#decoded(path, read)}`)
+    if (isList) this.reads.push(`const count_${toIdentifier(path)} = ${read}`)
+    else this.reads.push(`const field_${toIdentifier(path)} = ${this.#generateDecode(path, read)}`)
     this.headOffsets[isList ? `${path}.length` : path] = at
     this.headBytes += form === 'byte' ? 1 : 8
   }
@@ -179,7 +184,7 @@ class PackingSource {
     assert(this.#packing.flags.length <= 8, 'the flags of a packing fit into one byte')
     const bits = this.#packing.flags.map((path, at) => {
       const test = this.#fieldAt(path).shape.type === 'flag' ? '=== true' : '!== undefined'
-      return `(${reach(path)} ${test} ? ${1 << at} : 0)`
+      return `(${toOptionalChain(path)} ${test} ? ${1 << at} : 0)`
     })
     this.writes.push(`const flags = ${bits.join(' | ')}; out.byte(flags)`)
     this.reads.push('const flags = from.byte()')
@@ -187,32 +192,34 @@ class PackingSource {
 
   #addToBody(path: string, form: Form): void {
     const { write, read, fits } =
-      form === 'texts' || typeof form === 'object' ? this.#list(path, form) : this.#one(path, form)
+      form === 'texts' || typeof form === 'object'
+        ? this.#generateList(path, form)
+        : this.#generateScalar(path, form)
     const owner = this.#packing.flags.findLast((one) => `${path}.`.startsWith(`${one}.`))
-    const isSet = owner === undefined ? 'true' : this.#isSet(owner)
+    const isSet = owner === undefined ? 'true' : this.#generateFlagTest(owner)
     this.writes.push(`if (${isSet}) { ${write} }`)
-    this.reads.push(`const field_${nameOf(path)} = ${isSet} ? ${read} : undefined`)
+    this.reads.push(`const field_${toIdentifier(path)} = ${isSet} ? ${read} : undefined`)
     if (fits === undefined) return
-    this.conditions.push(owner ? `(${reach(path)} === undefined || ${fits})` : fits)
+    this.conditions.push(owner ? `(${toOptionalChain(path)} === undefined || ${fits})` : fits)
   }
 
-  #one(path: string, form: Exclude<Form, 'texts' | object>) {
+  #generateScalar(path: string, form: Exclude<Form, 'texts' | object>) {
     const reads = {
       text: 'from.text()',
       repeatedText: '(lastText = from.text(lastText))',
       expectedText: 'from.text(context)',
     }
     if (!(form in reads)) {
-      const read = this.#decoded(path, `from.${form}()`)
-      return { write: `out.${form}(${this.#encoded(path)})`, read, fits: undefined }
+      const read = this.#generateDecode(path, `from.${form}()`)
+      return { write: `out.${form}(${this.#generateEncode(path)})`, read, fits: undefined }
     }
     const fits = this.#packing.isExact && `value.${path}.isWellFormed()`
     return { write: `out.text(value.${path})`, read: reads[form as TextForm], fits }
   }
 
-  #list(path: string, form: 'texts' | object) {
+  #generateList(path: string, form: 'texts' | object) {
     const isCounted = path in this.#packing.head
-    const count = isCounted ? `count_${nameOf(path)}` : 'from.compact()'
+    const count = isCounted ? `count_${toIdentifier(path)}` : 'from.compact()'
     const each = `${isCounted ? '' : `out.compact(value.${path}.length);`}
       for (const item of value.${path})`
     if (form === 'texts') {
@@ -230,18 +237,18 @@ class PackingSource {
   /**
    * Generates the expression that encodes a field. Names and flags use the numbers of their layout.
    */
-  #encoded(path: string): string {
+  #generateEncode(path: string): string {
     const field = this.#fieldAt(path)
     if (field.shape.type === 'plain') return `value.${path}`
     return `${this.#bind(field)}.${field.optional ? 'encodePresent' : 'encode'}(value.${path})`
   }
 
-  #decoded(path: string, stored: string): string {
+  #generateDecode(path: string, stored: string): string {
     const field = this.#fieldAt(path)
     return field.shape.type === 'plain' ? stored : `${this.#bind(field)}.decode(${stored})`
   }
 
-  #isSet(path: string): string {
+  #generateFlagTest(path: string): string {
     return `(flags & ${1 << this.#packing.flags.indexOf(path)}) !== 0`
   }
 
@@ -258,5 +265,5 @@ class PackingSource {
   }
 }
 
-const nameOf = (path: string): string => path.replaceAll('.', '_')
-const reach = (path: string): string => `value.${path.replaceAll('.', '?.')}`
+const toIdentifier = (path: string): string => path.replaceAll('.', '_')
+const toOptionalChain = (path: string): string => `value.${path.replaceAll('.', '?.')}`

@@ -7,7 +7,7 @@ import { assert } from '#base/assert'
 import type { AttemptRecord, IdempotencyRecord, TaskRecord } from '#machine'
 import { PackedReader, PackedWriter } from './byte-cursor.ts'
 import { packr } from './layout.ts'
-import { packed } from './packed-layout.ts'
+import { compilePacking } from './packed-layout.ts'
 import { attempt, type RareParts, rareParts, request, task } from './task-layout.ts'
 
 /**
@@ -15,11 +15,11 @@ import { attempt, type RareParts, rareParts, request, task } from './task-layout
  */
 export const packedFormat = 2
 
-const packedRequest = packed<IdempotencyRecord>(request, {
+const packedRequest = compilePacking<IdempotencyRecord>(request, {
   body: { hash: 'number', version: 'number', attempt: 'number' },
 })
 
-const packedAttempt = packed<AttemptRecord>(attempt, {
+const packedAttempt = compilePacking<AttemptRecord>(attempt, {
   flags: ['details', 'details.truncated', 'worker'],
   body: {
     attempt: 'number',
@@ -42,7 +42,7 @@ const packedAttempt = packed<AttemptRecord>(attempt, {
   },
 })
 
-export const packedTask = packed<TaskRecord, string, RareParts>(task, {
+export const packedTask = compilePacking<TaskRecord, string, RareParts>(task, {
   format: packedFormat,
   head: {
     state: 'byte',

@@ -30,7 +30,7 @@ import {
   optional,
   orNone,
   recordLayout,
-  sameIn,
+  compileEquality,
   text,
 } from './layout.ts'
 
@@ -132,7 +132,7 @@ export const lastOccurrence = recordLayout<LastOccurrence>(2, {
 })
 
 export const life = recordLayout<ScheduleLife>(25, {
-  policy: shareRepeated(policy, sameIn(Object.keys(policy.shape.fields))),
+  policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
   pauses: listOf(recordLayout(2, { fromMs: number, untilMs: number })),

@@ -6,7 +6,7 @@ import { Packr } from 'msgpackr'
 import { durationMs, timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { CalendarUse, PlainCalendar, PlainSpec } from '#engine/schedule/index'
 import { apiCodec, type MessageOutputs } from '#proto'
-import { delimited, fieldIn } from './spec-parts.ts'
+import { toDelimitedTag, findProtoField } from './spec-parts.ts'
 
 export type ScheduleMessage = MessageOutputs['Schedule']
 type SpecMessage = NonNullable<ScheduleMessage['spec']>
@@ -42,7 +42,7 @@ export function encodeSchedule(stored: StoredSchedule): Uint8Array {
 
 export function decodeSchedule(bytes: Uint8Array): StoredSchedule {
   const fields = packr.unpack(bytes) as [number, ...unknown[]]
-  if (fields[0] === 1) return oldSchedule(fields as OldFields)
+  if (fields[0] === 1) return decodeLegacySchedule(fields as OldFields)
   const [version, message, anchorMs, maxMs, isRandom, localDays] = fields as NewFields
   if (version !== formatVersion) {
     throw new RangeError(`schedule has format ${version}, this build reads 1 and ${formatVersion}`)
@@ -58,13 +58,13 @@ export interface ScheduleParts extends Pick<StoredSchedule, 'anchorMs' | 'jitter
 }
 
 /** The tag of sched.v1.Schedule.spec. */
-const specTag = delimited(6)
+const specTag = toDelimitedTag(6)
 
 /** Extracts what the leader needs to fire a schedule, without decoding the whole message. */
 export function splitSchedule(bytes: Uint8Array): ScheduleParts {
   const [version, message, anchorMs, maxMs, isRandom, localDays] = packr.unpack(bytes) as NewFields
   if (version !== formatVersion) return splitSchedule(encodeSchedule(decodeSchedule(bytes)))
-  const { buffer, byteOffset, length } = fieldIn(message, specTag) ?? new Uint8Array(0)
+  const { buffer, byteOffset, length } = findProtoField(message, specTag) ?? new Uint8Array(0)
   const times = `${localDays ?? 0}${Buffer.from(buffer, byteOffset, length).toString('latin1')}`
   return { times, anchorMs, jitter: { maxMs, isRandom: isRandom === 1 } }
 }
@@ -83,7 +83,7 @@ export function retainedLocalDays(
   const { spec } = stored.message
   if (spec === null || changed === null) return undefined
   const countedBy = (one: SpecMessage): string => {
-    const { intervals, timeZone, startMs } = plainSpecOf(one, {}, () => undefined)
+    const { intervals, timeZone, startMs } = toPlainSpec(one, {}, () => undefined)
     return JSON.stringify([intervals, timeZone, startMs])
   }
   return countedBy(spec) === countedBy(changed) ? stored.localDays === true : undefined
@@ -92,7 +92,7 @@ export function retainedLocalDays(
 // ---- conversion for computing times
 
 /** Looks up a calendar by its id in the schedule's namespace. */
-export type CalendarOf = (id: string) => PlainCalendar | undefined
+export type CalendarLookup = (id: string) => PlainCalendar | undefined
 
 const noDays: PlainCalendar = { days: [], annualDays: [], weekdays: [] }
 
@@ -118,10 +118,10 @@ const overlaps = {
 } as const
 
 /** Converts a spec message to plain values. A missing calendar counts as empty. */
-export function plainSpecOf(
+export function toPlainSpec(
   spec: SpecMessage,
   { anchorMs, localDays = false }: Partial<StoredSchedule>,
-  calendarOf: CalendarOf,
+  calendarOf: CalendarLookup,
 ): PlainSpec {
   return {
     cron: spec.cron,
@@ -163,7 +163,7 @@ type OldFields = [
  * Decodes a spec of format 1, which may still exist because upgrades never rewrite specs. That
  * format had no policies, so every occurrence runs.
  */
-function oldSchedule(fields: OldFields): StoredSchedule {
+function decodeLegacySchedule(fields: OldFields): StoredSchedule {
   const [, times, jitterMs, description, labels, metadata] = fields
   const intervals = times[1] as [number, 'EPOCH' | 'START', number][]
   const startMs = (times[5] as number | null) ?? 0

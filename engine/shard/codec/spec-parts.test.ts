@@ -7,9 +7,9 @@ import fc from 'fast-check'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
 import {
   locateAddress,
-  payloadLengthOf,
+  readPayloadLength,
   readWebhookTarget,
-  searchedPart,
+  readSearchableFields,
   splitSpec,
 } from './spec-parts.ts'
 
@@ -60,8 +60,8 @@ test('damaged bytes throw, or give parts that lie within them', () => {
     bytes[at % bytes.length] = byte
     const cut = bytes.subarray(0, bytes.length - (byte % 3))
     // The readers that indexes and limits use must never throw.
-    assert.ok(payloadLengthOf(cut) <= cut.length)
-    assert.equal(typeof searchedPart(cut).target, 'string')
+    assert.ok(readPayloadLength(cut) <= cut.length)
+    assert.equal(typeof readSearchableFields(cut).target, 'string')
     assert.ok((locateAddress(cut)?.until ?? 0) <= cut.length)
     let views: Uint8Array[]
     try {
@@ -91,8 +91,8 @@ function specTo(url: string): Buffer {
 
 test('the target is that of the bytes as they are now, also where others lay before', () => {
   const [first, second] = [specTo('http://one.example/a'), specTo('http://two.example/a')]
-  assert.equal(searchedPart(first).target, 'one.example')
+  assert.equal(readSearchableFields(first).target, 'one.example')
   first.set(second)
-  assert.equal(searchedPart(first).target, 'two.example')
-  assert.equal(searchedPart(specTo('http://one.example/a')).target, 'one.example')
+  assert.equal(readSearchableFields(first).target, 'two.example')
+  assert.equal(readSearchableFields(specTo('http://one.example/a')).target, 'one.example')
 })

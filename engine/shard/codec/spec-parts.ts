@@ -34,23 +34,23 @@ export interface WebhookTarget {
 }
 
 /** A field's tag on the wire is its number and its wire type. */
-const varint = (field: number): number => field << 3
-export const delimited = (field: number): number => (field << 3) | 2
+const toVarintTag = (field: number): number => field << 3
+export const toDelimitedTag = (field: number): number => (field << 3) | 2
 
 /**
  * The tags that this file reads in sched.internal.v1.TaskSpec and in the messages nested within it.
  */
 const tags = {
-  target: delimited(4),
-  payload: delimited(5),
-  contentType: delimited(6),
-  labels: delimited(10),
-  retryPolicy: delimited(12),
-  traceContext: delimited(23),
-  webhook: delimited(1),
-  url: delimited(1),
-  queue: delimited(2),
-  connection: delimited(1),
+  target: toDelimitedTag(4),
+  payload: toDelimitedTag(5),
+  contentType: toDelimitedTag(6),
+  labels: toDelimitedTag(10),
+  retryPolicy: toDelimitedTag(12),
+  traceContext: toDelimitedTag(23),
+  webhook: toDelimitedTag(1),
+  url: toDelimitedTag(1),
+  queue: toDelimitedTag(2),
+  connection: toDelimitedTag(1),
 } as const
 
 const noBytes = new Uint8Array(0)
@@ -66,11 +66,11 @@ export function splitSpec(spec: Uint8Array): SpecParts {
   }
   for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len; ) {
     const tag = reader.uint32()
-    if (tag === tags.target) parts.webhook = fieldIn(reader.bytes(), tags.webhook)
+    if (tag === tags.target) parts.webhook = findProtoField(reader.bytes(), tags.webhook)
     else if (tag === tags.payload) parts.payload = reader.bytes()
     else if (tag === tags.contentType) parts.contentType = reader.string()
     else if (tag === tags.traceContext) {
-      const [traceparent, tracestate] = pairIn(reader.bytes())
+      const [traceparent, tracestate] = readStringPair(reader.bytes())
       parts.traceContext = { traceparent, tracestate }
     } else {
       parts.hasRetryPolicy ||= tag === tags.retryPolicy
@@ -104,15 +104,15 @@ export function readWebhookTarget(bytes: Uint8Array): Readonly<WebhookTarget> {
   for (const reader = protobuf.Reader.create(target.encoded); reader.pos < reader.len; ) {
     const tag = reader.uint32()
     if (tag === tags.url) target.url = reader.string()
-    else if (tag === varint(2)) target.method = reader.int32()
-    else if (tag === delimited(3)) {
-      const [name, value] = pairIn(reader.bytes())
+    else if (tag === toVarintTag(2)) target.method = reader.int32()
+    else if (tag === toDelimitedTag(3)) {
+      const [name, value] = readStringPair(reader.bytes())
       target.headers[name] = value
-    } else if (tag === delimited(4)) target.signingSecret = reader.string()
-    else if (tag === delimited(5)) target.credential = reader.string()
-    else if (tag === varint(6)) target.templatePayload = reader.bool()
-    else if (tag === varint(7)) target.responseBytesMax = reader.int32()
-    else if (tag === varint(8)) target.unsigned = reader.bool()
+    } else if (tag === toDelimitedTag(4)) target.signingSecret = reader.string()
+    else if (tag === toDelimitedTag(5)) target.credential = reader.string()
+    else if (tag === toVarintTag(6)) target.templatePayload = reader.bool()
+    else if (tag === toVarintTag(7)) target.responseBytesMax = reader.int32()
+    else if (tag === toVarintTag(8)) target.unsigned = reader.bool()
     else reader.skipType(tag & 7)
   }
   last = target
@@ -121,22 +121,22 @@ export function readWebhookTarget(bytes: Uint8Array): Readonly<WebhookTarget> {
 
 // ---- Readers for indexes and limits. They return empty values for malformed bytes.
 
-interface SearchedPart {
+interface SearchableFields {
   /** The host or connection name, which the `target` of a task filter is matched against. */
   readonly target: string
   readonly labels: readonly (readonly [key: string, value: string])[]
 }
 
-const nothing: SearchedPart = { target: '', labels: [] }
+const nothing: SearchableFields = { target: '', labels: [] }
 
-export function searchedPart(spec: Uint8Array): SearchedPart {
+export function readSearchableFields(spec: Uint8Array): SearchableFields {
   return unlessMalformed(nothing, () => {
     let target = ''
     const labels: (readonly [string, string])[] = []
     for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len; ) {
       const tag = reader.uint32()
-      if (tag === tags.target) target = targetNameOf(reader.bytes())
-      else if (tag === tags.labels) labels.push(pairIn(reader.bytes()))
+      if (tag === tags.target) target = readTargetName(reader.bytes())
+      else if (tag === tags.labels) labels.push(readStringPair(reader.bytes()))
       else reader.skipType(tag & 7)
     }
     return { target, labels }
@@ -154,30 +154,30 @@ interface AddressRange {
 export function locateAddress(spec: Uint8Array): AddressRange | undefined {
   return unlessMalformed(undefined, () => {
     const reader = new protobuf.Reader(spec)
-    if (!enter(reader, tags.target)) return undefined
+    if (!enterField(reader, tags.target)) return undefined
     const targetFrom = reader.pos
-    const isBroker = enter(reader, tags.queue)
+    const isBroker = enterField(reader, tags.queue)
     if (!isBroker) reader.pos = targetFrom
     const isFound = isBroker
-      ? enter(reader, tags.connection)
-      : enter(reader, tags.webhook) && enter(reader, tags.url)
+      ? enterField(reader, tags.connection)
+      : enterField(reader, tags.webhook) && enterField(reader, tags.url)
     return isFound ? { isBroker, from: reader.pos, until: reader.len } : undefined
   })
 }
 
 /** Reads the name of the broker connection, or returns '' if the target is not a broker. */
-export function connectionOf(spec: Uint8Array): string {
+export function readConnectionName(spec: Uint8Array): string {
   return unlessMalformed('', () => {
     const reader = protobuf.Reader.create(spec)
-    const isBroker = enter(reader, tags.target) && enter(reader, tags.queue)
-    return isBroker ? textOf(fieldIn(restOf(reader), tags.connection)) : ''
+    const isBroker = enterField(reader, tags.target) && enterField(reader, tags.queue)
+    return isBroker ? decodeUtf8(findProtoField(viewRemainingBytes(reader), tags.connection)) : ''
   })
 }
 
-export function payloadLengthOf(spec: Uint8Array): number {
+export function readPayloadLength(spec: Uint8Array): number {
   return unlessMalformed(0, () => {
     const reader = protobuf.Reader.create(spec)
-    return enter(reader, tags.payload) ? reader.len - reader.pos : 0
+    return enterField(reader, tags.payload) ? reader.len - reader.pos : 0
   })
 }
 
@@ -186,20 +186,20 @@ let lastTarget: Uint8Array = noBytes
 let lastName = ''
 
 /** Reads the target's broker connection or webhook host, or returns '' if it has neither. */
-function targetNameOf(target: Uint8Array): string {
+function readTargetName(target: Uint8Array): string {
   if (compareBytes(target, lastTarget) !== 0) {
-    lastName = connectionIn(target) || hostOf(urlIn(target))
+    lastName = readTargetConnection(target) || parseHost(readTargetUrl(target))
     lastTarget = new Uint8Array(target) // This copies, unlike `slice` on a Buffer.
   }
   return lastName
 }
 
-function connectionIn(target: Uint8Array | undefined): string {
-  return textOf(fieldIn(fieldIn(target, tags.queue), tags.connection))
+function readTargetConnection(target: Uint8Array | undefined): string {
+  return decodeUtf8(findProtoField(findProtoField(target, tags.queue), tags.connection))
 }
 
-function urlIn(target: Uint8Array | undefined): string {
-  return textOf(fieldIn(fieldIn(target, tags.webhook), tags.url))
+function readTargetUrl(target: Uint8Array | undefined): string {
+  return decodeUtf8(findProtoField(findProtoField(target, tags.webhook), tags.url))
 }
 
 const hostsMax = 10_000
@@ -211,7 +211,7 @@ const hosts = new Map<string, string>()
  * Parses the host of a URL. Results are cached, because parsing a URL costs as much as computing
  * all other index terms of a task.
  */
-function hostOf(url: string): string {
+function parseHost(url: string): string {
   const origin = originPattern.exec(url)?.[0]
   if (origin === undefined) return ''
   const found = hosts.get(origin)
@@ -233,24 +233,30 @@ function unlessMalformed<T>(otherwise: T, read: () => T): T {
 // ---- fields of a message
 
 /** Reads a message of two strings, such as a map entry or a trace context. */
-function pairIn(bytes: Uint8Array): [string, string] {
-  return [textOf(fieldIn(bytes, delimited(1))), textOf(fieldIn(bytes, delimited(2)))]
+function readStringPair(bytes: Uint8Array): [string, string] {
+  return [
+    decodeUtf8(findProtoField(bytes, toDelimitedTag(1))),
+    decodeUtf8(findProtoField(bytes, toDelimitedTag(2))),
+  ]
 }
 
 /**
  * Returns a view of the first field with this tag, or undefined if the message or field is missing.
  */
-export function fieldIn(message: Uint8Array | undefined, tag: number): Uint8Array | undefined {
+export function findProtoField(
+  message: Uint8Array | undefined,
+  tag: number,
+): Uint8Array | undefined {
   if (message === undefined) return undefined
   const reader = protobuf.Reader.create(message)
-  return enter(reader, tag) ? restOf(reader) : undefined
+  return enterField(reader, tag) ? viewRemainingBytes(reader) : undefined
 }
 
 /**
  * Narrows the reader to the first field with this tag, without allocating a view. Returns false if
  * there is no such field.
  */
-function enter(reader: protobuf.Reader, wanted: number): boolean {
+function enterField(reader: protobuf.Reader, wanted: number): boolean {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
     if (tag === wanted) {
@@ -264,9 +270,10 @@ function enter(reader: protobuf.Reader, wanted: number): boolean {
   return false
 }
 
-const restOf = ({ buf, pos, len }: protobuf.Reader): Uint8Array => buf.subarray(pos, len)
+const viewRemainingBytes = ({ buf, pos, len }: protobuf.Reader): Uint8Array =>
+  buf.subarray(pos, len)
 
-function textOf(bytes: Uint8Array | undefined): string {
+function decodeUtf8(bytes: Uint8Array | undefined): string {
   if (bytes === undefined) return ''
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()
 }

@@ -123,7 +123,10 @@ const extra = recordLayout<TaskExtra>(12, {
   slot: optional(oneOf(slotStates, 'slot state'), { since: 11 }),
 })
 
-/** The fields are in the same order as in `initialTask`, so that V8 gives all records one shape. */
+/**
+ * The fields are in the same order as in `buildInitialTask`, so that V8 gives all records one
+ * shape.
+ */
 export const task: Layout<TaskRecord> = recordLayout<TaskRecord>(16, {
   key: text,
   number,

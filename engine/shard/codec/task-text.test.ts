@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import type { TaskRecord } from '#machine'
 import { defaultRetryPolicy } from './definition-codec.ts'
 import { encodeTask } from './record-codec.ts'
-import { taskText } from './task-text.ts'
+import { formatStoredTask } from './task-text.ts'
 
 const page = new URL('../../../docs/internals/storage-layout.md', import.meta.url)
 
@@ -39,12 +39,12 @@ const task: TaskRecord = {
 }
 
 test('the example in the storage layout is what the printer shows of a packed task', () => {
-  const text = taskText(encodeTask(task, 2))
+  const text = formatStoredTask(encodeTask(task, 2))
   assert.ok(readFileSync(page, 'utf8').includes(`\`\`\`text\n${text}\n\`\`\``), text)
 })
 
 test('a record of format 1 is printed too, and no control character is', () => {
-  const text = taskText(encodeTask({ ...task, key: 'shop/\u001b[2J' }))
+  const text = formatStoredTask(encodeTask({ ...task, key: 'shop/\u001b[2J' }))
   assert.match(text, /^format 1, \d+ bytes\n.*state: 'CANCELLED'/)
   assert.ok(!text.includes('\u001b'))
 })

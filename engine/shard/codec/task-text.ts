@@ -5,9 +5,9 @@ import { inspect } from 'node:util'
 import { packedFormat, packedTask } from './packed-task.ts'
 import { decodeTask } from './record-codec.ts'
 
-export function taskText(stored: Uint8Array): string {
+export function formatStoredTask(stored: Uint8Array): string {
   const task = decodeTask(stored)
-  if (stored[0] !== packedFormat) return `format 1, ${stored.length} bytes\n${shown(task)}`
+  if (stored[0] !== packedFormat) return `format 1, ${stored.length} bytes\n${formatValue(task)}`
   const { headOffsets, headBytes } = packedTask
   const view = new DataView(stored.buffer, stored.byteOffset, headBytes)
   const lines = Object.entries(headOffsets).map(([path, at], position, all) => {
@@ -20,12 +20,12 @@ export function taskText(stored: Uint8Array): string {
   const { queue, spec, extra: definitionExtra } = definition
   const rest = { queue, spec, key, requests, attempts, lease, origin, extra, definitionExtra }
   for (const [name, value] of Object.entries(rest)) {
-    if (value !== undefined) lines.push(`    ${name.padEnd(18)} ${shown(value)}`)
+    if (value !== undefined) lines.push(`    ${name.padEnd(18)} ${formatValue(value)}`)
   }
   return lines.join('\n')
 }
 
 /** `inspect` escapes control characters, so a task's text cannot drive the terminal. */
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return inspect(value, { depth: null, breakLength: Number.POSITIVE_INFINITY, compact: true })
 }

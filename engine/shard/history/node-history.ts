@@ -42,7 +42,10 @@ export interface ShardSteps {
   readonly stepsMs: readonly number[]
 }
 
-export type Followed = Pick<ShardReplica, 'group' | 'listen' | 'appliedIndex' | 'appliedTerm'>
+export type FollowedReplica = Pick<
+  ShardReplica,
+  'group' | 'listen' | 'appliedIndex' | 'appliedTerm'
+>
 
 type Slices = Pick<BackgroundScheduler, 'nextSlice'>
 
@@ -55,7 +58,7 @@ interface Options {
 export class NodeHistory {
   readonly #options: Options
   readonly #shards = new Map<number, ShardHistory>()
-  readonly #replicas = new Map<number, { replica: Followed; isCurrent: () => boolean }>()
+  readonly #replicas = new Map<number, { replica: FollowedReplica; isCurrent: () => boolean }>()
   #saving: Promise<void> | undefined
   /**
    * The bytes appended since the last rewrite. Infinity forces a rewrite, and is used whenever the
@@ -73,7 +76,7 @@ export class NodeHistory {
     try {
       for (const record of options.file?.read() ?? []) {
         const { group, ...saved } = unpack(record) as SavedHistory & { group: number }
-        history.#shard(group).restore(saved)
+        history.#getOrCreateShard(group).restore(saved)
       }
     } catch (error) {
       options.warn('the history could not be read, and has a gap', { error: String(error) })
@@ -81,8 +84,8 @@ export class NodeHistory {
     return history
   }
 
-  follow(replica: Followed, isCurrent: () => boolean): void {
-    const history = this.#shard(replica.group)
+  follow(replica: FollowedReplica, isCurrent: () => boolean): void {
+    const history = this.#getOrCreateShard(replica.group)
     this.#replicas.set(replica.group, { replica, isCurrent })
     this.#catchUp(replica)
     replica.listen({
@@ -101,11 +104,11 @@ export class NodeHistory {
     this.#replicas.delete(raftGroup)
   }
 
-  coverageOf(tier: number): ShardCoverage[] {
+  getCoverage(tier: number): ShardCoverage[] {
     for (const { replica } of this.#replicas.values()) this.#catchUp(replica)
     return [...this.#shards].map(([raftGroup, history]) => {
       const isCurrent = this.#replicas.get(raftGroup)?.isCurrent() === true
-      return { ...history.coverageOf(tier), group: raftGroup, isCurrent }
+      return { ...history.getCoverage(tier), group: raftGroup, isCurrent }
     })
   }
 
@@ -113,7 +116,7 @@ export class NodeHistory {
     const sums = new HistorySums(query)
     for (const { group, stepsMs } of shards) {
       await nextTurn(this.#options.clock)
-      const { steps, droppedUntilMs } = this.#shard(group).tierAt(query.tier)
+      const { steps, droppedUntilMs } = this.#getOrCreateShard(group).tierAt(query.tier)
       for (const fromMs of stepsMs) {
         if (fromMs < droppedUntilMs) sums.markIncomplete(fromMs)
         else if (steps.has(fromMs)) sums.addStep(fromMs, unpackStep(steps.get(fromMs)))
@@ -139,7 +142,7 @@ export class NodeHistory {
   }
 
   /** Saves everything counted so far. It resolves even if the write fails. */
-  async saved(): Promise<void> {
+  async saveNow(): Promise<void> {
     await this.#saving
     await this.#save()
   }
@@ -154,7 +157,7 @@ export class NodeHistory {
     const changed = [...this.#shards].filter(([, history]) => history.hasUnsaved)
     if (changed.length === 0) return undefined
     this.#saving = this.#write(file, changed, background)
-      .catch((error: unknown) => this.#failed(error))
+      .catch((error: unknown) => this.#onSaveFailure(error))
       .finally(() => (this.#saving = undefined))
     return this.#saving
   }
@@ -166,13 +169,13 @@ export class NodeHistory {
   ): Promise<void> {
     const heldBytes = [...this.#shards.values()].reduce((sum, { bytes }) => sum + bytes, 0)
     if (this.#appendedBytes > heldBytes + historyLimits.slackBytes) {
-      await file.replace(recordsOf(this.#shards, 'all'))
+      await file.replace(encodeRecords(this.#shards, 'all'))
       this.#appendedBytes = 0
     } else {
       const records: Uint8Array[] = []
       for (const shard of changed) {
         await background?.nextSlice()
-        records.push(...recordsOf([shard], 'changes'))
+        records.push(...encodeRecords([shard], 'changes'))
       }
       this.#appendedBytes += records.reduce((sum, { length }) => sum + length, 0)
       await file.append(records)
@@ -180,7 +183,7 @@ export class NodeHistory {
     this.#hasWarned = false
   }
 
-  #failed(error: unknown): void {
+  #onSaveFailure(error: unknown): void {
     this.#appendedBytes = Infinity
     for (const history of this.#shards.values()) history.hasUnsaved = true
     const message = 'the history could not be saved; a restart would leave a gap in it'
@@ -192,11 +195,11 @@ export class NodeHistory {
    * Records a gap if the replica is ahead of its history. That happens after it installs a
    * snapshot, or restarts from a state that was flushed after the history was saved.
    */
-  #catchUp({ group, appliedTerm: term, appliedIndex: index }: Followed): void {
-    this.#shard(group).skipTo({ term, index }, this.#options.clock.wallMs())
+  #catchUp({ group, appliedTerm: term, appliedIndex: index }: FollowedReplica): void {
+    this.#getOrCreateShard(group).skipTo({ term, index }, this.#options.clock.wallMs())
   }
 
-  #shard(raftGroup: number): ShardHistory {
+  #getOrCreateShard(raftGroup: number): ShardHistory {
     const { tierBytesMax, sharesMin } = historyLimits
     const share = (): number => tierBytesMax / Math.max(sharesMin, this.#shards.size)
     const history = this.#shards.get(raftGroup) ?? new ShardHistory(share)
@@ -205,7 +208,7 @@ export class NodeHistory {
   }
 }
 
-function* recordsOf(
+function* encodeRecords(
   shards: Iterable<readonly [number, ShardHistory]>,
   what: 'changes' | 'all',
 ): Generator<Uint8Array> {

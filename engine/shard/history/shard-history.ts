@@ -57,7 +57,7 @@ class Tier {
   bytes = 0
 
   set(fromMs: number, packed: Uint8Array | undefined): void {
-    this.bytes += bytesOf(packed) - bytesOf(this.steps.get(fromMs))
+    this.bytes += estimateStepBytes(packed) - estimateStepBytes(this.steps.get(fromMs))
     if (packed === undefined) this.steps.delete(fromMs)
     else this.steps.set(fromMs, packed)
   }
@@ -109,23 +109,24 @@ export class ShardHistory {
     if (summary.atMs > 0) this.#atMs = summary.atMs
     if (summary.queues.size === 0) return
     const minute = Math.floor(this.#atMs / minuteMs)
-    if (minute !== this.#tallyMinute || this.#tally.rowCount >= stepLimits.rowsMax) this.#settle()
+    if (minute !== this.#tallyMinute || this.#tally.rowCount >= stepLimits.rowsMax)
+      this.#flushTally()
     this.#tallyMinute = minute
     this.#tally.add(summary)
   }
 
-  coverageOf(tier: number): Coverage {
+  getCoverage(tier: number): Coverage {
     const dropped = { fromMs: 0, untilMs: this.#tiers[tier]?.tier.droppedUntilMs ?? 0 }
     return { ...this.#position, atMs: this.#atMs, gaps: [dropped, ...this.#gaps] }
   }
 
   tierAt(tier: number): Readonly<Pick<Tier, 'steps' | 'droppedUntilMs'>> {
-    this.#settle()
+    this.#flushTally()
     return this.#tiers[tier]?.tier ?? new Tier()
   }
 
   save(what: 'changes' | 'all'): SavedHistory {
-    this.#settle()
+    this.#flushTally()
     this.hasUnsaved = false
     const saved = this.#tiers.map(({ tier }) => {
       const steps = [...tier.steps].filter(([fromMs]) => what === 'all' || tier.unsaved.has(fromMs))
@@ -164,7 +165,7 @@ export class ShardHistory {
     }
   }
 
-  #settle(): void {
+  #flushTally(): void {
     if (this.#tally.rowCount === 0) return
     const atMs = this.#tallyMinute * minuteMs
     for (const { tier, stepMs } of this.#tiers) {
@@ -181,6 +182,6 @@ export class ShardHistory {
   }
 }
 
-function bytesOf(packed: Uint8Array | undefined): number {
+function estimateStepBytes(packed: Uint8Array | undefined): number {
   return packed === undefined ? 0 : packed.length + stepOverheadBytes
 }

@@ -26,7 +26,7 @@ export class OpenTally implements Tally {
   }
 
   #addQueue(queue: QueueSummary): void {
-    const counts = this.#row(this.queues, queue.name)
+    const counts = this.#getOrCreateRow(this.queues, queue.name)
     increase(counts, columns.created, queue.createdCount)
     for (const { count } of queue.skipped) increase(counts, columns.skipped, count)
     for (const { delayMs, count } of queue.starts) {
@@ -36,7 +36,8 @@ export class OpenTally implements Tally {
     }
     for (const group of queue.attempts) {
       if (group.outcome !== 'CANCELLED') addAttempts(counts, group)
-      if (reflectsOnHost(group)) addAttempts(this.#row(this.receivers, group.host), group)
+      if (reflectsOnHost(group))
+        addAttempts(this.#getOrCreateRow(this.receivers, group.host), group)
     }
     for (const { kind, count } of queue.finished) {
       if (kind === 'FAILED') increase(counts, columns.failed, count)
@@ -44,7 +45,7 @@ export class OpenTally implements Tally {
     }
   }
 
-  #row(rows: Rows, name: string): Counts {
+  #getOrCreateRow(rows: Rows, name: string): Counts {
     const known = rows.get(name)
     if (known !== undefined) return known
     const namespace = namespaceOf(name)

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import { type DeadCursor, findDeadLetters } from './dead-letters.ts'
@@ -22,7 +22,7 @@ const failure = {
 const asked = { expectedVersion: 0, requestHash: 0 }
 
 test('a page shows what is dead now, whatever the index on disk says', async (t) => {
-  const clock = new StandingClock()
+  const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   const { store, replica } = driven
   const { machine } = replica

@@ -4,7 +4,7 @@ import { keyPrefix, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { deadQueueHash } from '../dead-letter-index.ts'
 import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
-import type { Written } from './task-search.ts'
+import type { WaitForFlush } from './task-search.ts'
 
 /** A position among a shard's dead letters: later ends come first, then lower numbers. */
 export interface DeadCursor {
@@ -28,7 +28,7 @@ export interface FoundDeadLetters {
 export async function findDeadLetters(
   source: TaskSource,
   query: DeadLetterQuery,
-  written: Written,
+  written: WaitForFlush,
 ): Promise<FoundDeadLetters> {
   const { machine, store, group } = source
   const { namespace, queue, from, scanMax } = query
@@ -37,7 +37,11 @@ export async function findDeadLetters(
   // afterwards are newer, and belong on no later page.
   await written(from === undefined)
   const page = new TaskPage(machine, query)
-  const range = keys.deadRange(group, deadQueueHash(namespace, queue), from ?? startOf(untilMs))
+  const range = keys.deadRange(
+    group,
+    deadQueueHash(namespace, queue),
+    from ?? buildStartCursor(untilMs),
+  )
   for await (const rows of scanIndex(store, { ...range, limitRows: scanMax + 1 })) {
     for (const row of rows) {
       const key = keys.parseKey(row.key)
@@ -59,7 +63,7 @@ export async function findDeadLetters(
 }
 
 /** Builds the cursor of the newest position before `untilMs`. The index stores times in 48 bits. */
-function startOf(untilMs: number | undefined): DeadCursor | undefined {
+function buildStartCursor(untilMs: number | undefined): DeadCursor | undefined {
   if (untilMs === undefined || untilMs >= 2 ** 48) return undefined
   return { endedMs: Math.max(0, Math.ceil(untilMs) - 1), number: 0 }
 }

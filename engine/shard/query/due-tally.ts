@@ -51,13 +51,13 @@ export class DueTally {
     this.clock = clock
   }
 
-  async of(namespace: string, queue: string): Promise<DueOfQueue> {
-    const found = await this.look()
+  async countQueue(namespace: string, queue: string): Promise<DueOfQueue> {
+    const found = await this.countByQueue()
     return found.get(joinKey(namespace, queue)) ?? nothingDue
   }
 
   /** Returns the counts of due tasks, keyed by `namespace/queue`. */
-  async look(): Promise<ReadonlyMap<string, DueOfQueue>> {
+  async countByQueue(): Promise<ReadonlyMap<string, DueOfQueue>> {
     const machine = this.machine()
     const nowMs = this.clock.monotonicMs()
     const { last } = this
@@ -93,7 +93,7 @@ export class DueTally {
       const weight = keys.length === 0 ? 1 : all / keys.length
       for (const key of keys) {
         readCount += 1
-        if (readCount % tallyLimits.sliceMax === 0) await this.rest(readCount)
+        if (readCount % tallyLimits.sliceMax === 0) await this.yieldBetweenSlices(readCount)
         const task = machine.readTask(key)
         if (task !== undefined && machine.stateOf(task) === 'READY') add(found, task, weight)
       }
@@ -108,7 +108,7 @@ export class DueTally {
   /**
    * Yields between two slices. A large count pauses, because it means that a burst needs the CPU.
    */
-  private async rest(readCount: number): Promise<void> {
+  private async yieldBetweenSlices(readCount: number): Promise<void> {
     if (readCount > tallyLimits.freshMax) await pause(this.clock, tallyLimits.sliceRestMs)
     else await nextTurn(this.clock)
   }

@@ -32,7 +32,7 @@ export interface Symptom {
 }
 
 /** Returns the task's symptom, or undefined if the task has neither failed nor expired. */
-export function symptomOf(task: TaskRecord, spec: Spec): Symptom | undefined {
+export function classifySymptom(task: TaskRecord, spec: Spec): Symptom | undefined {
   const kind = task.state === 'EXPIRED' ? 'EXPIRED' : failureKindOf(task)
   if (kind === undefined) return undefined
   const status = kind === 'EXPIRED' ? 0 : lastStatusOf(task)
@@ -47,7 +47,7 @@ export function lastStatusOf(task: TaskRecord): number {
   return hasFailedWaiting(task) ? 0 : (task.attempts.at(-1)?.status ?? 0)
 }
 
-export function symptomName({ targetKind, target, kind, status }: Symptom): string {
+export function formatSymptom({ targetKind, target, kind, status }: Symptom): string {
   return `${targetKind} ${kind} ${status} ${target}`
 }
 
@@ -61,14 +61,14 @@ export interface Cause {
   readonly queue: string
 }
 
-export function causeOf(task: TaskRecord, spec: Spec, { kind }: Symptom): Cause {
+export function classifyCause(task: TaskRecord, spec: Spec, { kind }: Symptom): Cause {
   const isExpired = kind === 'EXPIRED'
   const last = isExpired ? undefined : lastFailure(task)
   const url = isExpired || isUndelivered(kind) ? undefined : spec.target.webhook?.url
-  const path = url === undefined ? '' : pathPatternOf(url)
+  const path = url === undefined ? '' : toPathPattern(url)
   const errorType = last?.details?.errorType ?? ''
   const queue = isExpired ? task.definition.queue : ''
-  const texts = [errorOf(task), responseOf(last)].map(messagePatternOf)
+  const texts = [findErrorText(task), formatResponseText(last)].map(toMessagePattern)
   return { hash: shortHash([path, errorType, queue, ...texts].join('\n')), path, errorType, queue }
 }
 
@@ -78,7 +78,7 @@ export function causeOf(task: TaskRecord, spec: Spec, { kind }: Symptom): Cause 
 export const causeIdPattern: RegExp = /^[0-9a-z]{6}(?:-[0-9a-z]{6}|-not(?:-[0-9a-z]{6}){0,50})$/
 
 export function causeId(symptom: Symptom, hash: string): string {
-  return `${shortHash(symptomName(symptom))}-${hash}`
+  return `${shortHash(formatSymptom(symptom))}-${hash}`
 }
 
 export function otherCausesId(symptom: Symptom, hashes: readonly string[]): string {
@@ -87,9 +87,9 @@ export function otherCausesId(symptom: Symptom, hashes: readonly string[]): stri
 
 export function hasCause(task: TaskRecord, spec: Spec, id: string): boolean {
   const [ofSymptom, ...hashes] = id.split('-')
-  const symptom = symptomOf(task, spec)
-  if (symptom === undefined || shortHash(symptomName(symptom)) !== ofSymptom) return false
-  return hashes.includes(causeOf(task, spec, symptom).hash) !== (hashes[0] === 'not')
+  const symptom = classifySymptom(task, spec)
+  if (symptom === undefined || shortHash(formatSymptom(symptom)) !== ofSymptom) return false
+  return hashes.includes(classifyCause(task, spec, symptom).hash) !== (hashes[0] === 'not')
 }
 
 function shortHash(text: string): string {
@@ -97,14 +97,14 @@ function shortHash(text: string): string {
 }
 
 /** The error of the last attempt, or what the task waited for when it ended. */
-export function errorOf(task: TaskRecord): string {
+export function findErrorText(task: TaskRecord): string {
   const hasNote = task.state === 'FAILED' || task.state === 'EXPIRED'
   const note = hasNote ? (task.extra?.endNote ?? '') : ''
   return task.state === 'EXPIRED' ? note : lastFailure(task)?.error || note
 }
 
 /** Formats the beginning of a response as one line without markup. Returns '' if it is not text. */
-export function responseOf(attempt: AttemptRecord | undefined): string {
+export function formatResponseText(attempt: AttemptRecord | undefined): string {
   // A worker's failure stores a stack trace as its response, which changes with every deployment.
   if (attempt === undefined || attempt.details?.kind === 'WORKER') return ''
   const text = utf8.decode(attempt.response.subarray(0, responseBytesMax)).trim()
@@ -118,17 +118,20 @@ export function responseOf(attempt: AttemptRecord | undefined): string {
 const utf8 = new TextDecoder()
 
 /** The path of a URL, with `*` for its ids. */
-export function pathPatternOf(url: string): string {
+export function toPathPattern(url: string): string {
   const path = /^[^/]*\/\/[^/?#]*([^?#]*)/.exec(url)?.[1] || '/'
   // Decode percent escapes first, so that their digits are not mistaken for ids.
-  return withoutIds(path.replaceAll(/(?:%[0-9a-f]{2})+/gi, decodedOrSame)).slice(0, patternCharsMax)
+  return withoutIds(path.replaceAll(/(?:%[0-9a-f]{2})+/gi, decodePercentEscapes)).slice(
+    0,
+    patternCharsMax,
+  )
 }
 
-function decodedOrSame(escapes: string): string {
+function decodePercentEscapes(escapes: string): string {
   return utf8.decode(Buffer.from(escapes.replaceAll('%', ''), 'hex'))
 }
 
-export function messagePatternOf(text: string): string {
+export function toMessagePattern(text: string): string {
   return withoutIds(text.slice(0, responseBytesMax)).slice(0, patternCharsMax)
 }
 

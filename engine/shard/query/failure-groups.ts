@@ -11,17 +11,17 @@ import { lastFailure, lastFailureKind } from '../task-view.ts'
 import { type DeadCursor, findDeadLetters } from './dead-letters.ts'
 import {
   type Cause,
-  causeOf,
-  errorOf,
-  responseOf,
+  classifyCause,
+  findErrorText,
+  formatResponseText,
   type Symptom,
-  symptomName,
-  symptomOf,
+  formatSymptom,
+  classifySymptom,
 } from './failure-cause.ts'
-import { matcherOf, type TaskFilter } from './task-filter.ts'
+import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
 import type { TaskSource } from './task-scan.ts'
-import type { Written } from './task-search.ts'
-import { entriesBefore, numberCeiling } from './term-entries.ts'
+import type { WaitForFlush } from './task-search.ts'
+import { readEntriesBefore, numberCeiling } from './term-entries.ts'
 
 /** The maximum number of groups in one answer. The smallest groups are left out. */
 export const failureGroupsMax = 200
@@ -77,12 +77,12 @@ export interface FailureGroups {
 export async function groupFailures(
   source: TaskSource,
   query: FailureQuery,
-  written: Written,
+  written: WaitForFlush,
 ): Promise<FailureGroups> {
   const { byCause = false } = query
   const groups = new Map<string, FailureGroup>()
   const add = (task: TaskRecord): void => {
-    const group = groupOf(task, byCause)
+    const group = buildSingleTaskGroup(task, byCause)
     const readyCount = source.machine.stateOf(task) === 'READY' ? 1 : 0
     if (group !== undefined) addGroup(groups, { ...group, readyCount })
   }
@@ -91,7 +91,7 @@ export async function groupFailures(
     await visitState(source, query, 'RETRYING', add),
     !byCause || (await visitState(source, query, 'EXPIRED', add)),
   ]
-  return bounded([...groups.values()], areWhole.includes(false), query.listed)
+  return limitGroups([...groups.values()], areWhole.includes(false), query.listed)
 }
 
 /** Joins the answers of several shards. */
@@ -99,18 +99,18 @@ export function joinFailures(parts: readonly FailureGroups[]): FailureGroups {
   const groups = new Map<string, FailureGroup>()
   for (const group of parts.flatMap((part) => part.groups)) addGroup(groups, group)
   const isCut = parts.some((part) => part.lowerBound)
-  return bounded([...groups.values()], isCut)
+  return limitGroups([...groups.values()], isCut)
 }
 
 export function groupName(group: FailureGroup): string {
-  return `${group.cause?.hash ?? ''} ${symptomName(group)}`
+  return `${group.cause?.hash ?? ''} ${formatSymptom(group)}`
 }
 
 /** Visits the matching dead letters. Returns false if it stopped at `scanMax`. */
 async function visitDead(
   source: TaskSource,
   { namespace, filter, scanMax }: FailureQuery,
-  written: Written,
+  written: WaitForFlush,
   visit: (task: TaskRecord) => void,
 ): Promise<boolean> {
   const queue = filter.queues?.length === 1 ? (filter.queues[0] ?? '') : ''
@@ -135,12 +135,12 @@ async function visitState(
 ): Promise<boolean> {
   const { machine } = source
   const { endTime: _, ...others } = filter
-  const matches = matcherOf(state === 'RETRYING' ? others : filter, machine)
+  const matches = createTaskMatcher(state === 'RETRYING' ? others : filter, machine)
   const term = indexTermOf.state(namespace, state)
   const limit = Math.min(scanMax, readSizeMax)
   let before = numberCeiling
   for (let scanned = 0; scanned < scanMax; scanned += limit) {
-    const entries = await entriesBefore(source, term, { before, limit })
+    const entries = await readEntriesBefore(source, term, { before, limit })
     for (const { key, number } of entries) {
       before = number
       const task = key.startsWith(keyPrefix(namespace)) ? machine.readTask(key) : undefined
@@ -155,24 +155,24 @@ async function visitState(
 /**
  * Builds a group for a single task, or returns undefined if the task is retrying without a failure.
  */
-function groupOf(task: TaskRecord, byCause: boolean): FailureGroup | undefined {
+function buildSingleTaskGroup(task: TaskRecord, byCause: boolean): FailureGroup | undefined {
   const spec = decodeSpec(task.definition.spec)
-  const symptom = symptomOf(task, spec)
+  const symptom = classifySymptom(task, spec)
   if (symptom === undefined) return undefined
   const last = symptom.kind === 'EXPIRED' ? undefined : lastFailure(task)
   const hasEnded = task.state !== 'RETRYING'
   const atMs = hasEnded ? task.endedAtMs : (last?.endedAtMs ?? task.updatedAtMs)
   return {
     ...symptom,
-    cause: byCause ? causeOf(task, spec, symptom) : undefined,
+    cause: byCause ? classifyCause(task, spec, symptom) : undefined,
     deadCount: hasEnded ? 1 : 0,
     retryingCount: hasEnded ? 0 : 1,
     firstMs: last === undefined ? atMs : Math.min(atMs, failingSinceMs(task)),
     lastMs: atMs,
     lastDeadMs: hasEnded ? atMs : 0,
     url: spec.target.webhook?.url.split(/[?#]/, 1)[0] ?? '',
-    lastError: errorOf(task),
-    lastResponse: byCause ? responseOf(last).slice(0, responseCharsMax) : '',
+    lastError: findErrorText(task),
+    lastResponse: byCause ? formatResponseText(last).slice(0, responseCharsMax) : '',
     lastTaskId: idOf(task.key),
   }
 }
@@ -196,10 +196,10 @@ function failingSinceMs({ attempts, definition }: TaskRecord): number {
 function addGroup(groups: Map<string, FailureGroup>, group: FailureGroup): void {
   const name = groupName(group)
   const known = groups.get(name)
-  groups.set(name, known === undefined ? group : joined(known, group))
+  groups.set(name, known === undefined ? group : mergeGroups(known, group))
 }
 
-function joined(a: FailureGroup, b: FailureGroup): FailureGroup {
+function mergeGroups(a: FailureGroup, b: FailureGroup): FailureGroup {
   return {
     ...(a.lastMs >= b.lastMs ? a : b),
     deadCount: a.deadCount + b.deadCount,
@@ -215,10 +215,10 @@ function joined(a: FailureGroup, b: FailureGroup): FailureGroup {
  * Merges the unlisted causes of each symptom, and keeps the largest groups. Error messages that
  * differ for every task would otherwise crowd out the failures of other receivers.
  */
-function bounded(
+function limitGroups(
   all: readonly FailureGroup[],
   isCut: boolean,
-  listed: readonly string[] = largestCauses(all),
+  listed: readonly string[] = findLargestCauses(all),
 ): FailureGroups {
   const names = new Set(listed)
   const groups = new Map<string, FailureGroup>()
@@ -230,9 +230,9 @@ function bounded(
   return { groups: sorted.slice(0, failureGroupsMax), lowerBound }
 }
 
-function largestCauses(all: readonly FailureGroup[]): string[] {
+function findLargestCauses(all: readonly FailureGroup[]): string[] {
   const causes = all.filter(({ cause }) => cause !== undefined).sort(largestFirst)
-  return [...Map.groupBy(causes, symptomName).values()].flatMap((ofSymptom) =>
+  return [...Map.groupBy(causes, formatSymptom).values()].flatMap((ofSymptom) =>
     ofSymptom.slice(0, causesPerSymptomMax).map(groupName),
   )
 }

@@ -7,7 +7,7 @@ import { countedStates, keyPrefix, type Machine, noSession, type VisibleTaskStat
 import { hasCreationIndex } from '../creation-index.ts'
 import { indexTermOf } from '../index-terms.ts'
 import type { TaskFilter } from './task-filter.ts'
-import { type AccessPath, planOf } from './task-plan.ts'
+import { type AccessPath, planTaskQuery } from './task-plan.ts'
 import {
   type FoundTasks,
   scanTasks,
@@ -15,8 +15,8 @@ import {
   type TaskQuery,
   type TaskSource,
 } from './task-scan.ts'
-import { searchTasks, type Written } from './task-search.ts'
-import { entriesBefore, type IndexEntry, numberCeiling } from './term-entries.ts'
+import { searchTasks, type WaitForFlush } from './task-search.ts'
+import { readEntriesBefore, type IndexEntry, numberCeiling } from './term-entries.ts'
 
 /**
  * A task's creation time is its leader's wall clock, so times ascend with numbers except around a
@@ -43,15 +43,15 @@ export interface NewestTasks extends Pick<TaskPage, 'tasks'> {
  * Reads the entries below a task number in descending order. It may return fewer than `limit`, but
  * returns none only at the end.
  */
-type Entries = (before: number, limit: number) => Promise<IndexEntry[]>
+type EntryReader = (before: number, limit: number) => Promise<IndexEntry[]>
 
 export async function findNewest(
   source: TaskSource,
   query: NewestQuery,
-  written: Written,
+  written: WaitForFlush,
 ): Promise<NewestTasks> {
   const { machine } = source
-  const entries = await entriesOf(source, query, written)
+  const entries = await chooseEntryReader(source, query, written)
   if (entries === undefined) return { tasks: [], next: null, isUnordered: true }
   const { fromMs = 0, untilMs } = query.filter.createTime ?? {}
   const page = new TaskPage(machine, query)
@@ -75,7 +75,7 @@ export async function findNewest(
 }
 
 /** Finds by binary search a task number from which on all tasks were created after `untilMs`. */
-async function seek(machine: Machine, entries: Entries, untilMs?: number): Promise<number> {
+async function seek(machine: Machine, entries: EntryReader, untilMs?: number): Promise<number> {
   if (untilMs === undefined) return numberCeiling
   const [newest] = await entries(numberCeiling, 1)
   let [low, high] = [0, (newest?.number ?? 0) + 1]
@@ -95,23 +95,23 @@ async function seek(machine: Machine, entries: Entries, untilMs?: number): Promi
  * Chooses how to read the candidate tasks. Every method uses a task number as its cursor, so the
  * choice may change between pages.
  */
-async function entriesOf(
+async function chooseEntryReader(
   source: TaskSource,
   query: NewestQuery,
-  written: Written,
-): Promise<Entries | undefined> {
+  written: WaitForFlush,
+): Promise<EntryReader | undefined> {
   const { machine } = source
   // A new shard gets the creation index with its first flush.
   if (!hasCreationIndex(source)) await written(true)
   const plan = planByNumber(source, query.namespace, query.filter)
-  const isFew = plan === undefined && countOf(machine, query.namespace) <= query.scanMax
-  if (isFew || hasOtherOrder(machine, query)) {
+  const isFew = plan === undefined && countNamespaceTasks(machine, query.namespace) <= query.scanMax
+  if (isFew || selectsIdOrDueRange(machine, query)) {
     // If the namespace has few tasks, scan its records. The due index would also return the timers
     // of all other namespaces.
-    const sorted = await sortedEntries(query, (part) =>
+    const sorted = await readAndSortEntries(query, (part) =>
       isFew ? scanTasks(source, part) : searchTasks(source, part, written),
     )
-    if (sorted !== undefined) return merged(source, [], sorted)
+    if (sorted !== undefined) return createMergedReader(source, [], sorted)
   }
   if (plan === undefined) return undefined
   // Read the leases before the flush. Otherwise a task whose attempt ends during the flush would be
@@ -119,18 +119,18 @@ async function entriesOf(
   const leases = plan.some(({ type }) => type === 'leases') ? leasedEntries(machine) : []
   await written(query.before === 0)
   const terms = plan.flatMap((path) => (path.type === 'term' ? [path.term] : []))
-  return merged(source, terms, leases)
+  return createMergedReader(source, terms, leases)
 }
 
 /**
  * Returns whether the filter selects a range of ids or due times, which may hold only a few tasks.
  */
-export function hasOtherOrder(
+export function selectsIdOrDueRange(
   { clockMs }: Machine,
   { namespace, filter }: Pick<TaskQuery, 'namespace' | 'filter'>,
 ): boolean {
   if (filter.idPrefix !== undefined || filter.scheduleId !== undefined) return true
-  return planOf(namespace, filter, clockMs).some(({ type }) => type === 'due')
+  return planTaskQuery(namespace, filter, clockMs).some(({ type }) => type === 'due')
 }
 
 /**
@@ -144,7 +144,7 @@ function planByNumber(
 ): readonly AccessPath[] | undefined {
   const { idPrefix: _, scheduleId: __, ...filter } = whole
   const { machine } = source
-  const plan = planOf(namespace, filter, machine.clockMs)
+  const plan = planTaskQuery(namespace, filter, machine.clockMs)
   if (plan.every(({ type }) => type === 'term' || type === 'leases')) return plan
   if (plan.some(({ type }) => type === 'workers')) {
     const { target: ___, ...others } = filter
@@ -153,19 +153,23 @@ function planByNumber(
   const everyTask = hasCreationIndex(source)
     ? [{ type: 'term', term: indexTermOf.created(namespace) } as const]
     : undefined
-  if (countOf(machine, namespace, 'PENDING') > 0) return everyTask
+  if (countNamespaceTasks(machine, namespace, 'PENDING') > 0) return everyTask
   if (filter.states === undefined && everyTask !== undefined) return everyTask
-  const states = (filter.states ?? countedStates).flatMap(unlessPending)
-  return planOf(namespace, { states }, machine.clockMs)
+  const states = (filter.states ?? countedStates).flatMap(toStoredStatesWithoutPending)
+  return planTaskQuery(namespace, { states }, machine.clockMs)
 }
 
 /** Maps a visible state to its stored state, assuming that no task is stored as PENDING. */
-function unlessPending(state: VisibleTaskState): VisibleTaskState[] {
+function toStoredStatesWithoutPending(state: VisibleTaskState): VisibleTaskState[] {
   if (state === 'PENDING') return []
   return [state === 'READY' ? 'RETRYING' : state]
 }
 
-export function countOf(machine: Machine, namespace: string, state?: 'PENDING'): number {
+export function countNamespaceTasks(
+  machine: Machine,
+  namespace: string,
+  state?: 'PENDING',
+): number {
   return machine
     .counts()
     .filter((queue) => queue.namespace === namespace)
@@ -181,7 +185,7 @@ function leasedEntries(machine: Machine): IndexEntry[] {
 /**
  * Returns all matching tasks, newest first, or undefined if that needs more than `scanMax` reads.
  */
-async function sortedEntries(
+async function readAndSortEntries(
   { namespace, filter, scanMax }: NewestQuery,
   find: (part: TaskQuery) => Promise<FoundTasks>,
 ): Promise<IndexEntry[] | undefined> {
@@ -199,10 +203,14 @@ async function sortedEntries(
 }
 
 /** Creates a reader for the union of some index terms and a sorted list. */
-function merged(source: TaskSource, terms: number[], sorted: readonly IndexEntry[]): Entries {
+function createMergedReader(
+  source: TaskSource,
+  terms: number[],
+  sorted: readonly IndexEntry[],
+): EntryReader {
   return async (before, limit) => {
     const ofTerms = await Promise.all(
-      terms.map((term) => entriesBefore(source, term, { before, limit })),
+      terms.map((term) => readEntriesBefore(source, term, { before, limit })),
     )
     const listed = sorted.filter(({ number }) => number < before).slice(0, limit)
     const unique = new Map([listed, ...ofTerms].flat().map((entry) => [entry.number, entry]))

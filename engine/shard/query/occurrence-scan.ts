@@ -32,7 +32,7 @@ export interface OccurrencePage {
 }
 
 /** Reads one page of occurrences. It scans only the store, so the caller must flush first. */
-export async function occurrencePage(
+export async function readOccurrencePage(
   source: TaskSource,
   query: OccurrenceQuery,
 ): Promise<OccurrencePage> {
@@ -49,7 +49,7 @@ async function scanOccurrences(
   const { group, store } = source
   const { scheduleKey, beforeMs, limit } = query
   const tasks: TaskRecord[] = []
-  const covering = await coverOf(source, query)
+  const covering = await findSpanningSkip(source, query)
   if (covering !== undefined) tasks.push(covering)
   const from = keys.taskKey(group, `${scheduleKey}@`)
   const until = keys.taskKey(group, occurrenceKey(scheduleKey, beforeMs))
@@ -65,7 +65,7 @@ async function scanOccurrences(
 }
 
 /** Finds the record of a skipped range that begins before `beforeMs` and ends at or after it. */
-async function coverOf(
+async function findSpanningSkip(
   source: TaskSource,
   { scheduleKey, beforeMs }: OccurrenceQuery,
 ): Promise<TaskRecord | undefined> {

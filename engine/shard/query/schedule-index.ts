@@ -9,10 +9,10 @@ import { keys } from '#storage'
 import { decodeSchedule } from '../codec/record-codec.ts'
 import { countThatFits, scheduleBytes } from './record-bytes.ts'
 import {
-  rankOf,
+  computeRank,
   type RowFilter,
   rowMatches,
-  rowOf,
+  buildScheduleRow,
   type RowOrder,
   type ScheduleRow,
 } from './schedule-rows.ts'
@@ -75,20 +75,20 @@ export class ScheduleIndex {
     this.clock = clock
   }
 
-  flushed(changes: readonly RecordChange[]): void {
+  applyFlushedChanges(changes: readonly RecordChange[]): void {
     if (this.clock.monotonicMs() - this.usedAtMs > unusedMsMax) this.rows = undefined
     if (this.rows === undefined) return
     const { byKey, reading } = this.rows
     for (const { type, key, record } of changes) {
       if (type !== 'schedule') continue
       if (record === undefined && reading === undefined) byKey.delete(key)
-      else byKey.set(key, record && rowOf(record, byKey.get(key)))
+      else byKey.set(key, record && buildScheduleRow(record, byKey.get(key)))
     }
   }
 
   /** Searches the schedules as of the last flush. */
   async search(source: TaskSource, query: ScheduleSearch): Promise<FoundSchedules> {
-    const { counts, first } = select(await this.rowsOf(source), query)
+    const { counts, first } = select(await this.loadRows(source), query)
     const found = first.slice(0, query.limit).flatMap((position) => {
       const schedule = source.machine.readSchedule(position.key)
       return schedule === undefined ? [] : [{ position, schedule }]
@@ -104,7 +104,7 @@ export class ScheduleIndex {
     }
   }
 
-  private async rowsOf(source: TaskSource): Promise<Iterable<ScheduleRow | undefined>> {
+  private async loadRows(source: TaskSource): Promise<Iterable<ScheduleRow | undefined>> {
     this.usedAtMs = this.clock.monotonicMs()
     if (this.rows?.machine !== source.machine) {
       const fresh: Rows = { machine: source.machine, byKey: new Map(), reading: undefined }
@@ -122,7 +122,7 @@ export class ScheduleIndex {
         const schedules = page.map(({ value }) => decodeSchedule(value))
         // Keep any row that a flush has set meanwhile, because it is newer than the scan's view.
         const missing = schedules.filter(({ key }) => !rows.byKey.has(key))
-        for (const schedule of missing) rows.byKey.set(schedule.key, rowOf(schedule))
+        for (const schedule of missing) rows.byKey.set(schedule.key, buildScheduleRow(schedule))
       }
       rows.reading = undefined
     } catch (error) {
@@ -157,7 +157,7 @@ function select(
     if (row.state === 'ACTIVE') counts.activeCount += 1
     if (row.state === 'PAUSED') counts.pausedCount += 1
     if (row.failuresInRow > 0) counts.failingCount += 1
-    const position = { rank: rankOf(order, row), key: row.key }
+    const position = { rank: computeRank(order, row), key: row.key }
     const isOutside =
       (after && compare(position, after) <= 0) || (bound && compare(position, bound) > 0)
     if (limit === 0 || isOutside || first.push(position) <= 4 * limit) continue

@@ -41,7 +41,7 @@ export type RowOrder = 'schedule_id' | 'create_time' | 'update_time' | 'failing_
 /**
  * Builds a schedule's row. `before` is the key's previous row, whose decoded fields may be reused.
  */
-export function rowOf(schedule: ScheduleRecord, before?: ScheduleRow): ScheduleRow {
+export function buildScheduleRow(schedule: ScheduleRecord, before?: ScheduleRow): ScheduleRow {
   const { key, number, version, template, createdAtMs, updatedAtMs } = schedule
   const { isExhausted, failuresInRow } = lifeOf(schedule)
   const same = before?.number === number && before.version === version ? before : undefined
@@ -76,7 +76,7 @@ export function rowMatches(filter: RowFilter, row: ScheduleRow): boolean {
 const failuresCeiling = 1e9
 
 /** Rows are ordered by this number, then by key. */
-export function rankOf(order: RowOrder, row: ScheduleRow): number {
+export function computeRank(order: RowOrder, row: ScheduleRow): number {
   if (order === 'schedule_id') return 0
   if (order === 'create_time') return row.createdAtMs
   if (order === 'update_time') return row.updatedAtMs

@@ -2,7 +2,7 @@
 // suffice, otherwise by a bounded search.
 
 import { countedStates, keyPrefix, type TaskRecord, type VisibleTaskState } from '#machine'
-import { countOf, findNewest, hasOtherOrder } from './newest-tasks.ts'
+import { countNamespaceTasks, findNewest, selectsIdOrDueRange } from './newest-tasks.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { waitingStates } from './task-plan.ts'
 import type { TaskSource } from './task-scan.ts'
@@ -32,22 +32,23 @@ export async function countTasks(
 ): Promise<CountedTasks> {
   const { states: _, queues: __, ...others } = query.filter
   const isCounted = Object.values(others).every((value) => value === undefined)
-  if (isCounted) return fromCounters(source, query)
+  if (isCounted) return countFromCounters(source, query)
   // A plain search begins at the oldest task. In a large namespace it would hit its limit long
   // before a recent range of creation times, so such a filter is counted in order of creation.
   const seeksRange =
-    others.createTime !== undefined && countOf(source.machine, query.namespace) > countScanMax
-  if (!seeksRange) return await bySearch(source, query, written)
+    others.createTime !== undefined &&
+    countNamespaceTasks(source.machine, query.namespace) > countScanMax
+  if (!seeksRange) return await countBySearch(source, query, written)
   // If the filter also has a range of ids or due times, try that first. It may hold far fewer
   // tasks.
-  const isNarrow = hasOtherOrder(source.machine, query)
-  const searched = isNarrow ? await bySearch(source, query, written) : undefined
+  const isNarrow = selectsIdOrDueRange(source.machine, query)
+  const searched = isNarrow ? await countBySearch(source, query, written) : undefined
   if (searched?.lowerBound === false) return searched
-  const inRange = await byCreation(source, query, written)
-  return inRange ?? searched ?? (await bySearch(source, query, written))
+  const inRange = await countByCreation(source, query, written)
+  return inRange ?? searched ?? (await countBySearch(source, query, written))
 }
 
-function fromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTasks {
+function countFromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTasks {
   const { states, queues } = query.filter
   const counts = new Map<VisibleTaskState, number>()
   const add = (state: VisibleTaskState, count: number): void => {
@@ -76,7 +77,7 @@ function fromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTa
   return { byState, lowerBound: isSampled && isAffected }
 }
 
-async function bySearch(
+async function countBySearch(
   source: TaskSource,
   { namespace, filter }: TaskCountQuery,
   written: () => Promise<void>,
@@ -94,7 +95,7 @@ async function bySearch(
 }
 
 /** Counts in order of creation. Returns undefined if the shard has no creation index yet. */
-async function byCreation(
+async function countByCreation(
   source: TaskSource,
   { namespace, filter }: TaskCountQuery,
   written: () => Promise<void>,

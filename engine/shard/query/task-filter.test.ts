@@ -3,20 +3,20 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { filterOf } from '#engine/api/tasks/filter-input'
+import { parseTaskFilter } from '#engine/api/tasks/filter-input'
 import { Violations } from '#engine/kernel/violations'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { type AttemptRecord, plainDefinition, type TaskRecord } from '#machine'
 import { apiCodec, type MessageInputs } from '#proto'
 import { encodeSpec } from '../codec/task-spec.ts'
-import { matcherOf } from './task-filter.ts'
+import { createTaskMatcher } from './task-filter.ts'
 
 const nowMs = 1_800_000_000_000
 
 function parsed(wire: MessageInputs['TaskFilter']) {
   const codec = apiCodec('TaskFilter')
   const v = new Violations()
-  const filter = filterOf({ v, field: 'filter' }, codec.decode(codec.encode(wire)))
+  const filter = parseTaskFilter({ v, field: 'filter' }, codec.decode(codec.encode(wire)))
   return { filter, said: v.any ? v.toError().violations.map(({ field }) => field) : [] }
 }
 
@@ -77,7 +77,7 @@ function taskOf(shape: Shape = {}): TaskRecord {
 }
 
 const matches = (wire: MessageInputs['TaskFilter'], task: TaskRecord): boolean =>
-  matcherOf(parsed(wire).filter)(task, { state: task.state, nowMs })
+  createTaskMatcher(parsed(wire).filter)(task, { state: task.state, nowMs })
 
 const at = (ms: number) => ({ seconds: String(ms / 1_000) })
 const failed = (changes: Partial<AttemptRecord>) => ({

@@ -16,12 +16,12 @@ import { decodeSpec } from '../codec/task-spec.ts'
 import { lastFailure, triggerSourceOf } from '../task-view.ts'
 import { usesConnection } from './connection-use.ts'
 import {
-  errorOf,
+  findErrorText,
   type FailureKind,
   failureKindOf,
   hasCause,
   lastStatusOf,
-  responseOf,
+  formatResponseText,
   targetKindOf,
   targetOf,
 } from './failure-cause.ts'
@@ -90,7 +90,7 @@ export interface Moment {
  * Creates the predicate for a filter. Cheap checks come first, and a task's spec is decoded only if
  * needed. `machine` is required to match descendants.
  */
-export function matcherOf(
+export function createTaskMatcher(
   filter: TaskFilter,
   machine?: Machine,
 ): (task: TaskRecord, moment: Moment) => boolean {
@@ -151,11 +151,11 @@ function matchesError({ errorContains, searchesResponse }: TaskFilter, task: Tas
   const wanted = errorContains.toLowerCase()
   const has = (text = ''): boolean => text.toLowerCase().includes(wanted)
   const last = lastFailure(task)
-  if (has(last?.error) || has(errorOf(task)) || has(last?.details?.errorType)) return true
+  if (has(last?.error) || has(findErrorText(task)) || has(last?.details?.errorType)) return true
   if (searchesResponse !== true || last === undefined) return false
   // Also search the one-line form that failure summaries show, since users search for what they
   // see.
-  return has(Buffer.from(last.response).toString()) || has(responseOf(last))
+  return has(Buffer.from(last.response).toString()) || has(formatResponseText(last))
 }
 
 function matchesSpec(filter: TaskFilter, task: TaskRecord): boolean {

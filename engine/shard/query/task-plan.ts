@@ -4,7 +4,7 @@
 //   INDEX-3. Every task that matches a filter is in one of the access paths of its plan. The one
 //       exception is a handler named like a host, unless the filter asks for workers or handlers.
 
-import { columnOf, joinKey, type TaskState } from '#machine'
+import { toTallyColumn, joinKey, type TaskState } from '#machine'
 import { apiLimits } from '#proto'
 import { indexTermOf, isQueueIndexed, isStateIndexed } from '../index-terms.ts'
 import type { TaskFilter } from './task-filter.ts'
@@ -37,7 +37,7 @@ const lookUpsMax = 16
  * Returns whether a target has a dot, a port or an IPv6 address. Such a name is seldom a worker's
  * handler, so it is not worth a full scan.
  */
-export const isTakenForHost = (target: string): boolean => /[.[]|:\d+$/.test(target)
+export const looksLikeHost = (target: string): boolean => /[.[]|:\d+$/.test(target)
 
 export const waitingStates: readonly string[] = ['PENDING', 'READY', 'RETRYING']
 const underWay: readonly string[] = ['CLAIMED', 'RUNNING']
@@ -48,35 +48,35 @@ const failing: readonly TaskState[] = ['RETRYING', 'FAILED', 'CANCELLED']
  * Plans a query. `nowMs` is shard time. A later page with a later time gets the same list of path
  * types, so its cursor stays valid.
  */
-export function planOf(
+export function planTaskQuery(
   namespace: string,
   filter: TaskFilter,
   nowMs: number,
 ): readonly AccessPath[] {
   if (filter.includesDescendants === true) {
-    return byDeadLetters(namespace, filter) ?? [{ type: 'keys' }]
+    return planByDeadLetters(namespace, filter) ?? [{ type: 'keys' }]
   }
-  if (filter.parentId !== undefined) return [byParent(namespace, filter.parentId, filter)]
+  if (filter.parentId !== undefined) return [planByParent(namespace, filter.parentId, filter)]
   if (filter.idPrefix !== undefined || filter.scheduleId !== undefined) return [{ type: 'keys' }]
   const byTerm = (kind: 'connection' | 'concurrencyKey', name?: string): Plan =>
     name === undefined ? undefined : [termPath(indexTermOf[kind](namespace, name))]
   return (
     byTerm('connection', filter.connectionInUse) ??
     byTerm('concurrencyKey', filter.concurrencyKey) ??
-    byLabel(namespace, filter) ??
-    byDeadLetters(namespace, filter) ??
-    byStates(namespace, filter, ['CLAIMED', 'RUNNING', 'RETRYING', 'FAILED', 'EXPIRED']) ??
-    byFailure(namespace, filter) ??
-    byTarget(namespace, filter) ??
-    byQueue(namespace, filter) ??
-    byDueTime(namespace, filter, nowMs) ??
-    byStates(namespace, filter) ?? [{ type: 'keys' }]
+    planByLabel(namespace, filter) ??
+    planByDeadLetters(namespace, filter) ??
+    planByStates(namespace, filter, ['CLAIMED', 'RUNNING', 'RETRYING', 'FAILED', 'EXPIRED']) ??
+    planByFailure(namespace, filter) ??
+    planByTarget(namespace, filter) ??
+    planByQueue(namespace, filter) ??
+    planByDueTime(namespace, filter, nowMs) ??
+    planByStates(namespace, filter) ?? [{ type: 'keys' }]
   )
 }
 
-function byParent(namespace: string, parentId: string, { states }: TaskFilter): AccessPath {
+function planByParent(namespace: string, parentId: string, { states }: TaskFilter): AccessPath {
   const key = joinKey(namespace, parentId)
-  const columns = states?.map((state) => columnOf(state === 'READY' ? 'PENDING' : state))
+  const columns = states?.map((state) => toTallyColumn(state === 'READY' ? 'PENDING' : state))
   const areAll = (...some: string[]): boolean =>
     columns?.every((one) => some.includes(one)) ?? false
   if (areAll('unfinished')) return termPath(indexTermOf.unfinishedChildren(namespace, key))
@@ -84,14 +84,14 @@ function byParent(namespace: string, parentId: string, { states }: TaskFilter): 
   return termPath(indexTermOf[kind](namespace, key))
 }
 
-function byLabel(namespace: string, { labels }: TaskFilter): Plan {
+function planByLabel(namespace: string, { labels }: TaskFilter): Plan {
   const found = labels?.find((label) => label.type === 'in' && label.values.length <= lookUpsMax)
   if (found?.type !== 'in') return undefined
   const { key, values } = found
   return unique(values).map((value) => termPath(indexTermOf.label(namespace, key, value)))
 }
 
-function byDeadLetters(namespace: string, { states, queues, endReasons }: TaskFilter): Plan {
+function planByDeadLetters(namespace: string, { states, queues, endReasons }: TaskFilter): Plan {
   const onlyFailed = states?.length === 1 && states[0] === 'FAILED'
   if (!onlyFailed && endReasons === undefined) return undefined
   if (queues === undefined || queues.length > lookUpsMax) {
@@ -101,7 +101,7 @@ function byDeadLetters(namespace: string, { states, queues, endReasons }: TaskFi
 }
 
 /** Applies if every wanted state is indexed, and is among `rare` if that is given. */
-function byStates(namespace: string, { states }: TaskFilter, rare?: readonly string[]): Plan {
+function planByStates(namespace: string, { states }: TaskFilter, rare?: readonly string[]): Plan {
   if (states === undefined) return undefined
   if (rare !== undefined && !states.every((state) => rare.includes(state))) return undefined
   const paths: AccessPath[] = []
@@ -115,7 +115,7 @@ function byStates(namespace: string, { states }: TaskFilter, rare?: readonly str
   return paths
 }
 
-function byFailure(namespace: string, filter: TaskFilter): Plan {
+function planByFailure(namespace: string, filter: TaskFilter): Plan {
   const { failureKinds, errorContains, causeId, statuses } = filter
   const isFailure = (failureKinds ?? errorContains ?? causeId) !== undefined
   if (!isFailure && statuses === undefined) return undefined
@@ -127,22 +127,22 @@ function byFailure(namespace: string, filter: TaskFilter): Plan {
 }
 
 /** Plans by target. Hosts and connections are indexed, but the handlers of workers need a scan. */
-function byTarget(namespace: string, { target, targetKinds, seeksHandler }: TaskFilter): Plan {
+function planByTarget(namespace: string, { target, targetKinds, seeksHandler }: TaskFilter): Plan {
   if (target === undefined || targetKinds?.includes('worker') === true) return undefined
   const indexed = termPath(indexTermOf.target(namespace, target))
   const mayBeHandler =
-    targetKinds === undefined && (seeksHandler === true || !isTakenForHost(target))
+    targetKinds === undefined && (seeksHandler === true || !looksLikeHost(target))
   return mayBeHandler ? [indexed, { type: 'workers' }] : [indexed]
 }
 
-function byQueue(namespace: string, { queues }: TaskFilter): Plan {
+function planByQueue(namespace: string, { queues }: TaskFilter): Plan {
   if (queues === undefined || queues.length > lookUpsMax) return undefined
   if (!queues.every(isQueueIndexed)) return undefined
   return unique(queues).map((queue) => termPath(indexTermOf.queue(namespace, queue)))
 }
 
 /** Plans a search for waiting tasks by the due time of their next attempt. */
-function byDueTime(namespace: string, filter: TaskFilter, nowMs: number): Plan {
+function planByDueTime(namespace: string, filter: TaskFilter, nowMs: number): Plan {
   const { states, nextAttemptTime, scheduleTime } = filter
   const { fromMs = 0, untilMs = Number.MAX_SAFE_INTEGER } = nextAttemptTime ?? scheduleTime ?? {}
   if (nextAttemptTime !== undefined) return [{ type: 'due', fromMs, untilMs }]

@@ -7,7 +7,7 @@ import { keys } from '#storage'
 import { decodeTask } from '../codec/record-codec.ts'
 import type { TaskSource } from '../state-rows.ts'
 import { recordBytes } from './record-bytes.ts'
-import { matcherOf, type TaskFilter } from './task-filter.ts'
+import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
 
 export type { TaskSource }
 
@@ -30,7 +30,7 @@ export interface FoundTasks {
 }
 
 /** The key prefix that all matches share. */
-function prefixOf({ namespace, filter }: TaskQuery): string {
+function buildKeyPrefix({ namespace, filter }: TaskQuery): string {
   const { scheduleId, idPrefix = '' } = filter
   const ofSchedule = scheduleId === undefined ? '' : `${scheduleId}@`
   // If the two prefixes contradict each other, the filter rejects every task anyway.
@@ -41,7 +41,7 @@ function prefixOf({ namespace, filter }: TaskQuery): string {
 /** Reads one page in key order. The cursor is the id of the last task scanned. */
 export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<FoundTasks> {
   const { machine, store, group } = source
-  const prefix = prefixOf(query)
+  const prefix = buildKeyPrefix(query)
   const start = keyPrefix(query.namespace)
   const from = query.after === '' ? prefix : `${start}${query.after}`
   const isIn = (key: string): boolean =>
@@ -69,7 +69,7 @@ export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<F
   const bounds = { limitRows: query.scanMax, firstPageRows: query.limit }
   for await (const rows of store.scan({ ...range, ...bounds })) {
     for (const row of rows) {
-      const key = taskKeyOf(row.key)
+      const key = parseTaskKey(row.key)
       takeDirty(key)
       if (last !== key && !page.isFull) take(key, decodeTask(row.value))
       if (page.isFull) return { tasks: page.tasks, next: idOf(last) }
@@ -88,12 +88,12 @@ export class TaskPage {
   private bytes = 0
   private readonly machine: Machine
   private readonly query: Omit<TaskQuery, 'after'>
-  private readonly matches: ReturnType<typeof matcherOf>
+  private readonly matches: ReturnType<typeof createTaskMatcher>
 
   constructor(machine: Machine, query: Omit<TaskQuery, 'after'>) {
     this.machine = machine
     this.query = query
-    this.matches = matcherOf(query.filter, machine)
+    this.matches = createTaskMatcher(query.filter, machine)
   }
 
   get isFull(): boolean {
@@ -120,7 +120,7 @@ export class TaskPage {
   }
 }
 
-function taskKeyOf(bytes: Uint8Array): string {
+function parseTaskKey(bytes: Uint8Array): string {
   const key = keys.parseKey(bytes)
   assert(key?.type === 'task', 'a row of the tasks has a task key')
   return key.key

@@ -14,12 +14,12 @@ import { keys, scanIndex } from '#storage'
 import { commandToFields } from '../codec/command-codec.ts'
 import { decodeTask } from '../codec/record-codec.ts'
 import { encodeSpec } from '../codec/task-spec.ts'
-import { indexTermOf, termsOf } from '../index-terms.ts'
+import { indexTermOf, computeIndexTerms } from '../index-terms.ts'
 import { causeId } from './failure-cause.ts'
 import { groupFailures } from './failure-groups.ts'
 import { findNewest, type NewestQuery } from './newest-tasks.ts'
 import { countScanMax, countTasks } from './task-counts.ts'
-import { matcherOf, type TaskFilter } from './task-filter.ts'
+import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
 import { searchTasks } from './task-search.ts'
 
 const namespaces = ['shop', 'shop-1'] as const
@@ -171,7 +171,7 @@ async function pagesOf(
   let after = ''
   for (;;) {
     const query = { ...asked, after, scanMax: 50 }
-    const page = await searchTasks(source, query, () => replica.written())
+    const page = await searchTasks(source, query, () => replica.waitUntilFlushed())
     assert.ok(page.tasks.length <= asked.limit)
     found.push(...page.tasks.map(({ key }) => key))
     if (page.next === undefined) return found
@@ -186,7 +186,7 @@ function sourceOf({ store, replica }: SoloShard) {
 
 function matching(shard: SoloShard, namespace: string, filter: TaskFilter): TaskRecord[] {
   const { machine } = shard.replica
-  const matches = matcherOf(filter)
+  const matches = createTaskMatcher(filter)
   return allTasks(shard)
     .filter(({ key }) => key.startsWith(`${namespace}/`))
     .filter((task) => matches(task, { state: machine.stateOf(task), nowMs: machine.clockMs }))
@@ -197,7 +197,7 @@ async function newestOf(shard: SoloShard, asked: Omit<NewestQuery, 'before'>) {
   const found: string[] = []
   for (let before = 0; ; ) {
     const page = await findNewest(sourceOf(shard), { ...asked, before }, () =>
-      shard.replica.written(),
+      shard.replica.waitUntilFlushed(),
     )
     if (page.isUnordered) return undefined
     found.push(...page.tasks.map(({ key }) => key))
@@ -211,7 +211,9 @@ async function checkGroups(shard: SoloShard, namespace: string, what: string): P
   const nowMs = shard.replica.machine.clockMs
   const endTime = { fromMs: nowMs - 150_000, untilMs: nowMs - 1_000 }
   const query = { namespace, filter: { endTime }, scanMax: 1_000 }
-  const { groups } = await groupFailures(sourceOf(shard), query, () => shard.replica.written())
+  const { groups } = await groupFailures(sourceOf(shard), query, () =>
+    shard.replica.waitUntilFlushed(),
+  )
   const countOf = (filter: TaskFilter, state: string): number =>
     matching(shard, namespace, filter).filter((task) => task.state === state).length
   for (const { target, targetKind, kind, status, deadCount, retryingCount } of groups) {
@@ -224,7 +226,7 @@ async function checkGroups(shard: SoloShard, namespace: string, what: string): P
   const total = groups.reduce((sum, group) => sum + group.deadCount + group.retryingCount, 0)
   assert.equal(total, countOf({ endTime }, 'FAILED') + countOf({}, 'RETRYING'), what)
   const byCause = { ...query, byCause: true }
-  const fine = await groupFailures(sourceOf(shard), byCause, () => shard.replica.written())
+  const fine = await groupFailures(sourceOf(shard), byCause, () => shard.replica.waitUntilFlushed())
   for (const group of fine.groups) {
     const filter = { causeId: causeId(group, group.cause?.hash ?? '') }
     assert.equal(group.deadCount, countOf({ ...filter, endTime }, 'FAILED'), what)
@@ -258,7 +260,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
   const actual: string[] = []
   for await (const page of scanIndex(shard.store, keys.indexEntriesRange(soloRaftGroup))) {
     for (const { key, value } of page) {
-      const entry = keys.indexEntryOf(key)
+      const entry = keys.tryParseIndexEntry(key)
       actual.push(`${entry?.term} ${entry?.number} ${keys.decodeLeaseValue(value)}`)
     }
   }
@@ -266,7 +268,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
     for (const { value } of page) {
       const task = decodeTask(value)
       const terms = [
-        ...termsOf(namespaceOf(task.key), task),
+        ...computeIndexTerms(namespaceOf(task.key), task),
         indexTermOf.created(namespaceOf(task.key)),
       ]
       expected.push(...terms.map((term) => `${term} ${task.number} ${task.key}`))
@@ -356,7 +358,7 @@ test('the newest tasks of a time range are found without reading the later ones'
   const createTime = { fromMs: times[3] ?? 0, untilMs: (times[3] ?? 0) + 1 }
   const asked = { namespace: 'shop', before: 0, limit: 100, scanMax: 40 }
   const find = (filter: TaskFilter) =>
-    findNewest(sourceOf(shard), { ...asked, filter }, () => shard.replica.written())
+    findNewest(sourceOf(shard), { ...asked, filter }, () => shard.replica.waitUntilFlushed())
   const page = await find({ queues: ['mail'], createTime })
   assert.deepEqual([page.tasks.length, page.tasks[0]?.key, page.next], [30, 'shop/m3-29', null])
   assert.deepEqual(await find({ createTime }), page, 'the creation index has them, too')
@@ -375,7 +377,7 @@ test('few tasks among many are counted by creation time, and sorted by it', asyn
   }
   shard.clock.pass(60_000)
   await write(shard, [create('shop/z', laterMs)])
-  const written = () => shard.replica.written()
+  const written = () => shard.replica.waitUntilFlushed()
   const filter = { createTime: { fromMs: shard.clock.wallMs() } }
   const counted = await countTasks(sourceOf(shard), { namespace: 'shop', filter }, written)
   assert.deepEqual(counted, { byState: { PENDING: 1 }, lowerBound: false })
@@ -401,7 +403,7 @@ async function shardWithMany(t: TestContext, count: number): Promise<SoloShard> 
     })
     await write(shard, some)
   }
-  await shard.replica.written()
+  await shard.replica.waitUntilFlushed()
   return shard
 }
 

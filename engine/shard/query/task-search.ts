@@ -4,7 +4,7 @@
 import { keyPrefix, noSession } from '#machine'
 import { keys, type Row, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
-import { type AccessPath, planOf } from './task-plan.ts'
+import { type AccessPath, planTaskQuery } from './task-plan.ts'
 import {
   type FoundTasks,
   scanTasks,
@@ -18,7 +18,7 @@ import {
  * everything applied must be on disk. For a later page, it is enough to have everything that an
  * earlier page from a previous leader may have reflected.
  */
-export type Written = (isFirst: boolean) => Promise<void>
+export type WaitForFlush = (isFirst: boolean) => Promise<void>
 
 /** The maximum number of index entries that are read at a time. */
 const readSizeMax = 500
@@ -30,9 +30,9 @@ const readSizeMax = 500
 export async function searchTasks(
   source: TaskSource,
   query: TaskQuery,
-  written: Written,
+  written: WaitForFlush,
 ): Promise<FoundTasks> {
-  const plan = planOf(query.namespace, query.filter, source.machine.clockMs)
+  const plan = planTaskQuery(query.namespace, query.filter, source.machine.clockMs)
   if (plan[0]?.type === 'keys') return await scanTasks(source, query)
   await written(query.after === '')
   const [, firstPath = '0', firstRow = ''] = /^(.*?)~(.*)$/.exec(query.after) ?? []
@@ -96,7 +96,7 @@ class IndexSearch {
       const limitRows = this.readSize
       let rows = 0
       const fills = (row: Row): boolean => {
-        const key = keys.indexEntryOf(row.key)
+        const key = keys.tryParseIndexEntry(row.key)
         if (key === undefined) return false
         rows += 1
         from = key.number + 1
@@ -124,7 +124,7 @@ class IndexSearch {
 
   private async walkDue(path: DuePath, after: string): Promise<string | undefined> {
     const { store, group } = this.source
-    let row = after === '' ? undefined : rowOf(after)
+    let row = after === '' ? undefined : parseDueCursor(after)
     for (;;) {
       const { fromMs, untilMs } = path
       const range =
@@ -172,7 +172,7 @@ class IndexSearch {
   }
 }
 
-function rowOf(cursor: string): { readonly dueMs: number; readonly number: number } {
+function parseDueCursor(cursor: string): { readonly dueMs: number; readonly number: number } {
   const [dueMs = 0, number = 0] = cursor.split('.').map(Number)
   return { dueMs, number }
 }

@@ -14,7 +14,7 @@ export interface IndexEntry {
 export const numberCeiling = 2 ** 52
 
 /** Up to `limit` entries with a number below `before`, by descending number. */
-export async function entriesBefore(
+export async function readEntriesBefore(
   { store, group }: TaskSource,
   term: number,
   { before, limit }: { readonly before: number; readonly limit: number },
@@ -24,7 +24,7 @@ export async function entriesBefore(
   const entries: IndexEntry[] = []
   for await (const rows of scanIndex(store, { from, until, reverse: true, limitRows: limit })) {
     for (const { key, value } of rows) {
-      const number = keys.indexEntryOf(key)?.number
+      const number = keys.tryParseIndexEntry(key)?.number
       if (number !== undefined) entries.push({ number, key: keys.decodeLeaseValue(value) })
     }
   }

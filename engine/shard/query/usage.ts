@@ -28,7 +28,7 @@ export interface Usage {
   readonly written: number
 }
 
-export function usageOf(
+export function measureShardUsage(
   machine: Machine,
   { namespace, queue }: UsageQuery,
   known: {
@@ -49,11 +49,11 @@ export function usageOf(
     inFlight: countOf('CLAIMED') + countOf('RUNNING'),
     scheduleCount: known.scheduleCount,
     payloadBytes: known.payloadBytes.find(([name]) => name === namespace)?.[1] ?? 0,
-    ...known.rates.ofNamespace(namespace, known.nowMs),
+    ...known.rates.sumNamespace(namespace, known.nowMs),
   }
 }
 
-export function sumOfUsage(parts: readonly Usage[]): Usage {
+export function sumUsage(parts: readonly Usage[]): Usage {
   const sum = (field: keyof Usage): number => parts.reduce((total, part) => total + part[field], 0)
   return {
     waiting: sum('waiting'),

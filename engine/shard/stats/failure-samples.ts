@@ -5,9 +5,9 @@
 import { decodeSpec } from '../codec/task-spec.ts'
 import { deadQueueHash } from '../dead-letter-index.ts'
 import { indexTermOf } from '../index-terms.ts'
-import { errorOf, responseOf, targetOf } from '../query/failure-cause.ts'
+import { findErrorText, formatResponseText, targetOf } from '../query/failure-cause.ts'
 import type { TaskSource } from '../query/task-scan.ts'
-import { entriesBefore, numberCeiling } from '../query/term-entries.ts'
+import { readEntriesBefore, numberCeiling } from '../query/term-entries.ts'
 import { lastFailure } from '../task-view.ts'
 import { hasFailedWaiting, namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
@@ -49,14 +49,14 @@ interface Counted {
   readonly retrying: number
 }
 
-interface Read extends Counted {
+interface CachedSamples extends Counted {
   readonly samples: QueueSamples
   isStale: boolean
 }
 
 export class FailureSamples {
   /** The cached samples by queue, in the order in which they were read. */
-  private readonly reads = new Map<string, Read>()
+  private readonly reads = new Map<string, CachedSamples>()
 
   /** Marks a queue's samples as stale after a failure, which does not always change its counts. */
   invalidate(queue: string): void {
@@ -64,7 +64,7 @@ export class FailureSamples {
     if (read !== undefined) read.isStale = true
   }
 
-  of(queue: string): QueueSamples | undefined {
+  get(queue: string): QueueSamples | undefined {
     return this.reads.get(queue)?.samples
   }
 
@@ -88,9 +88,9 @@ export class FailureSamples {
     if (changed.length > 0) await source.written()
     for (const [namespace, queues] of Map.groupBy(changed, ({ queue }) => namespaceOf(queue))) {
       const isRetrying = queues.some(({ retrying }) => retrying > 0)
-      const latest = isRetrying ? await latestRetrying(source, namespace) : undefined
+      const latest = isRetrying ? await readRetryingSamples(source, namespace) : undefined
       for (const one of queues) {
-        const ofDead = one.dead > 0 ? await deadSamples(source, one.queue) : {}
+        const ofDead = one.dead > 0 ? await readDeadLetterSamples(source, one.queue) : {}
         const samples = { ...ofDead, ...latest?.get(one.queue) }
         this.reads.delete(one.queue)
         this.reads.set(one.queue, { ...one, samples, isStale: false })
@@ -100,24 +100,24 @@ export class FailureSamples {
 }
 
 /** Builds a sample from a task's last failure, or returns undefined if it has not failed. */
-export function sampleOf(task: TaskRecord): FailureSample | undefined {
+export function buildFailureSample(task: TaskRecord): FailureSample | undefined {
   const last = lastFailure(task)
-  const error = errorOf(task)
+  const error = findErrorText(task)
   if (task.state !== 'FAILED' && error === '') return undefined
   const { wordsMax } = sampleLimits
   return {
     target: targetOf(decodeSpec(task.definition.spec)),
     ...(hasFailedWaiting(task) && { isOfWait: true }),
     error: error.slice(0, wordsMax),
-    response: responseOf(last).slice(0, wordsMax),
+    response: formatResponseText(last).slice(0, wordsMax),
     atMs: task.endedAtMs || (last?.endedAtMs ?? 0),
   }
 }
 
-async function deadSamples(source: TaskSource, queue: string): Promise<QueueSamples> {
+async function readDeadLetterSamples(source: TaskSource, queue: string): Promise<QueueSamples> {
   const { namespace, id } = splitKey(queue)
   const range = keys.deadRange(source.group, deadQueueHash(namespace, id))
-  const endOf = async (reverse: boolean): Promise<TaskRecord | undefined> => {
+  const findFirstDeadLetter = async (reverse: boolean): Promise<TaskRecord | undefined> => {
     // Read several rows, since a row may be out of date or belong to a queue with the same hash.
     for await (const rows of scanIndex(source.store, { ...range, reverse, limitRows: 10 })) {
       for (const row of rows) {
@@ -128,21 +128,21 @@ async function deadSamples(source: TaskSource, queue: string): Promise<QueueSamp
     }
     return undefined
   }
-  const [newest, oldest] = [await endOf(false), await endOf(true)]
-  return { dead: newest && sampleOf(newest), firstDeadMs: oldest?.endedAtMs }
+  const [newest, oldest] = [await findFirstDeadLetter(false), await findFirstDeadLetter(true)]
+  return { dead: newest && buildFailureSample(newest), firstDeadMs: oldest?.endedAtMs }
 }
 
 /** Returns samples of a namespace's newest retrying tasks, keyed by `namespace/queue`. */
-async function latestRetrying(
+async function readRetryingSamples(
   source: TaskSource,
   namespace: string,
 ): Promise<Map<string, QueueSamples>> {
   const term = indexTermOf.state(namespace, 'RETRYING')
   const bounds = { before: numberCeiling, limit: sampleLimits.retryingMax }
   const latest = new Map<string, QueueSamples>()
-  for (const { key } of await entriesBefore(source, term, bounds)) {
+  for (const { key } of await readEntriesBefore(source, term, bounds)) {
     const task = source.machine.peekTask(key)
-    const sample = task?.state === 'RETRYING' ? sampleOf(task) : undefined
+    const sample = task?.state === 'RETRYING' ? buildFailureSample(task) : undefined
     if (task === undefined || sample === undefined) continue
     const queue = siblingKey(key, task.definition.queue)
     const { retrying = sample, firstRetryMs = Infinity } = latest.get(queue) ?? {}

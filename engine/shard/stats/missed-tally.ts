@@ -4,7 +4,7 @@
 
 import { indexTermOf } from '../index-terms.ts'
 import type { TaskSource } from '../query/task-scan.ts'
-import { entriesBefore, numberCeiling } from '../query/term-entries.ts'
+import { readEntriesBefore, numberCeiling } from '../query/term-entries.ts'
 import {
   idOf,
   type Machine,
@@ -97,7 +97,7 @@ export class MissedTally {
     this.noted = undefined
   }
 
-  rows(machine: Machine, isWatched: (queue: string) => boolean, nowMs: number): Missed[] {
+  listMisses(machine: Machine, isWatched: (queue: string) => boolean, nowMs: number): Missed[] {
     const rows: Missed[] = []
     for (const [name, { hours, ...of }] of this.counters) {
       forgetBefore(hours, nowMs - missedLimits.windowMs)
@@ -126,7 +126,7 @@ export class MissedTally {
     const term = indexTermOf.state(namespace, state)
     let [before, endedMs] = [numberCeiling, 0]
     for (let readCount = 0; readCount < missedLimits.readsMax; readCount += pageSize) {
-      const entries = await entriesBefore(source, term, { before, limit: pageSize })
+      const entries = await readEntriesBefore(source, term, { before, limit: pageSize })
       for (const { key, number } of entries) {
         before = number
         const task = source.machine.peekTask(key)
@@ -150,7 +150,7 @@ export class MissedTally {
     if (reason === undefined) return
     const queue = siblingKey(task.key, task.definition.queue)
     const schedule = origin?.run === undefined ? '' : idOf(origin.scheduleKey)
-    const { hours } = this.counterOf({ queue, schedule, reason })
+    const { hours } = this.getOrCreateCounter({ queue, schedule, reason })
     const at = Math.floor(atMs / hourMs)
     if (!hours.has(at)) forgetBefore(hours, atMs - missedLimits.windowMs)
     const hour = hours.get(at) ?? { count: 0, firstMs: atMs, lastMs: atMs }
@@ -161,12 +161,12 @@ export class MissedTally {
     hour.lastMs = Math.max(hour.lastMs, atMs)
   }
 
-  private counterOf(of: Omit<Counter, 'hours'>): Counter {
+  private getOrCreateCounter(of: Omit<Counter, 'hours'>): Counter {
     const name = `${of.queue} ${of.reason} ${of.schedule}`
     const known = this.counters.get(name)
     if (known !== undefined) return known
     const isFull = this.counters.size >= missedLimits.schedulesMax
-    if (isFull && of.schedule !== '') return this.counterOf({ ...of, schedule: '' })
+    if (isFull && of.schedule !== '') return this.getOrCreateCounter({ ...of, schedule: '' })
     const counter = { ...of, hours: new Map<number, Hour>() }
     this.counters.set(name, counter)
     return counter

@@ -37,7 +37,7 @@ export interface QueueKeys {
   readonly isIncomplete: boolean
 }
 
-export async function queueKeys(
+export async function countQueueKeys(
   { machine, store, group }: TaskSource,
   query: QueueKeysQuery,
   written: () => Promise<void>,
@@ -72,7 +72,7 @@ export async function queueKeys(
 }
 
 /** Merges the shards' pages up to the last key for which all of them are complete. */
-export function mergedKeys(parts: readonly QueueKeys[]): QueueKeys {
+export function mergeQueueKeys(parts: readonly QueueKeys[]): QueueKeys {
   const cuts = parts.flatMap(({ found, isCut }) => (isCut ? [found.at(-1)?.key ?? ''] : []))
   const [cut] = cuts.sort()
   const all = parts.flatMap(({ found }) => found)

@@ -8,13 +8,13 @@ import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-
 import { memoized } from '#engine/kernel/caches'
 import { decodeSchedule } from '../codec/schedule-spec.ts'
 import { deadQueueHash } from '../dead-letter-index.ts'
-import { type EndedRuns, scheduleKeyOf } from '../ended-runs.ts'
+import { type EndedRuns, parseScheduleKeyOfRun } from '../ended-runs.ts'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import type { TaskSource } from '../query/task-scan.ts'
 import {
   hasEnded,
   joinKey,
-  keeperOf,
+  findRemovalBlocker,
   keyPrefix,
   type Machine,
   splitKey,
@@ -65,7 +65,7 @@ export interface RetainedTasks {
   readonly oldest: readonly RetainedTask[]
 }
 
-interface Moment extends TaskSource {
+interface RetentionSource extends TaskSource {
   /**
    * The wall-clock time. The shard's own clock would not do, since it stops while nothing is due.
    */
@@ -76,7 +76,7 @@ interface Moment extends TaskSource {
   readonly written: () => Promise<void>
 }
 
-const retentionOf = memoized((spec: Uint8Array) => decodeSchedule(spec).message.retention)
+const decodeRetention = memoized((spec: Uint8Array) => decodeSchedule(spec).message.retention)
 
 export class RetainedScan {
   private readonly bounds: RetentionCounts
@@ -90,14 +90,22 @@ export class RetainedScan {
   }
 
   /** Answers a request. It may be called only while this replica is the leader. */
-  async answer(source: Moment, request: RetainedRequest): Promise<RetainedTasks> {
+  async answer(source: RetentionSource, request: RetainedRequest): Promise<RetainedTasks> {
     if (request.type === 'oldest') {
-      return { crowds: [], ...(await this.oldest(source, request.place, request.limit)) }
+      return { crowds: [], ...(await this.findOldest(source, request.place, request.limit)) }
     }
-    return { crowds: await this.crowds(source, request.shardCount), count: 0, max: 0, oldest: [] }
+    return {
+      crowds: await this.findFullScopes(source, request.shardCount),
+      count: 0,
+      max: 0,
+      oldest: [],
+    }
   }
 
-  private async crowds(source: Moment, shardCount: number): Promise<RetentionScope[]> {
+  private async findFullScopes(
+    source: RetentionSource,
+    shardCount: number,
+  ): Promise<RetentionScope[]> {
     const { machine, clock, isPostponed } = source
     // Trimming is postponed during a load peak. Dead letters are checked anyway, since a queue may
     // have to stop when it has too many.
@@ -106,9 +114,9 @@ export class RetainedScan {
     for (const { namespace, queue: id, counts } of machine.counts()) {
       for (const type of types) {
         const scope = { type, namespace, id }
-        const count = countOf(counts, type)
+        const count = countFinished(counts, type)
         // A scope cannot be full unless some shard holds at least an equal share of its limit.
-        if (count > 0 && count * shardCount >= this.bounds.maxOf(scope)) found.push(scope)
+        if (count > 0 && count * shardCount >= this.bounds.getLimit(scope)) found.push(scope)
       }
       if (found.length >= retainedLimits.crowdsMax) return found
     }
@@ -117,7 +125,7 @@ export class RetainedScan {
     for (const [at, key] of this.runs.oldest(schedulesMax).entries()) {
       if ((at + 1) % schedulesPerTurn === 0) await nextTurn(clock)
       const scope: RetentionScope = { type: 'schedule', ...splitKey(key) }
-      const max = this.maxOf(machine, scope)
+      const max = this.readScheduleLimit(machine, scope)
       if (max === Number.POSITIVE_INFINITY) this.runs.forget(key)
       else if (this.runs.hasReached(key, (max * schedulePercent) / 100)) found.push(scope)
       if (found.length >= retainedLimits.crowdsMax) return found
@@ -125,13 +133,15 @@ export class RetainedScan {
     return found
   }
 
-  private maxOf(machine: Machine, scope: RetentionScope): number {
+  private readScheduleLimit(machine: Machine, scope: RetentionScope): number {
     const schedule = machine.readSchedule(joinKey(scope.namespace, scope.id))
-    return schedule === undefined ? Infinity : this.bounds.maxOf(scope, retentionOf(schedule.spec))
+    return schedule === undefined
+      ? Infinity
+      : this.bounds.getLimit(scope, decodeRetention(schedule.spec))
   }
 
-  private async oldest(
-    source: Moment,
+  private async findOldest(
+    source: RetentionSource,
     scope: RetentionScope,
     limit: number,
   ): Promise<Omit<RetainedTasks, 'crowds'>> {
@@ -139,26 +149,26 @@ export class RetainedScan {
     const { type, namespace, id } = scope
     if (type === 'schedule') {
       this.runs.forget(joinKey(namespace, id))
-      const { count, oldest } = await oldestRuns(source, scope, limit)
-      const max = this.maxOf(machine, scope)
+      const { count, oldest } = await findOldestRuns(source, scope, limit)
+      const max = this.readScheduleLimit(machine, scope)
       // The remaining excess runs are too recent to remove. Keep the schedule marked for another
       // check, because no later run may end to trigger one.
       this.runs.add(joinKey(namespace, id), count - max - oldest.length)
       return { count, oldest, max }
     }
-    const count = countOf(machine.countsOf(namespace, id) ?? [], type)
-    const found = type === 'dead' ? await oldestDead(source, scope, limit) : []
+    const count = countFinished(machine.countsOf(namespace, id) ?? [], type)
+    const found = type === 'dead' ? await findOldestDeadLetters(source, scope, limit) : []
     if (type === 'queue') {
       for (const term of termsOfQueue(scope)) {
-        found.push(...(await this.oldestAt(source, { term, scope, limit })))
+        found.push(...(await this.findOldestInTerm(source, { term, scope, limit })))
       }
     }
     found.sort((a, b) => a.endedMs - b.endedMs)
-    return { count, oldest: found.slice(0, limit), max: this.bounds.maxOf(scope) }
+    return { count, oldest: found.slice(0, limit), max: this.bounds.getLimit(scope) }
   }
 
-  private async oldestAt(
-    source: Moment,
+  private async findOldestInTerm(
+    source: RetentionSource,
     query: { readonly term: number; readonly scope: RetentionScope; readonly limit: number },
   ): Promise<RetainedTask[]> {
     const { store, group } = source
@@ -169,14 +179,14 @@ export class RetainedScan {
     let [first, last, rows] = [undefined as number | undefined, 0, 0]
     for await (const page of scanIndex(store, { ...range, limitRows })) {
       for (const row of page) {
-        const key = keys.indexEntryOf(row.key)
+        const key = keys.tryParseIndexEntry(row.key)
         if (key === undefined) continue
         rows += 1
         last = key.number
-        const task = finishedOf(source, row.value, scope)
+        const task = readFinishedTask(source, row.value, scope)
         if (task === undefined || task.number !== key.number) continue
         first ??= key.number
-        if (found.length < limit && isRemovable(source, task)) found.push(retainedTask(task))
+        if (found.length < limit && isRemovable(source, task)) found.push(toRetainedTask(task))
       }
       if (found.length >= limit) break
     }
@@ -197,8 +207,8 @@ function termsOfQueue({ namespace, id }: RetentionScope): number[] {
   return terminalStates.map((state) => indexTermOf.state(namespace, state))
 }
 
-async function oldestDead(
-  source: Moment,
+async function findOldestDeadLetters(
+  source: RetentionSource,
   scope: RetentionScope,
   limit: number,
 ): Promise<RetainedTask[]> {
@@ -207,16 +217,16 @@ async function oldestDead(
   const found: RetainedTask[] = []
   for await (const page of scanIndex(store, { ...range, reverse: true, limitRows: limit })) {
     for (const row of page) {
-      const task = finishedOf(source, row.value, scope)
-      if (task?.state === 'FAILED' && isRemovable(source, task)) found.push(retainedTask(task))
+      const task = readFinishedTask(source, row.value, scope)
+      if (task?.state === 'FAILED' && isRemovable(source, task)) found.push(toRetainedTask(task))
     }
   }
   return found
 }
 
 /** Counts a schedule's finished runs from their keys, and finds the oldest by nominal time. */
-async function oldestRuns(
-  source: Moment,
+async function findOldestRuns(
+  source: RetentionSource,
   { namespace, id }: RetentionScope,
   limit: number,
 ): Promise<Pick<RetainedTasks, 'count' | 'oldest'>> {
@@ -233,18 +243,18 @@ async function oldestRuns(
   for await (const page of store.scan({ from, until })) {
     for (const row of page) {
       const key = keys.parseKey(row.key)
-      if (key?.type !== 'task' || scheduleKeyOf(key.key) !== scheduleKey) continue
+      if (key?.type !== 'task' || parseScheduleKeyOfRun(key.key) !== scheduleKey) continue
       count += 1
       if (oldest.length >= limit) continue
       const task = machine.readTask(key.key)
       if (task !== undefined && hasEnded(task) && isRemovable(source, task))
-        oldest.push(retainedTask(task))
+        oldest.push(toRetainedTask(task))
     }
   }
   return { count, oldest }
 }
 
-function finishedOf(
+function readFinishedTask(
   { machine }: TaskSource,
   row: Uint8Array,
   scope: RetentionScope,
@@ -259,16 +269,16 @@ function finishedOf(
  * Returns whether a finished task may be removed. It must stay while another task of its group
  * still needs it (GROUP-4), and long enough for a retried request to find it.
  */
-function isRemovable({ nowMs, machine }: Moment, task: TaskRecord): boolean {
-  if (keeperOf({ read: (key) => machine.readTask(key) }, task) !== undefined) return false
+function isRemovable({ nowMs, machine }: RetentionSource, task: TaskRecord): boolean {
+  if (findRemovalBlocker({ read: (key) => machine.readTask(key) }, task) !== undefined) return false
   return task.endedAtMs + apiLimits.retentionMsMin <= nowMs
 }
 
-function retainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): RetainedTask {
+function toRetainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): RetainedTask {
   return { key, version, endedMs }
 }
 
-function countOf(counts: readonly number[], type: 'dead' | 'queue'): number {
+function countFinished(counts: readonly number[], type: 'dead' | 'queue'): number {
   const states: readonly TaskState[] = type === 'dead' ? ['FAILED'] : terminalStates
   return states.reduce((sum, state) => sum + (counts[taskStates[state].record] ?? 0), 0)
 }

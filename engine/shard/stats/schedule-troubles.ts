@@ -5,7 +5,7 @@
 import { scanSchedules } from '../query/schedule-scan.ts'
 import type { TaskSource } from '../query/task-scan.ts'
 import { idOf, lifeOf, type Machine, occurrenceKey, siblingKey } from '#machine'
-import { type FailureSample, sampleOf } from './failure-samples.ts'
+import { type FailureSample, buildFailureSample } from './failure-samples.ts'
 
 /** The maximum number of schedules named per queue and kind of trouble. The rest are counted. */
 export const schedulesNamedMax = 10
@@ -75,12 +75,12 @@ export class ScheduleTroubles {
 
   /** Rechecks a schedule. `failedKey` is the key of its run that has just failed, if any. */
   note(machine: Machine, key: string, failedKey?: string): void {
-    const trouble = troubleOf(machine, key, { before: this.troubles.get(key), failedKey })
+    const trouble = detectTrouble(machine, key, { before: this.troubles.get(key), failedKey })
     if (trouble === undefined) this.troubles.delete(key)
     else this.troubles.set(key, trouble)
   }
 
-  groups(isWatched: (queue: string) => boolean): {
+  groupByQueue(isWatched: (queue: string) => boolean): {
     readonly paused: PausedGroup[]
     readonly failing: ScheduleGroup<FailingSchedule>[]
   } {
@@ -89,14 +89,20 @@ export class ScheduleTroubles {
     for (const { queue, type, named } of this.troubles.values()) {
       if (!isWatched(queue)) continue
       const fresh = { queue, count: 0, named: [] }
-      if (type === 'failing') addTo(failing, queue, fresh, named)
-      else addTo(paused, `${queue} ${type}`, { ...fresh, isAutomatic: type === 'automatic' }, named)
+      if (type === 'failing') addToGroup(failing, queue, fresh, named)
+      else
+        addToGroup(
+          paused,
+          `${queue} ${type}`,
+          { ...fresh, isAutomatic: type === 'automatic' },
+          named,
+        )
     }
     return { paused: [...paused.values()], failing: [...failing.values()] }
   }
 }
 
-function addTo<Named, Group extends ScheduleGroup<Named>>(
+function addToGroup<Named, Group extends ScheduleGroup<Named>>(
   groups: Map<string, Group>,
   name: string,
   fresh: NoInfer<Group>,
@@ -108,7 +114,7 @@ function addTo<Named, Group extends ScheduleGroup<Named>>(
   if (group.count <= schedulesNamedMax) group.named.push(named)
 }
 
-function troubleOf(
+function detectTrouble(
   machine: Machine,
   key: string,
   known: { readonly before: Trouble | undefined; readonly failedKey: string | undefined },
@@ -121,7 +127,7 @@ function troubleOf(
   const { before } = known
   const failedKey = known.failedKey ?? before?.failedKey ?? occurrenceKey(key, lastTaskMs)
   const run = failuresInRow === 0 ? undefined : machine.peekTask(failedKey)
-  const sample = run?.state === 'FAILED' ? sampleOf(run) : before?.named.sample
+  const sample = run?.state === 'FAILED' ? buildFailureSample(run) : before?.named.sample
   const [id, queue] = [idOf(key), siblingKey(key, schedule.template.queue)]
   if (schedule.paused) {
     const named = { id, reason: pause?.reason ?? '', sinceMs: pause?.atMs ?? 0, sample }

@@ -24,7 +24,7 @@ type Samples = {
     | 'RemoveSchedule']: readonly Extract<Command, { type: T }>[]
 }
 
-const bytesOf = (text: string): Uint8Array => Buffer.from(text)
+const toBytes = (text: string): Uint8Array => Buffer.from(text)
 const key = 'default/nightly'
 const at = 1_800_000_000_000
 const hash = 2 ** 52 + 1
@@ -78,7 +78,7 @@ const lastStep: ScheduleStep = {
   backlog: undefined,
 }
 
-function policyOf(definition: TaskDefinition): SchedulePolicy {
+function buildPolicy(definition: TaskDefinition): SchedulePolicy {
   return {
     overlap: 'BUFFER_ALL',
     concurrentRunsMax: 3,
@@ -104,7 +104,7 @@ function policyOf(definition: TaskDefinition): SchedulePolicy {
 }
 
 export function scheduleCommands(definition: TaskDefinition): Samples {
-  const policy = policyOf(definition)
+  const policy = buildPolicy(definition)
   const plainPolicy: SchedulePolicy = {
     ...policy,
     deleteAfterMs: undefined,
@@ -115,9 +115,9 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
     type: 'DefineSchedule',
     key,
     expectedVersion: 0,
-    spec: bytesOf('times'),
+    spec: toBytes('times'),
     template: definition,
-    skippedSpec: bytesOf('less'),
+    skippedSpec: toBytes('less'),
     policy,
     settledMs: at,
     nextNominalMs: at + 5,
@@ -173,12 +173,12 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
 }
 
 /** Adds a fully populated run-time state to a schedule. */
-export function livedSchedule(plain: ScheduleRecord): ScheduleRecord {
+export function withFullLife(plain: ScheduleRecord): ScheduleRecord {
   const { template } = plain
   const run = { nominalMs: at, fireAtMs: at + 1, source: 'MANUAL', missedCount: 2 } as const
   const life: ScheduleLife = {
-    policy: policyOf(template),
-    skippedSpec: bytesOf('less'),
+    policy: buildPolicy(template),
+    skippedSpec: toBytes('less'),
     pause: { reason: 'too loud', by: 'auto', atMs: at, untilMs: at + 9 },
     pauses: [{ fromMs: at - 9, untilMs: at - 4 }],
     backlog,
@@ -222,13 +222,13 @@ export const runOrigins: readonly TaskOrigin[] = [
     return { scheduleKey, nominalMs: at, run: { scheduleNumber: 3, source, ...counted } }
   }),
   ...reasons.map((skipReason): TaskOrigin => {
-    const range = { missedCount: 9, firstMissedMs: at - 9, times: bytesOf('times') }
+    const range = { missedCount: 9, firstMissedMs: at - 9, times: toBytes('times') }
     const run = { scheduleNumber: 3, source: 'SCHEDULE', skipReason, ...range } as const
     return { scheduleKey, nominalMs: at, run }
   }),
 ]
 
-const scheduleWords: object = {
+const scheduleMessage: object = {
   description: 'every night',
   labels: { team: 'blue' },
   metadata: { note: 'n' },
@@ -257,7 +257,7 @@ const scheduleWords: object = {
 const scheduleCodec = apiCodec('Schedule')
 /** A sample of a schedule's decoded `spec`, which both stored formats must yield. */
 export const scheduleSpec: StoredSchedule = {
-  message: scheduleCodec.decode(scheduleCodec.encode(scheduleWords)),
+  message: scheduleCodec.decode(scheduleCodec.encode(scheduleMessage)),
   anchorMs: 1_700_000_000_000,
   jitter: { maxMs: 250, isRandom: false },
 }

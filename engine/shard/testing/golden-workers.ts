@@ -61,7 +61,7 @@ const orderedDue: DueRow = {
   },
 }
 
-export const dueInLine = [
+export const dueRowsWithExtra = [
   ['shared', sharedDue],
   ['ordered', orderedDue],
 ] as const
@@ -97,7 +97,7 @@ export function workerLeases(lease: Lease | undefined): Lease[] {
 }
 
 /** Builds records of tasks that a worker has released, snoozed or completed late. */
-export function workedTasks(task: TaskRecord): TaskRecord[] {
+export function buildWorkerTasks(task: TaskRecord): TaskRecord[] {
   const [attempt] = task.attempts as [AttemptRecord]
   const attempts = [{ ...attempt, worker: 'w-1' }]
   const outcomes = ['NOT_SENT', 'SNOOZED'] as const
@@ -112,7 +112,7 @@ export function workedTasks(task: TaskRecord): TaskRecord[] {
 }
 
 /** Builds the results of a receiver that will report later, of snoozes, and of a late success. */
-export function laterResults(
+export function buildDeferredResults(
   result: Omit<AttemptResult, 'outcome'>,
 ): Extract<Command, { type: 'CompleteAttempts' }>[] {
   const accepted = { ...result, outcome: 'ACCEPTED', backoffMs: 3_600_000 } as const

@@ -52,7 +52,7 @@ export const family: fc.Arbitrary<Family> = complete({
   openGroups: maybe(list(record({ key: text, token: natural }))),
 })
 
-export function childOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<NewChild> {
+export function arbitraryChild(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<NewChild> {
   return complete({
     key: text,
     name: text,

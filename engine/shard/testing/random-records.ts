@@ -29,8 +29,8 @@ import {
   type TaskRecord,
 } from '#machine'
 import { defaultRetryPolicy, firstRetryPolicy } from '../codec/definition-codec.ts'
-import { childOf, family, waitPolicy } from './random-families.ts'
-import { lifeOf, origin, scheduleCommandsOf } from './random-schedules.ts'
+import { arbitraryChild, family, waitPolicy } from './random-families.ts'
+import { arbitraryLife, origin, arbitraryScheduleCommands } from './random-schedules.ts'
 import {
   bytes,
   complete,
@@ -150,7 +150,7 @@ const output = complete<AttemptOutput>({
 })
 
 const creation = { key: text, definition, requestHash: natural }
-const additions = { children: list(childOf(definition)), seals: fc.boolean() }
+const additions = { children: list(arbitraryChild(definition)), seals: fc.boolean() }
 const write = { key: text, expectedVersion: natural, requestHash: natural }
 
 const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: T }>> } = {
@@ -247,7 +247,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     sessionId: natural,
     results: list(result),
   }),
-  ...scheduleCommandsOf(definition),
+  ...arbitraryScheduleCommands(definition),
 }
 
 export const command: fc.Arbitrary<Command> = fc.oneof(...Object.values(commands))
@@ -352,5 +352,5 @@ export const schedule: fc.Arbitrary<ScheduleRecord> = complete({
   createdAtMs: natural,
   updatedAtMs: natural,
   requests,
-  life: maybe(lifeOf(definition)),
+  life: maybe(arbitraryLife(definition)),
 })

@@ -55,7 +55,7 @@ export const origin: fc.Arbitrary<TaskOrigin> = complete({
   ),
 })
 
-function policyOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<SchedulePolicy> {
+function arbitraryPolicy(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<SchedulePolicy> {
   return complete<SchedulePolicy>({
     overlap,
     concurrentRunsMax: natural,
@@ -80,7 +80,9 @@ function policyOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<Schedu
   })
 }
 
-export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<ScheduleLife> {
+export function arbitraryLife(
+  definition: fc.Arbitrary<TaskDefinition>,
+): fc.Arbitrary<ScheduleLife> {
   const buffered = complete<BufferedRun>({
     nominalMs: natural,
     fireAtMs: natural,
@@ -92,7 +94,7 @@ export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<S
     isRedriven: maybe(yes),
   })
   return complete<ScheduleLife>({
-    policy: policyOf(definition),
+    policy: arbitraryPolicy(definition),
     skippedSpec: bytes,
     pause: orUndefined(complete({ reason: text, by: text, atMs: natural, untilMs: natural })),
     pauses: list(complete({ fromMs: natural, untilMs: natural })),
@@ -161,7 +163,7 @@ const step: fc.Arbitrary<ScheduleStep> = complete({
 
 type Of<T extends Command['type']> = Extract<Command, { type: T }>
 
-export function scheduleCommandsOf(definition: fc.Arbitrary<TaskDefinition>): {
+export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinition>): {
   readonly [T in
     | 'StepSchedule'
     | 'DefineSchedule'
@@ -179,7 +181,7 @@ export function scheduleCommandsOf(definition: fc.Arbitrary<TaskDefinition>): {
       spec: bytes,
       template: definition,
       skippedSpec: bytes,
-      policy: policyOf(definition),
+      policy: arbitraryPolicy(definition),
       settledMs: natural,
       nextNominalMs: natural,
       awaitsEnd: flag,

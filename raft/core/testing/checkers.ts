@@ -41,12 +41,12 @@ export class Checkers {
 
   /** Runs the checks that are due after every step of `replica`. */
   observe(replica: Replica, all: readonly Replica[]): void {
-    this.#electionSafety(replica)
-    this.#commits(replica, all)
+    this.#checkElectionSafety(replica)
+    this.#checkCommits(replica, all)
   }
 
   /** Checks that a term has one leader, and that it has all entries committed in earlier terms. */
-  #electionSafety({ id, node }: Replica): void {
+  #checkElectionSafety({ id, node }: Replica): void {
     if (node.role !== 'leader') return
     const known = this.#leaders.get(node.term)
     if (known === id) return
@@ -68,7 +68,7 @@ export class Checkers {
   }
 
   /** Checks that replicas agree on each committed entry, and that a quorum has it on disk. */
-  #commits(replica: Replica, all: readonly Replica[]): void {
+  #checkCommits(replica: Replica, all: readonly Replica[]): void {
     const { node } = replica
     const lowest = Math.max(node.firstIndex, this.#committed.length)
     for (let index = lowest; index <= node.committed; index++) {
@@ -84,19 +84,19 @@ export class Checkers {
       }
       assert(term !== undefined && index === this.#committed.length + 1, 'commits have no gap')
       assert(node.role === 'leader', 'the leader commits first', () => ({ index, at: replica.id }))
-      this.#durable({ index, term, voters: node.membership }, all)
+      this.#checkDurable({ index, term, voters: node.membership }, all)
       this.#committed.push({ term, inTerm: node.term })
     }
   }
 
-  #durable(
+  #checkDurable(
     entry: { readonly index: number; readonly term: number; readonly voters: Voters },
     all: readonly Replica[],
   ): void {
     for (const half of [entry.voters.voters, entry.voters.votersOutgoing]) {
       if (half.length === 0) continue
       const holders = half.filter((voter) => {
-        const term = all.find(({ id }) => id === voter)?.onDisk(entry.index)
+        const term = all.find(({ id }) => id === voter)?.termOnDisk(entry.index)
         return term === entry.term || term === -1
       })
       assert(holders.length * 2 > half.length, 'a commit is on the disks of a majority', () => ({
@@ -110,7 +110,7 @@ export class Checkers {
    * Checks log matching as entries are written: entries with the same index and term have the same
    * content and the same predecessor (RAFT-6).
    */
-  written(entries: readonly Entry[], prevTerm: number | undefined): void {
+  checkWritten(entries: readonly Entry[], prevTerm: number | undefined): void {
     let before = prevTerm
     for (const entry of entries) {
       const key = `${entry.index}/${entry.term}`
@@ -123,7 +123,7 @@ export class Checkers {
   }
 
   /** Checks that all state machines see the same entry and membership at each index. */
-  applied(replica: Replica, applied: readonly Applied[]): void {
+  checkApplied(replica: Replica, applied: readonly Applied[]): void {
     for (const { entry, stateHash, before, membership } of applied) {
       const known = this.#digests[entry.index - 1]
       if (known === undefined) this.#digests[entry.index - 1] = stateHash
@@ -142,7 +142,7 @@ export class Checkers {
   }
 
   /** Checks that a replica casts only one vote per term, even across restarts. */
-  sent(message: PeerMessage): void {
+  checkSent(message: PeerMessage): void {
     const isVote = message.type === 'RequestVoteReply' && message.granted && !message.preVote
     const isCandidacy = message.type === 'RequestVote' && !message.preVote
     if (!isVote && !isCandidacy) return

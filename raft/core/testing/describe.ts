@@ -42,14 +42,14 @@ export function describeEntries(entries: readonly Entry[]): string {
 
 export function describeMembership(membership: Membership): string {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = membership
-  let text = `voters ${list(voters)}`
-  if (votersOutgoing.length > 0) text += ` leaving ${list(votersOutgoing)}`
-  if (learners.length > 0) text += ` learners ${list(learners)}`
-  if (learnersNext.length > 0) text += ` learn-next ${list(learnersNext)}`
+  let text = `voters ${formatNodeList(voters)}`
+  if (votersOutgoing.length > 0) text += ` leaving ${formatNodeList(votersOutgoing)}`
+  if (learners.length > 0) text += ` learners ${formatNodeList(learners)}`
+  if (learnersNext.length > 0) text += ` learn-next ${formatNodeList(learnersNext)}`
   return autoLeave ? `${text} auto-leave` : text
 }
 
-function list(nodes: readonly number[]): string {
+function formatNodeList(nodes: readonly number[]): string {
   return `(${nodes.join(' ')})`
 }
 

@@ -10,7 +10,7 @@ import type { Entry } from '../types.ts'
 type Fields = Readonly<Record<string, number | boolean | readonly Entry[]>>
 
 /** The fields of each message type, in addition to `from`, `to` and `term`. */
-const fieldsOf: Readonly<Record<string, readonly string[]>> = {
+const fieldsByType: Readonly<Record<string, readonly string[]>> = {
   RequestVote: ['preVote', 'lastIndex', 'lastTerm', 'transfer'],
   RequestVoteReply: ['preVote', 'granted', 'commitIndex', 'commitTerm'],
   AppendEntries: ['prevIndex', 'prevTerm', 'commit', 'entries'],
@@ -23,21 +23,21 @@ const fieldsOf: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Formats a message. Fields that are 0, false or empty are omitted. */
-export function messageLine(message: PeerMessage): string {
-  const names = defined(fieldsOf[message.type], `${message.type} fits into a line`)
+export function formatMessageLine(message: PeerMessage): string {
+  const names = defined(fieldsByType[message.type], `${message.type} fits into a line`)
   const fields = message as unknown as Fields
   let line = `${message.from} ${message.to} ${message.type} term=${message.term}`
   for (const name of names) {
     const value = fields[name]
     if (typeof value === 'number' && value > 0) line += ` ${name}=${value}`
     if (value === true) line += ` ${name}=on`
-    if (typeof value === 'object' && value.length > 0) line += ` ${name}=${entriesWord(value)}`
+    if (typeof value === 'object' && value.length > 0) line += ` ${name}=${formatEntries(value)}`
   }
   return line
 }
 
 /** `2:a` is a command of term 2, `2:` the empty entry of a leader, `2#01…` a membership entry. */
-function entriesWord(entries: readonly Entry[]): string {
+function formatEntries(entries: readonly Entry[]): string {
   const words = entries.map(({ term, kind, payload }) => {
     if (kind !== 'membership') return `${term}:${String.fromCharCode(...payload)}`
     const hex = [...payload].map((byte) => byte.toString(16).padStart(2, '0'))
@@ -54,7 +54,7 @@ export interface MessageWords {
 }
 
 export function readMessage({ from, to, type, options }: MessageWords): PeerMessage {
-  const names = defined(fieldsOf[type], `a message is called ${type}`)
+  const names = defined(fieldsByType[type], `a message is called ${type}`)
   const term = toTerm(Number(options.get('term') ?? 0))
   const message: Record<string, unknown> = { type, from, to, term }
   for (const name of names) {
@@ -77,11 +77,11 @@ function readEntries(word: string | undefined, prevIndex: number): readonly Entr
       index: logIndex(prevIndex + i + 1),
       term: toTerm(Number(term)),
       kind: isMembership ? 'membership' : rest === '' ? 'empty' : 'command',
-      payload: isMembership ? bytesOf(rest) : new TextEncoder().encode(rest),
+      payload: isMembership ? parseHex(rest) : new TextEncoder().encode(rest),
     }
   })
 }
 
-function bytesOf(hex: string): Uint8Array {
+function parseHex(hex: string): Uint8Array {
   return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
 }

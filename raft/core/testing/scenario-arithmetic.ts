@@ -12,7 +12,13 @@ import { quorumIndex, voteResult, type Voters } from '../quorum.ts'
 import type { Membership } from '../types.ts'
 import { describeMembership } from './describe.ts'
 import { noMembers } from './scenario-raft-group.ts'
-import { changeOf, type Command, idsOf, parseLine, playSections } from './scenario-player.ts'
+import {
+  parseChange,
+  type Command,
+  parseNodeIds,
+  parseLine,
+  playSections,
+} from './scenario-player.ts'
 
 export function playArithmetic(text: string): string {
   let current: Membership = noMembers
@@ -20,28 +26,28 @@ export function playArithmetic(text: string): string {
     const { verb, command } = parseLine(line)
     switch (verb) {
       case 'begin': {
-        const voters = idsOf(command.options.get('voters'))
-        const learners = idsOf(command.options.get('learners'))
+        const voters = parseNodeIds(command.options.get('voters'))
+        const learners = parseNodeIds(command.options.get('learners'))
         current = { ...noMembers, voters, learners }
         return [describeMembership(current)]
       }
       case 'change': {
-        const plan = planChange(current, changeOf(command))
+        const plan = planChange(current, parseChange(command))
         if (!plan.ok) return [`refused ${plan.reason}`]
         assertMembership(plan.next)
         current = plan.next
         return [describeMembership(current)]
       }
       case 'index': {
-        const reached = answersOf(command)
-        const index = quorumIndex(votersOf(command), (node) => Number(reached.get(node) ?? 0))
+        const reached = parseAnswers(command)
+        const index = quorumIndex(parseVoters(command), (node) => Number(reached.get(node) ?? 0))
         return [index === Number.MAX_SAFE_INTEGER ? 'anything' : String(index)]
       }
       case 'vote': {
-        const answers = answersOf(command)
+        const answers = parseAnswers(command)
         const said = (node: number): boolean | undefined =>
           answers.has(node) ? answers.get(node) === 'yes' : undefined
-        return [voteResult(votersOf(command), said)]
+        return [voteResult(parseVoters(command), said)]
       }
       default:
         throw new Error(`arithmetic has no verb for: ${line}`)
@@ -49,13 +55,13 @@ export function playArithmetic(text: string): string {
   })
 }
 
-function votersOf({ options }: Command): Voters {
-  const voters = idsOf(options.get('voters'))
-  return { voters, votersOutgoing: idsOf(options.get('outgoing')) }
+function parseVoters({ options }: Command): Voters {
+  const voters = parseNodeIds(options.get('voters'))
+  return { voters, votersOutgoing: parseNodeIds(options.get('outgoing')) }
 }
 
 /** Parses words such as `1:5`, which means that node 1 answers 5. */
-function answersOf({ words }: Command): ReadonlyMap<number, string> {
+function parseAnswers({ words }: Command): ReadonlyMap<number, string> {
   return new Map(
     words.map((word) => {
       const [node, answer = ''] = word.split(':')

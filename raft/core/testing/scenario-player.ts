@@ -101,8 +101,9 @@ class Player {
       for (const id of numbers) this.#group.create({ id, ...nothing })
       return []
     },
-    crash: ({ numbers }) => this.#each(numbers, (replica) => replica.crash()),
-    restart: ({ numbers }) => this.#each(numbers, (replica) => this.#group.restart(replica)),
+    crash: ({ numbers }) => this.#forEachReplica(numbers, (replica) => replica.crash()),
+    restart: ({ numbers }) =>
+      this.#forEachReplica(numbers, (replica) => this.#group.restart(replica)),
     // Commands that give an input to a replica.
     campaign: ({ numbers }) => this.#step(numbers, { type: 'Campaign' }),
     forget: ({ numbers }) => this.#step(numbers, { type: 'ForgetLeader' }),
@@ -141,10 +142,10 @@ class Player {
     deliver: (command) => {
       const { words } = command
       const how = { reversed: words.includes('reversed'), again: words.includes('again') }
-      return this.#group.deliver(filterOf(command), how)
+      return this.#group.deliver(parseFilter(command), how)
     },
-    drop: (command) => this.#group.drop(filterOf(command)),
-    message: (command) => this.#message(command),
+    drop: (command) => this.#group.drop(parseFilter(command)),
+    message: (command) => this.#injectMessage(command),
     settle: ({ words }) => {
       const lines = this.#group.settle()
       return words.includes('quietly') ? [] : lines
@@ -161,8 +162,9 @@ class Player {
       return []
     },
     // Commands that print state.
-    status: ({ numbers }) => this.#some(numbers).map(({ node }) => describeStatus(node.status())),
-    log: ({ numbers }) => this.#some(numbers).map((replica) => describeLog(replica)),
+    status: ({ numbers }) =>
+      this.#selectReplicas(numbers).map(({ node }) => describeStatus(node.status())),
+    log: ({ numbers }) => this.#selectReplicas(numbers).map((replica) => describeLog(replica)),
     peers: ({ numbers }) => this.#group.at(numbers[0]).node.status().peers.map(describePeer),
   }
 
@@ -182,9 +184,9 @@ class Player {
    * of each entry in its log.
    */
   #start({ numbers, options }: Command): readonly string[] {
-    const learners = idsOf(options.get('learners'))
+    const learners = parseNodeIds(options.get('learners'))
     const others = numbers.map(nodeId).filter((id) => !learners.includes(id))
-    const voters = options.has('voters') ? idsOf(options.get('voters')) : others
+    const voters = options.has('voters') ? parseNodeIds(options.get('voters')) : others
     const logs = new Map<number, readonly number[]>()
     for (const log of (options.get('logs') ?? '').split('/')) {
       const [id, terms = ''] = log.split(':')
@@ -199,25 +201,29 @@ class Player {
     return []
   }
 
-  #some(numbers: readonly number[]): readonly Replica[] {
+  #selectReplicas(numbers: readonly number[]): readonly Replica[] {
     if (numbers.length > 0) return numbers.map((id) => this.#group.at(id))
     return this.#group.replicas.filter(({ isUp }) => isUp)
   }
 
-  #each(numbers: readonly number[], act: (replica: Replica) => void): readonly string[] {
+  #forEachReplica(numbers: readonly number[], act: (replica: Replica) => void): readonly string[] {
     for (const id of numbers) act(this.#group.at(id))
     return []
   }
 
   /** Injects a message that no replica needs to have sent: `message 1 2 Heartbeat term=3`. */
-  #message({ numbers: [from = 0, to = 0], words: [type = ''], options }: Command): readonly [] {
+  #injectMessage({
+    numbers: [from = 0, to = 0],
+    words: [type = ''],
+    options,
+  }: Command): readonly [] {
     const message = readMessage({ from: nodeId(from), to: nodeId(to), type, options })
     this.#group.at(to).node.step(message)
     return []
   }
 
   #step(numbers: readonly number[], message: LocalMessage): readonly string[] {
-    return this.#each(numbers, ({ node }) => node.step(message))
+    return this.#forEachReplica(numbers, ({ node }) => node.step(message))
   }
 
   #propose(id: number | undefined, text: string): readonly string[] {
@@ -226,7 +232,7 @@ class Player {
 
   #change(command: Command): readonly string[] {
     const { node } = this.#group.at(command.numbers[0])
-    return [describeResult(node.proposeMembership(changeOf(command)))]
+    return [describeResult(node.proposeMembership(parseChange(command)))]
   }
 
   #read({ node }: Replica): string {
@@ -239,16 +245,17 @@ class Player {
  * Parses `voter=4,5 learner=6 remove=1 [jointImplicit|jointExplicit]`. A change that names no node
  * leaves the joint state.
  */
-export function changeOf({ words, options }: Command): MembershipChange {
+export function parseChange({ words, options }: Command): MembershipChange {
   const changes: MembershipChange['changes'][number][] = []
-  for (const node of idsOf(options.get('voter'))) changes.push({ node, action: 'addVoter' })
-  for (const node of idsOf(options.get('learner'))) changes.push({ node, action: 'addLearner' })
-  for (const node of idsOf(options.get('remove'))) changes.push({ node, action: 'remove' })
+  for (const node of parseNodeIds(options.get('voter'))) changes.push({ node, action: 'addVoter' })
+  for (const node of parseNodeIds(options.get('learner')))
+    changes.push({ node, action: 'addLearner' })
+  for (const node of parseNodeIds(options.get('remove'))) changes.push({ node, action: 'remove' })
   const transition = (['jointImplicit', 'jointExplicit'] as const).find((t) => words.includes(t))
   return { changes, transition: transition ?? 'auto' }
 }
 
-export function idsOf(text: string | undefined): readonly NodeId[] {
+export function parseNodeIds(text: string | undefined): readonly NodeId[] {
   return text === undefined ? [] : text.split(',').map((id) => nodeId(Number(id)))
 }
 
@@ -256,7 +263,7 @@ export function idsOf(text: string | undefined): readonly NodeId[] {
  * Parses `2 [from=1] [type=Heartbeat] [first]`, which selects the messages in flight to the given
  * nodes, or only the first of them.
  */
-function filterOf({ numbers, words, options }: Command): Filter {
+function parseFilter({ numbers, words, options }: Command): Filter {
   const from = options.get('from')
   const type = options.get('type')
   return {

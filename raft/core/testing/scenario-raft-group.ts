@@ -38,7 +38,7 @@ export interface Filter {
 export class ScenarioRaftGroup {
   readonly replicas: Replica[] = []
   config: Omit<RaftConfig, 'self' | 'seed'> = { ...defaultRaftConfig }
-  #underWay: PeerMessage[] = []
+  #inFlight: PeerMessage[] = []
   readonly #cut = new Set<string>()
   readonly #digests = new Map<number, number>([[0, 0]])
   #restarts = 0
@@ -114,7 +114,7 @@ export class ScenarioRaftGroup {
 
   #send(messages: readonly PeerMessage[]): void {
     for (const message of messages) {
-      if (!this.#cut.has(`${message.from}>${message.to}`)) this.#underWay.push(message)
+      if (!this.#cut.has(`${message.from}>${message.to}`)) this.#inFlight.push(message)
     }
   }
 
@@ -132,7 +132,7 @@ export class ScenarioRaftGroup {
    */
   deliver(filter: Filter, how: { readonly reversed: boolean; readonly again: boolean }): string[] {
     const meant = this.#remove(filter)
-    if (how.again) this.#underWay.push(...meant)
+    if (how.again) this.#inFlight.push(...meant)
     const arriving = how.reversed ? meant.toReversed() : meant
     return arriving.map((message) => {
       this.at(message.to).node.step(message)
@@ -149,8 +149,8 @@ export class ScenarioRaftGroup {
       (to.length === 0 || to.includes(message.to)) &&
       (from === undefined || from === message.from) &&
       (type === undefined || type === message.type)
-    const removed = this.#underWay.filter(isMeant).slice(0, countMax)
-    this.#underWay = this.#underWay.filter((message) => !removed.includes(message))
+    const removed = this.#inFlight.filter(isMeant).slice(0, countMax)
+    this.#inFlight = this.#inFlight.filter((message) => !removed.includes(message))
     return removed.filter((message) => this.replicas.some((r) => r.id === message.to && r.isUp))
   }
 

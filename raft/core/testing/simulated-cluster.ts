@@ -26,7 +26,7 @@ export interface SimulationResult {
 export function runSimulation(options: SimulationOptions): SimulationResult {
   const prng = createPrng(options.seed)
   const group = new SimulatedRaftGroup(prng, options)
-  const actions = drawAccidents(group)
+  const actions = drawActions(group)
   for (let step = 0; step < options.steps; step++) prng.pick(actions)()
   heal(group)
   converge(group)
@@ -45,29 +45,29 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
  * Returns the possible steps, each repeated according to its weight. This is swarm testing: each
  * seed stresses a different mix, and omits some kinds of faults altogether.
  */
-function drawAccidents(group: SimulatedRaftGroup): readonly (() => void)[] {
+function drawActions(group: SimulatedRaftGroup): readonly (() => void)[] {
   const { prng } = group
   const weighted: (readonly [number, () => void])[] = [
-    [prng.pick([20, 60, 150]), () => group.tick(group.any())],
+    [prng.pick([20, 60, 150]), () => group.tick(group.pickReplica())],
     [400, () => group.deliver()],
-    [200, () => group.take(group.any())],
-    [200, () => group.persist(group.any())],
-    [150, () => group.apply(group.any())],
+    [200, () => group.take(group.pickReplica())],
+    [200, () => group.persist(group.pickReplica())],
+    [150, () => group.apply(group.pickReplica())],
     [prng.pick([20, 60, 150]), () => group.propose(group.likelyLeader())],
-    [30, () => group.read(group.any())],
+    [30, () => group.read(group.pickReplica())],
     [prng.pick([5, 40]), () => group.readAtLeaders()],
-    [prng.pick([0, 3]), () => group.unasked(group.likelyLeader())],
+    [prng.pick([0, 3]), () => group.sendUnneededSnapshot(group.likelyLeader())],
     [prng.pick([0, 4, 20, 60]), () => group.changeMembership(group.likelyLeader())],
     [prng.pick([0, 2]), () => group.transfer(group.likelyLeader())],
-    [prng.pick([0, 2]), () => group.stepLocal(group.any(), { type: 'Campaign' })],
-    [prng.pick([0, 2]), () => group.stepLocal(group.any(), { type: 'ForgetLeader' })],
-    [prng.pick([0, 5, 40]), () => group.compact(group.any())],
-    [prng.pick([0, 1, 4]), () => group.crash(group.any())],
+    [prng.pick([0, 2]), () => group.stepLocal(group.pickReplica(), { type: 'Campaign' })],
+    [prng.pick([0, 2]), () => group.stepLocal(group.pickReplica(), { type: 'ForgetLeader' })],
+    [prng.pick([0, 5, 40]), () => group.compact(group.pickReplica())],
+    [prng.pick([0, 1, 4]), () => group.crash(group.pickReplica())],
     [5, () => group.restart()],
     [prng.pick([0, 1, 4]), () => group.partition()],
     [4, () => group.network.heal()],
-    [3, () => group.unreachable(group.any())],
-    [5, () => group.any().flush()],
+    [3, () => group.unreachable(group.pickReplica())],
+    [5, () => group.pickReplica().flush()],
   ]
   return weighted.flatMap(([weight, action]) => Array.from({ length: weight }, () => action))
 }

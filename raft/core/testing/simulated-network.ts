@@ -13,13 +13,13 @@ export interface NetworkFaults {
 }
 
 /** When more messages than this are in flight, the oldest is lost. */
-const underWayMax = 400
+const inFlightMax = 400
 
 export class Network {
   faults: NetworkFaults
   readonly #prng: Prng
   readonly #cut = new Set<string>()
-  #underWay: PeerMessage[] = []
+  #inFlight: PeerMessage[] = []
 
   constructor(prng: Prng, faults: NetworkFaults) {
     this.#prng = prng
@@ -27,27 +27,27 @@ export class Network {
   }
 
   get count(): number {
-    return this.#underWay.length
+    return this.#inFlight.length
   }
 
   send(message: PeerMessage): void {
     if (this.#cut.has(`${message.from}>${message.to}`)) return
     if (this.#prng.chance(this.faults.drop)) return
-    this.#underWay.push(message)
-    if (this.#prng.chance(this.faults.duplicate)) this.#underWay.push(message)
-    if (this.#underWay.length > underWayMax) this.#underWay.shift()
+    this.#inFlight.push(message)
+    if (this.#prng.chance(this.faults.duplicate)) this.#inFlight.push(message)
+    if (this.#inFlight.length > inFlightMax) this.#inFlight.shift()
   }
 
   /** Takes the next message to arrive. */
   take(): PeerMessage | undefined {
-    if (!this.#prng.chance(this.faults.reorder)) return this.#underWay.shift()
-    if (this.#underWay.length === 0) return undefined
-    return this.#underWay.splice(this.#prng.range(0, this.#underWay.length), 1)[0]
+    if (!this.#prng.chance(this.faults.reorder)) return this.#inFlight.shift()
+    if (this.#inFlight.length === 0) return undefined
+    return this.#inFlight.splice(this.#prng.range(0, this.#inFlight.length), 1)[0]
   }
 
   cut(from: NodeId, to: NodeId): void {
     this.#cut.add(`${from}>${to}`)
-    this.#underWay = this.#underWay.filter((m) => m.from !== from || m.to !== to)
+    this.#inFlight = this.#inFlight.filter((m) => m.from !== from || m.to !== to)
   }
 
   heal(): void {

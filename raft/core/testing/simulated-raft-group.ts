@@ -71,14 +71,14 @@ export class SimulatedRaftGroup {
     return replica
   }
 
-  any(): Replica {
+  pickReplica(): Replica {
     return this.prng.pick(this.replicas)
   }
 
   /** Picks a replica that considers itself the leader, or any replica if none does. */
   likelyLeader(): Replica {
     const leaders = this.replicas.filter(({ isUp, node }) => isUp && node.role === 'leader')
-    return leaders.length === 0 ? this.any() : this.prng.pick(leaders)
+    return leaders.length === 0 ? this.pickReplica() : this.prng.pick(leaders)
   }
 
   #observe(replica: Replica): void {
@@ -110,7 +110,7 @@ export class SimulatedRaftGroup {
     const first = output.entries[0]
     if (first !== undefined) {
       const prevTerm = replica.node.termAt(logIndex(first.index - 1))
-      this.checkers.written(output.entries, prevTerm)
+      this.checkers.checkWritten(output.entries, prevTerm)
     }
     for (const message of output.sendNow) this.#send(message)
     for (const read of output.readStates) this.checkers.readAnswered(replica.id, read)
@@ -119,7 +119,7 @@ export class SimulatedRaftGroup {
   }
 
   #send(message: PeerMessage): void {
-    this.checkers.sent(message)
+    this.checkers.checkSent(message)
     this.network.send(message)
   }
 
@@ -133,7 +133,7 @@ export class SimulatedRaftGroup {
   apply(replica: Replica): void {
     if (!replica.isUp || replica.applying.length === 0) return
     const applied = replica.apply(this.prng.range(1, replica.applying.length + 1))
-    this.checkers.applied(replica, applied)
+    this.checkers.checkApplied(replica, applied)
     this.#observe(replica)
   }
 
@@ -163,10 +163,10 @@ export class SimulatedRaftGroup {
   }
 
   /** Sends a snapshot that the receiver did not need, like an old stream that finishes late. */
-  unasked(replica: Replica): void {
+  sendUnneededSnapshot(replica: Replica): void {
     const { node, machine, isUp } = replica
     const at = node.termAt(machine.applied)
-    const to = this.any().id
+    const to = this.pickReplica().id
     if (!isUp || node.role !== 'leader' || at === undefined || to === replica.id) return
     this.#send({
       type: 'InstallSnapshot',
@@ -213,7 +213,7 @@ export class SimulatedRaftGroup {
     if (!(isJoint(replica.node.membership) && prng.chance({ numerator: 1, denominator: 2 }))) {
       for (let left = prng.range(1, 4); left > 0; left--) {
         const action = prng.pick(['addVoter', 'addVoter', 'addLearner', 'remove'] as const)
-        changes.push({ node: this.any().id, action })
+        changes.push({ node: this.pickReplica().id, action })
       }
     }
     const transition = prng.pick(['auto', 'auto', 'jointImplicit', 'jointExplicit'] as const)
@@ -223,7 +223,7 @@ export class SimulatedRaftGroup {
   }
 
   transfer(replica: Replica): void {
-    this.stepLocal(replica, { type: 'TransferLeadership', target: this.any().id })
+    this.stepLocal(replica, { type: 'TransferLeadership', target: this.pickReplica().id })
   }
 
   compact(replica: Replica): void {
@@ -234,7 +234,7 @@ export class SimulatedRaftGroup {
   }
 
   unreachable(replica: Replica): void {
-    this.stepLocal(replica, { type: 'Unreachable', peer: this.any().id })
+    this.stepLocal(replica, { type: 'Unreachable', peer: this.pickReplica().id })
   }
 
   stepLocal(replica: Replica, message: LocalMessage): void {
@@ -249,7 +249,7 @@ export class SimulatedRaftGroup {
     if (!replica.isUp) return
     this.crashes++
     replica.crash()
-    this.lostStreams()
+    this.failSnapshotStreams()
   }
 
   restart(): void {
@@ -270,11 +270,11 @@ export class SimulatedRaftGroup {
         if (!oneWay) this.network.cut(b.id, a.id)
       }
     }
-    this.lostStreams()
+    this.failSnapshotStreams()
   }
 
   /** Reports all snapshot streams as failed, as the host does when their connections break. */
-  lostStreams(): void {
+  failSnapshotStreams(): void {
     for (const { isUp, node } of this.replicas) {
       if (!isUp) continue
       for (const peer of node.status().peers) {
@@ -291,7 +291,7 @@ export class SimulatedRaftGroup {
     return leaders.sort((a, b) => b.node.term - a.node.term)[0]
   }
 
-  picture(): readonly string[] {
+  describeReplicas(): readonly string[] {
     return this.replicas.flatMap(({ node }) => {
       const status = node.status()
       return [describeStatus(status), ...status.peers.map((peer) => `    ${describePeer(peer)}`)]

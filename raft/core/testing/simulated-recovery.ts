@@ -12,7 +12,7 @@ export function heal(group: SimulatedRaftGroup): void {
   group.network.heal()
   group.network.faults = { drop: none, duplicate: none, reorder: none }
   for (const replica of group.replicas) if (!replica.isUp) replica.restart(group.prng.next())
-  group.lostStreams()
+  group.failSnapshotStreams()
 }
 
 /** Runs the Raft group until it has recovered, and fails if that takes over `roundsMax` ticks. */
@@ -22,7 +22,7 @@ export function converge(group: SimulatedRaftGroup): void {
   for (let round = 0; round < roundsMax; round++) {
     for (const replica of group.replicas) group.tick(replica)
     settle(group)
-    group.lostStreams()
+    group.failSnapshotStreams()
     const leader = group.leader()
     if (leader === undefined) continue
     const { membership } = leader.node
@@ -33,7 +33,7 @@ export function converge(group: SimulatedRaftGroup): void {
     }
     if (target > 0 && isDone(group, leader, target)) return
   }
-  assert(false, 'after the faults the group recovers (liveness)', () => group.picture())
+  assert(false, 'after the faults the group recovers (liveness)', () => group.describeReplicas())
 }
 
 function settle(group: SimulatedRaftGroup): void {
@@ -55,7 +55,7 @@ function settle(group: SimulatedRaftGroup): void {
     }
     if (isQuiet) return
   }
-  assert(false, 'a group without input falls silent (liveness)', () => group.picture())
+  assert(false, 'a group without input falls silent (liveness)', () => group.describeReplicas())
 }
 
 function proposeLast(group: SimulatedRaftGroup, leader: Replica): number {

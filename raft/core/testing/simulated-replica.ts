@@ -118,7 +118,7 @@ export class Replica {
       mark = output.persistMark ?? mark
     }
     if (mark !== undefined) this.node.persisted(mark)
-    for (const { snapshot } of done) if (snapshot !== undefined) this.#installed(snapshot)
+    for (const { snapshot } of done) if (snapshot !== undefined) this.#finishInstall(snapshot)
     return released
   }
 
@@ -145,7 +145,7 @@ export class Replica {
     assert(hardState.commit <= this.lastOnDisk(), 'the stored commit index is in the stored log')
   }
 
-  #installed(snapshot: SnapshotMeta): void {
+  #finishInstall(snapshot: SnapshotMeta): void {
     this.machine = this.#flushed
     assert(this.machine.applied >= snapshot.index, 'the machine is at the snapshot')
     this.node.appliedTo(snapshot.index)
@@ -157,7 +157,7 @@ export class Replica {
     const applied: Applied[] = []
     for (const entry of taken) {
       assert(entry.index === this.machine.applied + 1, 'entries are applied once and in order')
-      assert(this.onDisk(entry.index) === entry.term, 'only what is on this disk is applied')
+      assert(this.termOnDisk(entry.index) === entry.term, 'only what is on this disk is applied')
       const stateHash = nextStateHash(this.machine.stateHash, entry)
       this.node.appliedTo(entry.index)
       // Track the membership here instead of asking the core, which may already be at a snapshot
@@ -193,7 +193,7 @@ export class Replica {
   }
 
   /** Returns the term of the entry at `index` on this disk, or -1 if a snapshot has replaced it. */
-  onDisk(index: number): number | undefined {
+  termOnDisk(index: number): number | undefined {
     if (index < this.disk.snapshot.index) return -1
     if (index === this.disk.snapshot.index) return this.disk.snapshot.term
     return this.disk.entries[index - this.disk.snapshot.index - 1]?.term

@@ -114,7 +114,7 @@ export function acknowledgement(from: number, at: number, index: LogIndex): Peer
 }
 
 /** Takes, persists and applies outputs until there are none left, and returns them. */
-export function finish(node: RaftNode): readonly RaftOutput[] {
+export function drainOutputs(node: RaftNode): readonly RaftOutput[] {
   const outputs: RaftOutput[] = []
   while (node.hasOutput()) {
     const output = node.takeOutput()

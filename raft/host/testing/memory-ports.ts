@@ -92,12 +92,12 @@ export class HeldLog implements LogStore {
     for (let turns = this.turns(); turns > 0; turns -= 1) await nextTurn()
     await this.held
     if (this.failure !== undefined) throw this.failure
-    for (const write of round) this.take(write)
+    for (const write of round) this.applyWrite(write)
     this.writes += 1
     this.busy = false
   }
 
-  private take({ snapshot, entries, hardState }: RaftGroupWrite): void {
+  private applyWrite({ snapshot, entries, hardState }: RaftGroupWrite): void {
     if (snapshot !== undefined) {
       this.snapshot = snapshot
       this.entries = []
@@ -133,7 +133,7 @@ export class HeldLog implements LogStore {
  * Adapts a `HeldLog` for the host. This is needed because `HeldLog.release` resumes held writes,
  * whereas `LogStore.release` drops entries.
  */
-export function portOf(log: HeldLog): LogStore {
+export function toLogStore(log: HeldLog): LogStore {
   return {
     recovered: () => log.recovered(),
     damagedRaftGroups: () => log.damagedRaftGroups(),
@@ -144,7 +144,7 @@ export function portOf(log: HeldLog): LogStore {
 }
 
 /** Throws when a message promises what is not on its sender's disk (HOST-1, RAFT-1, RAFT-2). */
-function judge(message: PeerMessage, disk: HeldLog): void {
+function assertDurable(message: PeerMessage, disk: HeldLog): void {
   const { hardState } = disk
   const detail = () => ({ message, hardState, lastIndex: disk.lastIndex })
   const isPreVote = 'preVote' in message && message.preVote
@@ -170,24 +170,24 @@ export class MemoryNetwork {
   readonly handlers = new Map<NodeId, TransportHandler>()
   readonly cutOff = new Set<NodeId>()
   /** The number of sent messages of each type. */
-  readonly left = new Map<string, number>()
+  readonly sentCounts = new Map<string, number>()
   beats = 0
   /** The number of snapshot chunks sent so far. The connection breaks at chunk `breaksAtChunk`. */
-  chunksLeft = 0
+  chunksSent = 0
   breaksAtChunk = 0
   /** While this is true, snapshot chunks stay in flight. */
   holdsChunks = false
   readonly problems: unknown[] = []
   snapshotsRefused = 0
 
-  countOf(type: PeerMessage['type']): number {
-    return this.left.get(type) ?? 0
+  countSent(type: PeerMessage['type']): number {
+    return this.sentCounts.get(type) ?? 0
   }
 
-  private async *carried(from: NodeId, to: NodeId, { chunks }: SnapshotStream) {
+  private async *carryChunks(from: NodeId, to: NodeId, { chunks }: SnapshotStream) {
     for await (const chunk of chunks) {
-      this.chunksLeft += 1
-      if (this.chunksLeft === this.breaksAtChunk || !this.connects(from, to)) {
+      this.chunksSent += 1
+      if (this.chunksSent === this.breaksAtChunk || !this.connects(from, to)) {
         throw new Error('the connection broke')
       }
       while (this.holdsChunks) await nextTurn()
@@ -199,24 +199,24 @@ export class MemoryNetwork {
     return !this.cutOff.has(from) && !this.cutOff.has(to)
   }
 
-  transportOf(self: NodeId, disk: HeldLog): Transport {
+  createTransport(self: NodeId, disk: HeldLog): Transport {
     let queued: { to: NodeId; message?: RaftGroupMessage; beat?: NodeBeat }[] = []
-    const leaves = (message: PeerMessage): void => {
+    const recordSend = (message: PeerMessage): void => {
       try {
-        judge(message, disk)
+        assertDurable(message, disk)
       } catch (error) {
         this.problems.push(error)
       }
-      this.left.set(message.type, this.countOf(message.type) + 1)
+      this.sentCounts.set(message.type, this.countSent(message.type) + 1)
     }
     return {
       start: (handler) => void this.handlers.set(self, handler),
       send: (to, group, message) => {
-        leaves(message)
+        recordSend(message)
         queued.push({ to, message: { group, message } })
       },
       sendBeat: (to, beat) => {
-        for (const { message } of beat.messages) leaves(message)
+        for (const { message } of beat.messages) recordSend(message)
         this.beats += 1
         queued.push({ to, beat })
       },
@@ -237,7 +237,7 @@ export class MemoryNetwork {
         if (handler === undefined || !this.connects(self, to)) return undefined
         return await handler.onSnapshot(route, {
           ...stream,
-          chunks: this.carried(self, to, stream),
+          chunks: this.carryChunks(self, to, stream),
         })
       },
       askSnapshot: async (route, head) => {
@@ -272,7 +272,7 @@ export class ListMachine implements StateMachine {
     this.resume = resume
   }
 
-  goOn(): void {
+  unstall(): void {
     this.stalled = false
     this.resume()
   }

@@ -28,7 +28,7 @@ class PacedClock implements Clock {
     systemClock.soon(act)
   }
 
-  pass(): void {
+  advance(): void {
     this.nowMs += 1
     const due = this.waiting.filter(({ atMs }) => atMs <= this.nowMs)
     this.waiting = this.waiting.filter(({ atMs }) => atMs > this.nowMs)
@@ -75,7 +75,7 @@ export class PacedTrio {
   /** Ticks every node that is not stalled `count` times, and waits for the effects of each tick. */
   async tick(count = 1): Promise<void> {
     for (let i = 0; i < count; i += 1) {
-      for (const { id } of this.nodes) if (!this.stalled.has(id)) this.clocks[id - 1]?.pass()
+      for (const { id } of this.nodes) if (!this.stalled.has(id)) this.clocks[id - 1]?.advance()
       await this.settle()
     }
   }
@@ -97,7 +97,7 @@ export class PacedTrio {
     return this.nodes.every((node) => this.isAsleep(node))
   }
 
-  async asleep(): Promise<TrioNode> {
+  async tickUntilAsleep(): Promise<TrioNode> {
     await this.ticksUntil('everybody sleeps', () => this.allAsleep)
     return this.leader()
   }

@@ -14,7 +14,7 @@ import {
   membership,
   MemoryNetwork,
   nodeIds,
-  portOf,
+  toLogStore,
   until,
 } from './memory-ports.ts'
 
@@ -64,8 +64,8 @@ export function startNode(
   )
   const host = createHost({
     self: id,
-    log: portOf(disk),
-    transport: network.transportOf(id, disk),
+    log: toLogStore(disk),
+    transport: network.createTransport(id, disk),
     clock,
     tickMs: 1,
     electionTicks,
@@ -110,7 +110,7 @@ export class Trio {
     )
   }
 
-  async leading(): Promise<TrioNode> {
+  async waitForLeader(): Promise<TrioNode> {
     await until(() => {
       this.check()
       return this.leader !== undefined

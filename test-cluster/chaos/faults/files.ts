@@ -17,7 +17,7 @@ import type { ActiveFault } from '../faults.ts'
 import { type Rig, shardCount } from '../rig.ts'
 import type { Damage } from '../scenario.ts'
 import { untilAllVote } from '../votes.ts'
-import { alterFrameOf } from './frames.ts'
+import { corruptFrame } from './frames.ts'
 
 const blockBytes = 4_096
 const bitsMax = 8
@@ -41,12 +41,15 @@ async function changeFiles(
     heal: async () => {
       await untilAllVote(rig, [rig.cluster.endpoints[node - 1] ?? ''])
       end()
-      return changed && `node ${node}: ${changed}; ${rebuiltOf(rig, node)} replicas were rebuilt`
+      return (
+        changed &&
+        `node ${node}: ${changed}; ${countRebuiltReplicas(rig, node)} replicas were rebuilt`
+      )
     },
   }
 }
 
-function rebuiltOf(rig: Rig, node: number): number {
+function countRebuiltReplicas(rig: Rig, node: number): number {
   const isRebuilt = (line: Readonly<Record<string, unknown>>): boolean =>
     /is rebuilt from its peers/.test(String(line['msg']))
   return rig.cluster.process(node).count('warning', isRebuilt)
@@ -65,7 +68,7 @@ export async function damageApart(
   for (const node of nodes) {
     const wal = join(rig.cluster.process(node).directory, 'data', 'wal')
     const [group = 1] = shards.splice(rig.prng.range(0, shards.length), 1)
-    changed.push(await alterFrameOf(wal, { group, prng: rig.prng }))
+    changed.push(await corruptFrame(wal, { group, prng: rig.prng }))
   }
   await rig.bringBack(nodes)
   return {
@@ -75,7 +78,10 @@ export async function damageApart(
       const isProven = changed.every((what) => what !== undefined)
       return isProven
         ? nodes
-            .map((node, i) => `node ${node}: ${changed[i]}, ${rebuiltOf(rig, node)} rebuilt`)
+            .map(
+              (node, i) =>
+                `node ${node}: ${changed[i]}, ${countRebuiltReplicas(rig, node)} rebuilt`,
+            )
             .join('; ')
         : undefined
     },
@@ -101,7 +107,7 @@ export async function damage(
     const folder = join(data, where === 'log' ? 'wal' : 'state')
     const files = readdirSync(folder)
       .filter((name) => where === 'log' || /^\d+\.(ldb|log)$|^MANIFEST/.test(name))
-      .map((name) => ({ name, bytes: lengthOf(join(folder, name)) }))
+      .map((name) => ({ name, bytes: measureUsedBytes(join(folder, name)) }))
       .filter(({ bytes }) => bytes > blockBytes)
     if (files.length === 0) return undefined
     const { name, bytes } = rig.prng.pick(files)
@@ -115,7 +121,7 @@ export async function damage(
 }
 
 /** Returns a file's length without the preallocated zeros at its end. */
-function lengthOf(path: string): number {
+function measureUsedBytes(path: string): number {
   const bytes = readFileSync(path)
   let length = bytes.length
   while (length > 0 && bytes[length - 1] === 0) length -= 1

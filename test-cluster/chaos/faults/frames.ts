@@ -13,7 +13,7 @@ import { type FoundFrame, scanLog } from '../../../storage/wal-scan.ts'
 const lastFramesLeft = 2
 
 /** Flips a bit in a frame that holds only this Raft group. Returns undefined if there is none. */
-export async function alterFrameOf(
+export async function corruptFrame(
   directory: string,
   { group, prng }: { readonly group: number; readonly prng: Prng },
 ): Promise<string | undefined> {

@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ActiveFault } from '../faults.ts'
-import type { Direction, Frames, Network, Way } from '../network.ts'
+import type { Direction, Frames, Network, LinkSettings } from '../network.ts'
 import type { Rig } from '../rig.ts'
 
 function networkOf(rig: Rig): Network {
@@ -18,7 +18,7 @@ const sum = (numbers: readonly number[]): number =>
 async function change(
   network: Network,
   directions: readonly Direction[],
-  way: Way,
+  way: LinkSettings,
 ): Promise<(kind: keyof Frames) => Promise<number[]>> {
   const before = await network.frames()
   for (const direction of directions) network.set(direction, way)
@@ -103,7 +103,7 @@ export async function flap(
 
 export async function badLinks(
   rig: Rig,
-  { nodes, way }: { readonly nodes: readonly number[]; readonly way: Way },
+  { nodes, way }: { readonly nodes: readonly number[]; readonly way: LinkSettings },
 ): Promise<ActiveFault> {
   const network = networkOf(rig)
   // Include the links among the targets too. Otherwise, targeting all nodes would select no link.

@@ -17,7 +17,7 @@ const wrongMsMin = 500
 const machinesOf = (rig: Rig, nodes: readonly number[]): Machine[] =>
   nodes.map((id) => rig.machineOf(id))
 
-const right = { aheadMs: 0, ratePpm: 0 }
+const correctClock = { aheadMs: 0, ratePpm: 0 }
 
 export async function clock(
   rig: Rig,
@@ -32,10 +32,11 @@ export async function clock(
   const before = machines.map((machine) => machine.count('clockLies'))
   for (const machine of machines) machine.setClock({ aheadMs, ratePpm })
   const isAlone = nodes.length < rig.ids.length / 2
-  const handedOver = isAlone && Math.abs(aheadMs) > wrongMsMin ? await handOver(rig, nodes) : ''
+  const handedOver =
+    isAlone && Math.abs(aheadMs) > wrongMsMin ? await awaitHandover(rig, nodes) : ''
   return {
     heal: async () => {
-      for (const machine of machines) machine.setClock(right)
+      for (const machine of machines) machine.setClock(correctClock)
       const lies = machines.map((machine, i) => machine.count('clockLies') - (before[i] ?? 0))
       const isSeen = lies.length > 0 && lies.every((count) => count > 0)
       return isSeen ? `read ${lies.join(', ')} times${handedOver}` : undefined
@@ -47,7 +48,7 @@ export async function clock(
  * Waits until the nodes with a wrong clock lead no shard (CLOCK-4), and describes how long that
  * took. They may keep their shards if all other nodes are slow or faulty.
  */
-async function handOver(rig: Rig, nodes: readonly number[]): Promise<string> {
+async function awaitHandover(rig: Rig, nodes: readonly number[]): Promise<string> {
   const { recorder } = rig
   const ledNow = (): number => nodes.flatMap((id) => rig.shardsLedBy(id)).length
   const ledBefore = ledNow()
@@ -59,7 +60,7 @@ async function handOver(rig: Rig, nodes: readonly number[]): Promise<string> {
   }
   const tookMs = Math.round(recorder.nowMs() - sinceMs)
   if (ledNow() === 0) return `; it handed ${ledBefore} shards over within ${tookMs} ms`
-  if (someoneIsFit) rig.disappointed(`a wrong clock was no reason to hand over in ${tookMs} ms`)
+  if (someoneIsFit) rig.reportViolation(`a wrong clock was no reason to hand over in ${tookMs} ms`)
   return `; it went on leading ${ledNow()} shards${someoneIsFit ? '' : ', all others being slow'}`
 }
 

@@ -6,14 +6,14 @@ import type { ActiveFault } from '../faults.ts'
 import type { Rig } from '../rig.ts'
 import type { Version } from '../scenario.ts'
 
-interface Meant {
+interface TargetNodes {
   readonly nodes: readonly number[]
 }
 
-const named = (nodes: readonly number[]): string =>
+const formatNodes = (nodes: readonly number[]): string =>
   `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`
 
-export async function kill(rig: Rig, { nodes }: Meant): Promise<ActiveFault> {
+export async function kill(rig: Rig, { nodes }: TargetNodes): Promise<ActiveFault> {
   const led = nodes.flatMap((id) => rig.shardsLedBy(id)).length
   const processes = nodes.map((id) => rig.cluster.process(id))
   const ends = await Promise.all(
@@ -26,30 +26,32 @@ export async function kill(rig: Rig, { nodes }: Meant): Promise<ActiveFault> {
     heal: async () => {
       await rig.bringBack(nodes)
       const isKilled = ends.length > 0 && ends.every((end) => end === 'SIGKILL')
-      return isKilled ? `${named(nodes)} ended by SIGKILL, leading ${led} shards` : undefined
+      return isKilled ? `${formatNodes(nodes)} ended by SIGKILL, leading ${led} shards` : undefined
     },
   }
 }
 
 /** Reads a process's state from /proc. `T` means that it was stopped by a signal. */
-const stateOf = (pid: number | undefined): string =>
+const readProcessState = (pid: number | undefined): string =>
   /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] ?? ''
 
-export async function stop(rig: Rig, { nodes }: Meant): Promise<ActiveFault> {
+export async function stop(rig: Rig, { nodes }: TargetNodes): Promise<ActiveFault> {
   const led = nodes.flatMap((id) => rig.shardsLedBy(id)).length
   const processes = nodes.map((id) => rig.cluster.process(id))
   for (const process of processes) process.signal('SIGSTOP')
   return {
     heal: async () => {
-      const states = processes.map(({ pid }) => stateOf(pid))
+      const states = processes.map(({ pid }) => readProcessState(pid))
       for (const process of processes) process.signal('SIGCONT')
       const stoodStill = states.length > 0 && states.every((state) => state === 'T')
-      return stoodStill ? `${named(nodes)} stood still, leading ${led} shards before` : undefined
+      return stoodStill
+        ? `${formatNodes(nodes)} stood still, leading ${led} shards before`
+        : undefined
     },
   }
 }
 
-export async function restart(rig: Rig, { nodes }: Meant): Promise<ActiveFault> {
+export async function restart(rig: Rig, { nodes }: TargetNodes): Promise<ActiveFault> {
   const processes = nodes.map((id) => rig.cluster.process(id))
   const codes = await Promise.all(processes.map((process) => process.stop()))
   const back = rig.bringBack(nodes)
@@ -57,7 +59,7 @@ export async function restart(rig: Rig, { nodes }: Meant): Promise<ActiveFault> 
     heal: async () => {
       await back
       const isOrderly = codes.length > 0 && codes.every((code) => code === 0)
-      return isOrderly ? `${named(nodes)} ended with 0 and was ready again` : undefined
+      return isOrderly ? `${formatNodes(nodes)} ended with 0 and was ready again` : undefined
     },
   }
 }
@@ -100,7 +102,7 @@ export async function starve(
       isOver = true
       await pausing
       const isMet = pauses > 0 && processes.length > 0
-      return isMet ? `${named(nodes)} stood still ${pauses} times` : undefined
+      return isMet ? `${formatNodes(nodes)} stood still ${pauses} times` : undefined
     },
   }
 }

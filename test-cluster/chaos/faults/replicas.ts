@@ -31,7 +31,7 @@ export async function moves(rig: Rig): Promise<ActiveFault> {
       await moving
       clearTimeout(timer)
       client.close()
-      if (isGivenUp) rig.disappointed(`a replica did not move within ${lastMoveMsMax} ms`)
+      if (isGivenUp) rig.reportViolation(`a replica did not move within ${lastMoveMsMax} ms`)
       return done.length > 0 ? `${done.length} replicas moved: ${done.join(', ')}` : undefined
     },
   }

@@ -1,15 +1,15 @@
 // Checks the manual's promises about task results and attempts against a test case's history.
 
-import { type Delivery, type History, type Run, secondsOf } from '../history.ts'
+import { type Delivery, type History, type Run, toCaseSeconds } from '../history.ts'
 import { amounts, type Case } from '../options.ts'
 import {
-  countedOf,
-  dueOf,
-  isInDoubt,
+  countedAttempts,
+  effectiveDueTime,
+  mayBeUnreported,
   jitterOf,
   type ManualPromise,
-  nameOf,
-  sequelOf,
+  describeRun,
+  expectedOutcome,
   slack,
   timeoutOf,
   waitAfter,
@@ -23,7 +23,7 @@ const reasonsByState: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Yields each pair of consecutive attempts, with their run and the index of the first. */
-function* successions({ runs }: History): Iterable<[Run, Delivery, Delivery, number]> {
+function* consecutiveAttempts({ runs }: History): Iterable<[Run, Delivery, Delivery, number]> {
   for (const run of runs) {
     for (const [at, next] of run.deliveries.slice(1).entries()) {
       yield [run, run.deliveries[at] ?? next, next, at]
@@ -35,11 +35,11 @@ function* successions({ runs }: History): Iterable<[Run, Delivery, Delivery, num
 function mayFail(h: History, run: Run): boolean {
   const { c } = h
   const last = run.deliveries.at(-1)
-  const inDoubt = run.deliveries.some((one) => isInDoubt(h, one))
+  const inDoubt = run.deliveries.some((one) => mayBeUnreported(h, one))
   const isOnce = c.guarantee === 'AT_MOST_ONCE'
   if (run.reason === 'TARGET_DISABLED') return c.rule === 'DISABLE_TARGET'
   if (last === undefined) return run.reason === 'MAX_AGE' && c.maxAge > 0
-  const sequel = sequelOf(c, last)
+  const sequel = expectedOutcome(c, last)
   switch (run.reason) {
     case 'PERMANENT_ERROR':
       return last.ending === 'refusal' || (c.rule === 'FAIL' && (sequel === 'failed' || inDoubt))
@@ -47,12 +47,12 @@ function mayFail(h: History, run: Run): boolean {
       return isOnce && (inDoubt || ['timeout', 'interrupted', 'cut'].includes(last.ending))
     case 'MAX_AGE': {
       const [, most] = waitAfter(h, run, run.deliveries.length - 1)
-      const isTooOld = run.life.until + most > dueOf(h, run) + c.maxAge
+      const isTooOld = run.life.until + most > effectiveDueTime(h, run) + c.maxAge
       return c.maxAge > 0 && isTooOld && (sequel !== 'done' || inDoubt)
     }
     default: {
-      const made = inDoubt ? run.deliveries : countedOf(c, run.deliveries)
-      return made.length >= (isOnce ? 1 : attemptsOf(c))
+      const made = inDoubt ? run.deliveries : countedAttempts(c, run.deliveries)
+      return made.length >= (isOnce ? 1 : effectiveMaxAttempts(c))
     }
   }
 }
@@ -65,13 +65,13 @@ export const attemptPromises: readonly ManualPromise[] = [
       for (const run of h.runs) {
         const { state, reason, deliveries } = run
         const isKnown = state === 'SKIPPED' || reasonsByState[state]?.includes(reason) === true
-        yield [isKnown, `${nameOf(run)} is ${state || 'not found'} (${reason})`]
-        const done = deliveries.filter((one) => sequelOf(h.c, one) === 'done')
-        const isSure = state !== 'CANCELLED' && done.some((one) => !isInDoubt(h, one))
-        if (isSure) yield [state === 'COMPLETED', `${nameOf(run)} succeeded, but is ${state}`]
-        if (state === 'COMPLETED') yield [done.length > 0, `${nameOf(run)} never succeeded`]
+        yield [isKnown, `${describeRun(run)} is ${state || 'not found'} (${reason})`]
+        const done = deliveries.filter((one) => expectedOutcome(h.c, one) === 'done')
+        const isSure = state !== 'CANCELLED' && done.some((one) => !mayBeUnreported(h, one))
+        if (isSure) yield [state === 'COMPLETED', `${describeRun(run)} succeeded, but is ${state}`]
+        if (state === 'COMPLETED') yield [done.length > 0, `${describeRun(run)} never succeeded`]
         if (state === 'SKIPPED' || state === 'EXPIRED') {
-          yield [deliveries.length === 0, `${nameOf(run)} is ${state}, but was delivered`]
+          yield [deliveries.length === 0, `${describeRun(run)} is ${state}, but was delivered`]
         }
       }
     },
@@ -82,14 +82,17 @@ export const attemptPromises: readonly ManualPromise[] = [
     *judge(h) {
       for (const run of h.runs) {
         const final = run.deliveries.slice(0, -1).find((one) => {
-          const isLost = isInDoubt(h, one) && h.c.guarantee !== 'AT_MOST_ONCE'
-          return !isLost && ['done', 'failed'].includes(sequelOf(h.c, one))
+          const isLost = mayBeUnreported(h, one) && h.c.guarantee !== 'AT_MOST_ONCE'
+          return !isLost && ['done', 'failed'].includes(expectedOutcome(h.c, one))
         })
-        yield [final === undefined, `${nameOf(run)} was tried again after its ${final?.ending}`]
+        yield [
+          final === undefined,
+          `${describeRun(run)} was tried again after its ${final?.ending}`,
+        ]
       }
-      for (const [run, last, next] of successions(h)) {
-        yield [next.token > last.token, `${nameOf(run)} has a token that did not grow`]
-        yield [next.from >= last.until, `${nameOf(run)} ran beside itself at ${next.from}`]
+      for (const [run, last, next] of consecutiveAttempts(h)) {
+        yield [next.token > last.token, `${describeRun(run)} has a token that did not grow`]
+        yield [next.from >= last.until, `${describeRun(run)} ran beside itself at ${next.from}`]
       }
     },
   },
@@ -99,11 +102,13 @@ export const attemptPromises: readonly ManualPromise[] = [
     *judge(h) {
       const { c } = h
       for (const run of h.runs) {
-        const counted = countedOf(c, run.deliveries).filter((one) => !isInDoubt(h, one)).length
-        if (attemptsOf(c) < Infinity)
-          yield [counted <= attemptsOf(c), `${nameOf(run)} had ${counted}`]
+        const counted = countedAttempts(c, run.deliveries).filter(
+          (one) => !mayBeUnreported(h, one),
+        ).length
+        if (effectiveMaxAttempts(c) < Infinity)
+          yield [counted <= effectiveMaxAttempts(c), `${describeRun(run)} had ${counted}`]
         if (run.state !== 'FAILED') continue
-        yield [mayFail(h, run), `${nameOf(run)} failed too soon, as ${run.reason}`]
+        yield [mayFail(h, run), `${describeRun(run)} failed too soon, as ${run.reason}`]
       }
     },
   },
@@ -112,8 +117,8 @@ export const attemptPromises: readonly ManualPromise[] = [
     cites: ['proto/sched/v1/policy.proto', 'How long the task is retried'],
     *judge(h) {
       if (h.c.maxAge === 0) return
-      for (const [run, last, , at] of successions(h)) {
-        if (sequelOf(h.c, last) === 'free' || isInDoubt(h, last)) continue
+      for (const [run, last, , at] of consecutiveAttempts(h)) {
+        if (expectedOutcome(h.c, last) === 'free' || mayBeUnreported(h, last)) continue
         const snoozes = run.deliveries.filter(({ ending }) => ending === 'snooze')
         const ages = [
           run.deliveries[0]?.from ?? 0,
@@ -121,7 +126,7 @@ export const attemptPromises: readonly ManualPromise[] = [
         ]
         const planned = last.until + waitAfter(h, run, at)[0]
         const isYoung = planned <= Math.max(...ages) + h.c.maxAge + slack
-        yield [isYoung, `${nameOf(run)} was retried after ${planned}, beyond its age`]
+        yield [isYoung, `${describeRun(run)} was retried after ${planned}, beyond its age`]
       }
     },
   },
@@ -129,9 +134,9 @@ export const attemptPromises: readonly ManualPromise[] = [
     name: 'waits between attempts',
     cites: ['docs/guides/tasks.md', 'The wait starts at one second and doubles'],
     *judge(h) {
-      for (const [run, last, next, at] of successions(h)) {
+      for (const [run, last, next, at] of consecutiveAttempts(h)) {
         const [waited, [least]] = [next.from - last.until, waitAfter(h, run, at)]
-        const text = `${nameOf(run)} waited ${waited} s after its ${last.ending}, not ${least}`
+        const text = `${describeRun(run)} waited ${waited} s after its ${last.ending}, not ${least}`
         yield [waited >= least - slack, text]
       }
     },
@@ -153,12 +158,15 @@ export const attemptPromises: readonly ManualPromise[] = [
     *judge(h) {
       const { startDeadline } = h.c
       for (const run of h.runs) {
-        const deadline = dueOf(h, run) + (startDeadline || Infinity)
+        const deadline = effectiveDueTime(h, run) + (startDeadline || Infinity)
         const [first] = run.deliveries
         const isInTime = (first?.from ?? 0) <= deadline + jitterOf(h.c) + slack
-        if (startDeadline > 0) yield [isInTime, `${nameOf(run)} started at ${first?.from}`]
+        if (startDeadline > 0) yield [isInTime, `${describeRun(run)} started at ${first?.from}`]
         if (run.state !== 'EXPIRED') continue
-        yield [run.life.until >= deadline - slack, `${nameOf(run)} expired at ${run.life.until}`]
+        yield [
+          run.life.until >= deadline - slack,
+          `${describeRun(run)} expired at ${run.life.until}`,
+        ]
       }
     },
   },
@@ -172,7 +180,7 @@ export const attemptPromises: readonly ManualPromise[] = [
       for (const run of runs) {
         const later = run.deliveries.filter(({ from }) => from > answered + slack)
         const old = later.filter(({ payload }) => !isUpdate || payload !== 'updated')
-        yield [old.length === 0, `${nameOf(run)} started as it was, at ${old[0]?.from}`]
+        yield [old.length === 0, `${describeRun(run)} started as it was, at ${old[0]?.from}`]
       }
     },
   },
@@ -185,12 +193,16 @@ export const attemptPromises: readonly ManualPromise[] = [
       for (const run of h.c.callbacks ? h.runs : []) {
         const events = h.callbacks.filter(({ about }) => about === run.taskId).map((e) => e.event)
         const told = events.filter((event) => Object.values(eventOf).includes(event)).join()
-        yield [told === eventOf[run.state], `${nameOf(run)} is ${run.state}, and told "${told}"`]
-        const isUnclear = (one: Delivery): boolean => isInDoubt(h, one) || one.ending === 'cut'
+        yield [
+          told === eventOf[run.state],
+          `${describeRun(run)} is ${run.state}, and told "${told}"`,
+        ]
+        const isUnclear = (one: Delivery): boolean =>
+          mayBeUnreported(h, one) || one.ending === 'cut'
         if (run.deliveries.some(isUnclear) || run.state !== 'COMPLETED') continue
-        const failed = countedOf(h.c, run.deliveries).length - 1
+        const failed = countedAttempts(h.c, run.deliveries).length - 1
         const failures = events.filter((event) => event === 'ATTEMPT_FAILURE').length
-        yield [failures === failed, `${nameOf(run)} told ${failures} of ${failed} failures`]
+        yield [failures === failed, `${describeRun(run)} told ${failures} of ${failed} failures`]
       }
     },
   },
@@ -205,14 +217,15 @@ export const attemptPromises: readonly ManualPromise[] = [
         const isSpecial = run.state === 'FAILED' && c.deadLetters in ofDeadLetters
         const general = isShort ? amounts.retainedAge : 7 * 86_400
         const age = isSpecial ? ofDeadLetters[c.deadLetters as 'age'] : general
-        const kept = secondsOf(run.record?.expireTime) - run.life.until
-        yield [Math.abs(kept - age) < slack, `${nameOf(run)} is kept ${kept} s, not ${age}`]
-        if (run.life.until + age + 2 < end) yield [!run.isKept, `${nameOf(run)} is still there`]
+        const kept = toCaseSeconds(run.record?.expireTime) - run.life.until
+        yield [Math.abs(kept - age) < slack, `${describeRun(run)} is kept ${kept} s, not ${age}`]
+        if (run.life.until + age + 2 < end)
+          yield [!run.isKept, `${describeRun(run)} is still there`]
       }
     },
   },
 ]
 
-function attemptsOf({ maxAttempts, backoff }: Case): number {
+function effectiveMaxAttempts({ maxAttempts, backoff }: Case): number {
   return maxAttempts || (backoff === 'listed' ? 3 : Infinity)
 }

@@ -16,12 +16,12 @@ export interface ManualPromise {
 
 type Judge<C extends Case> = (history: History<C>) => Iterable<Verdict>
 
-export const ofTasks =
+export const onlyForTasks =
   (judge: Judge<TaskCase>): ManualPromise['judge'] =>
   ({ c, ...rest }) =>
     c.subject === 'tasks' ? judge({ c, ...rest }) : []
 
-export const ofSchedules =
+export const onlyForSchedules =
   (judge: Judge<ScheduleCase>): ManualPromise['judge'] =>
   ({ c, ...rest }) =>
     c.subject === 'schedule' ? judge({ c, ...rest }) : []
@@ -37,7 +37,7 @@ export function jitterOf(c: Case): number {
 }
 
 /** Returns the run's earliest start, which a second request with its dedupe key may have moved. */
-export function dueOf({ c, runs, replies }: History, run: Run): number {
+export function effectiveDueTime({ c, runs, replies }: History, run: Run): number {
   const isMoved = c.subject === 'tasks' && (c.dedupe === 'REPLACE' || c.dedupe === 'DEBOUNCE')
   if (!isMoved || run !== runs[amounts.dedupedTask] || replies['duplicate'] !== 'existing') {
     return run.due
@@ -49,7 +49,7 @@ export const losesNode = ({ event }: Case): boolean =>
   event === 'outage' || event === 'failover' || event === 'restart'
 
 /** Returns true if schedd may never have learned the attempt's outcome. */
-export function isInDoubt({ c, event }: History, { from, until, ending }: Delivery): boolean {
+export function mayBeUnreported({ c, event }: History, { from, until, ending }: Delivery): boolean {
   return ending === 'lost' || (losesNode(c) && until >= event.from - slack && from <= event.until)
 }
 
@@ -57,7 +57,10 @@ export function isInDoubt({ c, event }: History, { from, until, ending }: Delive
  * Returns what should follow an attempt according to the manual, ignoring retry limits. `free` is a
  * retry that does not count as an attempt.
  */
-export function sequelOf(c: Case, { ending }: Delivery): 'done' | 'failed' | 'retry' | 'free' {
+export function expectedOutcome(
+  c: Case,
+  { ending }: Delivery,
+): 'done' | 'failed' | 'retry' | 'free' {
   const isSnooze = ending === 'snooze' && (c.target === 'worker' || c.retryAfter !== 'ignored')
   const isOnce = c.guarantee === 'AT_MOST_ONCE'
   if (ending === 'success' || (ending === 'error' && c.rule === 'SUCCEED')) return 'done'
@@ -69,8 +72,8 @@ export function sequelOf(c: Case, { ending }: Delivery): 'done' | 'failed' | 're
 }
 
 /** Returns the attempts that count towards the retry policy's limit. */
-export const countedOf = (c: Case, deliveries: readonly Delivery[]): Delivery[] =>
-  deliveries.filter((one) => sequelOf(c, one) !== 'free')
+export const countedAttempts = (c: Case, deliveries: readonly Delivery[]): Delivery[] =>
+  deliveries.filter((one) => expectedOutcome(c, one) !== 'free')
 
 /** Returns the minimum and maximum wait, in seconds, after the attempt at `position`. */
 export function waitAfter(h: History, run: Run, position: number): readonly [number, number] {
@@ -78,15 +81,15 @@ export function waitAfter(h: History, run: Run, position: number): readonly [num
   const before = run.deliveries.slice(0, position + 1)
   const last = before.at(-1)
   const { min, max, multiplier, jitter } = amounts.backoffs[c.backoff]
-  const middle = Math.min(max, min * multiplier ** (countedOf(c, before).length - 1))
+  const middle = Math.min(max, min * multiplier ** (countedAttempts(c, before).length - 1))
   const [least, most] = [middle * (1 - jitter), Math.min(max, middle * (1 + jitter))]
   const asked = { obeyed: amounts.askedWait, capped: amounts.cappedWait, ignored: 0 }[
     c.target === 'worker' ? 'obeyed' : c.retryAfter
   ]
   if (last === undefined || last.ending === 'cut') return [0, most]
-  if (before.some((one) => isInDoubt(h, one))) return [0, Math.max(most * multiplier, asked)]
+  if (before.some((one) => mayBeUnreported(h, one))) return [0, Math.max(most * multiplier, asked)]
   if (last.ending === 'snooze' && asked > 0) return [asked, asked]
-  if (sequelOf(c, last) === 'free') return [0, last.ending === 'interrupted' ? 0 : max]
+  if (expectedOutcome(c, last) === 'free') return [0, last.ending === 'interrupted' ? 0 : max]
   if (last.ending === 'wait') return [Math.max(least, asked), Math.max(most, asked)]
   const isRuled = last.ending === 'error' && c.rule === 'RETRY'
   return isRuled ? [amounts.ruleBackoff, amounts.ruleBackoff] : [least, most]
@@ -96,7 +99,7 @@ export function waitAfter(h: History, run: Run, position: number): readonly [num
 export const countAt = (spans: readonly Span[], at: number): number =>
   spans.filter(({ from, until }) => from <= at && at < until).length
 
-export const nameOf = ({ due, taskId }: Run): string =>
+export const describeRun = ({ due, taskId }: Run): string =>
   `the run due at ${due.toFixed(1)} (…${taskId.slice(-7)})`
 
 export const hasRun = ({ state }: Run): boolean => state !== 'SKIPPED'

@@ -1,16 +1,23 @@
 // Checks the manual's promises about what a queue admits, keeps and reports.
 
 import { amounts, timetable } from '../options.ts'
-import { dueOf, hasRun, jitterOf, losesNode, type ManualPromise, ofTasks } from './promise.ts'
+import {
+  effectiveDueTime,
+  hasRun,
+  jitterOf,
+  losesNode,
+  type ManualPromise,
+  onlyForTasks,
+} from './promise.ts'
 
 /** The seconds allowed for limits that, as the manual says, "are enforced every few seconds". */
-const lookAgain = 12
+const enforcementDelay = 12
 
 export const queuePromises: readonly ManualPromise[] = [
   {
     name: 'quota and batch',
     cites: ['docs/guides/queues.md', 'that does not fit creates nothing'],
-    judge: ofTasks(function* ({ c, runs, replies }) {
+    judge: onlyForTasks(function* ({ c, runs, replies }) {
       const count = c.maxTasks || timetable.tasksDue.length
       yield [runs.length === count, `there are ${runs.length} tasks, not ${count}`]
       const last =
@@ -21,7 +28,7 @@ export const queuePromises: readonly ManualPromise[] = [
   {
     name: 'deduplication',
     cites: ['docs/guides/tasks.md', 'the first task, with the new definition'],
-    judge: ofTasks(function* ({ c, runs, replies }) {
+    judge: onlyForTasks(function* ({ c, runs, replies }) {
       if (c.dedupe === 'none') return
       const reply = c.dedupe === 'REJECT' ? 'DEDUPE_KEY_HELD' : 'existing'
       yield [replies['duplicate'] === reply, `the duplicate got ${replies['duplicate']}`]
@@ -57,7 +64,10 @@ export const queuePromises: readonly ManualPromise[] = [
       const countBy = (at: number): number => dead.filter(({ life }) => life.until < at).length
       const mayStop = c.deadLetters === 'STOP_DISPATCH' && countBy(Infinity) >= deadLetterCount
       if (!mayStop) yield [queueState === 'RUNNING', `the queue is ${queueState}`]
-      else if (countBy(timetable.resumed - lookAgain) >= deadLetterCount && c.retention !== 'age') {
+      else if (
+        countBy(timetable.resumed - enforcementDelay) >= deadLetterCount &&
+        c.retention !== 'age'
+      ) {
         yield [queueState === 'PAUSED', `the queue is ${queueState}, with its dead letters full`]
       }
     },
@@ -69,10 +79,10 @@ export const queuePromises: readonly ManualPromise[] = [
       const { c, runs, overdue } = h
       if (c.overdueAfter === 0 || losesNode(c)) return
       const waits = runs.filter(hasRun).map((run) => {
-        const from = Math.max(dueOf(h, run), run.life.from) + jitterOf(c)
+        const from = Math.max(effectiveDueTime(h, run), run.life.from) + jitterOf(c)
         return (run.deliveries[0]?.from ?? run.life.until) - from
       })
-      if (Math.max(...waits) < c.overdueAfter + lookAgain) return
+      if (Math.max(...waits) < c.overdueAfter + enforcementDelay) return
       yield [overdue.length > 0, `a task waited ${Math.max(...waits)} s, and nothing was said`]
     },
   },

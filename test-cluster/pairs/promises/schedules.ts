@@ -7,18 +7,18 @@ import {
   hasRun,
   losesNode,
   type ManualPromise,
-  nameOf,
-  ofSchedules,
+  describeRun,
+  onlyForSchedules,
   slack,
 } from './promise.ts'
 
-type Story = History<ScheduleCase>
+type ScheduleHistory = History<ScheduleCase>
 
-const roomOf = (c: ScheduleCase): number => c.maxConcurrentRuns || 1
+const concurrentRunLimit = (c: ScheduleCase): number => c.maxConcurrentRuns || 1
 const isOverlap = ({ reason }: Run): boolean => reason === 'OVERLAP' || reason === 'BUFFER_FULL'
 
 /** Returns the periods in which the schedule paused itself after consecutive failures. */
-function selfPauses({ c, runs, end }: Story): Span[] {
+function findAutomaticPauses({ c, runs, end }: ScheduleHistory): Span[] {
   const ends = runs.filter(({ state }) => state === 'FAILED' || state === 'COMPLETED')
   const spans: Span[] = []
   let inRow = 0
@@ -36,17 +36,17 @@ function selfPauses({ c, runs, end }: Story): Span[] {
 /**
  * Returns the occurrences that fell due during the event and are subject to the catch-up policy.
  */
-function piledUp(h: Story): Run[] {
+function findCatchUpRuns(h: ScheduleHistory): Run[] {
   const { c, runs, event } = h
   const isSure = c.event === 'outage' || c.event.includes('catch up')
-  if (!isSure || selfPauses(h).length > 0) return []
+  if (!isSure || findAutomaticPauses(h).length > 0) return []
   return runs.filter(({ due }) => due > event.from && due < timetable.eventUntil)
 }
 
 /** Returns the reason why the catch-up policy should skip `run`, or '' if it should not. */
-function missedReason(h: Story, run: Run): string {
+function missedReason(h: ScheduleHistory, run: Run): string {
   const { c, event } = h
-  const all = piledUp(h)
+  const all = findCatchUpRuns(h)
   const missed = all.filter(({ due }) => due < event.until - (c.grace || 60))
   if (!missed.includes(run)) return ''
   if (c.window > 0 && run.due < event.until - c.window) return 'CATCHUP_WINDOW'
@@ -58,12 +58,12 @@ export const schedulePromises: readonly ManualPromise[] = [
   {
     name: 'every occurrence',
     cites: ['docs/concepts.md', 'Every occurrence is accounted for'],
-    judge: ofSchedules(function* ({ c, runs, event }) {
+    judge: onlyForSchedules(function* ({ c, runs, event }) {
       const dues = runs.map(({ due }) => due)
       if (c.times === 'COMPLETION') {
         for (const [at, run] of runs.entries()) {
           const before = runs.slice(0, at).findLast(hasRun)?.life.until ?? -Infinity
-          yield [run.due >= before + amounts.period - slack, `${nameOf(run)} came too soon`]
+          yield [run.due >= before + amounts.period - slack, `${describeRun(run)} came too soon`]
         }
         return
       }
@@ -84,14 +84,15 @@ export const schedulePromises: readonly ManualPromise[] = [
       'docs/reference/schedules.md',
       'occurrences that have piled up, missed or only late, wait',
     ],
-    judge: ofSchedules(function* (h) {
+    judge: onlyForSchedules(function* (h) {
       const { c, event } = h
-      const piled = piledUp(h)
+      const piled = findCatchUpRuns(h)
       for (const run of h.runs) {
         const reason = run.reason.startsWith('CATCHUP') ? run.reason : ''
         const isNear = run.due > event.from - slack && run.due < event.until
-        const text = `${nameOf(run)} is ${run.state} (${run.reason})`
-        if (!piled.includes(run)) yield [reason === '' || isNear || selfPauses(h).length > 0, text]
+        const text = `${describeRun(run)} is ${run.state} (${run.reason})`
+        if (!piled.includes(run))
+          yield [reason === '' || isNear || findAutomaticPauses(h).length > 0, text]
         else yield [reason === missedReason(h, run), `${text}, not "${missedReason(h, run)}"`]
         const isOwed = c.catchup === 'ALL' && (piled.length > 1 || c.grace > 0)
         if (isOwed && piled.includes(run)) yield [!isOverlap(run), text]
@@ -103,9 +104,9 @@ export const schedulePromises: readonly ManualPromise[] = [
   {
     name: 'pauses',
     cites: ['docs/guides/schedules.md', 'its occurrences are skipped unless you resume'],
-    judge: ofSchedules(function* (h) {
+    judge: onlyForSchedules(function* (h) {
       const { c, event } = h
-      const own = selfPauses(h)
+      const own = findAutomaticPauses(h)
       const asked = c.event.startsWith('pause') ? [event] : []
       // A manual resume also ends an automatic pause and resets the failure count, so skip cases
       // that have both kinds of pause.
@@ -113,7 +114,7 @@ export const schedulePromises: readonly ManualPromise[] = [
       for (const run of isPlain ? h.runs : []) {
         const isPaused = countAt([...own, ...(c.event === 'pause' ? asked : [])], run.due) > 0
         const isUnclear = losesNode(c) && run.due > event.from && run.due < event.until + 5
-        const text = `${nameOf(run)} is ${run.state} (${run.reason})`
+        const text = `${describeRun(run)} is ${run.state} (${run.reason})`
         if (!isUnclear) yield [isPaused === (run.reason === 'PAUSED'), text]
       }
     }),
@@ -121,7 +122,7 @@ export const schedulePromises: readonly ManualPromise[] = [
   {
     name: 'overlapping runs',
     cites: ['docs/guides/schedules.md', 'an occurrence is skipped while the previous run is'],
-    judge: ofSchedules(function* ({ c, runs }) {
+    judge: onlyForSchedules(function* ({ c, runs }) {
       const started = runs.filter(hasRun)
       const lives = started.map(({ life }) => life)
       const mayBe: Readonly<Record<string, readonly string[]>> = {
@@ -130,31 +131,34 @@ export const schedulePromises: readonly ManualPromise[] = [
         REPLACED: ['CANCEL_OTHER', 'TERMINATE_OTHER'],
       }
       for (const run of runs) {
-        const text = `${nameOf(run)} is ${run.reason}`
+        const text = `${describeRun(run)} is ${run.reason}`
         yield [mayBe[run.reason]?.includes(c.overlap) ?? true, `${text} under ${c.overlap}`]
-        const isFull = (at: number): boolean => countAt(lives, at) >= roomOf(c)
+        const isFull = (at: number): boolean => countAt(lives, at) >= concurrentRunLimit(c)
         if (isOverlap(run) && c.overlap === 'SKIP')
           yield [isFull(run.life.until), `${text} of nothing`]
       }
       for (const { life, deliveries } of c.overlap === 'ALLOW_ALL' ? [] : started) {
-        yield [countAt(lives, life.from + 0.01) <= roomOf(c), `too many runs at ${life.from}`]
+        yield [
+          countAt(lives, life.from + 0.01) <= concurrentRunLimit(c),
+          `too many runs at ${life.from}`,
+        ]
         // A terminated run is notified only after the next run has begun, so their attempts may
         // overlap.
         const all = c.overlap === 'TERMINATE_OTHER' ? [] : started.flatMap((one) => one.deliveries)
         for (const { from } of deliveries) {
-          yield [countAt(all, from) <= roomOf(c), `too many attempts at ${from}`]
+          yield [countAt(all, from) <= concurrentRunLimit(c), `too many attempts at ${from}`]
         }
       }
-      if (!c.overlap.endsWith('_OTHER') || c.event !== 'none' || roomOf(c) > 1) return
+      if (!c.overlap.endsWith('_OTHER') || c.event !== 'none' || concurrentRunLimit(c) > 1) return
       for (const run of started.slice(1)) {
-        yield [run.life.from < run.due + 3, `${nameOf(run)} began only at ${run.life.from}`]
+        yield [run.life.from < run.due + 3, `${describeRun(run)} began only at ${run.life.from}`]
       }
     }),
   },
   {
     name: 'the end of a schedule',
     cites: ['proto/sched/v1/schedule.proto', 'Ends the schedule after this many runs'],
-    judge: ofSchedules(function* ({ c, runs, scheduleState }) {
+    judge: onlyForSchedules(function* ({ c, runs, scheduleState }) {
       const count = runs.filter(hasRun).length
       yield [count <= (c.maxRuns || Infinity), `it had ${count} runs`]
       const hasEnded = c.event === 'cancel' || count === c.maxRuns
@@ -167,7 +171,7 @@ export const schedulePromises: readonly ManualPromise[] = [
   {
     name: 'failures in a row',
     cites: ['proto/sched/v1/policy.proto', 'runs failed several times in a row'],
-    judge: ofSchedules(function* ({ c, runs, callbacks }) {
+    judge: onlyForSchedules(function* ({ c, runs, callbacks }) {
       if (!c.callbacks) return
       const ends = runs.toSorted((a, b) => a.life.until - b.life.until)
       const results = ends

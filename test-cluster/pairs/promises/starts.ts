@@ -6,14 +6,14 @@ import { amounts, timetable } from '../options.ts'
 import { heartbeatEvery, leaseTtl } from '../worker.ts'
 import {
   countAt,
-  dueOf,
+  effectiveDueTime,
   hasRun,
-  isInDoubt,
+  mayBeUnreported,
   jitterOf,
   losesNode,
   type ManualPromise,
-  nameOf,
-  ofTasks,
+  describeRun,
+  onlyForTasks,
   slack,
   waitAfter,
 } from './promise.ts'
@@ -26,9 +26,10 @@ const interval = 1 / amounts.ratePerSecond
 const slowStart = 10
 
 /** Returns the period from the attempt's start until schedd knows that it has ended. */
-function held(h: History, delivery: Delivery): Span {
+function occupiedSpan(h: History, delivery: Delivery): Span {
   const { from, until, ending } = delivery
-  if (isInDoubt(h, delivery)) return { from, until: Math.max(until, h.event.until) + leaseLingers }
+  if (mayBeUnreported(h, delivery))
+    return { from, until: Math.max(until, h.event.until) + leaseLingers }
   const isUnreported = h.c.target === 'worker' && ending === 'timeout'
   return { from, until: until + (isUnreported ? heartbeatEvery : 0) }
 }
@@ -36,12 +37,12 @@ function held(h: History, delivery: Delivery): Span {
 /**
  * Returns the periods in which the manual allows this run to be delayed, for example by a limit.
  */
-function hindrances(h: History, run: Run): Span[] {
+function listAllowedDelays(h: History, run: Run): Span[] {
   const { c, event, runs, deliveries } = h
-  const spans = run.deliveries.map((one) => held(h, one))
+  const spans = run.deliveries.map((one) => occupiedSpan(h, one))
   if (c.event !== 'deploy' || c.target === 'worker') spans.push(event)
   if (losesNode(c)) spans.push({ from: event.until, until: event.until + 5 })
-  if (c.limit.endsWith('concurrency')) spans.push(...deliveries.map((one) => held(h, one)))
+  if (c.limit.endsWith('concurrency')) spans.push(...deliveries.map((one) => occupiedSpan(h, one)))
   if (c.limit.endsWith('rate')) {
     const starts = [...deliveries.map(({ from }) => from), ...h.callbacks.map(({ at }) => at)]
     const refill = interval + (c.slowStart ? slowStart : 0)
@@ -65,7 +66,7 @@ function hindrances(h: History, run: Run): Span[] {
 }
 
 /** Returns how many seconds of `wait` are not covered by any of the spans. */
-function idleIn(wait: Span, spans: readonly Span[]): number {
+function countUnexplainedSeconds(wait: Span, spans: readonly Span[]): number {
   const step = 0.1
   let idle = 0
   for (let at = wait.from; at < Math.min(wait.until, timetable.latest); at += step) {
@@ -82,7 +83,10 @@ export const startPromises: readonly ManualPromise[] = [
       for (const run of h.runs) {
         const [first] = run.deliveries
         if (first === undefined) continue
-        yield [first.from >= dueOf(h, run) - 0.01, `${nameOf(run)} started at ${first.from}`]
+        yield [
+          first.from >= effectiveDueTime(h, run) - 0.01,
+          `${describeRun(run)} started at ${first.from}`,
+        ]
       }
     },
   },
@@ -91,19 +95,22 @@ export const startPromises: readonly ManualPromise[] = [
     cites: ['docs/concepts.md', 'Due, and waiting for a free slot, a limit or a worker'],
     *judge(h) {
       for (const run of h.runs.filter(hasRun)) {
-        const spans = hindrances(h, run)
-        let from = dueOf(h, run) + jitterOf(h.c)
+        const spans = listAllowedDelays(h, run)
+        let from = effectiveDueTime(h, run) + jitterOf(h.c)
         if (run.state === 'EXPIRED') {
-          const idle = idleIn({ from, until: from + h.c.startDeadline }, spans)
-          yield [idle < h.c.startDeadline - slack, `${nameOf(run)} expired with nothing in its way`]
+          const idle = countUnexplainedSeconds({ from, until: from + h.c.startDeadline }, spans)
+          yield [
+            idle < h.c.startDeadline - slack,
+            `${describeRun(run)} expired with nothing in its way`,
+          ]
         }
         for (const [at, delivery] of run.deliveries.entries()) {
-          const idle = idleIn({ from, until: delivery.from }, spans)
+          const idle = countUnexplainedSeconds({ from, until: delivery.from }, spans)
           yield [
             idle <= idleMax,
-            `${nameOf(run)} waited ${idle} s for nothing, to ${delivery.from}`,
+            `${describeRun(run)} waited ${idle} s for nothing, to ${delivery.from}`,
           ]
-          from = held(h, delivery).until + waitAfter(h, run, at)[1]
+          from = occupiedSpan(h, delivery).until + waitAfter(h, run, at)[1]
         }
       }
     },
@@ -116,10 +123,13 @@ export const startPromises: readonly ManualPromise[] = [
       // With an ordering key, the start deadline is checked only when it is the task's turn.
       if (c.subject === 'tasks' && c.isOrdered) return
       for (const run of h.runs.filter(({ state }) => state === 'EXPIRED')) {
-        const deadline = Math.max(dueOf(h, run) + jitterOf(c) + c.startDeadline, run.life.from)
+        const deadline = Math.max(
+          effectiveDueTime(h, run) + jitterOf(c) + c.startDeadline,
+          run.life.from,
+        )
         const away = losesNode(c) ? [{ ...event, until: event.until + 5 }] : []
-        const late = idleIn({ from: deadline, until: run.life.until }, away)
-        yield [late <= idleMax, `${nameOf(run)} expired ${late} s after its deadline`]
+        const late = countUnexplainedSeconds({ from: deadline, until: run.life.until }, away)
+        yield [late <= idleMax, `${describeRun(run)} expired ${late} s after its deadline`]
       }
     },
   },
@@ -154,21 +164,21 @@ export const startPromises: readonly ManualPromise[] = [
   {
     name: 'order',
     cites: ['docs/guides/queues.md', 'run one at a time, by due time and then by creation'],
-    judge: ofTasks(function* (h) {
+    judge: onlyForTasks(function* (h) {
       if (!h.c.isOrdered) return
-      const line = h.runs.toSorted((a, b) => dueOf(h, a) - dueOf(h, b))
+      const line = h.runs.toSorted((a, b) => effectiveDueTime(h, a) - effectiveDueTime(h, b))
       for (const [at, run] of line.entries()) {
         const ahead = line.slice(0, at)
         const ends = ahead.flatMap((one) => [one.life, ...one.deliveries].map(({ until }) => until))
         const from = run.deliveries[0]?.from ?? Infinity
-        yield [from >= Math.max(...ends) - slack, `${nameOf(run)} jumped the line at ${from}`]
+        yield [from >= Math.max(...ends) - slack, `${describeRun(run)} jumped the line at ${from}`]
       }
     }),
   },
   {
     name: 'priority and fairness',
     cites: ['docs/guides/tasks.md', '`--priority 9` goes first'],
-    judge: ofTasks(function* ({ c, runs }) {
+    judge: onlyForTasks(function* ({ c, runs }) {
       const favoured = runs[amounts.favouredTask]
       const from = favoured?.deliveries[0]?.from
       if (c.favour === 'none' || c.isOrdered || c.jitter !== 'none' || from === undefined) return

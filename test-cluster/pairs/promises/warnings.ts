@@ -4,7 +4,7 @@ import type { Case } from '../options.ts'
 import type { ManualPromise } from './promise.ts'
 
 /** Maps the last segment of each field's path to whether a warning about it is expected. */
-function doubtsAbout(c: Case): Readonly<Record<string, boolean>> {
+function expectedWarnings(c: Case): Readonly<Record<string, boolean>> {
   const isOwn = c.policiesOn === 'task'
   const isOnce = c.guarantee === 'AT_MOST_ONCE'
   // Two waits of seven seconds do not fit into a maximum age of twelve.
@@ -31,7 +31,9 @@ export const warningPromises: readonly ManualPromise[] = [
     name: 'warnings',
     cites: ['docs/reference/api.md', 'probably does not do what you intended'],
     *judge({ c, warnings }) {
-      const expected = Object.entries(doubtsAbout(c)).flatMap(([field, is]) => (is ? field : []))
+      const expected = Object.entries(expectedWarnings(c)).flatMap(([field, is]) =>
+        is ? field : [],
+      )
       const named = [...new Set(warnings.map((one) => one.split('.').at(-1) ?? ''))]
       const [said, meant] = [named.sort().join(), expected.sort().join()]
       yield [said === meant, `they name "${said}", not "${meant}"`]

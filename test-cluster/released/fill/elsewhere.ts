@@ -8,7 +8,7 @@ const inPaths = new RegExp(`namespaces/(${names})(?=[/"])`, 'g')
 const inBodies = new RegExp(`"namespace":"(${names})"`, 'g')
 const instants = /\b20\d\d-\d\d-\d\dT[\d:.]+Z/g
 
-export interface Elsewhere {
+export interface Relocation {
   /** The suffix for the names of the namespaces. */
   readonly ending: string
   /** The offset that is added to every timestamp. */
@@ -17,9 +17,9 @@ export interface Elsewhere {
   readonly port: number
 }
 
-export function elsewhere(
+export function relocateSteps(
   steps: readonly Step[],
-  { ending, laterMs, port }: Elsewhere,
+  { ending, laterMs, port }: Relocation,
 ): readonly Step[] {
   const text = JSON.stringify(steps)
     .replaceAll(inPaths, `namespaces/$1-${ending}`)
@@ -33,7 +33,7 @@ const idInBody = /"(?:task|schedule|queue|calendar|secret|credential|connection)
 const idInPath = /\/v1\/namespaces\/[^/]+\/\w+\/([^/:]+)/
 
 /** Splits the steps into one ordered chain per resource. Different chains can run concurrently. */
-export function chainsOf(steps: readonly Step[]): readonly (readonly Step[])[] {
+export function splitIntoChains(steps: readonly Step[]): readonly (readonly Step[])[] {
   const chains = new Map<string, Step[]>()
   for (const [at, step] of steps.entries()) {
     const named = idInPath.exec(step.call) ?? idInBody.exec(JSON.stringify(step.body ?? {}))

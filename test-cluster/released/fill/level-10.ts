@@ -1,7 +1,7 @@
 // Data that needs feature level 10, which came with 0.6.0: groups, digests and newer options.
 // It has a namespace of its own, because older releases are given only the other steps.
 
-import { payloadOf, type Step, webhook } from './step.ts'
+import { encodePayload, type Step, webhook } from './step.ts'
 
 export const level10Home = '/v1/namespaces/level-10'
 
@@ -12,17 +12,17 @@ const soon = { scheduleTime: '2027-03-29T10:00:00Z' }
 
 /** Its payload is its name, by which a test recognises it at the receiver. */
 export function makeChild(name: string, task: object = {}, more: object = {}): object {
-  return { name, task: { target: webhook('ok'), payload: payloadOf(name), ...task }, ...more }
+  return { name, task: { target: webhook('ok'), payload: encodePayload(name), ...task }, ...more }
 }
 
 function makeGroup(taskId: string, children: readonly object[], more: object = {}): Step {
-  const task = { taskId, target: webhook('ok'), payload: payloadOf(taskId) }
+  const task = { taskId, target: webhook('ok'), payload: encodePayload(taskId) }
   return post('tasks:createGroup', { task, children, requestId: `make-${taskId}`, ...more })
 }
 
 export function collectEvent(key: string, event: number, maxCount = 0): Step {
   const dedupe = { key, onConflict: 'DEDUPE_CONFLICT_COLLECT', maxCount }
-  const content = { payload: payloadOf({ [key]: event }), contentType: 'application/json' }
+  const content = { payload: encodePayload({ [key]: event }), contentType: 'application/json' }
   const task = { target: webhook('ok'), dedupe, ...content, ...soon }
   return post('tasks', { task, requestId: `collect-${key}-${event}` })
 }

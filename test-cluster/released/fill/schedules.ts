@@ -2,7 +2,7 @@
 // Friday. When the node restarts on Monday, Europe has changed to summer time and the schedules
 // have missed some occurrences.
 
-import { payloadOf, type Step, webhook } from './step.ts'
+import { encodePayload, type Step, webhook } from './step.ts'
 
 interface ScheduleFields {
   readonly scheduleId: string
@@ -36,7 +36,7 @@ const kinds: readonly Step[] = [
     taskTemplate: {
       queue: 'mail',
       target: webhook('ok', { signingSecret: 'orders' }),
-      payload: payloadOf({ report: 'daily' }),
+      payload: encodePayload({ report: 'daily' }),
       contentType: 'application/json',
       priority: 3,
       labels: { report: 'daily' },

@@ -17,5 +17,5 @@ export const webhook = (path: string, more: object = {}): { readonly webhook: ob
   webhook: { url: `http://${receiverHost}:${receiverPort}/${path}`, ...more },
 })
 
-export const payloadOf = (value: unknown): string =>
+export const encodePayload = (value: unknown): string =>
   Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)).toString('base64')

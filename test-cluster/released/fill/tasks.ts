@@ -1,7 +1,7 @@
 // The API calls that create tasks of every kind for the compatibility test data. Most run on the
 // recording's Friday and end before the node stops. Each task's id describes its final state.
 
-import { payloadOf, type Step, webhook } from './step.ts'
+import { encodePayload, type Step, webhook } from './step.ts'
 
 export interface TaskFields {
   readonly taskId?: string
@@ -29,7 +29,7 @@ const withEverything: TaskFields = {
     credential: 'bearer',
     responseBytesMax: 1_000,
   }),
-  payload: payloadOf({ order: 4_711, text: 'Grüße, 世界' }),
+  payload: encodePayload({ order: 4_711, text: 'Grüße, 世界' }),
   contentType: 'application/json',
   ...farAway,
   priority: 7,
@@ -71,7 +71,7 @@ const message = (connection: string, destination: object): Step =>
   make({
     taskId: `pending-${connection}`,
     target: { queue: { connection, headers: { kind: 'order' }, ...destination } },
-    payload: payloadOf(`to ${connection}`),
+    payload: encodePayload(`to ${connection}`),
     contentType: 'text/plain',
     ...farAway,
   })
@@ -101,7 +101,7 @@ const pending: readonly Step[] = [
 ]
 
 const ended: readonly Step[] = [
-  make({ taskId: 'done', target: webhook('ok'), payload: payloadOf({ a: 1 }), ...now }),
+  make({ taskId: 'done', target: webhook('ok'), payload: encodePayload({ a: 1 }), ...now }),
   make({ taskId: 'done-with-result', target: webhook('result'), ...now }),
   make({
     taskId: 'done-signed',
@@ -120,7 +120,7 @@ const ended: readonly Step[] = [
   make({
     taskId: 'dead-refused',
     target: webhook('bad-request'),
-    payload: payloadOf('mend me'),
+    payload: encodePayload('mend me'),
     ...now,
   }),
   make({
@@ -220,7 +220,7 @@ export const lateTasks: readonly Step[] = [
   make({
     taskId: 'retrying',
     target: webhook('fails-then-ok'),
-    payload: payloadOf('again'),
+    payload: encodePayload('again'),
     retryPolicy: { minBackoff: '3600s', jitter: 0 },
     ...now,
   }),
@@ -230,7 +230,7 @@ export const lateTasks: readonly Step[] = [
     taskId: 'due-soon',
     queue: 'mail',
     target: webhook('ok', { signingSecret: 'orders', credential: 'bearer' }),
-    payload: payloadOf({ due: 'soon' }),
+    payload: encodePayload({ due: 'soon' }),
     contentType: 'application/json',
     ...soon,
   }),
@@ -253,7 +253,7 @@ export const lateTasks: readonly Step[] = [
         task: {
           orderingKey: 'account-7',
           target: webhook('ok'),
-          payload: payloadOf(text),
+          payload: encodePayload(text),
           scheduleTime: `2027-03-29T10:00:0${at}Z`,
         },
       },

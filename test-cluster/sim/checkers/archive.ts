@@ -4,7 +4,7 @@
 
 import { decodeSegment, isSegmentName, type Run } from '#engine/cluster/backup/archive-segment'
 import type { SchedNode } from '#engine/node/node'
-import { lastInstall } from '#engine/shard/shard-snapshot'
+import { readLastInstalledIndex } from '#engine/shard/shard-snapshot'
 import { epochMs } from '../machine-clock.ts'
 import { callSlackMs, type Simulation } from '../simulation.ts'
 
@@ -64,13 +64,16 @@ export class ArchiveChecker {
       const seen = this.applied.get(id) ?? []
       this.applied.set(id, seen)
       if (index > (seen.at(-1)?.index ?? 0)) seen.push({ index, atMs: this.sim.queue.nowMs })
-      const excused = Math.max(this.highest.get(id) ?? 0, lastInstall(node.store, id))
+      const excused = Math.max(this.highest.get(id) ?? 0, readLastInstalledIndex(node.store, id))
       if (this.hasBound || firstIndex - 1 <= excused) continue
       this.sim.violated(
         `${name} dropped group ${id} up to ${firstIndex - 1}, unarchived (ARCHIVE-4)`,
       )
     }
-    for (const [group, { after, last }] of node.archiver.hear({ archive: '', spans: [] }).spans) {
+    for (const [group, { after, last }] of node.archiver.mergePeerProgress({
+      archive: '',
+      spans: [],
+    }).spans) {
       for (let index = after + 1; index <= last; index += 1) {
         if (this.archived.get(group)?.has(index)) continue
         return this.sim.violated(`${name} takes ${index} of group ${group} as archived (ARCHIVE-2)`)

@@ -27,7 +27,10 @@ export const created: TaskWrite = {
   inFlightAttempt: 0,
 }
 
-export function historyOf(change: Partial<TaskStory> = {}): { history: History; story: TaskStory } {
+export function buildHistory(change: Partial<TaskStory> = {}): {
+  history: History
+  story: TaskStory
+} {
   const history = new History()
   const story: TaskStory = {
     key: 'default/t',
@@ -65,7 +68,10 @@ export const arrival: Arrival = {
 }
 
 /** Entry 7 is applied at 995 ms, entry 9 at 2995 ms. */
-export function startsOf(history: History, violated: (what: string) => void): StartChecker {
+export function createStartChecker(
+  history: History,
+  violated: (what: string) => void,
+): StartChecker {
   const group = 1 as RaftGroupId
   const times = new EntryTimes()
   for (const [index, ms] of [
@@ -89,12 +95,12 @@ export function judge(
   prepare: (history: History) => void = () => {},
 ): string {
   const { found, violated } = collector()
-  const { history } = historyOf(change)
+  const { history } = buildHistory(change)
   prepare(history)
   const checker = new DeliveryChecker(
     {
       history,
-      starts: startsOf(history, violated),
+      starts: createStartChecker(history, violated),
       occurrences: { arrived: () => {} },
       callbacks: new CallbackChecker(violated),
       aheadMsMax: () => 0,

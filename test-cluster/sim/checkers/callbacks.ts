@@ -9,7 +9,7 @@ import type { Violated } from './raft-log.ts'
 const name = /[@~]callback-\d+$/
 
 /** The relevant fields of the JSON event in a callback's body. */
-interface Told {
+interface CallbackBody {
   readonly taskId?: string
   readonly taskState?: string
   readonly task?: { readonly redriveCount?: number }
@@ -18,24 +18,24 @@ interface Told {
 export class CallbackChecker {
   private readonly violated: Violated
   /** Maps a task's key, and then a callback's key, to the ending that the callback reported. */
-  private readonly told = new Map<string, Map<string, string>>()
+  private readonly reported = new Map<string, Map<string, string>>()
   count = 0
 
   constructor(violated: Violated) {
     this.violated = violated
   }
 
-  static isOne(key: string): boolean {
+  static isCallbackKey(key: string): boolean {
     return name.test(key)
   }
 
   arrived({ key, body }: Arrival): void {
     const of = key.replace(name, '')
-    const { taskId, taskState, task } = JSON.parse(body) as Told
+    const { taskId, taskState, task } = JSON.parse(body) as CallbackBody
     if (`default/${taskId}` !== of) this.violated(`${key} tells of task ${taskId}`)
     const text = `${taskState} after ${task?.redriveCount ?? 0} redrive(s)`
-    const known = this.told.get(of) ?? new Map<string, string>()
-    this.told.set(of, known)
+    const known = this.reported.get(of) ?? new Map<string, string>()
+    this.reported.set(of, known)
     const before = known.get(key)
     if (before !== undefined && before !== text) {
       this.violated(`${key} told of ${before}, and now of ${text}`)
@@ -50,7 +50,7 @@ export class CallbackChecker {
   /** Describes an ending that no callback has reported yet, or returns '' if there is none. */
   describeUnfinished(story: TaskStory, record: TaskRecord): string {
     if (!story.hasCallbacks) return ''
-    const heard = [...(this.told.get(story.key)?.values() ?? [])]
+    const heard = [...(this.reported.get(story.key)?.values() ?? [])]
     const redrives = record.extra?.redriveCount ?? 0
     const owed = Array.from(
       { length: redrives },

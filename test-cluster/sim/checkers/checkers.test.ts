@@ -40,10 +40,10 @@ describe('the log', () => {
   test('one leader per term', () => {
     const { found, violated } = collector()
     const log = new RaftLogChecker(violated)
-    log.left(one, group, heartbeat(one, 3))
-    log.left(two, group, heartbeat(two, 4))
+    log.checkSentMessage(one, group, heartbeat(one, 3))
+    log.checkSentMessage(two, group, heartbeat(two, 4))
     assert.deepEqual(found, [])
-    log.left(two, group, heartbeat(two, 3))
+    log.checkSentMessage(two, group, heartbeat(two, 3))
     assert.match(found[0] ?? '', /two leaders in term 3/)
   })
 
@@ -107,7 +107,7 @@ describe('the log', () => {
     assert.deepEqual(found, [])
     replicas.applied('node 3', group, { index: 6, stateHash: 'z' })
     assert.match(found[0] ?? '', /node 3 has digest z/)
-    replicas.fell('node 3', group, { from: 6, to: 5 })
+    replicas.reportIndexDecrease('node 3', group, { from: 6, to: 5 })
     assert.equal(found.length, 2)
   })
 })

@@ -34,7 +34,7 @@ export class DeliveryChecker {
     const before = this.byTask.get(key) ?? []
     this.byTask.set(key, [...before, arrival])
     this.checkOrder(before, arrival)
-    if (CallbackChecker.isOne(key)) {
+    if (CallbackChecker.isCallbackKey(key)) {
       this.sim.callbacks.arrived(arrival)
       return
     }

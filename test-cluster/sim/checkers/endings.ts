@@ -21,7 +21,7 @@ export interface EndingContext {
 }
 
 /** The longest time allowed between an attempt's recorded start and its arrival. */
-const wayMsMax = 60_000
+const transitMsMax = 60_000
 
 export const endStates: readonly string[] = [
   'COMPLETED',
@@ -61,7 +61,7 @@ function checkTask(sim: EndingContext, story: TaskStory, violated: Violated): vo
   if (record.state === 'CANCELLED' && !mayEnd) {
     violated(`${key} is cancelled, and nobody asked for it`)
   }
-  checkNamed(sim, story, record, violated)
+  checkCancelledAttempt(sim, story, record, violated)
   const asked = writes.filter(({ type, outcome }) => type === 'redrive' && outcome !== 'refused')
   const redrives = record.extra?.redriveCount ?? 0
   const least = asked.filter(({ outcome, isBulk }) => outcome === 'done' && isBulk !== true).length
@@ -71,7 +71,7 @@ function checkTask(sim: EndingContext, story: TaskStory, violated: Violated): vo
 }
 
 /** Checks that the response to a cancellation named exactly the attempt that it interrupted. */
-function checkNamed(
+function checkCancelledAttempt(
   { history }: EndingContext,
   { key, writes }: TaskStory,
   { state, attempts }: TaskRecord,
@@ -128,7 +128,7 @@ export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Vi
     // An attempt that was interrupted before its start was reported has no start time.
     if (attempt !== undefined && attempt.startedAtMs > 0) {
       const offMs = attempt.startedAtMs - epochMs - arrival.arrivedMs
-      if (offMs > sim.slackMs || offMs < -wayMsMax - sim.slackMs) {
+      if (offMs > sim.slackMs || offMs < -transitMsMax - sim.slackMs) {
         const by = `${Math.abs(offMs).toFixed(0)} ms ${offMs > 0 ? 'after' : 'before'}`
         violated(`${key}: attempt ${arrival.attempt} began ${by} its arrival, says its record`)
       }

@@ -21,16 +21,16 @@ export class EntryTimes {
 
   /** Returns when the entry was first seen applied, or undefined if it never was. */
   seenMs(group: RaftGroupId, index: number): number | undefined {
-    return this.marks.get(group)?.[this.placeOf(group, index)]?.ms
+    return this.marks.get(group)?.[this.findMark(group, index)]?.ms
   }
 
   /** Returns the time of the last mark before the entry was applied, if there is one. */
   notYetMs(group: RaftGroupId, index: number): number | undefined {
-    return this.marks.get(group)?.[this.placeOf(group, index) - 1]?.ms
+    return this.marks.get(group)?.[this.findMark(group, index) - 1]?.ms
   }
 
   /** Finds the position of the first mark at or after `index`. */
-  private placeOf(group: RaftGroupId, index: number): number {
+  private findMark(group: RaftGroupId, index: number): number {
     const marks = this.marks.get(group) ?? []
     let low = 0
     let high = marks.length

@@ -5,7 +5,7 @@
 
 import { hasEnded, TallyRecount } from '#machine'
 import type { Arrival } from '../receivers.ts'
-import type { WorkloadSight } from '../workload/extra-workload.ts'
+import type { ShardAwareContext } from '../workload/extra-workload.ts'
 
 /** The most by which a healthy clock can be ahead. */
 const aheadMsMax = 50
@@ -28,9 +28,9 @@ export interface Member {
 export class FamilyChecker {
   /** All tasks, keyed by payload, including those whose creation may have failed. */
   readonly members = new Map<string, Member>()
-  private readonly sim: WorkloadSight
+  private readonly sim: ShardAwareContext
 
-  constructor(sim: WorkloadSight) {
+  constructor(sim: ShardAwareContext) {
     this.sim = sim
   }
 
@@ -65,7 +65,7 @@ export class FamilyChecker {
     for (const ofShard of Map.groupBy(keys, shardOf).values()) {
       const recount = new TallyRecount()
       for (const record of ofShard.flatMap((key) => recordOf(key) ?? [])) recount.add(record)
-      const fault = recount.fault()
+      const fault = recount.describeMismatch()
       if (fault !== undefined) violated(fault)
     }
   }

@@ -3,7 +3,7 @@
 
 import type { Violated } from './raft-log.ts'
 
-export interface RaftGroupLook {
+export interface RaftGroupObservation {
   /** True if a healthy node is the leader. */
   readonly isLed: boolean
   /** The names of the majorities whose voters are healthy and can reach each other. */
@@ -28,7 +28,7 @@ export class LeaderChecker {
     this.violated = violated
   }
 
-  look(group: number, nowMs: number, { isLed, quorums }: RaftGroupLook): void {
+  look(group: number, nowMs: number, { isLed, quorums }: RaftGroupObservation): void {
     const watched = this.groups.get(group) ?? { ledMs: nowMs, sinceMs: new Map() }
     this.groups.set(group, watched)
     watched.sinceMs = new Map(quorums.map((name) => [name, watched.sinceMs.get(name) ?? nowMs]))

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LeaseChecker, resultOf, type WorkLease } from './leases.ts'
+import { LeaseChecker, buildResult, type WorkLease } from './leases.ts'
 
 const key = 'default/a'
 
@@ -20,25 +20,25 @@ function checker(): { readonly found: string[]; readonly leases: LeaseChecker } 
 test('one after the other is good, whatever the first one reports', () => {
   const { found, leases } = checker()
   const [first, second] = [lease('w1', 1), lease('w2', 2, { givenMs: 6_001, trustedMs: 11_000 })]
-  leases.given(first, 1_000)
-  leases.given(second, 1_000)
+  leases.recordAssignment(first, 1_000)
+  leases.recordAssignment(second, 1_000)
   leases.lost(first, 6_500, true)
-  leases.took(second, 7_000)
+  leases.recordAcceptedResult(second, 7_000)
   assert.deepEqual(found, [])
 })
 
 test('two that run one task at the same time', () => {
   const { found, leases } = checker()
-  leases.given(lease('w1', 1), 0)
-  leases.given(lease('w2', 2, { givenMs: 5_999, trustedMs: 11_000 }), 0)
+  leases.recordAssignment(lease('w1', 1), 0)
+  leases.recordAssignment(lease('w2', 2, { givenMs: 5_999, trustedMs: 11_000 }), 0)
   assert.match(found[0] ?? '', /is run by w2 under token 2 and by w1 under token 1/)
 })
 
 test('a renewal of what another one has by now', () => {
   const { found, leases } = checker()
   const first = lease('w1', 1)
-  leases.given(first, 0)
-  leases.given(lease('w2', 2, { givenMs: 6_001, trustedMs: 11_000 }), 0)
+  leases.recordAssignment(first, 0)
+  leases.recordAssignment(lease('w2', 2, { givenMs: 6_001, trustedMs: 11_000 }), 0)
   assert.deepEqual(found, [])
   leases.renewed(first, 9_000, 6_500)
   assert.match(found[0] ?? '', /is run by w1 under token 1 and by w2/)
@@ -47,18 +47,18 @@ test('a renewal of what another one has by now', () => {
 test('a result that counts though the task was given on', () => {
   const { found, leases } = checker()
   const first = lease('w1', 1)
-  leases.given(first, 0)
-  leases.given(lease('w2', 2, { givenMs: 6_001, trustedMs: 11_000 }), 0)
-  leases.took(first, 6_002)
+  leases.recordAssignment(first, 0)
+  leases.recordAssignment(lease('w2', 2, { givenMs: 6_001, trustedMs: 11_000 }), 0)
+  leases.recordAcceptedResult(first, 6_002)
   assert.match(found[0] ?? '', /a result under token 1 counts, and 2 was given/)
 })
 
 test('a task that is given early, or taken away before its time, or lost', () => {
   const { found, leases } = checker()
   const only = lease('w1', 1)
-  leases.given(only, 1_001)
+  leases.recordAssignment(only, 1_001)
   leases.lost(only, 5_999, true)
   leases.judge(key, undefined)
   assert.match(found.join('\n'), /1 ms early\n.*1 ms before its time\n.*is lost/)
-  assert.equal(resultOf(key, 1), 'default/a by 1')
+  assert.equal(buildResult(key, 1), 'default/a by 1')
 })

@@ -28,7 +28,7 @@ export class LeaseChecker {
   }
 
   /** Records an assignment. `dueMs` is the earliest time at which a valid clock shows it as due. */
-  given(lease: WorkLease, dueMs: number): void {
+  recordAssignment(lease: WorkLease, dueMs: number): void {
     const { key, token, attempt, givenMs } = lease
     if (givenMs < dueMs) {
       this.violated(`${key} was given to ${lease.worker} ${dueMs - givenMs} ms early`)
@@ -41,16 +41,16 @@ export class LeaseChecker {
       }
     }
     this.byTask.set(key, [...others, lease])
-    this.checkAlone(lease, givenMs)
+    this.checkExclusive(lease, givenMs)
   }
 
   renewed(lease: WorkLease, trustedMs: number, nowMs: number): void {
     lease.trustedMs = Math.max(lease.trustedMs, trustedMs)
-    this.checkAlone(lease, nowMs)
+    this.checkExclusive(lease, nowMs)
   }
 
   /** Reports a violation if two workers may believe at once that they hold the task. */
-  private checkAlone(lease: WorkLease, nowMs: number): void {
+  private checkExclusive(lease: WorkLease, nowMs: number): void {
     if (!mayRun(lease, nowMs)) return
     for (const other of this.byTask.get(lease.key) ?? []) {
       if (other === lease || !mayRun(other, nowMs)) continue
@@ -68,12 +68,12 @@ export class LeaseChecker {
   }
 
   /** Returns true if the task has since been assigned under a newer lease. */
-  wasGivenOn({ key, token }: WorkLease): boolean {
+  wasReassigned({ key, token }: WorkLease): boolean {
     return (this.byTask.get(key) ?? []).some((other) => other.token > token)
   }
 
   /** Records that the cluster accepted a result that was sent at `sentMs`. */
-  took(lease: WorkLease, sentMs: number): void {
+  recordAcceptedResult(lease: WorkLease, sentMs: number): void {
     const { key, token } = lease
     const successor = this.byTask
       .get(key)
@@ -115,7 +115,7 @@ export class LeaseChecker {
       return
     }
     const said = Buffer.from(last.response).toString()
-    if (said !== resultOf(key, last.token)) this.violated(`${key} has the result "${said}"`)
+    if (said !== buildResult(key, last.token)) this.violated(`${key} has the result "${said}"`)
   }
 }
 
@@ -124,4 +124,4 @@ function mayRun({ trustedMs, stoppedMs }: WorkLease, nowMs: number): boolean {
 }
 
 /** Builds a worker's result, which identifies the lease that produced it. */
-export const resultOf = (key: string, token: number): string => `${key} by ${token}`
+export const buildResult = (key: string, token: number): string => `${key} by ${token}`

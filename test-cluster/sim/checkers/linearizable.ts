@@ -36,7 +36,7 @@ export function isLinearizable<State, Op extends Call>(
   ops: readonly Op[],
   model: Model<State, Op>,
 ): Verdict {
-  const head = linked(ops)
+  const head = buildEventList(ops)
   const owed = ops.filter(({ answeredMs }) => answeredMs !== Infinity).length
   const tried = new Set<string>()
   const taken: { readonly moment: Moment<Op>; readonly state: State }[] = []
@@ -76,7 +76,7 @@ export function isLinearizable<State, Op extends Call>(
 }
 
 /** Builds a linked list of requests and responses in time order. On a tie, requests come first. */
-function linked<Op extends Call>(ops: readonly Op[]): Moment<Op> {
+function buildEventList<Op extends Call>(ops: readonly Op[]): Moment<Op> {
   const none = { previous: undefined, next: undefined, answer: undefined }
   const moments: Moment<Op>[] = []
   for (const [i, op] of ops.entries()) {

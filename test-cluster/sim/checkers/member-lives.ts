@@ -29,7 +29,7 @@ export class Life {
     return Object.assign(copy, { snapshotIndex, last, term, vote, called: { ...this.called } })
   }
 
-  take({ snapshot, entries, hardState }: Omit<RaftGroupWrite, 'erase' | 'group'>): void {
+  applyWrite({ snapshot, entries, hardState }: Omit<RaftGroupWrite, 'erase' | 'group'>): void {
     if (snapshot !== undefined) {
       this.snapshotIndex = snapshot.index
       this.terms.clear()
@@ -49,7 +49,7 @@ export class Life {
   }
 
   /** Returns true if the recovered log contains this life's entries, term and vote. */
-  isIn(found: RecoveredRaftGroup): boolean {
+  isContainedIn(found: RecoveredRaftGroup): boolean {
     const { hardState, snapshot, entries } = found
     if (hardState.term < this.term || lastOf(found) < this.last) return false
     if (hardState.term === this.term && this.vote !== 0 && hardState.vote !== this.vote)
@@ -61,7 +61,7 @@ export class Life {
   /**
    * Returns true if the recovered log lacks at most the writes since the last durable-end marker.
    */
-  isCalledIn(found: RecoveredRaftGroup): boolean {
+  isMarkedPartIn(found: RecoveredRaftGroup): boolean {
     return found.hardState.term >= this.called.term && lastOf(found) >= this.called.last
   }
 
@@ -92,7 +92,7 @@ export class MemberLives {
     this.inFlight.delete(node)
     for (const write of round) {
       if (write.erase === true) this.end(node, write.group)
-      this.lifeOf(node, write.group).take(write)
+      this.lifeOf(node, write.group).applyWrite(write)
     }
   }
 
@@ -129,7 +129,7 @@ export class MemberLives {
   }
 
   /** Returns the life of a message's sender, or the reason why it must not use this member id. */
-  speaks(member: NodeId, group: RaftGroupId): Life | string {
+  identifySender(member: NodeId, group: RaftGroupId): Life | string {
     const life = this.lifeOf(nodeOf(member), group)
     const known = this.byMember.get(nameOf(group, member))
     if (known?.isOver === true) return 'it lost what it had promised'
@@ -172,20 +172,23 @@ export class MemberLives {
       if (damaged.some((each) => each.group === group)) findings.set(group, 'named as damaged')
       // If damage destroys even a Raft group's id, recovery reports that by omitting the group.
       else if (found === undefined) findings.set(group, 'named as damaged')
-      else if (life.isIn(found)) findings.set(group, 'whole')
-      else if (this.afterFlight(node, group, life)?.isIn(found) === true)
+      else if (life.isContainedIn(found)) findings.set(group, 'whole')
+      else if (this.withPendingWrite(node, group, life)?.isContainedIn(found) === true)
         findings.set(group, 'torn')
       else
-        findings.set(group, life.isCalledIn(found) ? 'lost since the durable-end marker' : 'lost')
+        findings.set(
+          group,
+          life.isMarkedPartIn(found) ? 'lost since the durable-end marker' : 'lost',
+        )
     }
     return findings
   }
 
-  private afterFlight(node: NodeId, group: RaftGroupId, life: Life): Life | undefined {
+  private withPendingWrite(node: NodeId, group: RaftGroupId, life: Life): Life | undefined {
     const write = this.inFlight.get(node)?.find((each) => each.group === group)
     if (write === undefined) return undefined
     const after = write.erase === true ? new Life() : life.copy()
-    after.take(write)
+    after.applyWrite(write)
     return after
   }
 
@@ -202,13 +205,13 @@ export class MemberLives {
       const { group, entries, hardState, snapshot } = found
       const erasing = flight?.find((write) => write.group === group && write.erase === true)
       const before = this.livesOf(node).get(group)
-      if (erasing !== undefined && before?.isIn(found) === false) this.end(node, group)
+      if (erasing !== undefined && before?.isContainedIn(found) === false) this.end(node, group)
       const life = this.lifeOf(node, group)
       const { called } = life
       life.terms.clear()
       life.last = 0
-      life.take({ entries: [], snapshot })
-      life.take({ entries, hardState })
+      life.applyWrite({ entries: [], snapshot })
+      life.applyWrite({ entries, hardState })
       life.called = { term: called.term, last: Math.min(called.last, life.last) }
     }
   }

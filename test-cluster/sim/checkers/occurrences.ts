@@ -27,7 +27,7 @@ export interface OccurrenceContext {
   readonly slackMs: number
 }
 
-type Word = 'yes' | 'no' | 'maybe'
+type Certainty = 'yes' | 'no' | 'maybe'
 
 /** From this many consecutive skipped occurrences on, they share one record. */
 const rangeMin = 33
@@ -57,7 +57,7 @@ export class OccurrenceChecker {
   }
 
   /** Returns whether the schedule should have an occurrence at this time. */
-  isTime(story: ScheduleStory, trueMs: number): Word {
+  hasOccurrenceAt(story: ScheduleStory, trueMs: number): Certainty {
     const { slackMs } = this.sim
     const { deletion } = story
     const [created] = story.definitions
@@ -77,9 +77,9 @@ export class OccurrenceChecker {
   }
 
   /** Returns whether the schedule was paused at this time, with no later catch-up. */
-  isPaused(story: ScheduleStory, trueMs: number): Word {
+  isPaused(story: ScheduleStory, trueMs: number): Certainty {
     const { slackMs } = this.sim
-    let word: Word = 'no'
+    let word: Certainty = 'no'
     for (const { type, invokedMs, answeredMs, outcome } of story.pauses) {
       if (outcome === 'refused' || trueMs <= invokedMs - slackMs) continue
       const isSure = outcome === 'done' && trueMs > answeredMs + slackMs
@@ -106,10 +106,11 @@ export class OccurrenceChecker {
       if (record !== undefined && !isEnd(record.state)) return `${trigger.key} is ${record.state}`
     }
     for (let ms = this.firstMs(story); ms <= untilMs; ms += 1_000) {
-      if (this.isTime(story, ms) !== 'no') {
+      if (this.hasOccurrenceAt(story, ms) !== 'no') {
         const name = nameOfRun(story.key, ms)
-        const record = this.sim.recordOf(name) ?? this.rangeOf(story, ms, untilMs)
-        const isOwed = this.isTime(story, ms) === 'yes' && this.isPaused(story, ms) !== 'yes'
+        const record = this.sim.recordOf(name) ?? this.findSkippedRange(story, ms, untilMs)
+        const isOwed =
+          this.hasOccurrenceAt(story, ms) === 'yes' && this.isPaused(story, ms) !== 'yes'
         if (record === undefined && isOwed) return `${name} has not come`
         if (record !== undefined && !isEnd(record.state)) return `${name} is ${record.state}`
       }
@@ -124,7 +125,11 @@ export class OccurrenceChecker {
   }
 
   /** Finds the shared record for a range of skipped occurrences that includes this time. */
-  private rangeOf(story: ScheduleStory, trueMs: number, untilMs: number): TaskRecord | undefined {
+  private findSkippedRange(
+    story: ScheduleStory,
+    trueMs: number,
+    untilMs: number,
+  ): TaskRecord | undefined {
     const fromMs = story.definitions[0]?.invokedMs ?? 0
     for (let lastMs = trueMs; lastMs <= untilMs; lastMs += 1_000) {
       const most = Math.ceil((lastMs - fromMs) / 1_000) + 1
@@ -154,13 +159,13 @@ export class OccurrenceChecker {
   private judgeTime(story: ScheduleStory, trueMs: number, untilMs: number): void {
     const { history, recordOf } = this.sim
     const name = nameOfRun(story.key, trueMs)
-    const word = this.isTime(story, trueMs)
+    const word = this.hasOccurrenceAt(story, trueMs)
     const paused = this.isPaused(story, trueMs)
     const record =
-      recordOf(name) ?? (word === 'yes' ? this.rangeOf(story, trueMs, untilMs) : undefined)
+      recordOf(name) ?? (word === 'yes' ? this.findSkippedRange(story, trueMs, untilMs) : undefined)
     // A run that is triggered exactly on a whole second has the name of an occurrence.
     const isTriggered = story.triggers.some(({ key }) => key === name)
-    const isExtra = isTriggered || this.isFilled(story, trueMs, 'maybe')
+    const isExtra = isTriggered || this.isBackfilled(story, trueMs, 'maybe')
     if (record === undefined) {
       if (word === 'yes' && paused !== 'yes') this.violated(`${name} is missing`)
       return
@@ -183,7 +188,7 @@ export class OccurrenceChecker {
       this.violated(`${name} is skipped for ${reason}, which its schedule gives no reason for`)
   }
 
-  private reasonFits(story: ScheduleStory, reason: string, paused: Word): boolean {
+  private reasonFits(story: ScheduleStory, reason: string, paused: Certainty): boolean {
     const { overlap, catchup } = story
     switch (reason) {
       case 'PAUSED':
@@ -202,7 +207,7 @@ export class OccurrenceChecker {
     }
   }
 
-  private isFilled(story: ScheduleStory, trueMs: number, least: 'maybe' | 'yes'): boolean {
+  private isBackfilled(story: ScheduleStory, trueMs: number, least: 'maybe' | 'yes'): boolean {
     return story.backfills.some(({ fromMs, untilMs, outcome }) => {
       if (outcome === 'refused' || (least === 'yes' && outcome !== 'done')) return false
       return trueMs >= fromMs && trueMs < untilMs
@@ -225,7 +230,7 @@ export class OccurrenceChecker {
         const record = this.sim.recordOf(name)
         this.sim.history.saw('backfilled run')
         // A backfill leaves a buffered occurrence alone, and that may still be skipped later.
-        if (record?.state === 'SKIPPED' && this.gaveWay(story, record)) continue
+        if (record?.state === 'SKIPPED' && this.wasSkippedWhileBuffered(story, record)) continue
         if (record === undefined || record.state === 'SKIPPED') {
           this.violated(`${name} is ${record?.state ?? 'missing'}, and a backfill was to run it`)
         }
@@ -233,7 +238,10 @@ export class OccurrenceChecker {
     }
   }
 
-  private gaveWay({ overlap, deletion }: ScheduleStory, record: TaskRecord): boolean {
+  private wasSkippedWhileBuffered(
+    { overlap, deletion }: ScheduleStory,
+    record: TaskRecord,
+  ): boolean {
     const reason = record.origin?.run?.skipReason
     if (reason === 'SCHEDULE_ENDED') return deletion !== undefined
     if (reason === 'BUFFER_FULL') return overlap === 'BUFFER_ONE'
@@ -273,7 +281,7 @@ export class OccurrenceChecker {
   arrived(story: ScheduleStory, arrival: Arrival): void {
     const { key, body, sentMs } = arrival
     const nominalMs = arrival.scheduledMs - epochMs
-    if (this.isTime(story, nominalMs) === 'no' && !this.isExtraRun(story, arrival)) {
+    if (this.hasOccurrenceAt(story, nominalMs) === 'no' && !this.isExtraRun(story, arrival)) {
       this.violated(`${key} is at ${nominalMs}, and its schedule has no such time`)
     }
     const atOnce = this.possibleAt(story, nominalMs)
@@ -293,6 +301,6 @@ export class OccurrenceChecker {
     const isAsked = story.triggers.some(
       (trigger) => trigger.outcome !== 'refused' && (trigger.key === '' || trigger.key === key),
     )
-    return isAsked || this.isFilled(story, scheduledMs - epochMs, 'maybe')
+    return isAsked || this.isBackfilled(story, scheduledMs - epochMs, 'maybe')
   }
 }

@@ -64,12 +64,12 @@ const foundAs = (count: number, of: number, vote: NodeId | 0 = 0): RecoveredRaft
 test('one vote per term, and only what is on the disk (PITFALL-2)', () => {
   const { log, found, persist } = witness()
   persist(two, { hardState: hardState(4, one) })
-  log.left(two, group, granted(two, one, 4))
-  log.left(two, group, granted(two, one, 4))
+  log.checkSentMessage(two, group, granted(two, one, 4))
+  log.checkSentMessage(two, group, granted(two, one, 4))
   assert.deepEqual(found, [])
-  log.left(two, group, granted(two, three, 4))
+  log.checkSentMessage(two, group, granted(two, three, 4))
   assert.match(found.pop() ?? '', /member 2 of group 1 votes in term 4 for 1 and 3/)
-  log.left(two, group, granted(two, three, 5))
+  log.checkSentMessage(two, group, granted(two, three, 5))
   assert.match(found.pop() ?? '', /votes in term 5, not on its disk/)
   assert.deepEqual(found, [])
 })
@@ -77,9 +77,9 @@ test('one vote per term, and only what is on the disk (PITFALL-2)', () => {
 test('acknowledged is what is on the disk (HOST-1)', () => {
   const { log, found, persist } = witness()
   persist(two, { entries: entries(2) })
-  log.left(two, group, accepted(two, 2))
+  log.checkSentMessage(two, group, accepted(two, 2))
   assert.deepEqual(found, [])
-  log.left(two, group, accepted(two, 3))
+  log.checkSentMessage(two, group, accepted(two, 3))
   assert.match(found[0] ?? '', /acknowledges 3, and its disk ends at 2/)
 })
 
@@ -87,10 +87,10 @@ test('who lost its disk comes back as another member, or is named (PITFALL-13)',
   for (const isRenewed of [true, false]) {
     const { log, found, persist } = witness()
     persist(two, { entries: entries(2), hardState: hardState(1) })
-    log.left(two, group, accepted(two, 2))
+    log.checkSentMessage(two, group, accepted(two, 2))
     log.wiped(two)
     persist(two, { entries: entries(2), hardState: hardState(1) })
-    log.left(two, group, accepted(isRenewed ? memberId(two, 1) : two, 2))
+    log.checkSentMessage(two, group, accepted(isRenewed ? memberId(two, 1) : two, 2))
     assert.equal(found.length, isRenewed ? 0 : 1, found.join())
     if (!isRenewed) assert.match(found[0] ?? '', /member 2 .* it lost what it had promised/)
   }
@@ -99,11 +99,11 @@ test('who lost its disk comes back as another member, or is named (PITFALL-13)',
 test('a replica that begins afresh is not who it was (NODE-3)', () => {
   const { log, found, persist } = witness()
   persist(two, { entries: entries(2), hardState: hardState(1) })
-  log.left(two, group, accepted(two, 2))
+  log.checkSentMessage(two, group, accepted(two, 2))
   persist(two, { erase: true, hardState: hardState(0) })
-  log.left(two, group, accepted(memberId(two, 1), 0))
+  log.checkSentMessage(two, group, accepted(memberId(two, 1), 0))
   assert.deepEqual(found, [])
-  log.left(two, group, accepted(two, 0))
+  log.checkSentMessage(two, group, accepted(two, 0))
   assert.match(found[0] ?? '', /member 2 .* it lost what it had promised/)
 })
 
@@ -119,11 +119,11 @@ test('a restart has what was acknowledged, or says that it has not (NODE-1)', ()
   for (const { found: recovered, damaged, isSound } of cases) {
     const { log, found, persist } = witness()
     persist(two, { entries: entries(2), hardState: hardState(3, one) })
-    log.left(two, group, accepted(two, 2))
+    log.checkSentMessage(two, group, accepted(two, 2))
     log.recovered(two, recovered, damaged, true)
     assert.equal(found.length === 0, isSound, found.join())
     if (recovered.length > 0) continue
-    log.left(two, group, accepted(two, 0))
+    log.checkSentMessage(two, group, accepted(two, 0))
     assert.match(found[0] ?? '', /member 2 .* it lost what it had promised/)
   }
   const { log, found, persist } = witness()

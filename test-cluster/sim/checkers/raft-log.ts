@@ -32,19 +32,20 @@ export class RaftLogChecker {
     this.violated = violated
   }
 
-  left(from: NodeId, group: RaftGroupId, message: PeerMessage): void {
+  checkSentMessage(from: NodeId, group: RaftGroupId, message: PeerMessage): void {
     const { type, term, to } = message
     const speaker = message.from
     if (nodeOf(speaker) !== from) {
       this.violated(`node ${from} speaks as member ${speaker} of group ${group}`)
       return
     }
-    const life = this.lives.speaks(speaker, group)
+    const life = this.lives.identifySender(speaker, group)
     if (typeof life === 'string') {
       this.violated(`member ${speaker} of group ${group} sends ${type} in term ${term}: ${life}`)
       return
     }
-    if (type === 'AppendEntries' || type === 'Heartbeat') this.leads(speaker, group, term)
+    if (type === 'AppendEntries' || type === 'Heartbeat')
+      this.checkSingleLeader(speaker, group, term)
     else if (type === 'RequestVoteReply' && message.granted && !message.preVote) {
       this.vote(life, group, { voter: speaker, candidate: to, term })
     } else if (type === 'RequestVote' && !message.preVote) {
@@ -57,7 +58,7 @@ export class RaftLogChecker {
     }
   }
 
-  private leads(speaker: NodeId, group: RaftGroupId, term: number): void {
+  private checkSingleLeader(speaker: NodeId, group: RaftGroupId, term: number): void {
     const key = `${group}/${term}`
     const leader = this.leaders.get(key)
     if (leader === undefined) this.leaders.set(key, speaker)
@@ -98,7 +99,7 @@ export class RaftLogChecker {
   ): void {
     const { index, term, payload } = entry
     const key = `${group}/${index}/${term}`
-    const sum = sumOf(payload)
+    const sum = computeChecksum(payload)
     const known = this.contents.get(key)
     if (known === undefined) this.contents.set(key, sum)
     else if (known !== sum) this.violated(`group ${group}: entry ${index} of term ${term} differs`)
@@ -169,7 +170,7 @@ export class RaftLogChecker {
   }
 }
 
-function sumOf(bytes: Uint8Array): number {
+function computeChecksum(bytes: Uint8Array): number {
   let sum = bytes.length
   for (let i = 0; i < bytes.length; i += 1) sum = Math.imul(sum ^ (bytes[i] as number), 0x01000193)
   return sum

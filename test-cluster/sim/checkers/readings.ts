@@ -6,7 +6,7 @@ import type { History, TaskStory } from '../history.ts'
 import { isEnd, type WireTask } from '../workload/wire.ts'
 import type { Violated } from './raft-log.ts'
 
-export interface Seen {
+export interface ReadContext {
   /** The highest version that had been seen when the read began. */
   readonly atLeast: number
   readonly isStale: boolean
@@ -28,7 +28,7 @@ export class ReadingChecker {
     this.nowMs = nowMs
   }
 
-  read(story: TaskStory, task: WireTask, seen: Seen): void {
+  read(story: TaskStory, task: WireTask, seen: ReadContext): void {
     this.count += 1
     const { key } = story
     const version = Number(task.version)
@@ -48,7 +48,7 @@ export class ReadingChecker {
   }
 
   /** Checks a read that did not find the task. */
-  missing(story: TaskStory, seen: Seen): void {
+  missing(story: TaskStory, seen: ReadContext): void {
     this.count += 1
     if (seen.isStale || seen.invokedMs === undefined) return
     const { writes, key } = story
@@ -120,7 +120,7 @@ export class ReadingChecker {
   }
 
   /** Checks that a task is not found after its deletion was acknowledged. */
-  private checkPresence({ key, writes }: TaskStory, state: string, seen: Seen): void {
+  private checkPresence({ key, writes }: TaskStory, state: string, seen: ReadContext): void {
     const { invokedMs } = seen
     if (invokedMs === undefined || seen.isStale) return
     for (const { type, outcome, answeredMs, isBulk } of writes) {
@@ -140,7 +140,7 @@ export class ReadingChecker {
   ): void {
     const keys = new Set(tasks.map(({ taskId }) => `default/${taskId}`))
     if (keys.size !== tasks.length) this.violated('a list names a task twice')
-    for (const story of this.surelyThere(of)) {
+    for (const story of this.listRequiredTasks(of)) {
       this.history.saw('listed')
       if (keys.has(story.key)) continue
       this.violated(`${story.key} was acknowledged, and a complete list is without it`)
@@ -159,7 +159,7 @@ export class ReadingChecker {
     count: number,
     of: { readonly invokedMs: number; readonly owner: number; readonly isBound: boolean },
   ): void {
-    const least = this.surelyThere(of).length
+    const least = this.listRequiredTasks(of).length
     const most = this.ownedBy(of.owner).filter(
       ({ writes }) => writes[0]?.outcome !== 'refused',
     ).length
@@ -180,7 +180,10 @@ export class ReadingChecker {
   }
 
   /** Returns the tasks that were created before the request and cannot have been deleted. */
-  private surelyThere(of: { readonly invokedMs: number; readonly owner: number }): TaskStory[] {
+  private listRequiredTasks(of: {
+    readonly invokedMs: number
+    readonly owner: number
+  }): TaskStory[] {
     return this.ownedBy(of.owner).filter(({ writes }) => {
       const [created] = writes
       if (created?.outcome !== 'done' || created.answeredMs > of.invokedMs) return false

@@ -37,7 +37,7 @@ export class ReplicaChecker {
     )
   }
 
-  fell(
+  reportIndexDecrease(
     who: string,
     group: RaftGroupId,
     span: { readonly from: number; readonly to: number },

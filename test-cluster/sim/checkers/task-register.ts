@@ -5,7 +5,7 @@
 import type { TaskStory, TaskWrite } from '../history.ts'
 import { type Call, isLinearizable, type Model, type Verdict } from './linearizable.ts'
 
-interface Copy {
+interface ModelTask {
   /** The payload, or undefined if the task does not exist. */
   readonly body: string | undefined
   readonly isOver: boolean
@@ -19,7 +19,7 @@ type Op = Call &
     | { readonly type: 'told'; readonly is: 'over' | 'gone' | 'not over' }
   )
 
-const model: Model<Copy, Op> = {
+const model: Model<ModelTask, Op> = {
   initial: { body: undefined, isOver: false },
   step,
   nameOf: ({ body, isOver }) => `${body} ${isOver}`,
@@ -29,27 +29,27 @@ const model: Model<Copy, Op> = {
 const opsMax = 120
 
 export function judgeRegister(story: TaskStory): { verdict: Verdict; looked: number } {
-  const ops = [...story.writes.flatMap(opOf), ...story.readings.map(readingOf)]
+  const ops = [...story.writes.flatMap(toWriteOps), ...story.readings.map(toReadOp)]
   ops.sort((a, b) => a.invokedMs - b.invokedMs)
   const kept = ops.slice(0, opsMax)
   return { verdict: isLinearizable(kept, model), looked: story.readings.length }
 }
 
-function readingOf(reading: TaskStory['readings'][number]): Op {
+function toReadOp(reading: TaskStory['readings'][number]): Op {
   return { type: 'read', ...reading }
 }
 
-const tells: Readonly<Record<string, 'over' | 'gone' | 'not over'>> = {
+const stateByErrorCode: Readonly<Record<string, 'over' | 'gone' | 'not over'>> = {
   TASK_ENDED: 'over',
   TASK_NOT_FOUND: 'gone',
   TASK_NOT_ENDED: 'not over',
   TASK_IN_FLIGHT: 'not over',
 }
 
-function opOf(write: TaskWrite): Op[] {
+function toWriteOps(write: TaskWrite): Op[] {
   const { invokedMs, answeredMs, outcome, code, isBulk } = write
   if (outcome === 'refused') {
-    const is = tells[code]
+    const is = stateByErrorCode[code]
     return is === undefined ? [] : [{ type: 'told', is, invokedMs, answeredMs }]
   }
   const isKnown = outcome === 'done' && isBulk !== true
@@ -57,7 +57,7 @@ function opOf(write: TaskWrite): Op[] {
   return [{ type: 'write', write, isKnown, invokedMs, answeredMs: endMs }]
 }
 
-function step(copy: Copy, op: Op): Copy | undefined {
+function step(copy: ModelTask, op: Op): ModelTask | undefined {
   switch (op.type) {
     case 'read':
       if (op.body !== copy.body) return undefined
@@ -69,11 +69,11 @@ function step(copy: Copy, op: Op): Copy | undefined {
       if (op.is === 'over') return { ...copy, isOver: true }
       return copy.isOver ? undefined : copy
     case 'write':
-      return written(copy, op.write)
+      return applyWrite(copy, op.write)
   }
 }
 
-function written(copy: Copy, { type, definition }: TaskWrite): Copy | undefined {
+function applyWrite(copy: ModelTask, { type, definition }: TaskWrite): ModelTask | undefined {
   if (type === 'create') {
     if (copy.body !== undefined || definition === undefined) return undefined
     return { body: definition.body, isOver: false }

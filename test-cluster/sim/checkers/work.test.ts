@@ -7,11 +7,11 @@ import type { TaskRecord } from '#machine'
 import type { TaskStory, TaskWrite } from '../history.ts'
 import { epochMs } from '../machine-clock.ts'
 import type { WireTask } from '../workload/wire.ts'
-import { arrival, collector, created, historyOf, judge, wireTask } from './bad-histories.ts'
+import { arrival, collector, created, buildHistory, judge, wireTask } from './bad-histories.ts'
 import { CallbackChecker } from './callbacks.ts'
 import { DeliveryChecker } from './deliveries.ts'
 import { checkEndings, type EndingContext } from './endings.ts'
-import { ReadingChecker, type Seen } from './readings.ts'
+import { ReadingChecker, type ReadContext } from './readings.ts'
 
 const updated: TaskWrite = {
   ...created,
@@ -80,7 +80,7 @@ describe('deliveries', () => {
     }
     assert.equal(judge([{}, second], { atMostOnce: true, writes: [created, again] }), '')
     const { found, violated } = collector()
-    const { history } = historyOf()
+    const { history } = buildHistory()
     const nothing = { arrived: () => {} }
     const seen = { history, starts: nothing, occurrences: nothing, callbacks: nothing }
     const checker = new DeliveryChecker({ ...seen, aheadMsMax: () => 0 }, violated)
@@ -114,7 +114,7 @@ describe('callbacks', () => {
   test('each end is told once', () => {
     const { found, violated } = collector()
     const callbacks = new CallbackChecker(violated)
-    const { story } = historyOf({ hasCallbacks: true })
+    const { story } = buildHistory({ hasCallbacks: true })
     assert.match(
       callbacks.describeUnfinished(story, record),
       /has not told of TASK_STATE_COMPLETED/,
@@ -130,7 +130,7 @@ describe('callbacks', () => {
   test('what did not happen, another task, another story', () => {
     const { found, violated } = collector()
     const callbacks = new CallbackChecker(violated)
-    const { story } = historyOf({ hasCallbacks: true })
+    const { story } = buildHistory({ hasCallbacks: true })
     callbacks.arrived(told('TASK_STATE_COMPLETED', 3))
     callbacks.arrived(told('TASK_STATE_CANCELLED', 4))
     callbacks.describeUnfinished(story, record)
@@ -143,7 +143,7 @@ describe('callbacks', () => {
 })
 
 describe('readings', () => {
-  const at = (atLeast: number, more: Partial<Seen> = {}): Seen => ({
+  const at = (atLeast: number, more: Partial<ReadContext> = {}): ReadContext => ({
     atLeast,
     isStale: false,
     invokedMs: 600,
@@ -151,11 +151,11 @@ describe('readings', () => {
   })
 
   function readAll(
-    readings: readonly (readonly [Partial<WireTask> | 'nothing', Seen])[],
+    readings: readonly (readonly [Partial<WireTask> | 'nothing', ReadContext])[],
     change: Partial<TaskStory> = {},
   ): string {
     const { found, violated } = collector()
-    const { history, story } = historyOf(change)
+    const { history, story } = buildHistory(change)
     const checker = new ReadingChecker(history, violated, () => 700)
     for (const [task, seen] of readings) {
       if (task === 'nothing') checker.missing(story, seen)
@@ -250,7 +250,7 @@ describe('readings', () => {
 
   test('lists and counts', () => {
     const { found, violated } = collector()
-    const { history, story } = historyOf()
+    const { history, story } = buildHistory()
     const checker = new ReadingChecker(history, violated, () => 700)
     checker.listed([], { invokedMs: 5, owner: 0 })
     checker.listed([wireTask], { invokedMs: 20, owner: 0 })
@@ -283,7 +283,7 @@ describe('endings', () => {
   function end(change: Partial<EndingContext> = {}, story: Partial<TaskStory> = {}): string {
     const { found, violated } = collector()
     const sim: EndingContext = {
-      history: historyOf(story).history,
+      history: buildHistory(story).history,
       arrivalsOf: () => [arrival],
       recordOf: () => record(),
       isCalm: false,

@@ -15,10 +15,10 @@ export async function waitForOperation(api: RecordingClient, answer: object): Pr
   const { operation } = answer as { readonly operation: WireOperation | null }
   // The call finished immediately and needed no operation.
   if (operation === null) return true
-  return (await endOf(api, operation)) !== undefined
+  return (await pollUntilEnded(api, operation)) !== undefined
 }
 
-async function endOf(
+async function pollUntilEnded(
   api: RecordingClient,
   begun: WireOperation,
 ): Promise<WireOperation | undefined> {
@@ -81,12 +81,12 @@ export class Bulk {
     const { prng, number, sim } = api
     const group = prng.pick(['a', 'b', 'c'])
     const kind = prng.pick(kinds)
-    const stories = book.maybeThere((story) => story.group === group)
+    const stories = book.listPossiblyExisting((story) => story.group === group)
     if (stories.length === 0) return
     this.serial += 1
     const mark = `m${this.serial}`
     // A task with an unresolved write may change during the operation, so it is not checked.
-    const open = new Set(book.open())
+    const open = new Set(book.listChangeable())
     const known = stories.filter((story) => open.has(story))
     const before = new Map(known.map((story) => [story, story.stateSeen]))
     const writes = stories.map((story) => this.begin(story, kind))
@@ -104,7 +104,7 @@ export class Bulk {
     const told = await api.write(methods[kind], { filter, ...pace, ...more }, { isFirm: true })
     const begun =
       told.outcome === 'done' ? (told.answer as { operation: WireOperation }) : undefined
-    const end = begun === undefined ? undefined : await endOf(api, begun.operation)
+    const end = begun === undefined ? undefined : await pollUntilEnded(api, begun.operation)
     operation.endedMs = api.nowMs
     operation.outcome = end === undefined ? 'unknown' : 'done'
     for (const write of writes) {
@@ -115,7 +115,7 @@ export class Bulk {
     if (end === undefined) return
     sim.history.wasDone(`bulk ${kind}`)
     const isByOne = term !== undefined && term === sim.directoryTerm?.()
-    await this.look({ kind, mark, before, most: stories.length, end, isByOne })
+    await this.checkResult({ kind, mark, before, most: stories.length, end, isByOne })
     // The operation has made the last observed states obsolete.
     for (const story of stories) if (kind !== 'relabel') story.stateSeen = ''
   }
@@ -132,7 +132,7 @@ export class Bulk {
   }
 
   /** Checks the counters of a finished operation, and its effect on a few tasks. */
-  private async look(of: {
+  private async checkResult(of: {
     readonly kind: Kind
     readonly mark: string
     readonly before: ReadonlyMap<TaskStory, string>

@@ -2,7 +2,7 @@
 // which task holds each key, and checks the responses against that. Clients do not share keys.
 
 import { type TaskStory, type TaskWrite, wasAsked } from '../history.ts'
-import type { Told } from './recording-client.ts'
+import type { WriteResult } from './recording-client.ts'
 import type { TaskBook } from './task-book.ts'
 import { duration, isEnd, type WireTask } from './wire.ts'
 
@@ -16,7 +16,7 @@ interface Holder {
   heldFromMs: number
 }
 
-interface Asked {
+interface DedupeRequest {
   readonly key: string
   readonly conflict: Conflict
   readonly story: TaskStory
@@ -56,7 +56,7 @@ export class Dedupe {
       this.lost.add(key)
       return
     }
-    if (holder !== undefined && !book.open().includes(holder.story)) return
+    if (holder !== undefined && !book.listChangeable().includes(holder.story)) return
     const conflict = prng.pick(conflicts)
     const windowMs = holder?.windowMs ?? prng.pick([0, 0, 3_600_000])
     const story = book.newStory({ isNamed: false, dedupeKey: key })
@@ -79,10 +79,10 @@ export class Dedupe {
     this.judge(asked, told, windowMs)
   }
 
-  private giveUp({ key, story, replace }: Asked, told: Told): void {
+  private giveUp({ key, story, replace }: DedupeRequest, told: WriteResult): void {
     const { book } = this
     book.settle(story, story.writes[0] as TaskWrite, told)
-    if (replace !== undefined) settled(replace, book.api.nowMs, told.outcome)
+    if (replace !== undefined) recordOutcome(replace, book.api.nowMs, told.outcome)
     if (told.outcome === 'unknown') this.lost.add(key)
     else this.forget(story)
   }
@@ -92,7 +92,7 @@ export class Dedupe {
     this.book.api.sim.history.unnamed.delete(story.writes[0]?.definition?.body ?? '')
   }
 
-  private judge(asked: Asked, told: Told, windowMs: number): void {
+  private judge(asked: DedupeRequest, told: WriteResult, windowMs: number): void {
     const { key, conflict, story, holder, replace } = asked
     const { book } = this
     const { history, violated } = book.api.sim
@@ -109,7 +109,7 @@ export class Dedupe {
         violated(`${key} is held by ${holder?.story.key}, and a second one made`)
       }
       // The holder is unchanged. Had an earlier try replaced it, this retry would have returned it.
-      if (replace !== undefined) settled(replace, book.api.nowMs, 'refused')
+      if (replace !== undefined) recordOutcome(replace, book.api.nowMs, 'refused')
       const isAdopted = story.key !== ''
       story.taskId = made.task?.taskId ?? story.taskId
       story.key = `default/${story.taskId}`
@@ -121,16 +121,16 @@ export class Dedupe {
       return
     }
     this.forget(story)
-    settled(created, book.api.nowMs, 'refused')
+    recordOutcome(created, book.api.nowMs, 'refused')
     history.saw(`dedupe ${conflict}`)
     const mayBeOlder = told.outcome === 'done' && told.mayBeOlder === true
     const isOlder = existing && mayBeOlder && replace !== undefined
     if (held === 'no' && !isOlder) violated(`${key} is free, and a creation is told of a holder`)
-    if (existing) this.met(asked, told)
-    else this.rejected(asked, told)
+    if (existing) this.checkExisting(asked, told)
+    else this.checkRejection(asked, told)
   }
 
-  private met({ conflict, holder, replace }: Asked, told: Told): void {
+  private checkExisting({ conflict, holder, replace }: DedupeRequest, told: WriteResult): void {
     if (holder === undefined) return
     const { book } = this
     if (replace !== undefined) {
@@ -144,10 +144,13 @@ export class Dedupe {
     if (task !== null) readings.read(holder.story, task, { atLeast: 0, isStale: false })
   }
 
-  private rejected({ key, conflict, holder, replace }: Asked, told: Told): void {
+  private checkRejection(
+    { key, conflict, holder, replace }: DedupeRequest,
+    told: WriteResult,
+  ): void {
     const { violated } = this.book.api.sim
-    const { code, metadata } = told as Extract<Told, { code: string }>
-    if (replace !== undefined) settled(replace, this.book.api.nowMs, 'refused')
+    const { code, metadata } = told as Extract<WriteResult, { code: string }>
+    if (replace !== undefined) recordOutcome(replace, this.book.api.nowMs, 'refused')
     if (code !== 'DEDUPE_KEY_HELD') violated(`${key}: the refusal is ${code}`)
     else if (metadata['task'] !== holder?.story.key) {
       violated(`${key} is held by ${holder?.story.key}, and the refusal names ${metadata['task']}`)
@@ -176,7 +179,7 @@ export class Dedupe {
 /** This margin exceeds the error of healthy clocks. */
 const dueMarginMs = 100
 
-function settled(write: TaskWrite, answeredMs: number, outcome: TaskWrite['outcome']): void {
+function recordOutcome(write: TaskWrite, answeredMs: number, outcome: TaskWrite['outcome']): void {
   write.answeredMs = answeredMs
   write.outcome = outcome
 }

@@ -4,7 +4,7 @@
 
 import type { TaskRecord } from '#machine'
 import type { Arrival } from '../receivers.ts'
-import type { RecordingClient, Told } from './recording-client.ts'
+import type { RecordingClient, WriteResult } from './recording-client.ts'
 import { duration, timestamp } from './wire.ts'
 
 export interface ExtraWorkload {
@@ -33,7 +33,7 @@ export interface WorkloadContext {
   readonly violated: (what: string) => void
 }
 
-export interface WorkloadSight extends WorkloadContext {
+export interface ShardAwareContext extends WorkloadContext {
   readonly shardOf: (key: string) => number
   /** Counts the running attempts of a queue, such as `default/mail`, across all shards. */
   readonly underWay: (place: string) => number
@@ -76,7 +76,7 @@ export class ExtraTasks {
     const made: ExtraTask = { body: `${mark}${name}`, dueMs, key: '', arrivals: [] }
     this.all.set(made.body, made)
     const task = { ...extraTask(api, made), ...more }
-    const told: Told = await api.write('TaskService/CreateTask', { task })
+    const told: WriteResult = await api.write('TaskService/CreateTask', { task })
     if (told.outcome !== 'done') return undefined
     const { taskId } = (told.answer as { task: { taskId: string } }).task
     made.key = `default/${taskId}`
@@ -91,13 +91,13 @@ export class ExtraTasks {
   }
 
   /** Returns the tasks whose creation was acknowledged. */
-  sure(): ExtraTask[] {
+  listAcknowledged(): ExtraTask[] {
     return [...this.all.values()].filter(({ key }) => key !== '')
   }
 
   /** Describes an unfinished task, or returns '' if all have ended. */
   describeUnfinished(): string {
-    for (const { key, body } of this.sure()) {
+    for (const { key, body } of this.listAcknowledged()) {
       const state = this.sim.recordOf(key)?.state ?? 'gone'
       if (state !== 'COMPLETED' && state !== 'FAILED') return `${body} (${key}) is ${state}`
     }

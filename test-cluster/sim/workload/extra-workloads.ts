@@ -5,7 +5,7 @@ import { Digests } from './digests.ts'
 import { Groups, type Script } from './groups.ts'
 import { Limited } from './limited.ts'
 import { Lines } from './lines.ts'
-import type { ExtraTasks, ExtraWorkload, WorkloadSight } from './extra-workload.ts'
+import type { ExtraTasks, ExtraWorkload, ShardAwareContext } from './extra-workload.ts'
 import { Takeovers } from './takeovers.ts'
 import { Tenants } from './tenants.ts'
 
@@ -15,8 +15,8 @@ export type RunningWorkload = ExtraWorkload & {
 
 const scripts: readonly Script[] = ['redriven', 'cancelled', 'reused', 'redriven', 'abandoned']
 
-const made: Readonly<
-  Record<ExtraKind, (plan: SimulationPlan, sight: WorkloadSight) => RunningWorkload>
+const factories: Readonly<
+  Record<ExtraKind, (plan: SimulationPlan, sight: ShardAwareContext) => RunningWorkload>
 > = {
   lines: (_, sight) => new Lines(sight),
   takeovers: (_, sight) => new Takeovers(sight),
@@ -29,6 +29,9 @@ const made: Readonly<
   digests: (_, sight) => new Digests(sight),
 }
 
-export function extraOf(plan: SimulationPlan, sight: WorkloadSight): RunningWorkload | undefined {
-  return plan.extra === '' ? undefined : made[plan.extra](plan, sight)
+export function createExtraWorkload(
+  plan: SimulationPlan,
+  sight: ShardAwareContext,
+): RunningWorkload | undefined {
+  return plan.extra === '' ? undefined : factories[plan.extra](plan, sight)
 }

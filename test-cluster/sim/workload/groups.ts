@@ -7,8 +7,8 @@ import { hasEnded, idOf, limits, type Stage, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { FamilyChecker, hasSucceeded, type Member } from '../checkers/families.ts'
 import type { Arrival } from '../receivers.ts'
-import { extraTask, type ExtraWorkload, type WorkloadSight } from './extra-workload.ts'
-import type { Told } from './recording-client.ts'
+import { extraTask, type ExtraWorkload, type ShardAwareContext } from './extra-workload.ts'
+import type { WriteResult } from './recording-client.ts'
 import { duration, timestamp } from './wire.ts'
 
 export type Script = 'redriven' | 'cancelled' | 'abandoned' | 'reused' | 'swept' | 'retained'
@@ -17,7 +17,7 @@ const lookEveryMs = 200
 const recountEveryMs = 500
 
 export class Groups implements ExtraWorkload {
-  private readonly sim: WorkloadSight
+  private readonly sim: ShardAwareContext
   private readonly scripts: readonly Script[]
   private readonly checker: FamilyChecker
   private readonly running = new Set<Member>()
@@ -27,7 +27,7 @@ export class Groups implements ExtraWorkload {
     describeUnfinished: (): string => [...this.running].map(({ body }) => body).join(),
   }
 
-  constructor(sim: WorkloadSight, scripts: readonly Script[]) {
+  constructor(sim: ShardAwareContext, scripts: readonly Script[]) {
     this.sim = sim
     this.scripts = scripts
     this.checker = new FamilyChecker(sim)
@@ -118,7 +118,7 @@ export class Groups implements ExtraWorkload {
     await this.open(first, [doomed], { toleratedFailures: 1 })
     await this.add(first, [], true)
     await this.complete(first, [first])
-    await this.demand('DeleteTask', { taskId })
+    await this.writeOrFail('DeleteTask', { taskId })
     const second = this.member(first.key, 'second', 0)
     await this.open(second, [this.child(second, 'a', 1_000)])
     // The first group's seal names only the id, so a late copy of it seals this one.
@@ -196,14 +196,14 @@ export class Groups implements ExtraWorkload {
     root.awaited.push(...children)
     const task = { ...extraTask(this.sim.api, root), taskId: idOf(root.key) }
     const wired = children.map((child) => this.childToWire(child))
-    await this.demand('CreateGroup', { task, policy, children: wired, leaveOpen: true })
+    await this.writeOrFail('CreateGroup', { task, policy, children: wired, leaveOpen: true })
   }
 
   private async add(parent: Member, children: Member[], seal = false): Promise<void> {
     parent.awaited.push(...children)
     parent.isOpen = !seal
     const wired = children.map((child) => this.childToWire(child))
-    await this.demand('AddChildren', { taskId: idOf(parent.key), children: wired, seal })
+    await this.writeOrFail('AddChildren', { taskId: idOf(parent.key), children: wired, seal })
   }
 
   private async complete(last: Member, members: readonly Member[]): Promise<void> {
@@ -221,7 +221,7 @@ export class Groups implements ExtraWorkload {
   }
 
   private async cancel(root: Member, members: readonly Member[]): Promise<void> {
-    await this.demand('CancelTask', { taskId: idOf(root.key) })
+    await this.writeOrFail('CancelTask', { taskId: idOf(root.key) })
     const answeredMs = this.sim.api.nowMs
     const isOver = (one: Member): boolean => hasEnded(this.recordOf(one) ?? { state: 'CANCELLED' })
     await this.until(
@@ -234,11 +234,11 @@ export class Groups implements ExtraWorkload {
     while (!isSo()) await this.sim.api.sim.pause(lookEveryMs)
   }
 
-  private write(method: string, request: object): Promise<Told> {
+  private write(method: string, request: object): Promise<WriteResult> {
     return this.sim.api.write(`TaskService/${method}`, request, { isFirm: true })
   }
 
-  private async demand(method: string, request: object): Promise<void> {
+  private async writeOrFail(method: string, request: object): Promise<void> {
     const told = await this.write(method, request)
     if (told.outcome !== 'done') this.sim.violated(`${method} was refused: ${JSON.stringify(told)}`)
   }

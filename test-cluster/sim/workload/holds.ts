@@ -10,7 +10,7 @@ const concurrencyKeys = ['k1', 'k2'] as const
 export class Holds {
   private readonly book: TaskBook
   /** A queue whose deletion has an unknown outcome. */
-  private doubtful: HoldStory | undefined
+  private maybeDeletedQueue: HoldStory | undefined
   private readonly queueId: string
 
   constructor(book: TaskBook) {
@@ -106,7 +106,7 @@ export class Holds {
     if (isDone) history.wasDone('deleteQueue')
     // The queue may still exist, with all its pauses.
     else {
-      this.doubtful = queue
+      this.maybeDeletedQueue = queue
       for (const story of held) story.mayBeHeld = true
     }
   }
@@ -119,7 +119,7 @@ export class Holds {
   ): Promise<boolean> {
     const { book, queueId } = this
     const { api } = book
-    const stories = book.maybeThere(({ queue }) => queue === queueId)
+    const stories = book.listPossiblyExisting(({ queue }) => queue === queueId)
     const writes = stories.map((story) => book.begin(story, type, undefined, { isBulk: true }))
     const told = await api.write(method, request, { isFirm: true })
     const isOver = told.outcome === 'done' && (await waitForOperation(api, told.answer))
@@ -132,7 +132,7 @@ export class Holds {
   /** Resumes everything that may still be paused when the client finishes. */
   async end(): Promise<void> {
     const { history } = this.book.api.sim
-    const queue = this.queue ?? this.doubtful
+    const queue = this.queue ?? this.maybeDeletedQueue
     if (queue !== undefined && mayBeHeld(queue)) await this.resume(queue, 'Queue', {})
     for (const key of concurrencyKeys) {
       const story = history.keys.get(`${this.queueId}/${key}`)

@@ -69,11 +69,11 @@ export class Limited implements ExtraWorkload {
   /** Checks that no interval has more starts than the rate allows, plus one burst. */
   judge(): void {
     const { violated, api } = this.sim
-    const began = this.startsOf('paced')
+    const began = this.listStartTimes('paced')
     if (began.length > 0) api.sim.history.saw('limited rate')
     for (const [first, fromMs] of began.entries()) {
       for (const [others, untilMs] of began.slice(first).entries()) {
-        const most = startsIn(untilMs - fromMs)
+        const most = computeMaxStarts(untilMs - fromMs)
         if (others < most) continue
         violated(`${others + 1} starts within ${untilMs - fromMs} ms, ${most} are allowed`)
         return
@@ -81,15 +81,15 @@ export class Limited implements ExtraWorkload {
     }
   }
 
-  private startsOf(queue: QueueId): number[] {
-    const tasks = this.tasks.sure().filter(({ body }) => body.includes(` ${queue} `))
+  private listStartTimes(queue: QueueId): number[] {
+    const tasks = this.tasks.listAcknowledged().filter(({ body }) => body.includes(` ${queue} `))
     return tasks
       .flatMap(({ key, arrivals }) => arrivals.map(({ token }) => this.beganMs(key, token)))
       .sort((a, b) => a - b)
   }
 }
 
-function startsIn(ms: number): number {
+function computeMaxStarts(ms: number): number {
   const share = (100 + slackPercent) / 100
   return burst + 1 + Math.floor((ratePerSecond * share * (ms + usedLaterMs)) / 1_000)
 }

@@ -38,7 +38,7 @@ const givesUpOneIn = 12
 /** A write that must succeed (`isFirm`) is retried until long after all faults are healed. */
 const firmTriesMax = 400
 
-export type Told =
+export type WriteResult =
   | {
       readonly answer: object
       readonly outcome: 'done'
@@ -87,7 +87,7 @@ export class RecordingClient {
     method: string,
     request: object,
     how: { readonly requestId?: string; readonly isFirm?: boolean } = {},
-  ): Promise<Told> {
+  ): Promise<WriteResult> {
     const requestId = how.requestId ?? this.newRequestId()
     const full = withRequestId(method, request, requestId)
     const tries = how.isFirm === true ? firmTriesMax : triesMax
@@ -103,23 +103,28 @@ export class RecordingClient {
         const isInDoubt = known === undefined || known.tryAgain === 'sameRequestId'
         maybeDone ||= isInDoubt
         const givesUp = isInDoubt && how.isFirm !== true && this.prng.range(0, givesUpOneIn) === 0
-        if (givesUp) return this.failed({ outcome: 'unknown', code: 'WALKED_AWAY', requestId })
+        if (givesUp)
+          return this.recordFailure({ outcome: 'unknown', code: 'WALKED_AWAY', requestId })
         if (known?.tryAgain === 'no') {
           const outcome = maybeDone ? 'unknown' : 'refused'
-          return this.failed({ outcome, code, metadata, requestId })
+          return this.recordFailure({ outcome, code, metadata, requestId })
         }
         await this.sim.pause(this.prng.range(20, 400))
       }
     }
-    return this.failed({ outcome: maybeDone ? 'unknown' : 'refused', code: 'GAVE_UP', requestId })
+    return this.recordFailure({
+      outcome: maybeDone ? 'unknown' : 'refused',
+      code: 'GAVE_UP',
+      requestId,
+    })
   }
 
-  private failed(failed: {
+  private recordFailure(failed: {
     readonly outcome: 'refused' | 'unknown'
     readonly code: string
     readonly metadata?: Readonly<Record<string, string>>
     readonly requestId: string
-  }): Told {
+  }): WriteResult {
     const { history } = this.sim
     history.wasRefused(failed.code)
     if (failed.outcome === 'unknown') history.unknownCalls += 1

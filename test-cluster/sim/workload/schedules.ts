@@ -2,9 +2,14 @@
 // triggers, backfills and deletes them. It records each schedule's history (story) for
 // checkers/occurrences.ts.
 
-import { isInDoubt, type Rule, type ScheduleStory, specOf } from '../schedule-story.ts'
+import {
+  hasUnknownChange,
+  type Rule,
+  type ScheduleStory,
+  toScheduleSpec,
+} from '../schedule-story.ts'
 import { waitForOperation } from './bulk.ts'
-import type { RecordingClient, Told } from './recording-client.ts'
+import type { RecordingClient, WriteResult } from './recording-client.ts'
 import { retention } from './task-book.ts'
 import { duration, timestamp } from './wire.ts'
 
@@ -31,7 +36,9 @@ export class Schedules {
 
   async act(): Promise<void> {
     const { api } = this
-    const open = this.own.filter((story) => !isInDoubt(story) && story.deletion === undefined)
+    const open = this.own.filter(
+      (story) => !hasUnknownChange(story) && story.deletion === undefined,
+    )
     const story = open.length === 0 ? undefined : api.prng.pick(open)
     if (story === undefined || (this.own.length < schedulesMax && api.prng.range(0, 3) === 0)) {
       if (this.own.length < schedulesMax) await this.create()
@@ -55,7 +62,7 @@ export class Schedules {
     const { history, plan } = api.sim
     this.serial += 1
     const scheduleId = `w${plan.seed}-s${api.number}-${this.serial}`
-    const rule = this.someRule()
+    const rule = this.drawRule()
     const story: ScheduleStory = {
       key: `default/${scheduleId}`,
       overlap: api.prng.pick(overlaps),
@@ -69,13 +76,13 @@ export class Schedules {
       checkedMs: 0,
     }
     const body = `${scheduleId}#0`
-    const definition = { ...this.asked(), rule, body }
+    const definition = { ...this.beginRequest(), rule, body }
     story.definitions.push(definition)
     history.schedules.set(story.key, story)
     const told = await api.write('ScheduleService/CreateSchedule', {
       schedule: {
         scheduleId,
-        spec: specOf(rule),
+        spec: toScheduleSpec(rule),
         overlapPolicy: `OVERLAP_POLICY_${story.overlap}`,
         bufferLimit: 10_000,
         catchup: {
@@ -98,7 +105,7 @@ export class Schedules {
     this.own.push(story)
   }
 
-  private someRule(): Rule {
+  private drawRule(): Rule {
     const { prng } = this.api
     const everyS = prng.pick([1, 2, 5])
     if (prng.range(0, 2) === 0) {
@@ -110,12 +117,16 @@ export class Schedules {
     return { type: 'cron', seconds, minutes: prng.pick(['even', 'odd'] as const) }
   }
 
-  private asked() {
+  private beginRequest() {
     const never = Number.POSITIVE_INFINITY
     return { invokedMs: this.api.nowMs, answeredMs: never, outcome: 'pending' as const }
   }
 
-  private settle(asked: { answeredMs: number; outcome: string }, told: Told, what: string): void {
+  private settle(
+    asked: { answeredMs: number; outcome: string },
+    told: WriteResult,
+    what: string,
+  ): void {
     asked.answeredMs = this.api.nowMs
     asked.outcome = told.outcome
     const code = told.outcome === 'done' ? '' : ` (${told.code})`
@@ -134,12 +145,16 @@ export class Schedules {
     if (last === undefined) return
     const scheduleId = this.idOf(story)
     const newRule = api.prng.range(0, 3) > 0
-    const rule = newRule ? this.someRule() : last.rule
+    const rule = newRule ? this.drawRule() : last.rule
     const body = `${scheduleId}#${definitions.length}`
-    const definition = { ...this.asked(), rule, body }
+    const definition = { ...this.beginRequest(), rule, body }
     definitions.push(definition)
     const told = await api.write('ScheduleService/UpdateSchedule', {
-      schedule: { scheduleId, spec: specOf(rule), taskTemplate: { payload: Buffer.from(body) } },
+      schedule: {
+        scheduleId,
+        spec: toScheduleSpec(rule),
+        taskTemplate: { payload: Buffer.from(body) },
+      },
       updateMask: { paths: [...(newRule ? ['spec'] : []), 'task_template.payload'] },
     })
     this.settle(definition, told, `update schedule ${scheduleId}`)
@@ -154,7 +169,7 @@ export class Schedules {
 
   private async pause(story: ScheduleStory): Promise<void> {
     const { api } = this
-    const change = { ...this.asked(), type: 'pause' as const, catchUp: false }
+    const change = { ...this.beginRequest(), type: 'pause' as const, catchUp: false }
     story.pauses.push(change)
     const request = { scheduleId: this.idOf(story) }
     const told = await api.write('ScheduleService/PauseSchedule', request)
@@ -167,7 +182,7 @@ export class Schedules {
   private async resume(story: ScheduleStory, how: { readonly isFirm?: boolean }): Promise<void> {
     const { api } = this
     const catchUp = api.prng.range(0, 3) === 0
-    const change = { ...this.asked(), type: 'resume' as const, catchUp }
+    const change = { ...this.beginRequest(), type: 'resume' as const, catchUp }
     story.pauses.push(change)
     const request = { scheduleId: this.idOf(story), catchUp }
     const told = await api.write('ScheduleService/ResumeSchedule', request, how)
@@ -177,7 +192,7 @@ export class Schedules {
 
   private async trigger(story: ScheduleStory): Promise<void> {
     const { api } = this
-    const trigger = { ...this.asked(), key: '' }
+    const trigger = { ...this.beginRequest(), key: '' }
     story.triggers.push(trigger)
     const request = { scheduleId: this.idOf(story) }
     const told = await api.write('ScheduleService/TriggerSchedule', request)
@@ -192,7 +207,7 @@ export class Schedules {
   private async backfill(story: ScheduleStory): Promise<void> {
     const { api } = this
     const untilMs = Math.floor(api.nowMs - api.prng.range(1_000, 4_000))
-    const run = { ...this.asked(), fromMs: untilMs - 5_000, untilMs }
+    const run = { ...this.beginRequest(), fromMs: untilMs - 5_000, untilMs }
     story.backfills.push(run)
     const told = await api.write(
       'ScheduleService/BackfillSchedule',
@@ -225,7 +240,7 @@ export class Schedules {
 
   private async remove(story: ScheduleStory): Promise<void> {
     const { api } = this
-    const deletion = this.asked()
+    const deletion = this.beginRequest()
     story.deletion = deletion
     const request = { scheduleId: this.idOf(story), allowMissing: true }
     const told = await api.write('ScheduleService/DeleteSchedule', request)
@@ -244,7 +259,7 @@ export class Schedules {
       if (mayBePaused) await this.resume(story, { isFirm: true })
       // Delete buffering schedules more often, to test that their buffered runs end with them.
       const oneIn = story.overlap.startsWith('BUFFER') ? 2 : 8
-      if (!isInDoubt(story) && this.api.prng.range(0, oneIn) === 0) await this.remove(story)
+      if (!hasUnknownChange(story) && this.api.prng.range(0, oneIn) === 0) await this.remove(story)
     }
   }
 }

@@ -82,7 +82,7 @@ export class Takeovers implements ExtraWorkload {
   /** Checks that each accepted report completed its task and is stored as the result. */
   judge(): void {
     const { recordOf, violated } = this.sim
-    for (const { body, key } of this.tasks.sure()) {
+    for (const { body, key } of this.tasks.listAcknowledged()) {
       const token = this.taken.get(body)
       if (token === undefined) continue
       const record = recordOf(key)

@@ -2,7 +2,7 @@
 // its outcome in the task's history (its story).
 
 import { definitionNow, isKnown, type TaskStory, type TaskWrite } from '../history.ts'
-import type { RecordingClient, Told } from './recording-client.ts'
+import type { RecordingClient, WriteResult } from './recording-client.ts'
 import { duration, isEnd, timestamp, type WireTask } from './wire.ts'
 
 const roundMs = 500
@@ -40,14 +40,14 @@ export class TaskBook {
   /**
    * Returns the tasks that may be changed: they exist, and all their writes have known outcomes.
    */
-  open(): TaskStory[] {
+  listChangeable(): TaskStory[] {
     return this.own.filter((story) => isKnown(story) && this.isThere(story))
   }
 
   /**
    * Returns the tasks that a bulk operation may find, including those whose creation is uncertain.
    */
-  maybeThere(fits: (story: TaskStory) => boolean): TaskStory[] {
+  listPossiblyExisting(fits: (story: TaskStory) => boolean): TaskStory[] {
     const { history } = this.api.sim
     const unnamed = [...history.unnamed.values()].filter(({ owner }) => owner === this.api.number)
     const named = this.own.filter(({ writes }) => writes[0]?.outcome !== 'refused')
@@ -62,7 +62,7 @@ export class TaskBook {
   /** Picks a task to change, usually one that satisfies `fits`. */
   pick(fits: (story: TaskStory) => boolean): TaskStory | undefined {
     const { prng } = this.api
-    const open = this.open()
+    const open = this.listChangeable()
     const fitting = open.filter(fits)
     if (fitting.length > 0 && prng.range(0, 5) > 0) return prng.pick(fitting)
     return open.length === 0 ? undefined : prng.pick(open)
@@ -97,7 +97,7 @@ export class TaskBook {
       ends: new Map(),
     }
     const body = `${taskId}#0`
-    this.begin(story, 'create', { body, dueMs: this.someTime() })
+    this.begin(story, 'create', { body, dueMs: this.drawDueTime() })
     if (how.isNamed) {
       history.tasks.set(story.key, story)
       this.own.push(story)
@@ -106,7 +106,7 @@ export class TaskBook {
   }
 
   /** Draws a due time. Half are rounded, so that many tasks are granted in the same log entry. */
-  someTime(): number {
+  drawDueTime(): number {
     const { prng, nowMs } = this.api
     const aheadMs = prng.pick([0, 50, 500, 2_000, dueAheadMsMax])
     const timeMs = Math.ceil(nowMs + aheadMs * (prng.range(0, 100) / 100))
@@ -182,7 +182,12 @@ export class TaskBook {
   }
 
   /** Sends a write for one task and records its outcome. */
-  async send(story: TaskStory, write: TaskWrite, method: string, request: object): Promise<Told> {
+  async send(
+    story: TaskStory,
+    write: TaskWrite,
+    method: string,
+    request: object,
+  ): Promise<WriteResult> {
     const told = await this.api.write(method, request)
     this.settle(story, write, told)
     const { requestId } = told
@@ -190,7 +195,7 @@ export class TaskBook {
     return told
   }
 
-  settle(story: TaskStory, write: TaskWrite, told: Told): void {
+  settle(story: TaskStory, write: TaskWrite, told: WriteResult): void {
     const { api } = this
     const { history, readings } = api.sim
     write.answeredMs = api.nowMs

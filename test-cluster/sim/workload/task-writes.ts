@@ -65,7 +65,7 @@ export class TaskWrites {
     const story = book.pick(({ stateSeen }) => !isEnd(stateSeen))
     if (story === undefined) return
     const body = book.newBody(story)
-    const dueMs = book.someTime()
+    const dueMs = book.drawDueTime()
     const seen = story.versionSeen
     const version = how.byEtag ? Math.max(1, seen - api.prng.pick([0, 0, 1])) : 0
     const write = book.begin(story, 'update', { body, dueMs })
@@ -90,7 +90,7 @@ export class TaskWrites {
     const { book } = this
     const story = book.pick(({ stateSeen }) => !isEnd(stateSeen))
     if (story === undefined) return
-    const dueMs = book.someTime()
+    const dueMs = book.drawDueTime()
     const { body } = definitionNow(story)
     const write = book.begin(story, 'reschedule', { body, dueMs })
     const request = { taskId: story.taskId, scheduleTime: timestamp(dueMs) }
@@ -118,7 +118,7 @@ export class TaskWrites {
   async batchCancel(): Promise<void> {
     const { book } = this
     const { api } = book
-    const open = book.open()
+    const open = book.listChangeable()
     if (open.length === 0) return
     const some = Array.from({ length: api.prng.range(1, cancelsMax) }, () => api.prng.pick(open))
     const stories = [...new Set(some)]
@@ -186,7 +186,7 @@ export class TaskWrites {
     const { book } = this
     const { api } = book
     const { history, violated } = api.sim
-    const found = this.answered()
+    const found = this.pickRepeatableCall()
     if (found === undefined) return
     const [story, { method, request, requestId, write }] = found
     const told = await api.write(method, request, { requestId })
@@ -218,7 +218,7 @@ export class TaskWrites {
     const { book } = this
     const { api } = book
     const { history, violated } = api.sim
-    const found = this.answered(({ method }) => method === 'TaskService/CreateTask')
+    const found = this.pickRepeatableCall(({ method }) => method === 'TaskService/CreateTask')
     if (found === undefined) return
     const [story, { method, request, requestId }] = found
     const { task } = request as { readonly task: object }
@@ -228,10 +228,10 @@ export class TaskWrites {
     if (told.outcome === 'refused' && told.code === 'GAVE_UP') return
     history.wasDone('reuse')
     if (told.outcome === 'refused' && told.code === 'REQUEST_REUSED') return
-    violated(`${story.key}: a request id was used twice, and the answer is ${described(told)}`)
+    violated(`${story.key}: a request id was used twice, and the answer is ${describeResult(told)}`)
   }
 
-  private answered(
+  private pickRepeatableCall(
     fits: (call: LastCall) => boolean = () => true,
   ): readonly [TaskStory, LastCall] | undefined {
     const { book } = this
@@ -242,6 +242,6 @@ export class TaskWrites {
   }
 }
 
-function described(told: { readonly outcome: string; readonly code?: string }): string {
+function describeResult(told: { readonly outcome: string; readonly code?: string }): string {
   return told.code ?? told.outcome
 }

@@ -49,7 +49,7 @@ export function timestamp(trueMs: number): WireTimestamp {
 }
 
 /** Converts a protobuf timestamp, if there is one, to simulation time. */
-export function msOf(value: WireTimestamp | null | undefined): number | undefined {
+export function toSimulationMs(value: WireTimestamp | null | undefined): number | undefined {
   if (value === undefined || value === null) return undefined
   return Number(value.seconds ?? 0) * 1_000 + Math.round((value.nanos ?? 0) / 1_000_000) - epochMs
 }

@@ -5,7 +5,7 @@ import type { NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { TaskRecord } from '#machine'
 import { endStates } from '../checkers/endings.ts'
-import { type LeaseChecker, resultOf, type WorkLease } from '../checkers/leases.ts'
+import { type LeaseChecker, buildResult, type WorkLease } from '../checkers/leases.ts'
 import {
   checkWorkerSuccess,
   type ExecutorFaults,
@@ -65,7 +65,7 @@ export class Workers {
     if (this.count === 0) return
     this.hasTime = () => !isOver()
     const workers = Array.from({ length: this.count }, (_, i) =>
-      this.live(`worker-${i + 1}`, isAllDone),
+      this.runWorker(`worker-${i + 1}`, isAllDone),
     )
     await Promise.all([this.create(), ...workers])
   }
@@ -118,10 +118,10 @@ export class Workers {
     }
   }
 
-  private async live(worker: string, isAllDone: () => boolean): Promise<void> {
+  private async runWorker(worker: string, isAllDone: () => boolean): Promise<void> {
     const { api } = this
     while (!isAllDone()) {
-      const leases = await this.ask(worker)
+      const leases = await this.poll(worker)
       if (leases.length > 1) api.sim.history.saw('work in a batch')
       if (worker === 'worker-1') await this.workTogether(leases)
       else for (const lease of leases) await this.work(lease)
@@ -130,7 +130,7 @@ export class Workers {
   }
 
   /** Polls for tasks. A retry of an unanswered poll gets the same assignments (WORKER-6). */
-  private async ask(worker: string): Promise<WorkLease[]> {
+  private async poll(worker: string): Promise<WorkLease[]> {
     const { api } = this
     this.serial += 1
     const request = {
@@ -146,7 +146,7 @@ export class Workers {
       try {
         const answer = await api.call('WorkerService/LeaseTasks', request)
         const { assignments } = answer as { assignments: readonly Assigned[] }
-        return assignments.map((assigned) => this.given(worker, assigned, sentMs))
+        return assignments.map((assigned) => this.recordLease(worker, assigned, sentMs))
       } catch {
         await api.sim.pause(api.prng.range(20, 400))
       }
@@ -154,7 +154,7 @@ export class Workers {
     return []
   }
 
-  private given(worker: string, { task, attempt }: Assigned, sentMs: number): WorkLease {
+  private recordLease(worker: string, { task, attempt }: Assigned, sentMs: number): WorkLease {
     const { api, sim } = this
     const key = `default/${task.taskId}`
     const lease: WorkLease = {
@@ -169,7 +169,7 @@ export class Workers {
     api.sim.history.saw('work given')
     if (attempt.attemptNumber > 1) api.sim.history.saw('work given again')
     api.sim.trace.say(worker, `gets ${key} under token ${lease.token}`)
-    sim.leases.given(lease, (this.dueMs.get(key) ?? 0) - sim.aheadMsMax())
+    sim.leases.recordAssignment(lease, (this.dueMs.get(key) ?? 0) - sim.aheadMsMax())
     return lease
   }
 
@@ -186,7 +186,7 @@ export class Workers {
   }
 
   private async complete(lease: WorkLease, node?: NodeId): Promise<void> {
-    const data = Buffer.from(resultOf(lease.key, lease.token))
+    const data = Buffer.from(buildResult(lease.key, lease.token))
     // The third worker stands for the released clients, whose late results are refused.
     const acceptLate = lease.worker !== 'worker-3'
     const tries = await this.report(
@@ -229,7 +229,7 @@ export class Workers {
     while (api.nowMs < endsMs && api.nowMs < lease.trustedMs) {
       const sentMs = api.nowMs
       try {
-        const request = { report: reportOf(lease) }
+        const request = { report: buildReport(lease) }
         const answer = await api.call('WorkerService/HeartbeatTask', request)
         const { leaseTtl } = answer as { leaseTtl: WireTimestamp | null }
         const grantedMs = Number(leaseTtl?.seconds ?? 0) * 1_000 + (leaseTtl?.nanos ?? 0) / 1e6
@@ -268,7 +268,7 @@ export class Workers {
   ): Promise<ReportTry[] | undefined> {
     const { api, sim } = this
     const { history } = api.sim
-    const request = { report: reportOf(lease), ...outcome }
+    const request = { report: buildReport(lease), ...outcome }
     const tries: ReportTry[] = []
     while (tries.length < 40) {
       const sentMs = api.nowMs
@@ -278,7 +278,7 @@ export class Workers {
       tries.push(made)
       try {
         await api.callAt(target, `WorkerService/${method}`, request)
-        if (method === 'CompleteTask') sim.leases.took(lease, sentMs)
+        if (method === 'CompleteTask') sim.leases.recordAcceptedResult(lease, sentMs)
         history.saw(`work ${method}`)
         return tries
       } catch (error) {
@@ -287,7 +287,7 @@ export class Workers {
           // Nodes also retry forwarded calls, and the shard remembers only the latest snooze or
           // release (shard/work-results.ts). So even a first report may be refused once the task
           // was reassigned.
-          const mayBeForgotten = method !== 'CompleteTask' && sim.leases.wasGivenOn(lease)
+          const mayBeForgotten = method !== 'CompleteTask' && sim.leases.wasReassigned(lease)
           sim.leases.lost(lease, api.nowMs, isFirst && !mayBeForgotten)
           return tries
         }
@@ -299,7 +299,7 @@ export class Workers {
   }
 }
 
-const reportOf = ({ key, token }: WorkLease): object => ({
+const buildReport = ({ key, token }: WorkLease): object => ({
   taskId: key.slice('default/'.length),
   leaseToken: String(token),
 })
