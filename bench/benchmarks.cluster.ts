@@ -1,5 +1,5 @@
-// If this breaks, a benchmark no longer runs, and the manual's figures cannot be measured again.
-// Each runs once at a tiny size; its figures are not judged.
+// Runs each benchmark once at a tiny size, without checking its figures. A failure means that the
+// manual's figures can no longer be reproduced.
 // Run: slow, 8 parts
 // Covers: bench/
 

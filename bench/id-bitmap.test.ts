@@ -6,7 +6,7 @@ import test from 'node:test'
 import { computePercentiles, computeSpread } from './distribution.ts'
 import { IdBitmap } from './id-bitmap.ts'
 
-// If it broke, a lost task could hide behind one that came twice or that nobody registered.
+// If this broke, a lost task could hide behind one that came twice or that nobody registered.
 test('lost, repeated and foreign ids are told apart', () => {
   const bitmap = new IdBitmap('t-', 70)
   for (let n = 0; n < 70; n += 1) if (n !== 0 && n !== 31 && n !== 69) bitmap.mark(`t-${n}`)
@@ -20,7 +20,7 @@ test('lost, repeated and foreign ids are told apart', () => {
   })
 })
 
-// If it broke, a schedule that ran twice in one minute and not in the next would count as right.
+// If this broke, a schedule that ran twice in one minute and not in the next would count as right.
 test('each run of a schedule is expected', () => {
   const runs = new IdBitmap('s-', 2, ['@1', '@2'])
   for (const id of ['s-0@1', 's-1@1', 's-0@1', 's-1@2', 's-0@3', 's-0']) runs.mark(id)
@@ -29,7 +29,7 @@ test('each run of a schedule is expected', () => {
   assert.deepEqual(firstLost, ['s-0@2'])
 })
 
-// If it broke, the bit of id 31 or 63 would be taken for another one (signed shifts).
+// If this broke, the bit of id 31 or 63 would be taken for another one (signed shifts).
 test('each of a few hundred ids is lost alone', () => {
   for (let lost = 0; lost < 200; lost += 1) {
     const bitmap = new IdBitmap('', 200)
@@ -39,7 +39,7 @@ test('each of a few hundred ids is lost alone', () => {
   }
 })
 
-// If it broke, every published percentile would be wrong.
+// If this broke, every published percentile would be wrong.
 test('percentiles are of the nearest rank', () => {
   const values = Array.from({ length: 1_000 }, (_, i) => 1_000 - i)
   assert.deepEqual(computePercentiles(values), { p50: 500, p99: 990, p999: 999, max: 1_000 })

@@ -1,5 +1,5 @@
-// If this breaks, the manual names a schedctl command or option that does not exist. It covers what
-// the runner of examples cannot: commands in sentences, in tables and in blocks that are not run.
+// Checks that every schedctl command and option in the manual exists. This covers the commands that
+// are not run as examples: those in sentences, tables and skipped blocks.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

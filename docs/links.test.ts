@@ -1,5 +1,5 @@
-// If this breaks, a link, a comment or an error message sends its reader to a page or a heading
-// that does not exist, or the index has lost a page.
+// Tests all references to the manual. A failure means that a link, a comment or an error message
+// sends its reader to a page or a heading that does not exist, or the index has lost a page.
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'

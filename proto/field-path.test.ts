@@ -1,4 +1,5 @@
-// If this breaks, an update of one field changes another, or keeps what it should replace.
+// Tests the paths of update masks. A failure means that an update of one field changes another, or
+// keeps what it should replace.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

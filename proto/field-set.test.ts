@@ -1,4 +1,5 @@
-// If this fails, a field that a caller has set may be taken for unset, and not be stored.
+// Tests which fields of a message count as set. A failure means that a field that a caller has set
+// may be taken for unset, and not be stored.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a fresh clone does not start, or runs with the schema of another commit.
+// Tests the automatic generation of code from the schema. A failure means that a fresh clone does
+// not start, or runs with the schema of another commit.
 // Run: core
 
 import assert from 'node:assert/strict'

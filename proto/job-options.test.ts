@@ -1,4 +1,5 @@
-// If this breaks, a new field of a task or a schedule does not become an option of jobs.
+// Tests how job options are derived from the schema. A failure means that a new field of a task or
+// a schedule does not become an option of jobs.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

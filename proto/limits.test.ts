@@ -1,5 +1,5 @@
-// If this breaks, two limits contradict each other, or the comments of the API say other numbers
-// than the server checks.
+// Checks that the API's limits are consistent with each other, and with the numbers in the .proto
+// files' comments.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

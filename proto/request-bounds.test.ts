@@ -1,4 +1,5 @@
-// If this breaks: one small request can use up the memory of a node, or a full batch is refused.
+// Tests the limits on lists and maps that are checked before a request is decoded. A failure means
+// that one small request can use up the memory of a node, or a full batch is refused.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -131,9 +131,9 @@ describe('every call', () => {
       request.fields['requestId'] !== undefined ||
       fieldAt(request, 'options.request_id') !== undefined
     assert.deepEqual(offenders(writes, hasRequestId), [
-      // It compares before it writes, so a repetition changes nothing.
+      // This method compares before it writes, so a retry changes nothing.
       '/sched.v1.ConfigService/DeclareApplication',
-      // They reach out to another server and change nothing here.
+      // These methods contact another server and change no state.
       '/sched.v1.ConnectionService/TestConnection',
       '/sched.v1.NotificationService/TestNotificationChannel',
     ])

@@ -1,4 +1,5 @@
-// If this breaks, callers see a code without the fields, limits and delays that say what to do.
+// Tests the encoding of error details. A failure means that callers see a code without the fields,
+// limits and delays that say what to do.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks, the package that npm builds from a git URL lacks a module that a library has, or
-// the packages of one release name different versions.
+// Tests the exports and versions in the package.json files. A failure means that the package that
+// npm builds from a git URL lacks a module that a library has, or the packages of one release name
+// different versions.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// If this breaks, the arm64 packages get another Node than the x64 ones, or binaries for x64.
+// Tests the native dependencies of each architecture. A failure means that the arm64 packages get
+// another Node than the x64 ones, or binaries for x64.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

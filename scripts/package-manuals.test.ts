@@ -1,4 +1,4 @@
-// If this breaks, `man schedctl` leaves out lines, or shows others than `--help`.
+// Checks that `man schedctl` has the same content as `--help`.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks, the first command of a newcomer (or CI) fails without saying why, installs again
-// and again, or runs the tests on packages that are not the locked ones.
+// Tests the script that installs the dependencies. A failure means that the first command of a
+// newcomer (or CI) fails without saying why, installs again and again, or runs the tests on
+// packages that are not the locked ones.
 // Run: core
 
 import assert from 'node:assert/strict'

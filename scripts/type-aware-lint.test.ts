@@ -1,4 +1,5 @@
-// If this breaks, some code drops a promise or misses a case of a switch; `npm run check` shows it.
+// Tests the code against the lint rules that need types. A failure means that some code drops a
+// promise or misses a case of a switch; `npm run check` shows it.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,6 @@
-// If this breaks: splitting or delaying a batch changes what happens to its tasks. Ordered tasks
-// overtake each other, or a caller drops good tasks because they were called invalid.
+// Tests when the client sends its batches. A failure means that splitting or delaying a batch
+// changes what happens to its tasks. Ordered tasks overtake each other, or a caller drops good
+// tasks because they were called invalid.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,5 @@
-// If a test in here breaks, clients hammer a cluster that is down, wait beyond their deadline, or
-// repeat what must not be repeated.
+// Tests the client's retry policy. A failure means that clients hammer a cluster that is down, wait
+// beyond their deadline, or repeat what must not be repeated.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -148,7 +148,7 @@ describe('repetition', () => {
   })
 
   test('a request id of the caller is used as it is', async () => {
-    // It is how a process that has crashed repeats its call safely.
+    // A stored request id lets a process repeat its call safely after a crash.
     await client.createTask({ taskId: 'a', webhook: hook }, { requestId: 'mine' })
     assert.deepEqual(requestIds('CreateTask'), ['mine'])
   })
@@ -332,7 +332,7 @@ describe('closing', () => {
 
 describe('options', () => {
   test('a deadline without end is refused, and nothing is sent', async () => {
-    // A timer that overflows fires at once: "wait for ever" would mean "do not wait".
+    // A timer that overflows fires at once: "wait forever" would mean "do not wait".
     for (const deadlineMs of [Number.POSITIVE_INFINITY, Number.NaN, -1, 2 ** 31]) {
       for (const autoBatch of [true, false]) {
         const other = new SchedulerClient({ endpoints: cluster.endpoints, autoBatch })

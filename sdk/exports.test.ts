@@ -1,4 +1,5 @@
-// If this breaks, a program written for a released SDK no longer compiles or loads.
+// Tests the SDK's list of exports. A failure means that a program written for a released SDK no
+// longer compiles or loads.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// If this breaks, a receiver gets another payload than the application put into the outbox.
+// Checks that a payload passes through an outbox row unchanged.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

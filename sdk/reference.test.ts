@@ -1,4 +1,5 @@
-// If this breaks, the SDK's reference page names a call or a default that the code does not have.
+// Tests the SDK's documentation against the code. A failure means that the SDK's reference page
+// names a call or a default that the code does not have.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
-// If this breaks, a schedule is returned with a value that its type does not allow.
+// Tests how the SDK decodes schedules. A failure means that a schedule is returned with a value
+// that its type does not allow.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

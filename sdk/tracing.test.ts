@@ -149,7 +149,7 @@ test('CLIENT-17: the SDK works where the API package is missing', () => {
     const enqueue = () => enqueueTasks({ query() {} }, [{ webhook: '${webhook}' }])
     await enqueue()
     console.log(asked)
-    // Another package has set up a copy that the SDK can not reach.
+    // Another package has set up a copy that the SDK cannot reach.
     globalThis[Symbol.for('opentelemetry.js.api.1')] = {}
     await enqueue()
     await enqueue()

@@ -1,4 +1,5 @@
-// If this breaks, a task of a batch gets another's outcome, or runs although it was stopped.
+// Tests handlers that process tasks in batches. A failure means that a task of a batch gets
+// another's outcome, or runs although it was stopped.
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
@@ -38,7 +39,7 @@ test('a task that is cancelled leaves the batch, and a stop runs what is collect
   const reason = 'REVOCATION_REASON_CANCELLED'
   stream.send({ revocation: { taskId: 'gone', leaseToken: '7', reason } })
   for (const id of ['a', 'b', 'c', 'last']) stream.assign(id)
-  // Its failure shows that the worker has read all assignments before it.
+  // This task has no handler. Its failure shows that the worker has read all earlier assignments.
   stream.assign('mark', { target: { worker: { handler: 'none' } } })
   await outcomes('mark')
   const all = ['the task was cancelled', 'of 3', 'not b', 'of 3']

@@ -1,4 +1,5 @@
-// If this breaks, a handler's log is lost with a stream, grows without bound, or floods the node.
+// Tests how a worker sends its handlers' log lines. A failure means that a handler's log is lost
+// with a stream, grows without bound, or floods the node.
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a node opens a directory that is not its own, or refuses its own.
+// Tests the identity and the lock of a data directory. A failure means that a node opens a
+// directory that is not its own, or refuses its own.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -136,7 +137,7 @@ test('what processes left that found no room goes, what others write stays', (t)
 })
 
 test('a fresh state that nobody will finish goes before room is looked for', (t) => {
-  // If this breaks, a node waits for ever for room that its own leftovers take.
+  // If this breaks, a node waits forever for room that its own leftovers take.
   const path = temporaryDirectory(t)
   openDataDirectory(requestFor(path)).release()
   const unfinished = join(path, 'state.salvaging')

@@ -1,4 +1,4 @@
-// If this breaks, keys sort in another order than scans rely on.
+// Tests the encoding of the state store's keys. Scans rely on their sort order.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -167,7 +167,7 @@ test('a key is read back to what it was built from (STORAGE-4)', () => {
 })
 
 test('what is no key is refused, and what is read is exactly one key (STORAGE-4)', () => {
-  // If this breaks, two byte strings stand for one task.
+  // If this breaks, two different byte strings decode to the same key.
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 24 }), fc.nat(), (bytes, at) => {
       const known = bytes.length > 2 ? [0x64, 0x6c, 0x6d, 0x73, 0x74, 0x69, 0x6e] : []

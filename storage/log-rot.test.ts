@@ -353,8 +353,8 @@ describe('the log and its files', () => {
     }
   })
 
-  // Otherwise, a wrong checkpoint would go unnoticed until the older segments are deleted, and then
-  // lose a vote or term.
+  // If this broke, a wrong checkpoint would go unnoticed until the older segments are deleted, and
+  // then lose a vote or term.
   it('loses the group whose checkpoint contradicts the segments before', async () => {
     const image = (await whole()).disk.image()
     const path = segmentsIn(image).at(-1) as string
@@ -423,7 +423,7 @@ describe('the log and its files', () => {
   }
 
   // If this breaks, a crash while a segment was being made keeps the node from starting, or leaves
-  // the file for ever.
+  // the file forever.
   it('removes a segment that never got its name', async () => {
     const run = await whole()
     const leftover = `${join(directory, segmentName(99))}.new`

@@ -1,4 +1,4 @@
-// If this fails, the store of a test cluster reads other rows than LevelDB would.
+// Checks that the in-memory store of test clusters returns the same rows as LevelDB.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'

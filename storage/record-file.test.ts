@@ -1,4 +1,5 @@
-// If this breaks, a torn or damaged file yields records that were never written, or skips some.
+// Tests reading a file of records. A failure means that a torn or damaged file yields records that
+// were never written, or skips some.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

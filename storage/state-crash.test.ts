@@ -1,4 +1,5 @@
-// If this breaks, a crash loses an acknowledged write, or leaves half a batch.
+// Tests the state store in a process that is killed while it writes. A failure means that a crash
+// loses an acknowledged write, or leaves half a batch.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

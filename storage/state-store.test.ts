@@ -38,7 +38,7 @@ import {
 } from './testing/state-fixture.ts'
 
 test('batches against a sorted map, reopened in between', async (t) => {
-  // If this breaks, the store returns something else than what was written last.
+  // Every read must return the value that was written last.
   const key = fc.integer({ min: 0, max: 30 }).map((n) => taskKey(group1, `k${n}`))
   const operation = fc.record({ key, value: fc.option(fc.uint8Array({ maxLength: 40 })) })
   const batches = fc.array(fc.array(operation, { maxLength: 8 }), { maxLength: 8 })

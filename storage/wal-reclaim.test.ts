@@ -107,7 +107,7 @@ describe('reclaiming segments', () => {
   })
 
   // If this breaks, one group that is never released (a stuck state store, an idle shard) holds all
-  // segments for ever.
+  // segments forever.
   it('moves the entries of a stuck group out of the way', async () => {
     const disk = new SimulatedDisk()
     const store = await open(disk)

@@ -1,5 +1,6 @@
-// If this fails, a test cluster delivers at another time than a real one would, or in another
-// order, or `advance` returns before the work is recorded (TESTKIT-1).
+// Tests the test cluster's virtual clock. A failure means that a test cluster delivers at another
+// time than a real one would, or in another order, or `advance` returns before the work is recorded
+// (TESTKIT-1).
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,5 @@
-// If this breaks, a receiver that did its work is blamed for the failure of its children.
+// Tests how a failed parent task is reported. A failure means that a receiver that did its work is
+// blamed for the failure of its children.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks, a call of the API or of the client breaks a rule of groups that the state machine
-// cannot keep alone, such as the order of a bulk call (GROUP-10).
+// Tests operations on task groups. A failure means that a call of the API or of the client breaks a
+// rule of groups that the state machine cannot keep alone, such as the order of a bulk call
+// (GROUP-10).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

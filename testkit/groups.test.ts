@@ -1,5 +1,6 @@
-// If this fails, a parent runs before its children are over, waits for ever or without a reason, or
-// a cancel, a redrive or the retention tears a family apart.
+// Tests groups, in which a parent task waits for its children. A failure means that a parent runs
+// before its children are over, waits forever or without a reason, or a cancel, a redrive or the
+// retention tears a family apart.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,5 @@
-// If this fails, a task with a natural id is lost, run twice, or overwritten by a late retry.
+// Tests creating a task whose id is already taken. A failure means that a task with a natural id is
+// lost, run twice, or overwritten by a late retry.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -40,7 +41,7 @@ test('an ended task makes room, a running one does not, and retries count anew',
   const { assignments } = await client.call('LeaseTasks', { workerId: 'w', queues: ['default'] })
   assert.equal(assignments.length, 1)
   await assert.rejects(client.createTask({ ...replace, worker }), { code: 'TASK_IN_FLIGHT' })
-  // Its handler runs on after a cancel, and what it did is unknown.
+  // The handler keeps running after a cancel, so its outcome is unknown.
   await client.cancelTask('a')
   await assert.rejects(client.createTask({ ...replace, worker }), { code: 'TASK_IN_FLIGHT' })
   const report = { taskId: 'a', leaseToken: assignments[0]?.attempt?.leaseToken ?? '' }

@@ -1,5 +1,6 @@
-// If this fails, a group of jobs loses a member, runs one twice or ends too soon, or a digest does
-// so with an event. The conformance suite has the common cases.
+// Tests groups and digests of jobs. A failure means that a group of jobs loses a member, runs one
+// twice or ends too soon, or a digest does so with an event. The conformance suite has the common
+// cases.
 // Run: slow
 // Covers: sdk/jobs/ sdk/group-client.ts
 

@@ -1,4 +1,5 @@
-// If this fails, tests in other languages cannot start `schedd-testing`, move its clock or stop it.
+// Tests the test kit's standalone program. A failure means that tests in other languages cannot
+// start `schedd-testing`, move its clock or stop it.
 
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'

@@ -1,4 +1,5 @@
-// If this breaks, the SDK cannot read what the server has, or does not say what went wrong.
+// Tests reading progress, errors and templates through the SDK. A failure means that the SDK cannot
+// read what the server has, or does not say what went wrong.
 // Run: slow
 // Covers: sdk/generated/ sdk/problem-client sdk/errors sdk/worker-attempt sdk/task-batch
 

@@ -1,4 +1,5 @@
-// If this breaks, a schedule keeps more runs than its limit says.
+// Tests the retention of a schedule's runs. A failure means that a schedule keeps more runs than
+// its limit says.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

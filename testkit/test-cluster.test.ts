@@ -1,5 +1,6 @@
-// If this fails, a test cluster sends a webhook to the wrong place or unverifiably, takes bad input
-// without saying so, or does not go away when it is closed.
+// Tests the in-memory cluster that users run in their tests. A failure means that a test cluster
+// sends a webhook to the wrong place or unverifiably, takes bad input without saying so, or does
+// not go away when it is closed.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,4 +1,5 @@
-// If this breaks, a chart draws a gap as zero, labels its axes oddly, or hides the night's work.
+// Tests the dashboard's charts. A failure means that a chart draws a gap as zero, labels its axes
+// oddly, or hides the night's work.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a downloaded list runs a user's text as a formula, or rounds an id.
+// Tests the dashboard's CSV export. A failure means that a downloaded list runs a user's text as a
+// formula, or rounds an id.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

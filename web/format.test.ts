@@ -1,4 +1,5 @@
-// If this breaks: the dashboard shows a wrong time, or sends another one than was written.
+// Tests the dashboard's formatting of times and payloads. A failure means that the dashboard shows
+// a wrong time, or sends another one than was written.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

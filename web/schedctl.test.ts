@@ -1,5 +1,6 @@
-// If this breaks: a command copied from the dashboard does something else than it says, or runs
-// what somebody wrote into an id or a payload.
+// Tests the shell quoting of the schedctl commands that the dashboard shows. A failure means that a
+// command copied from the dashboard does something other than it says, or runs what somebody wrote
+// into an id or a payload.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

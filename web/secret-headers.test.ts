@@ -1,4 +1,5 @@
-// If this breaks: a shared screen shows a token in a command or in JSON.
+// Tests how the dashboard masks secret headers. A failure means that a shared screen shows a token
+// in a command or in JSON.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

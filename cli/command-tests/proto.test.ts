@@ -1,5 +1,5 @@
-// If this breaks, `schedctl proto export` changes the API on the wire, or destroys a user's file.
-// test-cluster/languages compiles what it writes.
+// Tests exporting the .proto files. A failure means that `schedctl proto export` changes the API on
+// the wire, or destroys a user's file. test-cluster/languages compiles what it writes.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

@@ -1,4 +1,5 @@
-// If this breaks, one Ctrl-C under `npm run` kills the work that a graceful stop would finish.
+// Tests how repeated stop signals are merged. A failure means that one Ctrl-C under `npm run` kills
+// the work that a graceful stop would finish.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

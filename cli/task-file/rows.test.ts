@@ -1,5 +1,5 @@
-// If this breaks, a file of tasks that was saved in an ordinary way is misread, or a refusal names
-// the wrong line.
+// Tests reading the rows of a file of tasks. A failure means that a file of tasks that was saved in
+// an ordinary way is misread, or a refusal names the wrong line.
 
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'

@@ -1,4 +1,5 @@
-// If this breaks, whoever looks at a dead letter does not see where its handler failed.
+// Tests how schedctl prints a dead letter. A failure means that whoever looks at a dead letter does
+// not see where its handler failed.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// If this fails, the Go client lacks a field of the API, or describes one as it no longer is.
+// Checks that the Go client's generated files match the API's current schema.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

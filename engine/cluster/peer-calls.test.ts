@@ -1,4 +1,5 @@
-// If this breaks, nodes of two builds no longer understand each other's calls during an upgrade.
+// Tests the wire format of calls between nodes. A failure means that nodes of two builds no longer
+// understand each other's calls during an upgrade.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a webhook can reach an address that the operator forbids.
+// Tests the guard that blocks private network addresses. A failure means that a webhook can reach
+// an address that the operator forbids.
 
 import assert from 'node:assert/strict'
 import { isIP } from 'node:net'
@@ -40,7 +41,7 @@ for (const address of publicOnes) {
   test(`public: ${address}`, () => assert.equal(guard.refuses(address), false))
 }
 
-// If it broke, a name or nonsense would be taken for an address that is allowed.
+// If this broke, a name or nonsense would be taken for an address that is allowed.
 test('what is no address is refused', () => {
   for (const text of [
     '',
@@ -56,7 +57,7 @@ test('what is no address is refused', () => {
   }
 })
 
-// If it broke, the forms that the URL parser knows would be a way around the table (EGRESS-3).
+// If this broke, the forms that the URL parser knows would be a way around the table (EGRESS-3).
 test('hosts as the URL parser writes them are refused', () => {
   const hosts =
     '2130706433 0x7f000001 0x7f.1 0177.0.0.1 017700000001 127.1 127.0.1 0 0x0 %31%32%37.0.0.1 ' +
@@ -70,7 +71,7 @@ test('hosts as the URL parser writes them are refused', () => {
   }
 })
 
-// If it broke, an operator could not reach receivers in their own network, or would open all of
+// If this broke, an operator could not reach receivers in their own network, or would open all of
 // them.
 test('allowed networks are exceptions, and no wider than written', () => {
   const open = createAddressGuard(['10.1.0.0/16', '127.0.0.1/32', 'fd00:1::/32', '64:ff9b::/96'])
@@ -88,7 +89,7 @@ test('allowed networks are exceptions, and no wider than written', () => {
   }
 })
 
-// If it broke, a typing error in the configuration would silently allow nothing, or everything.
+// If this broke, a typing error in the configuration would silently allow nothing, or everything.
 test('a network that is not CIDR is refused by name', () => {
   for (const network of [
     '10.0.0.0',

@@ -1,4 +1,5 @@
-// If this breaks, a failed delivery has the wrong reason, or is retried when it must not be.
+// Tests the classification of network errors. A failure means that a failed delivery has the wrong
+// reason, or is retried when it must not be.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -11,7 +12,7 @@ function coded(code: string, message: string): Error {
   return Object.assign(new Error(message), { code })
 }
 
-// If it broke, an operator would read an empty reason, or the wrong one of several addresses'.
+// If this broke, an operator would read an empty reason, or the wrong one of several addresses'.
 test('of several addresses the first one is the reason', () => {
   const error = new AggregateError([
     coded('ENETUNREACH', 'connect ENETUNREACH 2001:db8::1:443'),
@@ -24,7 +25,7 @@ test('of several addresses the first one is the reason', () => {
   })
 })
 
-// Otherwise, tasks would fail permanently because of a certificate that is about to be renewed.
+// If this broke, tasks would fail permanently because of a certificate that is about to be renewed.
 test('certificates fail for now, and are named', () => {
   for (const code of [
     'CERT_HAS_EXPIRED',
@@ -43,7 +44,8 @@ test('certificates fail for now, and are named', () => {
   }
 })
 
-// If it broke, tasks would be dead letters a minute before their network is allowed on every node.
+// If this broke, tasks would be dead letters a minute before their network is allowed on every
+// node.
 test('a refused address fails for now, a request that can not be made for good', () => {
   const refused = new AddressRefused('inner.example', ['10.0.0.1'])
   const { outcome, kind, error } = classifyNetworkError(refused, { place, wasSent: false })
@@ -53,10 +55,10 @@ test('a refused address fails for now, a request that can not be made for good',
   assert.equal(classifyNetworkError(unmade, { place, wasSent: false }).outcome, 'FAILED_PERMANENT')
 })
 
-// If it broke, a wait that was too long would be counted as an answer of the receiver.
+// If this broke, a wait that was too long would be counted as an answer of the receiver.
 test('time-outs of the system are time-outs once something was sent', () => {
   const error = coded('ETIMEDOUT', 'connect ETIMEDOUT 192.0.2.1:443')
-  // What was not sent has no unknown outcome.
+  // A request that was never sent has a known outcome.
   assert.equal(classifyNetworkError(error, { place, wasSent: false }).outcome, 'FAILED_RETRYABLE')
   const sent = classifyNetworkError(error, { place, wasSent: true })
   assert.equal(sent.outcome, 'TIMED_OUT')

@@ -1,4 +1,5 @@
-// If this breaks, tests that run side by side start their servers on each other's ports.
+// Tests the search for free ports. A failure means that tests that run side by side start their
+// servers on each other's ports.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,4 +1,5 @@
-// If this broke, a node would trace without being asked, or send its spans to the wrong place.
+// Tests the tracing settings. A failure means that a node would trace without being asked, or send
+// its spans to the wrong place.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

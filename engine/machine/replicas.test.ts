@@ -246,7 +246,7 @@ function checkGrants(world: World, entry: Entry): void {
 
 // ---- liveness
 
-// If this breaks: some task waits for ever once the cluster has healed.
+// If this breaks, some task waits forever once the cluster has healed.
 test('after the trouble every task comes to an end, on a restarted replica as well', () => {
   forEachSeed(seeds, (world) => {
     playRandomly(world, () => {})

@@ -1,5 +1,6 @@
-// If this breaks, a node that is alone waits for an election that nobody else can win; or a shard
-// with one replica sends tasks of a queue that was paused while its node was down.
+// Tests when a node starts an election without waiting for a timeout. A failure means that a node
+// that is alone waits for an election that nobody else can win; or a shard with one replica sends
+// tasks of a queue that was paused while its node was down.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a node whose disk hangs stops answering scrapes, and looks merely down.
+// Tests the disk metrics. A failure means that a node whose disk hangs stops answering scrapes, and
+// looks merely down.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,6 @@
-// If this breaks, the backfill takes the time that late tasks need, or a peak ends it for good.
-// The other jobs need whole nodes, and are tested in test-cluster/sim/peak.test.ts.
+// Tests the background job that backfills a replica's index. A failure means that the backfill
+// takes the time that late tasks need, or a peak ends it for good. The other jobs need whole nodes,
+// and are tested in test-cluster/sim/peak.test.ts.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

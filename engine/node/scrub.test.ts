@@ -69,7 +69,7 @@ test('a flipped bit in a table ends the node at the next scrub, and not before',
 })
 
 test('reported damage stops the node soon, but not before it is recorded', async () => {
-  // If this breaks, a node goes on serving what an operator was told is damaged.
+  // If this broke, a node would keep serving data that has been reported as damaged.
   const clock = new FrozenClock()
   let scrubs = 0
   const store = { scrub: async () => void (scrubs += 1) }

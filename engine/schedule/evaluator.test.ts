@@ -274,7 +274,7 @@ describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
   })
 
   test('a search that was given up does not end the schedule', () => {
-    // If this breaks, one request with an early time makes a schedule look completed for ever.
+    // If this breaks, one request with an early time makes a schedule look completed forever.
     const cron = [...Array(15).fill('0 0 * * *'), '0 7 * * *']
     const excludeCron = ['0 0 * * *', '0 0 7 * * ? 1970-2150']
     const spec = { ...nothing, cron, excludeCron }
@@ -285,7 +285,7 @@ describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
   })
 
   test('a search that gives up says so, and goes on from where it was', () => {
-    // If this breaks, a schedule whose next time lies behind many exclusions stops for ever.
+    // If this breaks, a schedule whose next time lies behind many exclusions stops forever.
     const cron = [...Array(15).fill('0 0 * * *'), '0 7 * * *']
     const excludeCron = ['0 0 * * *', '0 0 7 * * ? 1970-2150']
     const evaluator = compileSpec({ ...nothing, cron, excludeCron }, '')

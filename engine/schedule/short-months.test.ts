@@ -1,4 +1,5 @@
-// If this fails, a customer who pays on the 31st is not billed in February, or twice in a month.
+// Tests monthly schedules on days that some months lack. A failure means that a customer who pays
+// on the 31st is not billed in February, or twice in a month.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -117,8 +117,8 @@ function grantedTask(fireAtMs: number): TaskRecord {
   }
 }
 
-// Otherwise, a leader that stalled before its grant was confirmed would deliver a rescheduled task
-// early.
+// If this broke, a leader that stalled before its grant was confirmed would deliver a rescheduled
+// task early.
 test('a task that was moved since its grant is given back, unsent', () => {
   const { session, started, outcomes } = makeSession()
   session.start(grantedTask(dueMs + 1), dueMs)
@@ -130,7 +130,7 @@ test('a task that was moved since its grant is given back, unsent', () => {
   assert.deepEqual(outcomes(), [])
 })
 
-// If it broke, an executor would act on a lease that the shard may have given to another
+// If this broke, an executor would act on a lease that the shard may have given to another
 // (LEADER-3).
 test('trust ends before the session does: at the start, and before the first byte', () => {
   const { session, started, clock, outcomes, canSend } = makeSession()
@@ -153,8 +153,8 @@ test('trust ends before the session does: at the start, and before the first byt
   assert.equal(canSend(1), true)
 })
 
-// Otherwise, a cancelled task would run until its receiver answers, or its end would be reported
-// twice.
+// If this broke, a cancelled task would run until its receiver answers, or its end would be
+// reported twice.
 test('what was cancelled is cut off and has nothing to report', () => {
   const { session, started, cut, end, outcomes } = makeSession()
   session.start(grantedTask(dueMs), dueMs)
@@ -171,7 +171,7 @@ test('what was cancelled is cut off and has nothing to report', () => {
   assert.deepEqual(outcomes(), ['SUCCEEDED'], 'the next run is told of')
 })
 
-// If it broke, the result of a task that was sent would be dropped since another one of the same
+// If this broke, the result of a task that was sent would be dropped since another one of the same
 // grant was cancelled: it would be taken for one that was never sent, and sent again.
 test('a cancellation touches no other task of the same grant, whichever ends first', () => {
   const { session, end } = makeSession()
@@ -188,7 +188,7 @@ test('a cancellation touches no other task of the same grant, whichever ends fir
   )
 })
 
-// Otherwise, a schedule's next occurrence would have to wait for the running attempt's timeout.
+// If this broke, a schedule's next occurrence would have to wait for the running attempt's timeout.
 test('what is asked to end is cut off, and tells how it ended', () => {
   const { session, cut, end, outcomes } = makeSession()
   session.start(grantedTask(dueMs), dueMs)
@@ -216,7 +216,7 @@ test('trust counts from when a renewal was proposed, not from its answer', () =>
   assert.equal(canSend(0), false, 'but no longer than the renewal is good for')
 })
 
-// If it broke, a result whose entry was lost would be lost too, and the task sent again (S-17).
+// If this broke, a result whose entry was lost would be lost too, and the task sent again (S-17).
 test('results are resent, in their order, until they are recorded', () => {
   const { session, end } = makeSession()
   for (const number of [1, 2, 3]) session.start({ ...grantedTask(dueMs), number }, dueMs)
@@ -236,7 +236,7 @@ test('results are resent, in their order, until they are recorded', () => {
   assert.equal(session.hasWork, false)
 })
 
-// If it broke, the end of a run whose lease was lost would hide the one that runs now: its lease
+// If this broke, the end of a run whose lease was lost would hide the one that runs now: its lease
 // would be given back, and the task sent a second time while it runs (S-07).
 test('the end of a run whose lease was lost ends no other run', () => {
   const { session, end, outcomes } = makeSession()
@@ -251,7 +251,7 @@ test('the end of a run whose lease was lost ends no other run', () => {
   assert.deepEqual(outcomes(), ['SUCCEEDED'])
 })
 
-// If it broke, two executors would send the same attempt (S-06, S-07).
+// If this broke, two executors would send the same attempt (S-06, S-07).
 test('nothing is started under the lease of another session, or under none', () => {
   const { session, started, outcomes } = makeSession()
   const task = grantedTask(dueMs)
@@ -262,7 +262,7 @@ test('nothing is started under the lease of another session, or under none', () 
   assert.deepEqual(outcomes(), [])
 })
 
-// If it broke, an AT_MOST_ONCE task would be given up though nobody can have seen it, or be
+// If this broke, an AT_MOST_ONCE task would be given up though nobody can have seen it, or be
 // repeated though its receiver may have.
 test('an AT_MOST_ONCE task that was never sent is put off; any other failure ends it', () => {
   const { session, end } = makeSession()
@@ -290,8 +290,8 @@ test('an AT_MOST_ONCE task that was never sent is put off; any other failure end
   assert.equal(results[0]?.backoffMs, defaultRetryPolicy.minBackoffMs)
 })
 
-// Otherwise, a task could also be sent under an older lease that is still queued or that arrived
-// late.
+// If this broke, a task could also be sent under an older lease that is still queued or that
+// arrived late.
 test('the newest lease of a task is the only one that runs', () => {
   const { session, started, cut } = makeSession()
   const task = grantedTask(dueMs)

@@ -118,7 +118,7 @@ test('a new leader spares the sessions, also when its first entry is dropped (LE
   assert.ok(replica.machine.leasesOf(ownSession).some(({ key }) => key === 'default/a'))
 })
 
-// If it broke, a task whose grant never reached the log would never be sent (S-17).
+// If this broke, a task whose grant never reached the log would never be sent (S-17).
 test('a task whose grant was dropped is granted again, and its slots are free', async (t) => {
   const fixture = await startScheduler(t)
   const { clock, log, scheduler, started, proposed, taken } = fixture
@@ -142,7 +142,7 @@ test('a task whose grant was dropped is granted again, and its slots are free', 
   assert.equal(taken(), 0)
 })
 
-// If it broke, a task whose grant was confirmed too late would wait for the next sweep (S-17).
+// If this broke, a task whose grant was confirmed too late would wait for the next sweep (S-17).
 test('a grant that comes true after it was given up goes back, and is made again', async (t) => {
   const fixture = await startScheduler(t)
   const { clock, log, scheduler, started, proposed, taken, replica } = fixture
@@ -166,7 +166,7 @@ test('a grant that comes true after it was given up goes back, and is made again
   assert.ok((started[0]?.token ?? 0) > (lost?.token ?? 0))
 })
 
-// Otherwise, a task with an unused lease would wait until the lease's deadline.
+// If this broke, a task with an unused lease would wait until the lease's deadline.
 test('a sweep finds leases of ours that nothing runs under', async (t) => {
   const fixture = await startScheduler(t)
   const { clock, scheduler, started, replica } = fixture
@@ -184,7 +184,7 @@ test('a sweep finds leases of ours that nothing runs under', async (t) => {
   assert.deepEqual(replica.machine.leasesOf(ownSession), [])
 })
 
-// If it broke, a node that was just elected would hand out what its predecessor has handed out.
+// If this broke, a node that was just elected would hand out what its predecessor has handed out.
 test('a leader does nothing before an entry of its own term is applied (PITFALL-14)', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, replica, started, proposed } = fixture
@@ -201,7 +201,7 @@ test('a leader does nothing before an entry of its own term is applied (PITFALL-
   await until(() => started.length === 1)
 })
 
-// Otherwise, a leader change would resend attempts that are still running (S-07, S-11).
+// If this broke, a leader change would resend attempts that are still running (S-07, S-11).
 test('a new leader closes the sessions of processes that are gone, and no others', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, replica, clock } = fixture
@@ -226,7 +226,7 @@ test('a new leader closes the sessions of processes that are gone, and no others
   assert.equal(replica.machine.leasesOf(ownSession).length, 1)
 })
 
-// If it broke, what waited in a queue that was paused would never be sent (S-12).
+// If this broke, what waited in a queue that was paused would never be sent (S-12).
 test('what a pause holds back is handed out when it is over, in its order', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, started, taken } = fixture
@@ -247,7 +247,7 @@ test('what a pause holds back is handed out when it is over, in its order', asyn
   )
 })
 
-// If it broke, a tenant's ten tasks would be sent after the other's thousands.
+// If this broke, a tenant's ten tasks would be sent after the other's thousands.
 test('each fairness key gets its share, also where a limit holds the queue back', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, started, clock } = fixture
@@ -280,7 +280,7 @@ test('each fairness key gets its share, also where a limit holds the queue back'
   )
 })
 
-// Otherwise, newer tasks would overtake those that wait for their queue's rate limit.
+// If this broke, newer tasks would overtake those that wait for their queue's rate limit.
 test('a new task queues behind those that wait for a limit', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, started, clock } = fixture
@@ -358,7 +358,7 @@ test('a limit holds tasks back, and lets one start when another ends', async (t)
   assert.equal(started.length, 4, 'without a limit all that waits starts')
 })
 
-// If it broke, single tasks would be taken for a burst, and wait up to a tenth of a second.
+// If this broke, single tasks would be taken for a burst, and wait up to a tenth of a second.
 test('a step asks for no more slots than there are tasks', async (t) => {
   const fixture = await startScheduler(t)
   await createAndStart(fixture, 'default/a')

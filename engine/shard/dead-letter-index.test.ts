@@ -1,5 +1,6 @@
-// If this breaks: after a mass failure, dead letters are missing from their list or come in the
-// wrong order, or a node that is rolled back meets pages that it cannot read.
+// Tests the index of dead letters. A failure means that after a mass failure, dead letters are
+// missing from their list or come in the wrong order, or a node that is rolled back meets pages
+// that it cannot read.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, every statistic counts attempts under the wrong queue, host or outcome.
+// Tests the summary of a log entry's effects. A failure means that every statistic counts attempts
+// under the wrong queue, host or outcome.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks, a follower does its leader's work, keeps a timer for every task that ever ran,
-// or misses due tasks once it leads.
+// Tests how a follower treats due tasks. A failure means that a follower does its leader's work,
+// keeps a timer for every task that ever ran, or misses due tasks once it leads.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

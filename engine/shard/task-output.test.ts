@@ -61,7 +61,7 @@ test('headers reach the request that they are for, and callers that may edit the
   assert.match(event, /"note":"told"/)
 })
 
-// Otherwise, investigating a worker's failure would require that worker's own log.
+// If this broke, investigating a worker's failure would require that worker's own log.
 test('a failed attempt says where it happened, in the full view', () => {
   const violations = new Violations()
   const report = buildFailureReport(

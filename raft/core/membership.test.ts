@@ -1,4 +1,5 @@
-// If this breaks, a membership change can leave two quorums without a common member.
+// Tests the planning of membership changes. A failure means that a membership change can leave two
+// quorums without a common member.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -10,7 +10,7 @@ import type { PeerMessage } from './messages.ts'
 import { describeStatus } from './testing/describe.ts'
 
 // If this breaks, a half-dead switch can keep a group from ever having a leader (PITFALL-6: six
-// hours and a half at one provider in 2020), or make it change leaders for ever.
+// hours and a half at one provider in 2020), or make it change leaders forever.
 
 const roundsMax = 40 * defaultRaftConfig.electionTicks
 const stableRounds = 10 * defaultRaftConfig.electionTicks

@@ -1,4 +1,5 @@
-// If this breaks, an entry commits or an election is won without a majority.
+// Tests the quorum arithmetic. A failure means that an entry commits or an election is won without
+// a majority.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a read is confirmed by a heartbeat that left before it came, or never.
+// Checks that a linearizable read is confirmed by a heartbeat sent after it arrived, and never by
+// an earlier one.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a follower with a diverged log catches up slowly, or never.
+// Tests how a leader backtracks after a rejected append. A failure means that a follower with a
+// diverged log catches up slowly, or never.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -104,7 +104,7 @@ test("a leader's own disk counts like any other (HOST-1)", limits, async (t) => 
   leader.handle.propose(Buffer.from('held'), 1e12, () => {
     isSettled = true
   })
-  // The followers hear of it while the leader still writes.
+  // The followers receive the entry while the leader is still writing it.
   await until(() => trio.nodes.every(({ id, disk }) => id === leader.id || disk.lastIndex >= 3))
   for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
   assert.equal(isSettled, false, 'not applied before it is on the disk of the leader')

@@ -15,7 +15,7 @@ class HandLoop implements Clock {
   #nowMs = 0
   #timers: { readonly atMs: number; readonly act: () => void }[] = []
   #soon: (() => void)[] = []
-  /** What waits in the sockets. */
+  /** The pending socket events. */
   arrived: (() => void)[] = []
 
   monotonicMs(): number {

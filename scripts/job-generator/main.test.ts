@@ -1,4 +1,5 @@
-// If this breaks, jobs in TypeScript lack an option that jobs in the other languages have.
+// Tests that the generated job options are up to date. A failure means that jobs in TypeScript lack
+// an option that jobs in the other languages have.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
-// If this breaks: a reader copies an example from the reference, and schedctl refuses it.
+// Tests the examples in schedctl's reference. A failure means that a reader copies an example from
+// the reference, and schedctl refuses it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, an operator cannot look a setting up, or reads a default that is not in force.
+// Tests the reference page of settings. A failure means that an operator cannot look a setting up,
+// or reads a default that is not in force.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

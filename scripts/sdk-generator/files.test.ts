@@ -1,4 +1,5 @@
-// If this breaks, the SDK lacks a field of the API, or has one that the API lacks.
+// Tests the SDK's generated files. A failure means that the SDK lacks a field of the API, or has
+// one that the API lacks.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

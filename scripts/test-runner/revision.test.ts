@@ -1,4 +1,5 @@
-// If this breaks, CI does not run the slow tests of what changed, or cannot replay its choice.
+// Tests how the test runner finds the changed files. A failure means that CI does not run the slow
+// tests of what changed, or cannot replay its choice.
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'

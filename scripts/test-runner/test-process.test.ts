@@ -1,4 +1,5 @@
-// If this breaks, `npm test` could pass over a test that failed, hung, or never ran.
+// Tests how the test runner judges a test process. A failure means that `npm test` could pass over
+// a test that failed, hung, or never ran.
 // Run: core
 
 import assert from 'node:assert/strict'

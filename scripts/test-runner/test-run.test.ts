@@ -1,4 +1,5 @@
-// If this breaks, CI passes although a tool was missing, or a failure cannot be repeated.
+// Tests how the test runner reports missing tools and failures. A failure means that CI passes
+// although a tool was missing, or a failure cannot be repeated.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

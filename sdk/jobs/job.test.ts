@@ -1,5 +1,6 @@
-// If this breaks, a wrong name, payload or result compiles, or a mistaken option passes in silence.
-// The compiler checks `types`: each expected error has to occur.
+// Tests the types and declarations of jobs. A failure means that a wrong name, payload or result
+// compiles, or a mistaken option passes in silence. The compiler checks `types`: each expected
+// error has to occur.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

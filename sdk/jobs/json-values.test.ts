@@ -1,4 +1,5 @@
-// If this breaks, a value changes between producer and handler, or a schema library is misread.
+// Tests how job inputs and results pass through JSON. A failure means that a value changes between
+// producer and handler, or a schema library is misread.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

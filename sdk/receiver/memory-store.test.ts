@@ -12,7 +12,7 @@ test('it is a store', async (t) => {
   await testStore(ask, async ({ keepMs }) => memoryStore({ keepMs, leaseMs: suiteLeaseMs }))
 })
 
-// If it broke, a receiver would forget what it did instead of saying that it is full.
+// If this broke, a receiver would forget what it did instead of saying that it is full.
 test('a full store refuses what is new, and still knows the rest', async () => {
   const store = memoryStore({ keysMax: 2 })
   const once = (key: string) =>
@@ -26,7 +26,7 @@ test('a full store refuses what is new, and still knows the rest', async () => {
   assert.deepEqual(await once('a'), { type: 'REPEATED', answer: 'a' })
 })
 
-// Otherwise, a short outage of the store would cause finished work to be repeated.
+// If this broke, a short outage of the store would cause finished work to be repeated.
 test('done work whose mark can not be written is done, and marked when it can be', async () => {
   let failures = 2
   let remembered: string | undefined

@@ -52,7 +52,7 @@ function codeOf(client: Client, method: Called): Promise<number> {
   })
 }
 
-// If it broke, the API would promise what no node does.
+// If this broke, the API would promise what no node does.
 test('no method answers UNIMPLEMENTED', async (t) => {
   const { cluster } = await startFixture(t, { cluster: { nodes: 1, shards: 1 } })
   const [endpoint] = cluster.endpoints

@@ -1,4 +1,4 @@
-// If this breaks, an attempt of `worker exec` departs from docs/reference/attempts.md.
+// Checks that the attempts of `schedctl worker exec` end as docs/reference/attempts.md specifies.
 // Covers: cli/exec/ sdk/worker engine/machine/attempts
 
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// If this breaks, an attempt of a Go worker departs from docs/reference/attempts.md.
+// Checks that a Go worker's attempts end as docs/reference/attempts.md specifies.
 // Covers: clients/go/ engine/api/workers/ engine/machine/attempts
 
 import { test } from 'node:test'

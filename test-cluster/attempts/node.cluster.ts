@@ -1,4 +1,4 @@
-// If this breaks, an attempt of a Node worker departs from docs/reference/attempts.md.
+// Checks that a Node worker's attempts end as docs/reference/attempts.md specifies.
 // Covers: sdk/worker engine/api/workers/ engine/machine/attempts
 
 import { test } from 'node:test'

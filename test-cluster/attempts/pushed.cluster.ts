@@ -1,4 +1,4 @@
-// If this breaks, an attempt of a webhook or a broker departs from docs/reference/attempts.md.
+// Checks that webhook and broker attempts end as docs/reference/attempts.md specifies.
 // Covers: engine/delivery/ docs/reference/attempts.md engine/machine/attempts
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,5 @@
-// If this breaks, an attempt on the workers' API departs from docs/reference/attempts.md.
+// Checks that the attempts of workers without a client library end as docs/reference/attempts.md
+// specifies.
 // Covers: engine/api/workers/ engine/scheduler/worker- engine/machine/attempts
 
 import { test } from 'node:test'

@@ -111,7 +111,7 @@ async function judgeDeliveries(
   return { repeats, inDoubt }
 }
 
-// If it broke, a disaster would cost more than seconds, or run an at-most-once task twice.
+// If this broke, a disaster would cost more than seconds, or run an at-most-once task twice.
 test('all nodes and disks are lost under load', { timeout: 500_000 }, async (t) => {
   const started = await startArchiving(t, { shards: 4 })
   if (started === undefined) return
@@ -181,7 +181,7 @@ test('all nodes and disks are lost under load', { timeout: 500_000 }, async (t) 
   }
 })
 
-// If it broke, a wrong bulk delete could not be undone, or undoing it would undo too much.
+// If this broke, a wrong bulk delete could not be undone, or undoing it would undo too much.
 test('a restore to a time undoes a bulk delete', { timeout: 400_000 }, async (t) => {
   const rootKeyFile = join(temporaryDirectory(t), 'root.key')
   writeFileSync(rootKeyFile, rootKey)

@@ -67,8 +67,8 @@ async function oldNodeComesBack(
   }
 }
 
-// Otherwise, a restore would lose acknowledged tasks, repeat finished ones, or reuse fencing tokens
-// (PITFALL-30).
+// If this broke, a restore would lose acknowledged tasks, repeat finished ones, or reuse fencing
+// tokens (PITFALL-30).
 test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   const location = locationFor(t)
@@ -133,7 +133,7 @@ test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, 
   await oldNodeComesBack(cluster, restored, { client: reader, url: receiver.url })
 })
 
-// If it broke, an operator would find out that there is no backup when it is needed.
+// If this broke, an operator would find out that there is no backup when it is needed.
 test('a backup that can not be made says why', async (t) => {
   const { client } = await startFixture(t, { cluster: { shards: 1 } })
   await assert.rejects(client.call('CreateBackup', {}), /location: is required/)

@@ -25,7 +25,7 @@ function dataOf(cluster: ProcessCluster, node: number): string {
   return JSON.parse(readFileSync(cluster.process(node).configPath, 'utf8')).node.dataDirectory
 }
 
-// If it broke, a restored cluster could not open its secrets, would hide that it was restored, or
+// If this broke, a restored cluster could not open its secrets, would hide that it was restored, or
 // would resolve an incident that was never opened.
 test('a restore checks keys, is on record, and keeps incidents', {
   timeout: 300_000,
@@ -85,7 +85,7 @@ test('a restore checks keys, is on record, and keeps incidents', {
   assert.deepEqual([again.code, /nothing is restored/.test(again.text)], [0, true])
 })
 
-// If it broke, replicas with different contents would serve as one shard (BACKUP-18).
+// If this broke, replicas with different contents would serve as one shard (BACKUP-18).
 test('nodes that hold different points do not form a cluster', { timeout: 300_000 }, async (t) => {
   const location = temporaryDirectory(t)
   const { cluster, client } = await startWith(t, single, {})
@@ -122,8 +122,8 @@ test('nodes that hold different points do not form a cluster', { timeout: 300_00
   await restored.start()
 })
 
-// Otherwise, a mistake on one node would force restoring all nodes again, or answering "no" would
-// trigger a restore.
+// If this broke, a mistake on one node would force restoring all nodes again, or answering "no"
+// would trigger a restore.
 test('a node that started unrestored is restored alone', { timeout: 300_000 }, async (t) => {
   const location = temporaryDirectory(t)
   const { cluster, client } = await startWith(t, single, {})
@@ -152,7 +152,7 @@ test('a node that started unrestored is restored alone', { timeout: 300_000 }, a
   assert.equal((await clientFor(t, restored, { deadlineMs: 60_000 }).getTask('due')).taskId, 'due')
 })
 
-// If it broke, the only copy of a backup would lie on a disk of the cluster (BACKUP-19).
+// If this broke, the only copy of a backup would lie on a disk of the cluster (BACKUP-19).
 test('a backup fails if one node lacks the share', { timeout: 170_000 }, async (t) => {
   const location = temporaryDirectory(t)
   const script = 'mount -t tmpfs own "$0"'

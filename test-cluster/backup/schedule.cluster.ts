@@ -43,7 +43,7 @@ function grown(cluster: ProcessCluster, name: string, from: number, node = 1): P
   return eventually(`${name} exceeds ${from}`, ask, patiently)
 }
 
-// If it broke, the death of one node would end the backups, or each leader would make its own.
+// If this broke, the death of one node would end the backups, or each leader would make its own.
 test('one backup for a due time, whichever node is down', { timeout: 170_000 }, async (t) => {
   const location = temporaryDirectory(t)
   // The next due time is half a year away, whenever the test runs.
@@ -88,7 +88,8 @@ test('one backup for a due time, whichever node is down', { timeout: 170_000 }, 
   assert.ok(existsSync(join(location, manualId, 'manifest.json')))
 })
 
-// If it broke, an outage of S3 would go unnoticed, or what is in the bucket could not be restored.
+// If this broke, an outage of S3 would go unnoticed, or what is in the bucket could not be
+// restored.
 test('encrypted backups in S3 outlast an outage, and restore', { timeout: 175_000 }, async (t) => {
   const server = await serverFor(t, startMinio)
   if (server === undefined) return
@@ -155,7 +156,7 @@ test('encrypted backups in S3 outlast an outage, and restore', { timeout: 175_00
   assert.ok((await bucket.folders()).includes(id), "the old cluster's backups stay (BACKUP-13)")
 })
 
-// If it broke, whoever can write to the location could have the nodes encrypt to a key of theirs.
+// If this broke, whoever can write to the location could have the nodes encrypt to a key of theirs.
 test('the location has no say in the keys of a backup', { timeout: 170_000 }, async (t) => {
   const location = temporaryDirectory(t)
   const [key, other] = [await createEncryptionKey(t), await createEncryptionKey(t)]
@@ -173,7 +174,7 @@ test('the location has no say in the keys of a backup', { timeout: 170_000 }, as
   assert.match(verified.text, /restores whole/)
 })
 
-// If it broke, a backup would fill the disk that its node writes to, and so stop the node.
+// If this broke, a backup would fill the disk that its node writes to, and so stop the node.
 test('a full disk fails the backup, not the node (BACKUP-9)', { timeout: 170_000 }, async (t) => {
   const location = temporaryDirectory(t)
   // Mount a small disk in the node's own mount namespace, with slightly less free space than the
@@ -196,7 +197,7 @@ test('a full disk fails the backup, not the node (BACKUP-9)', { timeout: 170_000
   assert.ok(existsSync(join(mounted, oldest, 'manifest.json')), 'the failed ones are gone')
 })
 
-// If it broke, an upgrade would make the backups from before it worthless.
+// If this broke, an upgrade would make the backups from before it worthless.
 test('a backup of the released version verifies and restores', { timeout: 170_000 }, async (t) => {
   const released = await orSkip(t, unpackReleased(firstRelease))
   if (released === undefined) return
@@ -226,7 +227,7 @@ test('a backup of the released version verifies and restores', { timeout: 170_00
   assert.equal(await payloadOf(t, restored, taskId), 'old')
 })
 
-// If it broke, a schedule would rule out a rollback, or be silent about waiting for the upgrade.
+// If this broke, a schedule would rule out a rollback, or be silent about waiting for the upgrade.
 test('a schedule waits for the upgrade to be finalized', { timeout: 170_000 }, async (t) => {
   const released = await orSkip(t, unpackReleased(firstRelease))
   if (released === undefined) return

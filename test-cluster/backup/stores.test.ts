@@ -182,7 +182,7 @@ test('an abandoned encryption has stopped reading when it returns', async () => 
     try {
       for (;;) yield Buffer.alloc(100_000)
     } finally {
-      // As a snapshot's iterator does, it takes a while to close.
+      // Close slowly, as a snapshot's iterator does.
       for (let turns = 0; turns < 100; turns += 1) await nextTurn(systemClock)
       isReading = false
     }

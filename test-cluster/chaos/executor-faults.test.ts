@@ -1,4 +1,5 @@
-// If this breaks, the checkers excuse a repeated success that no fault explains.
+// Tests which faults justify repeating a successful attempt. A failure means that the checkers
+// excuse a repeated success that no fault explains.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

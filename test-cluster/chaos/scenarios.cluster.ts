@@ -1,4 +1,5 @@
-// If this breaks, real processes lose a task or fire one early under one kind of fault.
+// Runs real processes through a chaos scenario for each kind of fault. A failure means that a task
+// is lost or fires early.
 // Run: slow, 28 parts
 // Covers: raft/ storage/ engine/cluster/
 

@@ -1,4 +1,5 @@
-// If this breaks, real processes lose a task or fire one early under the commonest faults.
+// Runs real processes through the most common faults. A failure means that a task is lost or fires
+// early.
 // Run: core
 
 import { isShort, testScenario } from './scenario-test.ts'

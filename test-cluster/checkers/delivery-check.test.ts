@@ -1,4 +1,5 @@
-// If this breaks, cluster tests overlook a lost, early or doubled task.
+// Tests the checker that compares deliveries with the created tasks. A failure means that cluster
+// tests overlook a lost, early or doubled task.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -30,7 +31,7 @@ function arrival(taskId: string, changes: Partial<Arrival> = {}): Arrival {
 const tasks = (...ids: string[]): Map<string, { dueMs: number }> =>
   new Map(ids.map((id) => [id, { dueMs }]))
 
-// If it broke, the cluster tests would pass whatever the cluster did.
+// If this broke, the cluster tests would pass whatever the cluster did.
 test('each way to be wrong is found', () => {
   const cases: [string, Arrival[], RegExp][] = [
     ['early', [arrival('a', { wallMs: 999 })], /a arrived 1 ms early/],

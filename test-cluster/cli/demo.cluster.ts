@@ -39,7 +39,7 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
   })
   const ended = once(demo, 'exit')
   t.after(async () => {
-    // Its nodes and its broker end with it.
+    // Stopping the demo also stops its nodes and its broker.
     demo.kill('SIGTERM')
     await ended
     rmSync(directory, { recursive: true, force: true })

@@ -1,5 +1,5 @@
-// If this breaks: after SIGHUP a node claims a setting that it does not use, is silent about one
-// that needs a restart, or is ended by a typing error.
+// Tests reloading a node's configuration. A failure means that after SIGHUP a node claims a setting
+// that it does not use, is silent about one that needs a restart, or is ended by a typing error.
 // Covers: engine/node/reload.ts cli/commands/serve.ts deploy/schedd.service
 
 import assert from 'node:assert/strict'

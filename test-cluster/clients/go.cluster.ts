@@ -1,5 +1,5 @@
-// If this breaks, the Go client loses or repeats work when the cluster has a fault, or one of its
-// calls no longer fits the API.
+// Tests the Go client against real nodes. A failure means that the Go client loses or repeats work
+// when the cluster has a fault, or one of its calls no longer fits the API.
 // Covers: clients/go/ test-cluster/conformance/
 
 import assert from 'node:assert/strict'
@@ -19,7 +19,9 @@ const module = join(import.meta.dirname, '../../clients/go')
 const scratch = mkdtempSync(join(tmpdir(), 'schedd-go-'))
 after(() => rmSync(scratch, { recursive: true }))
 
-/** With verbose output, so that a test that skipped itself for lack of a server is noticed. */
+/**
+ * Asserts from the verbose output that no Go test skipped itself, for example for lack of a server.
+ */
 function assertAllRan(output: string): void {
   assert.match(output, /--- PASS/)
   assert.doesNotMatch(output, /--- SKIP/)

@@ -1,5 +1,6 @@
-// If this breaks, a restart of the node loses a job's result or log, ends a wait for it, or keeps
-// an application from starting; or `once` commits the writes of a job that has failed.
+// Tests jobs on a real node. A failure means that a restart of the node loses a job's result or
+// log, ends a wait for it, or keeps an application from starting; or `once` commits the writes of a
+// job that has failed.
 // Covers: sdk/jobs/ sdk/worker sdk/task-log.ts
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
-// If this breaks, the programs of clients/python/examples do not work as users run them, or lose or
-// repeat work when a node dies.
+// Tests the Python examples against a real cluster. A failure means that the programs of
+// clients/python/examples do not work as users run them, or lose or repeat work when a node dies.
 // Covers: clients/python/ docs/guides/python.md
 
 import assert from 'node:assert/strict'

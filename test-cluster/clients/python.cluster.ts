@@ -1,4 +1,5 @@
-// If this breaks, the Python client loses or repeats work when the cluster has a fault.
+// Tests the Python client with the conformance suite. A failure means that the Python client loses
+// or repeats work when the cluster has a fault.
 // Covers: clients/python/ test-cluster/conformance/
 
 import { describe, test } from 'node:test'

@@ -7,7 +7,7 @@ import test from 'node:test'
 import type { QueueSettings, SchedulerClient, SchedulerError } from '#sdk'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
-// If it broke, a program would set a limit of another size or unit than it meant.
+// If this broke, a program would set a limit of another size or unit than it meant.
 test('resources through the SDK', async (t) => {
   const { client } = await startFixture(t, { cluster: { nodes: 1 } })
   for (const [name, check] of Object.entries(checks)) await t.test(name, () => check(client))
@@ -34,7 +34,7 @@ const settings: QueueSettings = {
 }
 
 const checks: Readonly<Record<string, (client: SchedulerClient) => Promise<void>>> = {
-  // Otherwise, a schedule would keep settings that were removed from the deployed code.
+  // If this broke, a schedule would keep settings that were removed from the deployed code.
   'apply replaces the definition of a schedule, and keeps its pause': async ({ schedules }) => {
     const plain = { scheduleId: 'applied', task: { worker: { handler: 'a' } } }
     await schedules.apply({ ...plain, cron: '@yearly', timeZone: 'Asia/Tokyo', labels: { a: 'b' } })

@@ -1,5 +1,6 @@
-// If this fails, a test that passes on @schedd/testing says nothing about a real cluster: the same
-// scenario leaves different records. Or a real node lets a caller move its clock (TESTKIT-2).
+// Checks that a scenario leaves the same records on @schedd/testing as on a real node, so that
+// users' tests are meaningful. It also checks that a real node does not let callers move its clock
+// (TESTKIT-2).
 // Covers: testkit/
 
 import assert from 'node:assert/strict'

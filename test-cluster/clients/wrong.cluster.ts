@@ -1,4 +1,4 @@
-// If this breaks, the conformance suite lets a faulty client pass.
+// Checks that the conformance suite rejects clients with deliberate bugs.
 // Covers: test-cluster/conformance/
 
 import assert from 'node:assert/strict'

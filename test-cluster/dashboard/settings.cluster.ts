@@ -1,5 +1,6 @@
-// If this breaks: a setting cannot be made from the dashboard, the command beside a form does
-// something else than the form, or a role sees controls that it cannot use.
+// Tests the settings pages in a browser. A failure means that a setting cannot be made from the
+// dashboard, the command beside a form does something other than the form, or a role sees controls
+// that it cannot use.
 // Covers: web/
 
 import assert from 'node:assert/strict'
@@ -79,7 +80,7 @@ interface Twins {
   readonly noun: string
   readonly collection: string
   readonly entries: Entries & { readonly Name: string }
-  /** What the command reads from files. */
+  /** The contents of the files that the command reads. */
   readonly files?: Readonly<Record<string, string>>
 }
 
@@ -399,7 +400,7 @@ async function edits(all: Setting): Promise<void> {
     await assertParsed(Object.values(commands))
     await button(form, 'Cancel').click()
     if (name === 'Edit') {
-      // Its callback has a header, for which `schedule update` has no option.
+      // The schedule's callback has a header, for which `schedule update` has no option.
       await openForm(page, name, { 'After how many': '4', 'Fairness weight': '9', Jitter: '' })
       await saveTwins(collection)
     }

@@ -1,5 +1,5 @@
-// If this breaks: people are signed out for no reason, stay signed in when they must not, or
-// another page can act in their name.
+// Tests signing in to the dashboard. A failure means that people are signed out for no reason, stay
+// signed in when they must not, or another page can act in their name.
 // Covers: web/ engine/api/sign-in/
 
 import assert from 'node:assert/strict'

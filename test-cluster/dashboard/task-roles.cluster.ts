@@ -1,5 +1,6 @@
-// If this breaks: the pages of tasks and failures offer what a role may not do, hide what it may,
-// or show a payload to a viewer; or a tenant's charts count the tasks of others.
+// Tests the dashboard with each role. A failure means that the pages of tasks and failures offer
+// what a role may not do, hide what it may, or show a payload to a viewer; or a tenant's charts
+// count the tasks of others.
 // Covers: web/
 
 import assert from 'node:assert/strict'
@@ -54,7 +55,8 @@ test('each role gets its own controls, and an admin repairs a group', async (t) 
       if (role !== 'ADMIN') return
       await page.getByRole('button', { name: /^Retry 1: / }).click()
       await page.getByText('Change them first').click()
-      // It fails after the count, so it is neither retried nor a reason to refuse.
+      // This task fails after the count was shown. It must neither be retried nor block the
+      // operation.
       await client.createTask({ taskId: 'later', webhook: broken.url, delayMs: 0 })
       await client.waitTask('later')
       await page.getByLabel('New URL').fill(receiver.url)

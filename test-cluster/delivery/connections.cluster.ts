@@ -1,5 +1,5 @@
-// If this breaks, a slow receiver cannot be given more webhooks at a time without a restart, or
-// nobody is told that its connections are what tasks wait for.
+// Tests per-host connection limits on real nodes. A failure means that a limit cannot be raised
+// without a restart, or is not reported as the reason why tasks wait.
 // Covers: engine/delivery/host-connections engine/delivery/adaptive-limit engine/api/targets/
 
 import assert from 'node:assert/strict'

@@ -46,7 +46,7 @@ async function leaderOf({ client }: Fixture): Promise<number> {
   return shards[0]?.leaderNodeId ?? 0
 }
 
-// If it broke, a cluster would be as slow as the one node that leads what is busy.
+// If this broke, a cluster would be as slow as the one node that leads what is busy.
 test('what the leader has no room for is sent by the others', async (t) => {
   const delayMs = 1_500
   const fixture = await start(t, delayMs)
@@ -59,7 +59,7 @@ test('what the leader has no room for is sent by the others', async (t) => {
   const counts = nodes.map((id) => all.filter(({ executor }) => executor === `node/${id}`).length)
   t.diagnostic(`attempts by node: ${counts.join(', ')}`)
   assert.ok(Math.min(...counts) > tasks.size / 10, `by node: ${counts.join(', ')}`)
-  // One node can not be faster than its slots, whatever the machine.
+  // One node cannot be faster than its slots, whatever the machine.
   const aloneMs = (tasks.size * delayMs) / concurrency
   const { spanMs } = receiver.stats()
   t.diagnostic(`${Math.round(spanMs)} ms; one node needs ${aloneMs} ms`)
@@ -103,7 +103,7 @@ async function checkRepeated(
   assert.deepEqual([...repeated.keys()].sort(), lost.sort())
 }
 
-// If it broke, the death of a leader would repeat what others have long done.
+// If this broke, the death of a leader would repeat what others have long done.
 test('a leader dies: what runs elsewhere goes on, and counts', async (t) => {
   const fixture = await start(t, 15_000)
   const running = await allRunning(fixture)
@@ -112,7 +112,7 @@ test('a leader dies: what runs elsewhere goes on, and counts', async (t) => {
   await checkRepeated(fixture, running, leader)
 })
 
-// If it broke, the death of any node would lose what it ran for others.
+// If this broke, the death of any node would lose what it ran for others.
 test('an executor dies: what it ran comes back, and nothing else', async (t) => {
   const fixture = await start(t, 15_000)
   const running = await allRunning(fixture)
@@ -122,7 +122,7 @@ test('an executor dies: what it ran comes back, and nothing else', async (t) => 
   await checkRepeated(fixture, running, dead)
 })
 
-// If it broke, balancing leaderships, or a node that is drained, would repeat what is under way.
+// If this broke, balancing leaderships, or a node that is drained, would repeat what is under way.
 test('a leadership moves: what runs on every node goes on, and counts', async (t) => {
   const fixture = await start(t, 15_000)
   const running = await allRunning(fixture)
@@ -133,7 +133,7 @@ test('a leadership moves: what runs on every node goes on, and counts', async (t
   await checkRepeated(fixture, running)
 })
 
-// Otherwise, a node without a replica would take no work, or would finish cancelled tasks.
+// If this broke, a node without a replica would take no work, or would finish cancelled tasks.
 test('a node without a replica helps, and hears of cancellations', async (t) => {
   const fixture = await start(t, 15_000, { nodes: 4, replicationFactor: 3 })
   const { client } = fixture

@@ -24,7 +24,7 @@ const ratioMax = 5
 const hostOf = (i: number): string => `127.0.1.${i + 1}`
 const hangingHost = '127.0.2.1'
 
-// If it broke, one customer's broken endpoint would make everybody's webhooks late.
+// If this broke, one customer's broken endpoint would make everybody's webhooks late.
 test('with a dead host and one that hangs, the others are as punctual as without', async (t) => {
   const { client, receiver } = await startFixture(t, {
     cluster: { webhook: { concurrency: 32, connectionsPerOrigin: 8 } },
@@ -88,7 +88,7 @@ async function closedPort(): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0
 }
 
-// If it broke, what is gone for good would be asked for ever, by every node.
+// If this broke, what is gone for good would be asked forever, by every node.
 test('a target that answers 410 is disabled on all nodes until it is enabled', async (t) => {
   let isGone = true
   const { client, receiver } = await startFixture(t, {

@@ -66,7 +66,8 @@ async function left({ pool }: Outbox): Promise<(string | null)[]> {
 }
 
 const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
-  // If it broke, a task would run for an order that was never placed, or be another than was meant.
+  // If this broke, a task would run for an order that was never placed, or be another than was
+  // meant.
   'what is rolled back never was; what is committed arrives as it is': async (outbox) => {
     const { client, webhook, connect } = outbox
     await transaction(outbox, [{ taskId: 'ghost', webhook, delayMs }], 'rollback')
@@ -103,7 +104,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal(Buffer.from((await client.getTask(taskId)).payload).toString(), '["a","a","b"]')
   },
 
-  // If it broke, each death of a relay would double tasks, or leave them behind (OUTBOX-1,
+  // If this broke, each death of a relay would double tasks, or leave them behind (OUTBOX-1,
   // OUTBOX-2).
   'a relay that dies after the cluster said yes, before it could note it': async (outbox) => {
     const { client, webhook, connect } = outbox
@@ -173,7 +174,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     }
   },
 
-  // If it broke, one task that nobody can take would hold up all behind it (OUTBOX-3).
+  // If this broke, one task that nobody can take would hold up all behind it (OUTBOX-3).
   'what is refused stays with its reason, and stops nobody': async (outbox) => {
     const { client, webhook, connect } = outbox
     assert.throws(() => outboxSchema('x; drop table y'), /not a plain name/)
@@ -198,7 +199,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal((await client.getTask('behind')).state, 'PENDING')
   },
 
-  // Otherwise, a long account number could be rounded and a refund misdirected (OUTBOX-4).
+  // If this broke, a long account number could be rounded and a refund misdirected (OUTBOX-4).
   'a payload that SQL has built keeps its digits': async ({ pool, client, webhook, connect }) => {
     await pool.query(
       `insert into schedd_outbox (task) values (json_build_object('taskId', 'digits', 'webhook',
@@ -211,7 +212,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal(contentType, 'application/json')
   },
 
-  // If it broke, one trigger with a NULL column would stop all tasks of the database (OUTBOX-3).
+  // If this broke, one trigger with a NULL column would stop all tasks of the database (OUTBOX-3).
   'malformed rows are refused one by one': async (outbox) => {
     const { pool, client, webhook, connect } = outbox
     await pool.query('delete from schedd_outbox')
@@ -232,7 +233,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal((await client.getTask('well-formed')).state, 'PENDING')
   },
 
-  // If it broke, a reminder that was withdrawn and set again would never be sent.
+  // If this broke, a reminder that was withdrawn and set again would never be sent.
   'an id is one task while that exists, and free once it is deleted': async (outbox) => {
     const { pool, client, webhook, connect } = outbox
     await pool.query('delete from schedd_outbox')
@@ -254,7 +255,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.match((await left(outbox)).join(), /^REQUEST_REUSED: .* differs in its time/)
   },
 
-  // If it broke, a backlog of digests would hold up every payment (OUTBOX-5).
+  // If this broke, a backlog of digests would hold up every payment (OUTBOX-5).
   'a full queue takes its oldest rows, and holds up no other': async (outbox) => {
     const { pool, client, webhook, connect } = outbox
     await pool.query('delete from schedd_outbox')

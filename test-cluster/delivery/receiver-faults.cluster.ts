@@ -101,7 +101,7 @@ function lineOf({ outcome, error, result }: Attempt): string {
   return `${outcome} ${error?.kind ?? ''} ${status}`
 }
 
-// If it broke, someone would repeat a payment that was made, or wait for one that never left.
+// If this broke, someone would repeat a payment that was made, or wait for one that never left.
 test('every fault of receivers is on record as what it was', async (t) => {
   const receivers = await startFaultyReceivers()
   t.after(receivers.close)

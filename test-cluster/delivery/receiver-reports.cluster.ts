@@ -71,7 +71,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
   }
 }
 
-// If it broke, work that takes hours would be repeated with each failover, or recorded twice.
+// If this broke, work that takes hours would be repeated with each failover, or recorded twice.
 test('a report counts after its sender died; a late one does not', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 1 } })
   const receiver = await slowReceiver(t, {

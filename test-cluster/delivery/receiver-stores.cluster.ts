@@ -25,7 +25,7 @@ const claimOf = (key: string, token = 1): Claim => ({ key, token, control: new A
 const runSuite = (t: TestContext, open: OpenStore): Promise<void> =>
   testStore((question, check) => t.test(question, check), open)
 
-// If it broke, two receivers on two machines could do the same task.
+// If this broke, two receivers on two machines could do the same task.
 test('Redis is a store', async (t) => {
   const server = await serverFor(t, startRedis)
   if (server === undefined) return
@@ -74,7 +74,7 @@ test('PostgreSQL is a store, in the transaction of the work', async (t) => {
   const { pool, store, effects } = database
   await runSuite(t, async ({ keepMs }) => postgresStore({ connect: () => pool.connect(), keepMs }))
 
-  // If it broke, a task could be marked as done without its effect, or done twice.
+  // If this broke, a task could be marked as done without its effect, or done twice.
   await t.test('what failed has written nothing, and is not remembered as done', async () => {
     const failing = store.once(claimOf('a'), async (client) => {
       await write(client, 'half')
@@ -95,7 +95,8 @@ test('PostgreSQL is a store, in the transaction of the work', async (t) => {
     assert.deepEqual(await effects(), ['a'])
   })
 
-  // If it broke, work that was given up could write into the next task's transaction (RECEIVER-11).
+  // If this broke, work that was given up could write into the next task's transaction
+  // (RECEIVER-11).
   await t.test('work that was given up can write nothing more', async () => {
     const claim = claimOf('late')
     const written = Promise.withResolvers<unknown>()
@@ -128,7 +129,8 @@ test('PostgreSQL is a store, in the transaction of the work', async (t) => {
   })
 })
 
-// If it broke, the death of the database would end the receiver, or split an effect from its mark.
+// If this broke, the death of the database would end the receiver, or split an effect from its
+// mark.
 test('PostgreSQL dies in the middle of work: nothing of it stays, it is done later', async (t) => {
   const database = await databaseFor(t)
   if (database === undefined) return

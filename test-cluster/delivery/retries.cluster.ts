@@ -26,7 +26,7 @@ const conduct: Readonly<Record<string, (before: number) => Answer | undefined>> 
   onceReset: () => ({ reset: 'all' }),
 }
 
-/** What the record has to say at the end: outcomes of the attempts, state, reason. */
+/** The expected final record: the attempts' outcomes, the state and the end reason. */
 interface Expectation {
   readonly attempts: readonly string[]
   readonly state: Task['state']
@@ -122,7 +122,8 @@ function timeFaults(
   return faults
 }
 
-// If it broke, a failing receiver would be asked for ever, or never again, or the record would lie.
+// If this broke, a failing receiver would be retried forever or not at all, or the record would be
+// wrong.
 test('every way to fail: attempts, waits, ends, reasons are on record as they were', async (t) => {
   const came = new Map<string, number>()
   const { client, receiver } = await startFixture(t, {
@@ -164,11 +165,11 @@ test('every way to fail: attempts, waits, ends, reasons are on record as they we
     assert.equal(receiver.of(`onceReset-${i}`).length, 1, 'AT_MOST_ONCE, after a reset')
     assert.equal(tasks.get(`onceReset-${i}`)?.state, 'FAILED')
   }
-  // It was sent, and no answer came: to say that it failed would be a guess.
+  // The request was sent but never answered, so its outcome is unknown.
   assert.equal(tasks.get('onceReset-0')?.endReason, 'OUTCOME_UNKNOWN')
 })
 
-/** At least the policy's wait, less its jitter, lies between two arrivals. */
+/** Checks that consecutive arrivals are at least the backoff apart, less its jitter. */
 function waitFaults(taskId: string, arrivals: readonly Arrival[]): string[] {
   const faults: string[] = []
   for (let i = 1; i < arrivals.length; i += 1) {
@@ -210,7 +211,7 @@ async function settled(
   return tasks
 }
 
-// If it broke, "not before Monday" would end as a dead letter on Friday.
+// If this broke, "not before Monday" would end as a dead letter on Friday.
 test('a receiver that puts its task off gets it then, and has no attempt less', async (t) => {
   const putOffMs = 3_000
   const { client, receiver } = await startFixture(t, {

@@ -1,5 +1,5 @@
-// If this breaks, some cap other than the receivers' connections makes a burst late. Time is
-// virtual, so the nodes' CPU plays no part.
+// Tests the throughput to slow receivers. A failure means that some cap other than the receivers'
+// connections makes a burst late. Time is virtual, so the nodes' CPU plays no part.
 // Run: slow
 // Covers: engine/delivery/circuit-breaker engine/delivery/host-connections engine/scheduler/limits/
 

@@ -62,7 +62,7 @@ async function accepted(worker: RawWorker, task: Assigned, outcome: object): Pro
   assert.equal(answer()?.error ?? null, null, answer()?.error?.message)
 }
 
-// If it broke, a task for workers would wait for ever, or be told to have ended when it has not.
+// If this broke, a worker's task would wait forever, or be reported as finished too early.
 test('a worker gets what its queues have, up to its credits, and ends it', async (t) => {
   const { client, worker } = await start(t)
   const stats = async (): Promise<readonly unknown[]> => {
@@ -105,7 +105,7 @@ test('a worker gets what its queues have, up to its credits, and ends it', async
   await given(bills, 'other')
 })
 
-// If it broke, two workers would run one task, or the slower one's result would count (LEASE-4).
+// If this broke, two workers would run one task, or the slower one's result would count (LEASE-4).
 test('what a dead worker held comes back; its late result is refused', async (t) => {
   const { client, worker } = await start(t)
   const dying = worker(1, { workerId: 'dying' })
@@ -126,7 +126,7 @@ test('what a dead worker held comes back; its late result is refused', async (t)
   assert.equal((await read(client, 'a')).attemptCount, again.attempt.attemptNumber)
 })
 
-// If it broke, the death of the node that a worker is connected to would cost all that it runs.
+// If this broke, the death of the node that a worker is connected to would cost all that it runs.
 test('a worker whose node is killed connects elsewhere and its result counts', async (t) => {
   const { cluster, client, worker } = await start(t)
   const before = worker(1, { workerId: 'mover' })
@@ -144,7 +144,7 @@ test('a worker whose node is killed connects elsewhere and its result counts', a
   assert.equal(done.attemptCount, 1)
 })
 
-// If it broke, the death of a leader would repeat what runs elsewhere.
+// If this broke, the death of a leader would repeat what runs elsewhere.
 test('a leader is killed while a worker runs: its results count under their tokens', async (t) => {
   const { cluster, client, worker } = await start(t)
   const far = worker(3, { workerId: 'far' })
@@ -161,7 +161,7 @@ test('a leader is killed while a worker runs: its results count under their toke
   }
 })
 
-// If it broke, a worker would go on with what nobody wants any more.
+// If this broke, a worker would keep running a cancelled task.
 test('a cancellation reaches the worker', async (t) => {
   const { client, worker } = await start(t)
   const busy = worker(2, { workerId: 'busy' })
@@ -174,7 +174,7 @@ test('a cancellation reaches the worker', async (t) => {
   assert.equal(revoked?.leaseToken, held.attempt.leaseToken)
 })
 
-// If it broke, a worker behind a plain HTTP client would lose what it was given, or get it twice.
+// If this broke, a worker behind a plain HTTP client would lose what it was given, or get it twice.
 test('single calls: lease, heartbeat, snooze, give back, complete, from any node', async (t) => {
   const { client } = await start(t)
   for (const id of ['a', 'b', 'c']) await create(client, id)
@@ -211,7 +211,7 @@ test('single calls: lease, heartbeat, snooze, give back, complete, from any node
   await assert.rejects(late, /not in force/)
 })
 
-// If it broke, a pause would not reach workers, or what missed its start would be run late.
+// If this broke, a pause would not reach workers, or what missed its start would be run late.
 test('a paused queue gives workers nothing; what misses its start meanwhile is over', async (t) => {
   const { client, worker } = await start(t)
   await client.call('CreateQueue', { queue: { queueId: 'slow' } })
@@ -234,7 +234,7 @@ test('a paused queue gives workers nothing; what misses its start meanwhile is o
   assert.equal(eager.assigned.length, 2)
 })
 
-// If it broke, work would wait beside workers with room: one entry grants less than they ask for.
+// If this broke, work would wait beside workers with room: one entry grants less than they ask for.
 test('more work and room than one entry grants: all is given out and done', async (t) => {
   const { client, worker } = await start(t, 1)
   const total = 1_500
@@ -255,7 +255,7 @@ test('more work and room than one entry grants: all is given out and done', asyn
   for (const answer of answers) assert.equal(answer()?.error ?? null, null)
 })
 
-// If it broke, a receiver or worker that asks for time would get less of it.
+// If this broke, a receiver or worker that asks for time would get less of it.
 test('what a worker failed or put off comes again after all of its wait', async (t) => {
   const { client, worker } = await start(t, 1)
   const waitMs = 1_500
@@ -270,7 +270,7 @@ test('what a worker failed or put off comes again after all of its wait', async 
       task: { taskId, target: { worker: { handler: 'mail' } }, retryPolicy: retry },
     })
     const first = await given(slow, taskId)
-    // It works for a while, in which nothing else moves the shard's clock.
+    // The worker takes a while, during which nothing advances the shard's clock.
     await pause(systemClock, 800)
     const endedMs = performance.now()
     await accepted(slow, first, outcome)

@@ -44,7 +44,7 @@ async function readiness(cluster: ProcessCluster): Promise<true | string> {
   return true
 }
 
-// Otherwise, a hanging log collector would block the cluster, or keep a node from exiting.
+// If this broke, a hanging log collector would block the cluster, or keep a node from exiting.
 test('logs that nobody reads hold nothing up: tasks are done, a stop ends (PITFALL-27)', async (t) => {
   const pipe = fullPipe(t)
   const cluster = await clusterFor(t, { shards: 4, stdout: pipe, log: { level: 'debug' } })

@@ -121,7 +121,7 @@ function fill(file: string): void {
   }
 }
 
-// If it broke, a full disk would take the cluster down, or take acknowledged tasks with it.
+// If this broke, a full disk would take the cluster down, or take acknowledged tasks with it.
 test('a full disk stops its node by name; with space again it catches up', async (t) => {
   const receiver = await receiverFor(t)
   const directory = mkdtempSync(join(tmpdir(), 'schedd-disk-'))
@@ -168,7 +168,7 @@ test('a full disk stops its node by name; with space again it catches up', async
   assertEqualStates(await storedStates(cluster))
 })
 
-// If it broke, a node that was repaired for a day would stay behind for ever, or hold something
+// If this broke, a node that was repaired for a day would stay behind forever, or hold something
 // else.
 test('away for longer than the log reaches back: it comes back by a snapshot, equal', async (t) => {
   const receiver = await receiverFor(t)

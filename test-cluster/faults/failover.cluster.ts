@@ -1,4 +1,5 @@
-// If this breaks, the loss of one machine loses tasks, repeats them needlessly or stops the clock.
+// Tests failover by killing every leader in turn. A failure means that the loss of one machine
+// loses tasks, repeats them needlessly or stops the clock.
 // Run: quick
 
 import test from 'node:test'

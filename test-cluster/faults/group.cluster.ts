@@ -1,5 +1,6 @@
-// If this fails, a node that dies in the middle of a large group loses a member, counts one twice,
-// or lets the parent run early or never.
+// Tests a group of 100,000 tasks while nodes are killed. A failure means that a node that dies in
+// the middle of a large group loses a member, counts one twice, or lets the parent run early or
+// never.
 // Covers: engine/machine/groups/barriers.ts engine/machine/groups/group-commands.ts
 // Covers: engine/api/tasks/group-
 

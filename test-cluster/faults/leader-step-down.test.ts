@@ -84,7 +84,7 @@ test('nobody gives way where nobody is fit, or who is fit is far behind', limits
   trio.check()
 })
 
-// If it broke, everybody would wait for a disk that hangs, as long as it hangs (PITFALL-26).
+// If this broke, everybody would wait for a disk that hangs, as long as it hangs (PITFALL-26).
 test('a leader whose disk hangs gives way, and says so until it is well', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
   const clock = new FrozenClock()
@@ -129,7 +129,8 @@ test('a leader whose disk hangs gives way, and says so until it is well', limits
   trio.check()
 })
 
-// If it broke, what a leader with a wrong clock leads would be late until somebody looks (CLOCK-4).
+// If this broke, what a leader with a wrong clock leads would be late until somebody looks
+// (CLOCK-4).
 test('a leader whose clock is wrong gives way, and says by how much', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
   const clock = new FrozenClock()

@@ -66,7 +66,7 @@ async function startPaused(t: TestContext): Promise<Fixture> {
   })
 }
 
-// Otherwise, a suspended leader would act on the leases and times of a term that has ended.
+// If this broke, a suspended leader would act on the leases and times of a term that has ended.
 test('each node stands still for longer than its leases and its leaderships last', async (t) => {
   const fixture = await startPaused(t)
   const { client, receiver } = fixture
@@ -113,8 +113,8 @@ test('each node stands still for longer than its leases and its leaderships last
   assert.ok(overtaken < 20, 'a stopped node went on with leases that it had lost')
 })
 
-// If it broke, a leader that slept through an update would deliver what was replaced, or before the
-// new time.
+// If this broke, a leader that slept through an update would deliver what was replaced, or before
+// the new time.
 test('a leader stands still around due times, and tasks are moved meanwhile', async (t) => {
   const fixture = await startPaused(t)
   const { client, cluster, receiver } = fixture
@@ -175,7 +175,7 @@ test('a leader stands still around due times, and tasks are moved meanwhile', as
   assert.ok(moved > named, 'no task was moved before its attempt: this run proved nothing')
 })
 
-// Otherwise, a stale success would complete a task whose current attempt fails.
+// If this broke, a stale success would complete a task whose current attempt fails.
 test('results that come back with a node after its leases are refused', async (t) => {
   const count = 20
   const { client, cluster, receiver } = await startFixture(t, {

@@ -12,8 +12,8 @@ const shardCount = 16
 /** Each of the three nodes has a replica of every shard and of the metadata group. */
 const replicaCount = 3 * (shardCount + 1)
 
-// If it broke, an idle cluster would cost a core, or a shard would have no leader and nobody would
-// miss it.
+// If this broke, an idle cluster would cost a core, or a shard would have no leader and nobody
+// would miss it.
 test('idle groups sleep; the death of their leader wakes them, and a task is taken', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: shardCount } })
   await eventually('everything sleeps', async () => {

@@ -16,7 +16,7 @@ const count = 200
 /** The exit code for errors that a restart cannot fix. systemd does not restart after it. */
 const unusableExit = 78
 
-// If it broke, the loss of a majority would lose everything, or leave two clusters.
+// If this broke, the loss of a majority would lose everything, or leave two clusters.
 test('a minority goes on alone, and the old majority is refused', {
   timeout: 170_000,
 }, async (t) => {

@@ -52,7 +52,7 @@ async function refusalWith(
 
 const alone = { nodes: 1, shards: 1 } as const
 
-// Otherwise, a typo would make the node run with unintended settings.
+// If this broke, a typo would make the node run with unintended settings.
 test('a wrong configuration: exit code 78, the field, and what to do', async (t) => {
   const cluster = await clusterFor(t, { nodes: 3 })
   const process = cluster.process(1)
@@ -94,7 +94,7 @@ test('a wrong configuration: exit code 78, the field, and what to do', async (t)
   assert.match(error, /schedd\.json: can not be read .*--config/)
 })
 
-// If it broke, a node would take part under a name that is not its own, and vote twice.
+// If this broke, a node would take part under a name that is not its own, and vote twice.
 test("another's data directory, or one in use: refused by name, and unharmed", async (t) => {
   const cluster = await clusterFor(t, alone)
   const process = cluster.process(1)
@@ -123,7 +123,7 @@ test("another's data directory, or one in use: refused by name, and unharmed", a
   assert.ok(process.running)
 })
 
-// If it broke, a data disk that is mounted late would leave the node down for good.
+// If this broke, a data disk that is mounted late would leave the node down for good.
 test('a data directory that is no folder yet: exit code 1, and later it starts', async (t) => {
   const cluster = await clusterFor(t, alone)
   const process = cluster.process(1)
@@ -136,7 +136,7 @@ test('a data directory that is no folder yet: exit code 1, and later it starts',
   await cluster.start()
 })
 
-// If it broke, a node without one of its ports would look as if it ran.
+// If this broke, a node without one of its ports would look as if it ran.
 test('a taken port: refused with the address; free again, it starts', async (t) => {
   const cluster = await clusterFor(t, alone)
   const process = cluster.process(1)
@@ -218,7 +218,8 @@ async function isRebuilt(t: TestContext, cluster: ProcessCluster, id: number): P
   assert.match(metrics, /^schedd_disk_quarantined [1-9]/m)
 }
 
-// If it broke, a node would vote with a log that lacks what it has acknowledged, and tasks be lost.
+// If this broke, a node would vote with a log that lacks what it has acknowledged, and tasks be
+// lost.
 test('damage on disk: what it harms is rebuilt from the others, which go on (NODE-1)', async (t) => {
   const { cluster, receiver } = await startFixture(t, { cluster: { shards: 4 } })
   const victim = cluster.process(3)
@@ -249,7 +250,7 @@ test('damage on disk: what it harms is rebuilt from the others, which go on (NOD
   await serves(t, cluster, { url: receiver.url, prefix: 'after', count: 200 })
 })
 
-// If it broke, a node that has the only copy of something would throw it away.
+// If this broke, a node that has the only copy of something would throw it away.
 test('damage where nobody else has a copy: refused, with what to do', async (t) => {
   const cluster = await clusterFor(t, alone)
   await cluster.start()

@@ -29,7 +29,7 @@ async function register(
 const wipe = (cluster: ProcessCluster, id: number): void =>
   rmSync(join(cluster.process(id).directory, 'data'), { recursive: true })
 
-// If it broke, replacing a disk would silently take back what a majority had acknowledged.
+// If this broke, replacing a disk would silently take back what a majority had acknowledged.
 test('a node with an empty disk does not vote as who it was (NODE-2)', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   // Node 2 is behind: what is acknowledged now is on nodes 1 and 3 alone.
@@ -69,7 +69,7 @@ test('a node with an empty disk does not vote as who it was (NODE-2)', async (t)
   assert.equal(kept.tasks.length, 200)
 })
 
-// Otherwise, an old disk that is put back could take part alongside its replacement.
+// If this broke, an old disk that is put back could take part alongside its replacement.
 test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4)', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   await register(client, { url: receiver.url, prefix: 'kept', count: 20 })

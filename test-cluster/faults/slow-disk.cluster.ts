@@ -14,7 +14,7 @@ import { checkTasksEnded } from '../checkers/records-check.ts'
 const hook = join(import.meta.dirname, './slow-disk-hook.ts')
 const slowNode = 1
 
-// If it broke, one worn disk would delay a third of all tasks until somebody notices.
+// If this broke, one worn disk would delay a third of all tasks until somebody notices.
 test('a leader with a slow disk gives way, and is given nothing until it is well', async (t) => {
   const execArguments = ['--import', pathToFileURL(hook).href]
   const fixture = await startFixture(t, { cluster: { shards: 6, execArguments } })

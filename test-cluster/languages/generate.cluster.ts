@@ -1,6 +1,7 @@
-// If this breaks, the commands of docs/reference/grpc.md give a user code that does not compile or
-// cannot call a node; or code that was generated from the last release no longer can.
-// Compilers and libraries come from Debian. Neither it nor conda-forge has protobuf for C#.
+// Tests generating gRPC clients in other languages. A failure means that the commands of
+// docs/reference/grpc.md give a user code that does not compile or cannot call a node; or code that
+// was generated from the last release no longer can. Compilers and libraries come from Debian.
+// Neither it nor conda-forge has protobuf for C#.
 // Covers: proto/ docs/reference/grpc.md
 
 import assert from 'node:assert/strict'

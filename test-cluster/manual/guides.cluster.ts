@@ -1,5 +1,5 @@
-// If this breaks, a reader who copies an example from a guide gets an error, or other output than
-// the page shows.
+// Tests the examples of the guides by running them. A failure means that a reader who copies an
+// example from a guide gets an error, or other output than the page shows.
 // Run: slow, alone
 // Covers: docs/guides/ cli/commands/ cli/completion/completion-command.ts cli/program.ts
 

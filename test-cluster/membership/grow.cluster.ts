@@ -14,7 +14,8 @@ const shards = 6
 /** The exit code of a node that was removed from its cluster. */
 const removedExit = 77
 
-// If it broke, a cluster could never be given more machines, or would lose tasks when it gets them.
+// If this broke, a cluster could never be given more machines, or would lose tasks when it gets
+// them.
 test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 }, async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   const load = new Load({

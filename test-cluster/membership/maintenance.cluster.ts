@@ -34,7 +34,7 @@ async function logOf(process: NodeProcess): Promise<{ start: number; end: number
   }
 }
 
-// Otherwise, logs would keep growing, or a replica would lose the entries that it compacted.
+// If this broke, logs would keep growing, or a replica would lose the entries that it compacted.
 test('a shard whose log was let go of goes on, over a crash too', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { nodes: 3, shards: 1 } })
   await createTasks(client, 'before', 100)
@@ -61,7 +61,7 @@ test('a shard whose log was let go of goes on, over a crash too', async (t) => {
   })
 })
 
-// Otherwise, corruption could go unnoticed until the other replicas are gone.
+// If this broke, corruption could go unnoticed until the other replicas are gone.
 test('a flipped bit on the disk of a follower is found by a scrub, by node and file', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { nodes: 3, shards: 1 } })
   await createTasks(client, 'some', 200)

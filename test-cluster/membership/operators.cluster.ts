@@ -20,8 +20,8 @@ async function healthOf(client: SchedulerClient): Promise<string> {
   return (await client.call('GetClusterStatus', { omitShards: true })).health
 }
 
-// If it broke, a leadership that an operator moved would be back two seconds later, or a node under
-// repair would be given leaderships while it is down every other minute.
+// If this broke, a leadership that an operator moved would be back two seconds later, or a node
+// under repair would be given leaderships while it is down every other minute.
 test('leaderships go where operators want them, and stay', { timeout: 170_000 }, async (t) => {
   const { client, receiver, cluster } = await startFixture(t, { cluster: { shards } })
   await eventually('all is well', async () => {
@@ -114,7 +114,7 @@ async function areMeasured(client: SchedulerClient): Promise<void> {
   }
 }
 
-// If it broke, an operator would be told that all is well while a node is dead.
+// If this broke, an operator would be told that all is well while a node is dead.
 test('what is wrong is said by name', async (t) => {
   const { client, cluster } = await startFixture(t, { cluster: { shards: 3 } })
   await eventually('all is well', async () => {

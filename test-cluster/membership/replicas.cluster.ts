@@ -12,7 +12,8 @@ import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const shards = 3
 
-// If it broke, a cluster that began small could never become safe, or would lose tasks on the way.
+// If this broke, a cluster that began small could never become safe, or would lose tasks on the
+// way.
 test('one replica of each shard becomes three, and one again', { timeout: 170_000 }, async (t) => {
   const { cluster, client, receiver } = await startFixture(t, {
     cluster: { shards, replicationFactor: 1 },

@@ -11,7 +11,7 @@ import { checkTasksEnded } from '../checkers/records-check.ts'
 const taskCount = 9_000
 const perSecond = 500
 
-// If it broke, every upgrade would repeat deliveries, or end tasks that may be tried only once.
+// If this broke, every upgrade would repeat deliveries, or end tasks that may be tried only once.
 test('a rolling restart: nothing lost, nothing repeated, nothing tried in vain', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, {
     receiver: { respond: (_, at) => (at % 3 === 0 ? { delayMs: 40 } : undefined) },

@@ -1,6 +1,7 @@
-// If this breaks: something goes wrong in production and nobody is woken, somebody is woken by a
-// healthy cluster, or a dashboard is empty. Each alert fires here because the thing it watches is
-// broken in a real cluster that a real Prometheus scrapes.
+// Tests the Prometheus alerts and dashboards. A failure means that something goes wrong in
+// production and nobody is woken, somebody is woken by a healthy cluster, or a dashboard is empty.
+// Each alert fires here because the thing it watches is broken in a real cluster that a real
+// Prometheus scrapes.
 // Covers: deploy/monitoring/ engine/node/metrics
 
 import assert from 'node:assert/strict'

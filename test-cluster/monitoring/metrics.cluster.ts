@@ -1,6 +1,6 @@
-// If this breaks: Prometheus refuses /metrics or the rules, a query written for the last release
-// finds nothing, or the manual lists other metrics, events or alerts than there are.
-// After adding a metric: REWRITE=1 npm test -- monitoring/metrics
+// Tests a real node's metrics. A failure means that Prometheus refuses /metrics or the rules, a
+// query written for the last release finds nothing, or the manual lists other metrics, events or
+// alerts than there are. After adding a metric: REWRITE=1 npm test -- monitoring/metrics
 // Covers: deploy/monitoring/ engine/node/metrics docs/operate/monitoring.md
 
 import assert from 'node:assert/strict'

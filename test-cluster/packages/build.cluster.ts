@@ -1,4 +1,5 @@
-// If this breaks, `npm run build` fails, one of its smoke tests does, or it ships test code.
+// Tests the release build. A failure means that `npm run build` fails, one of its smoke tests does,
+// or it ships test code.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,5 @@
-// If this breaks, the tests of the packages run an outdated build, or build again for nothing.
+// Tests the stamp that identifies a cached build. A failure means that the tests of the packages
+// run an outdated build, or build again for nothing.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'

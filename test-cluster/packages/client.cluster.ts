@@ -1,5 +1,6 @@
-// If this breaks, the installed client has grown, npm finds fault with its bundled dependencies, or
-// it refuses the credentials that an application makes with its own copy of grpc-js.
+// Tests the client's npm package. A failure means that the installed client has grown, npm finds
+// fault with its bundled dependencies, or it refuses the credentials that an application makes with
+// its own copy of grpc-js.
 // Covers: sdk/ scripts/build
 
 import assert from 'node:assert/strict'

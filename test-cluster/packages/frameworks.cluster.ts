@@ -1,5 +1,5 @@
-// If this breaks, the guide's Hono or NestJS application does not compile against the real
-// framework, or does not receive a node's webhooks.
+// Tests the framework examples. A failure means that the guide's Hono or NestJS application does
+// not compile against the real framework, or does not receive a node's webhooks.
 // Covers: sdk/frameworks/ docs/guides/frameworks.md
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,4 @@
-// If this breaks, npm cannot install schedd from a git URL. It installs the checkout's last commit,
+// Checks that npm can install schedd from a git URL. The test installs the checkout's last commit,
 // not its working tree.
 // Covers: package.json scripts/build scripts/setup.mjs
 

@@ -1,5 +1,6 @@
-// If this breaks, a pod that comes back under another address cannot be called for minutes, or a
-// proxy in the environment keeps nodes and clients apart.
+// Tests how nodes and clients resolve host names. A failure means that a pod that comes back under
+// another address cannot be called for minutes, or a proxy in the environment keeps nodes and
+// clients apart.
 
 import assert from 'node:assert/strict'
 import { promises as dns } from 'node:dns'

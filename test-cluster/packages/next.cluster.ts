@@ -1,5 +1,5 @@
-// If this breaks, the guide's Next.js application does not build, or does not create and receive
-// tasks.
+// Tests the Next.js example. A failure means that the guide's Next.js application does not build,
+// or does not create and receive tasks.
 // Covers: sdk/frameworks/next docs/guides/frameworks.md
 
 import { test } from 'node:test'

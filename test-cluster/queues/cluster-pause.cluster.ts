@@ -25,7 +25,7 @@ async function busiestLeader(client: SchedulerClient): Promise<number> {
   return [1, 2, 3].reduce((most, nodeId) => (led(nodeId) > led(most) ? nodeId : most))
 }
 
-// Otherwise, an emergency pause would not protect the systems that receive the tasks.
+// If this broke, an emergency pause would not protect the systems that receive the tasks.
 test('a paused cluster starts nothing, over the death of a leader; nothing is lost', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 4 } })
   const load = new Load({
@@ -92,7 +92,7 @@ test('a paused cluster starts nothing, over the death of a leader; nothing is lo
   assert.equal(faults.length, 0, summarizeList(faults))
 })
 
-// If it broke, a node that comes back would start what everybody else holds back.
+// If this broke, a node that comes back would start what everybody else holds back.
 test('a node that was away when the cluster was paused obeys it from its start', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 4 } })
   const nodeId = await busiestLeader(client)
@@ -121,7 +121,7 @@ test('a node that was away when the cluster was paused obeys it from its start',
   })
 })
 
-// Otherwise, a timed pause would last until someone resumes the cluster by hand.
+// If this broke, a timed pause would last until someone resumes the cluster by hand.
 test('a pause of the cluster ends by itself, and not before', async (t) => {
   const { client, receiver } = await startFixture(t, { cluster: { shards: 2 } })
   const untilMs = Date.now() + 2_000

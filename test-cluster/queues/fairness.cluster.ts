@@ -9,7 +9,7 @@ import { shardOf } from '#proto'
 import type { TaskInput } from '#sdk'
 import { startFixture, within } from '../rig/cluster-fixture.ts'
 
-// If it broke, a tenant's burst would make everybody else wait for its end.
+// If this broke, a tenant's burst would make everybody else wait for its end.
 test('ten tasks of one tenant do not wait for the thousands of another', async (t) => {
   const shards = 8
   const { client, receiver } = await startFixture(t, {
@@ -47,7 +47,7 @@ test('ten tasks of one tenant do not wait for the thousands of another', async (
   )
 })
 
-// If it broke, two changes of one account would be sent at once, or the later one first.
+// If this broke, two changes of one account would be sent at once, or the later one first.
 test('tasks of an ordering key come one after the other, though a node dies', async (t) => {
   const [accounts, length] = [12, 12]
   const { client, receiver, cluster } = await startFixture(t, {

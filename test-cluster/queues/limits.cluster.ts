@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 
-// If it broke, a receiver that can take three calls would get as many as there are shards.
+// If this broke, a receiver that can take three calls would get as many as there are shards.
 test('concurrency: never more at the receiver than the queue allows', async (t) => {
   const answerMs = 60
   const concurrentMax = 3
@@ -42,7 +42,7 @@ test('concurrency: never more at the receiver than the queue allows', async (t) 
   assert.ok(most <= concurrentMax + repeated, `${most} at once, ${repeated} repeated`)
 })
 
-// If it broke, a limit of a receiver's provider would be passed, or never reached.
+// If this broke, a limit of a receiver's provider would be passed, or never reached.
 test('rate: starts keep to the queue within five percent, whoever leads', async (t) => {
   const ratePerSecond = 40
   const burst = 10
@@ -69,7 +69,8 @@ test('rate: starts keep to the queue within five percent, whoever leads', async 
   assert.equal(cameMs.length, count)
 })
 
-// If it broke, a provider's limit would be passed as soon as two queues, or two nodes, send there.
+// If this broke, a provider's limit would be passed as soon as two queues, or two nodes, send
+// there.
 test('a host: its limit holds over queues, nodes and leaders', async (t) => {
   const answerMs = 60
   const concurrentMax = 4

@@ -8,7 +8,8 @@ import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 
 const count = 3_000
 
-// If it broke, a queue would stay half deleted after a failover: it takes no tasks and never goes.
+// If this broke, a queue would stay half deleted after a failover: it takes no tasks and never
+// goes.
 test('a queue is deleted with its tasks, whoever leads meanwhile; others stay', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 3 } })
   await client.call('CreateQueue', { queue: { queueId: 'old' } })

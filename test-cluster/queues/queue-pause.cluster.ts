@@ -19,7 +19,7 @@ async function cameFrom(receiver: Receiver, tasks: number, what: string): Promis
   })
 }
 
-// Otherwise, pausing a queue would not protect its receiver.
+// If this broke, pausing a queue would not protect its receiver.
 test('a paused queue starts nothing, over the death of every leader; others go on', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 3 } })
   for (const queueId of ['held', 'free']) await client.call('CreateQueue', { queue: { queueId } })
@@ -59,7 +59,7 @@ test('a paused queue starts nothing, over the death of every leader; others go o
   assert.equal(new Set(ids()).size, count + 1)
 })
 
-// If it broke, a tenant that floods a receiver could not be stopped without stopping all others.
+// If this broke, a tenant that floods a receiver could not be stopped without stopping all others.
 test('a paused key starts nothing, over the death of every leader; others go on', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 3 } })
   await client.call('CreateQueue', { queue: { queueId: 'mail' } })

@@ -7,7 +7,8 @@ import test from 'node:test'
 import { SchedulerError } from '#sdk'
 import { clientFor, eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 
-// If it broke, a queue that was acknowledged would be gone after a failover, and with it its pause.
+// If this broke, a queue that was acknowledged would be gone after a failover, and with it its
+// pause.
 test('what was acknowledged is there through every node, whatever died since', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 1 } })
   await client.call('CreateNamespace', { namespace: { namespace: 'shop' } })
@@ -47,7 +48,7 @@ test('what was acknowledged is there through every node, whatever died since', a
   }
 })
 
-// If it broke, a deployment would be half done after a failover, or done again for ever.
+// If this broke, a deployment would be half done after a failover, or done again forever.
 test('what was applied stays as given over the death of every leader', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 3 } })
   const webhook = { url: 'http://127.0.0.1:9/' }

@@ -56,7 +56,7 @@ function hasStatus(answer: Answer | undefined): boolean {
   return answer?.hang !== 'all' && answer?.reset !== 'all'
 }
 
-// If it broke, a task could end as done that was never sent, or be sent again after it was done.
+// If this broke, a task could end as done that was never sent, or be sent again after it was done.
 test('what is reported is what happened, and exactly once', async (t) => {
   const seed = Number(process.env['SEED'] ?? 1)
   t.diagnostic(`seed ${seed}`)

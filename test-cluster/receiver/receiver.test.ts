@@ -119,7 +119,8 @@ test("an ordinary client's request is understood, mixed case and all", async (t)
   assert.equal(receiver.connections, 1)
 })
 
-// If it broke, a sender that pipelines would take one task's answer for another's (TESTRECEIVER-2).
+// If this broke, a sender that pipelines would take one task's answer for another's
+// (TESTRECEIVER-2).
 test('answers keep the order of their requests, late ones too', async (t) => {
   const receiver = await receiverFor(t, {
     respond: ({ taskId }) =>
@@ -174,7 +175,7 @@ test('misbehaviour as told', async (t) => {
   )
 })
 
-// If it broke, tests would wait for ever, or go on before what they wait for.
+// If this broke, tests would wait forever, or continue before the awaited request has arrived.
 test('waiting for arrivals, there already or still to come', async (t) => {
   const receiver = await receiverFor(t)
   const { socket } = open(receiver)
@@ -190,7 +191,7 @@ test('waiting for arrivals, there already or still to come', async (t) => {
   await receiver.wait(() => receiver.openConnections === 0)
 })
 
-// If it broke, lost or doubled deliveries would be counted as good ones.
+// If this broke, lost or doubled deliveries would be counted as good ones.
 test('statistics: dispatch delay, early ones, repetitions', () => {
   const arrivals = new Arrivals()
   assert.equal(arrivals.stats(0).count, 0)
@@ -232,7 +233,7 @@ test('statistics: dispatch delay, early ones, repetitions', () => {
   assert.equal(arrivals.stats(0).count, 0)
 })
 
-// If it broke, benchmarks would run the receiver on the event loop they measure, or hang.
+// If this broke, benchmarks would run the receiver on the event loop they measure, or hang.
 test('as a process of its own: answers, waits, statistics, end', async (t) => {
   const receiver = await ReceiverProcess.start()
   t.after(async () => {

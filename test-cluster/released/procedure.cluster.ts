@@ -1,6 +1,7 @@
-// If this breaks, an operator who follows docs/operate/upgrade.md gets stuck, cannot roll back, or
-// loses or repeats a task. The commands are read from that page. Each runs the schedctl that its
-// machine has at that moment; `apt install` is played by a restart of the node as that version.
+// Tests the documented upgrade procedure. A failure means that an operator who follows
+// docs/operate/upgrade.md gets stuck, cannot roll back, or loses or repeats a task. The commands
+// are read from that page. Each runs the schedctl that its machine has at that moment; `apt
+// install` is played by a restart of the node as that version.
 // Covers: engine/cluster/metadata/feature-levels docs/operate/upgrade.md
 
 import assert from 'node:assert/strict'
@@ -118,7 +119,10 @@ async function follow(mixed: MixedCluster, id: number, lines: readonly string[])
   return printed
 }
 
-/** The page names the last release, which stands for the one that the cluster began as. */
+/**
+ * Simulates `apt install`. Where the page names the last release, this installs the cluster's
+ * original version.
+ */
 async function aptInstall({ install }: MixedCluster, id: number, line: string): Promise<void> {
   const named = /\/schedd_([^_]+)_/.exec(line)?.[1]
   assert.ok(

@@ -1,6 +1,6 @@
-// If this breaks, this version cannot restore the continuous backup that a release wrote, or
-// replays its log to another result. The fixture's base backup is of an empty cluster, so all that
-// is compared here comes from the archived log.
+// Tests restoring the backups of earlier releases. A failure means that this version cannot restore
+// the continuous backup that a release wrote, or replays its log to another result. The fixture's
+// base backup is of an empty cluster, so all that is compared here comes from the archived log.
 // Covers: engine/cluster/backup/ engine/node/restore engine/shard/codec/ engine/machine/
 
 import assert from 'node:assert/strict'

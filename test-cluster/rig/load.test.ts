@@ -19,7 +19,8 @@ const bad = (taskId: string): BatchResult => ({
   task: undefined,
 })
 
-// If it broke, a task that was acknowledged could be left out of the account, and its loss unseen.
+// If this broke, a task that was acknowledged could be left out of the account, and its loss
+// unseen.
 test('every planned task is on one side of the account, at its due time', async () => {
   const sent: TaskInput[] = []
   const load = new Load({

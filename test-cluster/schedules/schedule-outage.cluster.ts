@@ -35,7 +35,7 @@ function assertWhole(
 
 const wholeSecond = (ms: number): number => Math.ceil(ms / secondMs) * secondMs
 
-// If it broke, what should have run while all nodes were away would run not at all, twice, or
+// If this broke, what should have run while all nodes were away would run not at all, twice, or
 // against the policy; and nobody could see why.
 test('an outage of all nodes: each policy does what it says, all is on record', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 4 } })
@@ -108,7 +108,7 @@ test('an outage of all nodes: each policy does what it says, all is on record', 
   assert.match(explained.explanations[0]?.message ?? '', /it was missed, and the catch-up policy/)
 })
 
-// If it broke, an application that changes its schedules at start would lose runs, or get them
+// If this broke, an application that changes its schedules at start would lose runs, or get them
 // twice; or one that is hard to evaluate would hold up the others.
 test('changes while it fires, and a dead leader: none missed, none doubled', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 2 } })

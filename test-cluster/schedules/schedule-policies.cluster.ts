@@ -17,7 +17,7 @@ async function idsOf(client: SchedulerClient, state: 'ACTIVE' | 'PAUSED'): Promi
   return found.sort()
 }
 
-// If it broke, a bulk pause would stop half way after a failover, or touch what nobody meant.
+// If this broke, a bulk pause would stop half way after a failover, or touch what nobody meant.
 test('a bulk pause, resumption and deletion are exact, over failovers', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 4 } })
   const ids = Array.from({ length: count }, (_, i) => `s-${String(i).padStart(3, '0')}`)
@@ -68,7 +68,7 @@ const overlaps = [
   'ALLOW_ALL',
 ] as const satisfies readonly OverlapPolicy[]
 
-// If it broke, runs that take longer than their interval would pile up, or vanish without a word.
+// If this broke, runs that take longer than their interval would pile up, or vanish without a word.
 test('six overlap policies with slow runs; one that fails pauses itself', async (t) => {
   const slowMs = 2_500
   const { client, receiver } = await startFixture(t, {

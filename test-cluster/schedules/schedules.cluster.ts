@@ -11,7 +11,7 @@ import { listAll, repetitionFaults } from '../checkers/records-check.ts'
 const scheduleCount = 12
 const spanMs = 14_000
 
-// If it broke, a run of a nightly job would be missing after a failover, or there would be two.
+// If this broke, a run of a nightly job would be missing after a failover, or there would be two.
 test('every second, over the death of each leader: none missed, none doubled', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 6 } })
   // A schedule has no occurrences before its creation, so all must exist by the start.

@@ -80,8 +80,8 @@ function filesBelow(directory: string): string[] {
     .map((entry) => join(entry.parentPath, entry.name))
 }
 
-// Otherwise, a rotation would make receivers reject genuine webhooks, or a secret would be stored
-// in plaintext.
+// If this broke, a rotation would make receivers reject genuine webhooks, or a secret would be
+// stored in plaintext.
 test('every webhook verifies, whatever happens to the secret and to nodes', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 4 } })
   const { url, received } = await receiverOf(t)

@@ -1,4 +1,5 @@
-// If this breaks, test files repeat each other's builds, or use one that is half done.
+// Tests the cache of build results that test files share. A failure means that test files repeat
+// each other's builds, or use one that is half done.
 
 import assert from 'node:assert/strict'
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// If this fails, tests that need a real broker or database have none.
+// Checks that the real brokers and databases that other tests need can be started.
 
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
@@ -10,7 +10,7 @@ import { startRabbitmq } from './rabbitmq.ts'
 import { startRedis } from './redis.ts'
 import { serverFor } from './server-for.ts'
 
-/** What a server says first, or after `greeting`. */
+/** Sends `greeting` and returns the server's first bytes. */
 function firstWords(port: number, greeting: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port, host: '127.0.0.1' })
@@ -41,7 +41,7 @@ test('NATS answers, with JetStream', async (t) => {
 test('RabbitMQ answers', async (t) => {
   const rabbitmq = await serverFor(t, startRabbitmq)
   if (rabbitmq === undefined) return
-  // Its first frame: a method, on channel 0, connection.start (AMQP 0-9-1, 1.4.2.1).
+  // The server's first frame is the method connection.start on channel 0 (AMQP 0-9-1, 1.4.2.1).
   const words = await firstWords(rabbitmq.port, 'AMQP\0\0\x09\x01')
   assert.equal(words.slice(0, 3), '\x01\0\0')
 })

@@ -16,7 +16,9 @@ const host = 'http://receiver'
 const target = { webhook: { url: `${host}/hook` } }
 const due = 15
 
-/** As many shards as nodes, and a receiver that takes 100 ms. Calls go to `node`. */
+/**
+ * Builds a cluster with one shard per node, and a receiver that takes 100 ms. Calls go to `node`.
+ */
 function sceneOf(nodeCount: number, settings: Settings = {}) {
   const attempts: Attempt[] = []
   const executorOf = (clock: Clock): Executor => ({

@@ -1,4 +1,5 @@
-// If this breaks, simulations fail, or they pass only because some fault or call never occurs.
+// Runs simulations and checks that every kind of fault and call occurs in them. Otherwise they
+// could pass without testing anything.
 // Run: slow
 // Covers: raft/ engine/machine/ engine/scheduler/ engine/shard/history/ engine/shard/stats/
 

@@ -1,4 +1,5 @@
-// If this breaks, a seed does not reproduce its run, so a failed simulation cannot be studied.
+// Tests that the simulation is deterministic. A failure means that a seed does not reproduce its
+// run, so a failed simulation cannot be studied.
 // Run: core
 
 import assert from 'node:assert/strict'

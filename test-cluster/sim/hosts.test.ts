@@ -1,4 +1,5 @@
-// If this broke: with several nodes on a machine, the loss of one machine could lose tasks.
+// Tests the failure of whole machines in the simulation. A failure means that with several nodes on
+// a machine, the loss of one machine could lose tasks.
 // Run: slow
 // Covers: engine/cluster/metadata/ engine/cluster/membership/
 

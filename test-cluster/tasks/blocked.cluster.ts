@@ -85,7 +85,7 @@ const ways: readonly Way[] = [
 /** Enough that some are left waiting in each shard. */
 const eachCount = 60
 
-// If it broke, an operator at night would see tasks that do not run, and not why.
+// If this broke, an operator at night would see tasks that do not run, and not why.
 test('what tasks wait for is told in every way that there is', async (t) => {
   const { client, receiver, cluster } = await startFixture(t, {
     cluster: { webhook: { concurrency: 1_000, connectionsPerOrigin: 4 } },
@@ -144,7 +144,7 @@ test('what tasks wait for is told in every way that there is', async (t) => {
   }
 })
 
-// If it broke, a tenant that has used up its quota would look for a reason in its queues.
+// If this broke, a tenant that has used up its quota would look for a reason in its queues.
 test('a namespace that is paused, or has as much under way as it may, says so', async (t) => {
   const { client, receiver, cluster } = await startFixture(t, {
     receiver: { respond: () => ({ hang: 'all' }) },

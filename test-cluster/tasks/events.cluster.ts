@@ -26,7 +26,7 @@ async function takeUntilEnded(
   return token
 }
 
-// If it broke, a reader of the stream would miss what happened around a failover.
+// If this broke, a reader of the stream would miss what happened around a failover.
 test('a stream goes on behind its token, whichever node dies', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 4 } })
   const all: string[] = []

@@ -18,7 +18,8 @@ async function ended(client: SchedulerClient, operationId: string) {
   })
 }
 
-// If it broke, a bulk cancel would end tasks that nobody meant, or stop half way after a failover.
+// If this broke, a bulk cancel would end tasks that nobody meant, or stop half way after a
+// failover.
 test('a bulk cancel ends what its filter means and nothing else, over a failover', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 4 } })
   await client.call('CreateQueue', { queue: { queueId: 'old' } })
@@ -73,7 +74,7 @@ test('a bulk cancel ends what its filter means and nothing else, over a failover
   assert.equal(purged.succeededCount, String(inOld - meant.length))
 })
 
-// Otherwise, dead letters could not be redriven, or would be altered unintentionally.
+// If this broke, dead letters could not be redriven, or would be altered unintentionally.
 test('dead letters are redriven with what was mended; labels, run and delete do', async (t) => {
   const { client, receiver } = await startFixture(t, { cluster: { shards: 2 } })
   const nobody = 'http://127.0.0.1:1/'

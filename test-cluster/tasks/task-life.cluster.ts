@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
-// Otherwise, a task's callback would never arrive, or would report the wrong outcome.
+// If this broke, a task's callback would never arrive, or would report the wrong outcome.
 test('callbacks arrive once, a redrive with another payload succeeds, counts fit', async (t) => {
   const { client, receiver } = await startFixture(t, {
     cluster: { shards: 2 },
@@ -53,7 +53,7 @@ test('callbacks arrive once, a redrive with another payload succeeds, counts fit
   assert.equal(byState.COMPLETED, 3)
 })
 
-// If it broke, a cancelled webhook would go on for as long as its receiver likes.
+// If this broke, a cancelled webhook would go on for as long as its receiver likes.
 test('a cancelled webhook is cut off, and its attempt says so', async (t) => {
   const { client, receiver } = await startFixture(t, {
     cluster: { shards: 2 },
@@ -72,7 +72,7 @@ test('a cancelled webhook is cut off, and its attempt says so', async (t) => {
   })
 })
 
-// If it broke, the same order would be charged twice.
+// If this broke, the same order would be charged twice.
 test('one dedupe key, one task, however many ask at once', async (t) => {
   const { client, receiver } = await startFixture(t, { cluster: { shards: 2 } })
   const dedupe = { key: 'order 7', onConflict: 'RETURN_EXISTING' as const, windowMs: 60_000 }

@@ -130,7 +130,7 @@ function assertOnlyEnded(races: readonly Race[]): void {
   assert.equal(other.length, 0, summarizeList(other.map(({ refusal }) => String(refusal))))
 }
 
-// Otherwise, a task could run after its cancellation was confirmed.
+// If this broke, a task could run after its cancellation was confirmed.
 test('cancelled around its time: what the answer said is what arrived', async (t) => {
   const seed = Number(process.env['SEED'] ?? 11)
   t.diagnostic(`seed ${seed}`)
@@ -184,7 +184,7 @@ test('cancelled around its time: what the answer said is what arrived', async (t
   assert.equal(repeated.length, 0, summarizeList(repeated))
 })
 
-// If it broke, a task would run with what its owner had replaced, or before the time it was moved
+// If this broke, a task would run with what its owner had replaced, or before the time it was moved
 // to.
 test('updated around its time: the old definition in the named attempt, or never', async (t) => {
   const seed = Number(process.env['SEED'] ?? 12)
@@ -248,7 +248,7 @@ function differences(taskId: string, first: ChangedTask, second: ChangedTask): s
   return [`${taskId}: the first answer names attempt ${named}, its repetition ${namedAgain}`]
 }
 
-// If it broke, two clients would overwrite each other's changes unseen.
+// If this broke, two clients would overwrite each other's changes unseen.
 test('an etag of before is refused, with the one of now; the present one is taken', async (t) => {
   const { client, receiver } = await startFixture(t)
   const task = await client.createTask({ webhook: receiver.url, payload: 'one', delayMs: 60_000 })
@@ -272,7 +272,7 @@ test('an etag of before is refused, with the one of now; the present one is take
   )
 })
 
-// If it broke, two clients that change a task at once would lose one of the changes unseen.
+// If this broke, two clients that change a task at once would lose one of the changes unseen.
 test('updates of different fields at the same time are all there', async (t) => {
   const { client, receiver } = await startFixture(t)
   const { taskId } = await client.createTask({ webhook: receiver.url, delayMs: 60_000 })

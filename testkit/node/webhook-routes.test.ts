@@ -1,4 +1,5 @@
-// If this fails, a test that was given a production URL may call it.
+// Tests which hosts a test cluster may connect to. A failure means that a test that was given a
+// production URL may call it.
 
 import assert from 'node:assert/strict'
 import { it } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: one dead node fills the screen with warnings, or a warning is swallowed.
+// Tests how cluster warnings are grouped by cause. A failure means that one dead node fills the
+// screen with warnings, or a warning is swallowed.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: the audit log shows a change that was not made, or hides one that was.
+// Tests how audit records are displayed. A failure means that the audit log shows a change that was
+// not made, or hides one that was.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

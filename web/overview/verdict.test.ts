@@ -1,4 +1,5 @@
-// If this breaks: the overview says that all is well while some namespace has a problem.
+// Tests the overview's headline. A failure means that the overview says that all is well while some
+// namespace has a problem.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

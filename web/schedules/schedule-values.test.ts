@@ -1,5 +1,5 @@
-// If this breaks, the schedule form changes what its user did not touch, or sends something other
-// than what was typed.
+// Tests the conversion between schedules and form values. A failure means that the schedule form
+// changes what its user did not touch, or sends something other than what was typed.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: a file changes on its way through the dashboard, or cannot be applied again.
+// Tests reading and writing resource files in the dashboard. A failure means that a file changes on
+// its way through the dashboard, or cannot be applied again.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -16,7 +16,7 @@ const [minuteMs, hourMs] = [60_000, 3_600_000]
 const target = { worker: {} }
 const sum = (counts: readonly number[]): number => counts.reduce((all, one) => all + one, 0)
 
-/** It is midnight UTC, and the queue `mail` starts one task a second. */
+/** Starts a fixture at midnight UTC, with a queue `mail` that starts one task a second. */
 async function start(t: TestContext) {
   const fixture = await ScheduleFixture.start(t)
   await fixture.pass(24 * hourMs - (fixture.nowMs % (24 * hourMs)))

@@ -1,4 +1,5 @@
-// If this breaks, a namespace is deleted with its tasks, or the refusal misstates what it holds.
+// Tests deleting namespaces. A failure means that a namespace is deleted with its tasks, or the
+// refusal misstates what it holds.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

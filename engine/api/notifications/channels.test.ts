@@ -338,7 +338,7 @@ test('a server that hangs, is gone or redirects is an error of the channel', asy
   for (const id of ['http', 'tls', 'smtp']) assert.match(await f.test(id), /did not answer in time/)
 })
 
-// If it broke, one relay could keep the node's event loop busy for hours.
+// If this broke, one relay could keep the node's event loop busy for hours.
 test('a relay that sends lines without end is cut off', async (t) => {
   const f = await NotificationFixture.start(t)
   const flooding = createServer((socket) => {

@@ -16,7 +16,7 @@ const actionsPerCase = 60
 const minuteMs = 60_000
 const queueId = 'mail'
 
-/** What a queue holds, naively. */
+/** The naive model of a queue. */
 interface Model {
   state: 'RUNNING' | 'PAUSED' | 'none'
   isDraining: boolean

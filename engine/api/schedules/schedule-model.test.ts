@@ -1,7 +1,7 @@
-// If this breaks, some order of calls, outages and crashes gives a schedule other runs than the
-// manual says. It compares the real services, bulk operations, leader's planning, state machine and
-// LevelDB with a naive model, on virtual time.
-// PLAN_SEED=n sets the first seed. PLAN_CASES=n runs n seeds, and PLAN_SECONDS=n runs for so long.
+// Compares schedules with a naive model through random calls, outages and crashes. A failure means
+// that a schedule's runs contradict the manual. The services, bulk operations, leader's planning,
+// state machine and LevelDB are real and run on virtual time. PLAN_SEED=n sets the first seed,
+// PLAN_CASES=n the number of seeds, and PLAN_SECONDS=n the duration.
 // Run: core
 
 import assert from 'node:assert/strict'

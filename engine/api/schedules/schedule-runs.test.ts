@@ -1,5 +1,6 @@
-// If this breaks, a redrive, a cancel, a backfill or a paused queue makes the runs of a schedule
-// overlap or get lost, or a rule of feature level 11 applies to an older log.
+// Tests how a schedule tracks its runs. A failure means that a redrive, a cancel, a backfill or a
+// paused queue makes the runs of a schedule overlap or get lost, or a rule of feature level 11
+// applies to an older log.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, a follower does the metadata leader's work, or a failed round stops the node.
+// Tests background jobs that run only on the metadata leader. A failure means that a follower does
+// the metadata leader's work, or a failed round stops the node.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

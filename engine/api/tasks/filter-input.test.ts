@@ -1,4 +1,5 @@
-// If this breaks, pausing "everything that goes to this URL" succeeds and pauses nothing.
+// Tests the validation of task filters. A failure means that pausing "everything that goes to this
+// URL" succeeds and pauses nothing.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

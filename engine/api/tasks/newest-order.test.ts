@@ -18,7 +18,7 @@ function taskOf(number: number, createdAtMs: number): TaskRecord {
 
 const matches = ({ number }: TaskRecord): boolean => number % 3 !== 0
 
-/** What a shard answers if it reads `scanMax` of its tasks, which are newest first. */
+/** Simulates the answer of a shard that scans `scanMax` of its tasks, newest first. */
 function partOf(tasks: readonly TaskRecord[], before: number, scanMax: number): NewestPart {
   const left = tasks.filter(
     ({ number }) => before !== exhaustedCursor && number < (before || Infinity),

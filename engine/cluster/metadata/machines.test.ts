@@ -1,4 +1,5 @@
-// If this broke, the loss of one machine with several nodes could take a majority with it.
+// Tests the placement of replicas when nodes share a machine. A failure means that the loss of one
+// machine with several nodes could take a majority with it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
-// If this breaks, losing one zone can take a quorum of some shard with it, or one node leads
-// everything.
+// Tests the placement of replicas across nodes and zones. A failure means that losing one zone can
+// take a quorum of some shard with it, or one node leads everything.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

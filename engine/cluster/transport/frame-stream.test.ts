@@ -47,7 +47,7 @@ function open(t: TestContext, port: number): { writer: FrameWriter; end: Promise
   return { writer, end }
 }
 
-/** What a stream of these frames looks like on the wire. */
+/** Returns the bytes that a stream of these frames puts on the wire. */
 async function bytesOf(t: TestContext, frames: readonly Buffer[]): Promise<Buffer> {
   const { promise, resolve } = Promise.withResolvers<Buffer>()
   const port = await listen(t, (socket) => {

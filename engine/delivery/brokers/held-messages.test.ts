@@ -234,7 +234,7 @@ test('SQS: who was given up before there was a connection for it stays here', as
   const driver = createSqsDriver({ SQSClient: ScriptedClient, ...commands } as never)
   const publisher = await driver.open(options)
   const queue: MessageDestination = { type: 'SQS', queueUrl: 'http://q/1/a', messageGroupId: '' }
-  // As many requests as there are connections, of ten messages each.
+  // Occupy every connection with a request of ten messages.
   const first = Array.from({ length: 320 }, (_, i) => publisher.publish(messageTo(queue, `${i}`)))
   const late = messageTo(queue, 'late')
   const isLateUnsent = assert.rejects(publisher.publish(late), isUnsent)

@@ -161,7 +161,7 @@ test('metadata and what else only machines of a network reach is refused', async
   }
 })
 
-// If it broke, a public receiver could send the node wherever it likes, with the task's payload.
+// If this broke, a public receiver could send the node wherever it likes, with the task's payload.
 test('no answer leads anywhere else', async (t) => {
   const secret = await listen(
     t,
@@ -194,8 +194,8 @@ test('no answer leads anywhere else', async (t) => {
   assert.equal(secret.accepted(), 0)
 })
 
-// If it broke, proxies named by the environment would make the connections, and nobody would guard
-// them.
+// If this broke, proxies named by the environment would make the connections, and nobody would
+// guard them.
 test('proxies of the environment are not honoured', async (t) => {
   const proxy = await listen(
     t,
@@ -212,7 +212,7 @@ test('proxies of the environment are not honoured', async (t) => {
   assert.equal(proxy.accepted(), 0)
 })
 
-// Otherwise, a webhook could be used to send mail or database commands.
+// If this broke, a webhook could be used to send mail or database commands.
 test('ports that take a request for commands are refused, but in allowed networks', () => {
   const guard = createAddressGuard(['10.1.0.0/16'])
   for (const port of [21, 22, 23, 25, 110, 143, 465, 587, 6_379, 11_211]) {

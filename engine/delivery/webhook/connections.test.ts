@@ -1,5 +1,5 @@
-// If this breaks, a receiver gets more concurrent requests than its limit says, or a changed limit
-// does not reach the attempts that wait.
+// Tests the limit on connections to a host. A failure means that a receiver gets more concurrent
+// requests than its limit says, or a changed limit does not reach the attempts that wait.
 
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'

@@ -1,4 +1,5 @@
-// If this breaks, a connection goes to an address that was not checked.
+// Tests how webhooks resolve names and open connections. A failure means that a connection goes to
+// an address that was not checked.
 
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
@@ -39,7 +40,7 @@ function connect(options: {
   })
 }
 
-// If it broke, a name that first has a good address and then a private one would be a way in
+// If this broke, a name that first has a good address and then a private one would be a way in
 // (EGRESS-1).
 test('each connection goes to a checked address of its own answer', async (t) => {
   const server = await listen(t, createServer(), { host: '0.0.0.0' })
@@ -52,7 +53,7 @@ test('each connection goes to a checked address of its own answer', async (t) =>
   assert.equal(server.accepted(), 2)
 })
 
-// If it broke, a way around the lookup would reach private addresses: the last line of defence
+// If this broke, a way around the lookup would reach private addresses: the last line of defence
 // (EGRESS-2).
 test('a connection whose remote address is refused is closed without a byte', async (t) => {
   const server = await listen(t, createServer())
@@ -64,7 +65,7 @@ test('a connection whose remote address is refused is closed without a byte', as
   await server.quiet()
 })
 
-// Otherwise, a burst to one host would make a DNS lookup per request and exhaust the resolver's
+// If this broke, a burst to one host would make a DNS lookup per request and exhaust the resolver's
 // threads.
 test('one question at a time for a name, and its answer is kept for seconds only', async () => {
   let nowMs = 0
@@ -101,7 +102,7 @@ test('one question at a time for a name, and its answer is kept for seconds only
   assert.equal(pending.length, 1, 'failures are not kept')
 })
 
-// If it broke, the default configuration would let every tenant reach this machine.
+// If this broke, the default configuration would let every tenant reach this machine.
 test('nothing private is reached unless allowed, by whatever spelling', async (t) => {
   const server = await httpServer(t, (_request, response) => response.end('secret'))
   const executor = testExecutor(t, { allowNetworks: [] })

@@ -1,4 +1,4 @@
-// If this breaks, a receiver gets wrong headers with an attempt.
+// Checks the headers that a receiver gets with each webhook attempt.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -16,7 +16,7 @@ function asObject(headers: string[] | string): Record<string, string> {
   return Object.fromEntries(pairs)
 }
 
-// If it broke, receivers could not tell a repetition from a new task: duplicates.
+// If this broke, receivers could not tell a repetition from a new task: duplicates.
 test('the headers of an attempt', () => {
   const attempt = buildAttempt('http://x/', {
     taskId: 'nightly@2026-03-01T00:00:00Z',
@@ -39,7 +39,7 @@ test('the headers of an attempt', () => {
   })
 })
 
-// Otherwise, header values that were cached for one task would be sent with the next.
+// If this broke, header values that were cached for one task would be sent with the next.
 test('times are those of each attempt', () => {
   const at = (scheduledMs: number, wallMs: number): string => {
     const headers = asObject(
@@ -61,7 +61,7 @@ test('what is not there has no header', () => {
   }
 })
 
-// Otherwise, a user could impersonate another task, or split one request into two.
+// If this broke, a user could impersonate another task, or split one request into two.
 test('reserved headers of users are left out, others are sent as they are', () => {
   const reserved =
     'Host HOST Content-Length Transfer-Encoding Connection Keep-Alive TE Trailer Upgrade Expect ' +
@@ -80,7 +80,7 @@ test('reserved headers of users are left out, others are sent as they are', () =
   assert.equal(isReservedHeader('authorization'), false)
 })
 
-// If it broke, a value with a line end in it would be another header, or another request.
+// If this broke, a value with a line end in it would be another header, or another request.
 test('headers that can not be sent are refused by name', () => {
   const bad: [string, string][] = [
     ['x', 'a\r\nhost: evil'],
@@ -103,7 +103,7 @@ test('headers that can not be sent are refused by name', () => {
   assert.equal(buildWebhookHeaders(attempt, 0), 'the content type can not be in a header')
 })
 
-// If it broke, a receiver would get a task's own header beside the credential's.
+// If this broke, a receiver would get a task's own header beside the credential's.
 test('a credential replaces every spelling of its header', () => {
   const headers = ['Authorization', 'a', 'authorization', 'b', 'accept', 'c']
   setHeader(headers, ['authorization', 'Bearer t'])

@@ -1,4 +1,4 @@
-// If this breaks, a receiver's answer leads to the wrong outcome.
+// Checks which outcome each HTTP status and response header gives an attempt.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -13,7 +13,7 @@ import {
 
 const nowMs = Date.parse('2026-03-01T12:00:00Z')
 
-// If it broke, tasks would be tried again that must not be, or given up that would have worked.
+// If this broke, tasks would be tried again that must not be, or given up that would have worked.
 test('every status has its outcome', () => {
   const refused = [400, 406, 410, 411, 412, 413, 414, 415, 416, 417, 422, 426, 428, 431, 451]
   for (let status = 200; status < 600; status++) {
@@ -33,7 +33,8 @@ test('every status has its outcome', () => {
   }
 })
 
-// If it broke, a receiver could not stop attempts that will never work; or success could be undone.
+// If this broke, a receiver could not stop attempts that will never work; or success could be
+// undone.
 test('Webhook-NonRetryable ends the attempts of a failed answer only', () => {
   const marked = { 'webhook-nonretryable': 'true' }
   assert.equal(classifyResponse(503, marked), 'FAILED_PERMANENT')
@@ -46,7 +47,8 @@ test('Webhook-NonRetryable ends the attempts of a failed answer only', () => {
   assert.equal(classifyResponse(200, marked), 'SUCCEEDED')
 })
 
-// If it broke, an overloaded receiver would be hit again too soon, or a task would sleep for years.
+// If this broke, an overloaded receiver would be hit again too soon, or a task would sleep for
+// years.
 test('Retry-After', () => {
   const cases: [Record<string, string | string[]>, number][] = [
     [{}, 0],
@@ -73,7 +75,7 @@ test('Retry-After', () => {
   }
 })
 
-// If it broke, a receiver that wants a task next week would get it all the time, or never.
+// If this broke, a receiver that wants a task next week would get it all the time, or never.
 test('Task-Snooze-Until', () => {
   const { snoozeMsMax, snoozeMsMin } = apiLimits
   const cases: [string, number][] = [
@@ -94,7 +96,7 @@ test('Task-Snooze-Until', () => {
   assert.equal(snoozeMs(both, nowMs), 0, 'never again is never again')
 })
 
-// If it broke, an operator would not see why a webhook behind a redirect never works.
+// If this broke, an operator would not see why a webhook behind a redirect never works.
 test('a redirect says where to, within bounds', () => {
   const location = `https://elsewhere.example/${'x'.repeat(5_000)}`
   const text = describeErrorResponse(301, 'FAILED_RETRYABLE', { location })

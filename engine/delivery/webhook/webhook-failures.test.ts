@@ -1,4 +1,5 @@
-// If this breaks, a failed request is recorded as sent when it was not, or the reverse.
+// Tests webhooks that fail or time out, on real connections. A failure means that a failed request
+// is recorded as sent when it was not, or the reverse.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -22,7 +23,7 @@ import {
 
 const okAnswer = 'HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n'
 
-// If it broke, nobody could tell a request that never left from one that may have had its effect.
+// If this broke, nobody could tell a request that never left from one that may have had its effect.
 test('refused, unknown and unresolved: never sent, to be tried again', async (t) => {
   const executor = testExecutor(t, {
     resolve: (name, resolved) => {
@@ -46,7 +47,7 @@ test('refused, unknown and unresolved: never sent, to be tried again', async (t)
   }
 })
 
-// Otherwise, a receiver that is down would block all attempts that are queued for it.
+// If this broke, a receiver that is down would block all attempts that are queued for it.
 test('a line before an origin that refuses all fails, one connection each', async (t) => {
   const executor = testExecutor(t, { concurrency: 2_000, connectionsPerOrigin: 2 })
   const url = `http://127.0.0.1:${await closedPort()}/`
@@ -58,7 +59,7 @@ test('a line before an origin that refuses all fails, one connection each', asyn
   assert.equal(executor.originCount, 0)
 })
 
-// If it broke, what was perhaps done would be reported as not sent, or as done.
+// If this broke, what was perhaps done would be reported as not sent, or as done.
 test('connections that end within the exchange: the outcome is unknown', async (t) => {
   const halfHead = 'HTTP/1.1 200 OK\r\ncontent-le'
   const answers: Record<string, { text: string; how: 'reset' | 'end'; error: RegExp }> = {
@@ -111,7 +112,7 @@ test('connections that end within the exchange: the outcome is unknown', async (
   )
 })
 
-// Otherwise, finished work would be repeated because of a problem with the response body.
+// If this broke, finished work would be repeated because of a problem with the response body.
 test('a status that has come decides, whatever becomes of the body (DELIVERY-8)', async (t) => {
   const half = 'content-length: 10\r\n\r\nhalf'
   const chunk = 'transfer-encoding: chunked\r\n\r\n5\r\nhalf'
@@ -138,7 +139,7 @@ test('a status that has come decides, whatever becomes of the body (DELIVERY-8)'
   }
 })
 
-// If it broke, a request would be sent twice by one attempt: a duplicate nobody counted.
+// If this broke, a request would be sent twice by one attempt: a duplicate nobody counted.
 test('an idle connection closed meanwhile is not used; nothing is sent twice', async (t) => {
   const requests: string[] = []
   let first: Socket | undefined
@@ -156,7 +157,7 @@ test('an idle connection closed meanwhile is not used; nothing is sent twice', a
   assert.deepEqual(requests, ['a', 'b'])
 })
 
-// If it broke, a stuck receiver would hold its attempt and its connection for ever.
+// If this broke, a stuck receiver would hold its attempt and its connection forever.
 test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
   const server = await rawServer(t, (socket, request) => {
     if (request.startsWith('\x16')) return
@@ -183,7 +184,7 @@ test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
   ]
   for (const [url, error] of cases) {
     const got = await report(executor, buildAttempt(url, { timeoutMs: 80 }))
-    // What was never sent has no unknown outcome.
+    // A request that was never sent has a known outcome.
     const expected = got.error.startsWith('never sent') ? 'FAILED_RETRYABLE' : 'TIMED_OUT'
     assert.equal(got.outcome, expected, url)
     assert.match(got.error, error)
@@ -199,7 +200,7 @@ test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
   assert.equal((await held).outcome, 'TIMED_OUT')
 })
 
-// If it broke, an attempt that waited for others would have less time than it was promised.
+// If this broke, an attempt that waited for others would have less time than it was promised.
 test('the time of an attempt begins with its connection', async (t) => {
   let nowMs = 0
   const waiting: ServerResponse[] = []
@@ -238,7 +239,7 @@ test('the time of an attempt begins with its connection', async (t) => {
   assert.match((await second).error, /^outcome unknown: no answer from .* within 1000 ms$/)
 })
 
-// Otherwise, an untrusted certificate would be accepted, or rejected with an unclear error.
+// If this broke, an untrusted certificate would be accepted, or rejected with an unclear error.
 test('TLS: trusted, not trusted, for another name', async (t) => {
   const read = (name: string): string =>
     readFileSync(join(import.meta.dirname, 'testdata', name), 'utf8')
@@ -274,7 +275,7 @@ test('TLS: trusted, not trusted, for another name', async (t) => {
   )
 })
 
-// If it broke, a node that stops would lose attempts without a report, or never end.
+// If this broke, a node that stops would lose attempts without a report, or never end.
 test('stop waits for what ends in time, cuts off the rest, and starts nothing more', async (t) => {
   let arrived = 0
   const { promise: all, resolve: allThere } = Promise.withResolvers<void>()
@@ -313,7 +314,7 @@ test('stop waits for what ends in time, cuts off the rest, and starts nothing mo
   assert.equal(executor.connectionCount, 0)
 })
 
-// If it broke, a request would be sent that was reported as never sent: a duplicate (DELIVERY-2).
+// If this broke, a request would be sent that was reported as never sent: a duplicate (DELIVERY-2).
 test('a connection that comes after the deadline carries nothing', async (t) => {
   const requests: string[] = []
   const server = await rawServer(t, (socket, request) => {
@@ -338,7 +339,7 @@ test('a connection that comes after the deadline carries nothing', async (t) => 
   assert.match(requests[0] ?? '', /webhook-id: next/)
 })
 
-// If it broke, a node would not end for as long as its slowest receiver.
+// If this broke, a node would not end for as long as its slowest receiver.
 test('stop gives up connections that are being opened', async (t) => {
   const { promise: greeted, resolve } = Promise.withResolvers<void>()
   const server = await rawServer(t, () => resolve())
@@ -351,12 +352,12 @@ test('stop gives up connections that are being opened', async (t) => {
   assert.equal(executor.connectionCount, 0)
 })
 
-// If it broke, stopping with nothing to do would take its whole grace.
+// If this broke, stopping with nothing to do would take its whole grace.
 test('stop returns at once when nothing is under way', async (t) => {
   await testExecutor(t).stop(1_000_000)
 })
 
-// If it broke, more attempts than configured would run, and a caller's mistake would be silent
+// If this broke, more attempts than configured would run, and a caller's mistake would be silent
 // (DELIVERY-6).
 test('what is over the limit is refused by the name of the limit', async (t) => {
   const server = await rawServer(t, () => {})
@@ -373,7 +374,7 @@ test('what is over the limit is refused by the name of the limit', async (t) => 
   assert.equal(told.length, 0, 'the others go on')
 })
 
-// Otherwise, a process that had stalled would use leases that have passed to others (LEADER-3).
+// If this broke, a process that had stalled would use leases that have passed to others (LEADER-3).
 test('what is no longer trusted is not sent: in the line, on any connection', async (t) => {
   let seen = ''
   const server = await rawServer(t, (socket, text) => {
@@ -400,7 +401,7 @@ test('what is no longer trusted is not sent: in the line, on any connection', as
   assert.doesNotMatch(seen, /never/)
 })
 
-// If it broke, a caller would be called back before `start` returned, in the middle of its own
+// If this broke, a caller would be called back before `start` returned, in the middle of its own
 // work.
 test('a report never comes within start', async (t) => {
   const executor = testExecutor(t)

@@ -95,7 +95,7 @@ test('an attempt arrives as it is, and its report comes back whole', async (t) =
   assert.ok(told.endedAtMs >= told.startedAtMs && told.startedAtMs > 1_600_000_000_000)
 })
 
-// Otherwise, receivers would reject the signatures of a node whose system clock has jumped.
+// If this broke, receivers would reject the signatures of a node whose system clock has jumped.
 test('signatures and moments are by the clock that the node keeps, also when mended', async (t) => {
   const server = await receiver(t)
   let offMs = 0

@@ -51,7 +51,7 @@ test('the request is the one of the attempt', async (t) => {
   assert.equal(headers.host, `127.0.0.1:${server.port}`)
 })
 
-// If it broke, a task could not be sent by one of the methods that the API takes.
+// If this broke, a task could not be sent by one of the methods that the API takes.
 test('all methods, with and without a body', async (t) => {
   const lines: string[] = []
   const server = await httpServer(t, (request, response) => {
@@ -70,7 +70,7 @@ test('all methods, with and without a body', async (t) => {
   assert.deepEqual(lines, ['POST 0', 'PUT 0', 'PATCH 0', 'GET -', 'DELETE -', 'HEAD -'])
 })
 
-// If it broke, an answer would lead to the wrong end of its task.
+// If this broke, an answer would lead to the wrong end of its task.
 test('answers, from the wire to the report', async (t) => {
   const server = await httpServer(t, (request, response) => {
     request.resume()
@@ -109,7 +109,7 @@ test('answers, from the wire to the report', async (t) => {
   }
 })
 
-// If it broke, a receiver could send a tenant's request on to a private address.
+// If this broke, a receiver could send a tenant's request on to a private address.
 test('a redirect is not followed', async (t) => {
   const target = await httpServer(t, (_request, response) => response.end())
   const server = await httpServer(t, (_request, response) => {
@@ -121,7 +121,7 @@ test('a redirect is not followed', async (t) => {
   assert.equal(target.accepted(), 0)
 })
 
-// If it broke, URLs that can never work would be tried for days, or worse, be sent somewhere.
+// If this broke, URLs that can never work would be tried for days, or worse, be sent somewhere.
 test('URLs and requests that can not be sent are refused for good', async (t) => {
   const server = await httpServer(t, (_request, response) => response.end())
   const executor = testExecutor(t)
@@ -153,7 +153,7 @@ test('URLs and requests that can not be sent are refused for good', async (t) =>
   assert.equal(executor.inFlight, 0)
 })
 
-// If it broke, one answer could fill the memory of a node, or the log of all replicas.
+// If this broke, one answer could fill the memory of a node, or the log of all replicas.
 test('a long answer is kept in part; an endless one is cut', async (t) => {
   let sent = 0
   const server = await httpServer(t, (request, response) => {
@@ -182,7 +182,7 @@ test('a long answer is kept in part; an endless one is cut', async (t) => {
   assert.ok(sent < responseBytesMax * 64, `${sent}`)
 })
 
-// If it broke, an answer that came in pieces, or after a hint, would be misread.
+// If this broke, an answer that came in pieces, or after a hint, would be misread.
 test('answers in pieces, chunked, after a hint, and until the end of the connection', async (t) => {
   const created = 'HTTP/1.1 201 Created\r\ncontent-length: 2\r\n\r\nok'
   const texts: Record<string, string> = {
@@ -212,7 +212,7 @@ test('answers in pieces, chunked, after a hint, and until the end of the connect
   }
 })
 
-// If it broke, each webhook would pay for a connection of its own.
+// If this broke, each webhook would pay for a connection of its own.
 test('connections are used again, and never more than allowed to an origin', async (t) => {
   let open = 0
   let most = 0
@@ -240,7 +240,7 @@ test('connections are used again, and never more than allowed to an origin', asy
   assert.equal(executor.connectionCount, 4)
 })
 
-// If it broke, a million receivers would leave a million sockets (DELIVERY-4).
+// If this broke, a million receivers would leave a million sockets (DELIVERY-4).
 test('idle connections are bounded over all origins; the oldest is closed', async (t) => {
   const server = await httpServer(t, (request, response) => {
     request.resume().on('end', () => response.end())
@@ -264,7 +264,7 @@ test('idle connections are bounded over all origins; the oldest is closed', asyn
   assert.equal(server.accepted(), 11, 'the oldest is not')
 })
 
-// If it broke, a connection closed by its receiver would stay counted, and the origin be full for
+// If this broke, a connection closed by its receiver would stay counted, and the origin be full for
 // ever.
 test('a connection that the receiver closes is forgotten', async (t) => {
   const server = await httpServer(t, (request, response) => {

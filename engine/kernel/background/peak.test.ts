@@ -1,4 +1,5 @@
-// If this breaks, background work competes with late tasks, starves, or resumes all at once.
+// Tests the detection of peaks, which are periods in which many tasks start late. A failure means
+// that background work competes with late tasks, starves, or resumes all at once.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, background jobs overlap, run at the wrong time, or keep calls waiting.
+// Tests the scheduler of a node's background jobs. A failure means that background jobs overlap,
+// run at the wrong time, or keep calls waiting.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -29,7 +29,7 @@ test('backoff grows by its multiplier up to its maximum, in whole milliseconds',
   assert.deepEqual(delays({ maxBackoffMs: 10 }, [1, 2]), [10, 10], 'the maximum wins')
 })
 
-// Otherwise, computing the backoff of a task with unlimited attempts could stall the shard.
+// If this broke, computing the backoff of a task with unlimited attempts could stall the shard.
 test('the hundred-millionth attempt costs no more than the hundredth', () => {
   assert.deepEqual(delays({}, [100_000_000]), [60_000])
   assert.deepEqual(delays({ multiplierPercent: 101, minBackoffMs: 1 }, [100_000_000]), [1])
@@ -51,8 +51,8 @@ test('a receiver may ask for more than the policy, up to a week', () => {
   assert.equal(asked(10 ** 12), 604_800_000)
 })
 
-// Otherwise, an extreme policy that passed the API's validation would crash every replica of its
-// shard permanently.
+// If this broke, an extreme policy that passed the API's validation would crash every replica of
+// its shard permanently.
 test('absurd policies are cut to what stays exact', () => {
   const absurd: RetryPolicy = {
     maxAttempts: 0,

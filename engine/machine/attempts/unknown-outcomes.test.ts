@@ -1,4 +1,5 @@
-// If this breaks, repeats are miscounted, or a restore makes a late success count wrongly.
+// Tests attempts whose outcome is unknown, and successes that arrive after their lease has expired.
+// A failure means that repeats are miscounted, or a restore makes a late success count wrongly.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

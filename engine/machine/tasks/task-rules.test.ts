@@ -41,8 +41,8 @@ test('only FAILED leaves its end (TASK-1), and only the untried expire', () => {
   }
 })
 
-// Otherwise, an entry could be repeated or skipped after a restart, or expiry would see only some
-// of its timers.
+// If this broke, an entry could be repeated or skipped after a restart, or expiry would see only
+// some of its timers.
 test('entries are applied once, in order, with the due index loaded ahead (APPLY-1)', () => {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   const empty = { atMs: 0, commands: [] }
@@ -64,7 +64,7 @@ test('entries are applied once, in order, with the due index loaded ahead (APPLY
   assert.equal(machine.clockMs, 70)
 })
 
-// Otherwise, an upgrade would lose the tasks that wait for workers, or leave them queued behind
+// If this broke, an upgrade would lose the tasks that wait for workers, or leave them queued behind
 // webhooks forever.
 test('a row from before there was a lane of work leads there', () => {
   const records = new MemoryRecords()
@@ -88,7 +88,7 @@ test('a row from before there was a lane of work leads there', () => {
   )
 })
 
-// Otherwise, a task's record of attempts and requests would grow without bound.
+// If this broke, a task's record of attempts and requests would grow without bound.
 test('a record keeps the last attempts, texts and idempotency records only', () => {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
@@ -137,7 +137,7 @@ test('a record keeps the last attempts, texts and idempotency records only', () 
   machine.checkInvariants()
 })
 
-// If this breaks: a flush is too small or too large, or an evicted record changes what happens.
+// If this breaks, a flush is too small or too large, or an evicted record changes what happens.
 test('what waits to be written is counted (OVERLAY-2)', () => {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   const create = (index: number, key: string): void => {
@@ -160,7 +160,7 @@ test('what waits to be written is counted (OVERLAY-2)', () => {
   assert.deepEqual([...machine.dirtyTasks().keys()], [])
 })
 
-// If this breaks: a leader whose clock is ahead puts off what is due now.
+// If this breaks, a leader whose clock is ahead puts off what is due now.
 test('a late run starts by the agreed clock, whatever the proposer shows', () => {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
@@ -201,7 +201,7 @@ test('a late run starts by the agreed clock, whatever the proposer shows', () =>
   assert.equal(task?.definition.fireAtMs, 1_500)
 })
 
-// Otherwise, a follower would keep every task queued that ended before its timer was processed.
+// If this broke, a follower would keep every task queued that ended before its timer was processed.
 test('what an old timer brought to the lanes leaves them with its record', () => {
   const { machine, ...shell } = followerWith(['n/a', 'n/b', 'n/c'])
   shell.apply({ type: 'CancelTask', key: 'n/a', expectedVersion: 0, requestHash: 0 })
@@ -213,7 +213,7 @@ test('what an old timer brought to the lanes leaves them with its record', () =>
   assert.equal(machine.readyCount, 2)
 })
 
-// Otherwise, the counts of ready tasks would be too low but reported as exact.
+// If this broke, the counts of ready tasks would be too low but reported as exact.
 test('one look finds all that is due, up to its limit, also where nobody leads', () => {
   const keys = Array.from({ length: 1_500 }, (_, i) => `n/${i}`)
   const { machine } = followerWith(keys)

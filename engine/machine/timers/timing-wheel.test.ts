@@ -138,7 +138,7 @@ function drain(play: Play): DueRow[] {
   return popped
 }
 
-// If this breaks: a burst of tasks at midnight stalls the event loop once per slice.
+// If this breaks, a burst of tasks at midnight stalls the event loop once per slice.
 test('a burst in one millisecond is sorted once, whatever the slices (WHEEL-5)', () => {
   const wheel = new TimingWheel()
   const count = 20_000
@@ -151,7 +151,7 @@ test('a burst in one millisecond is sorted once, whatever the slices (WHEEL-5)',
   assert.equal(wheel.pop(startMs), undefined)
 })
 
-// If this breaks: a timer set for a time that has passed waits for ever, or jumps the queue.
+// If this breaks, a timer set for a time that has passed waits forever, or jumps the queue.
 test('what is inserted behind the clock is due at once, in its order (WHEEL-5)', () => {
   const wheel = new TimingWheel()
   for (const number of [1, 3, 5]) wheel.insert(row(startMs, number))
@@ -167,7 +167,7 @@ test('what is inserted behind the clock is due at once, in its order (WHEEL-5)',
   )
 })
 
-// If this breaks: storage of popped timers is not used again and memory grows with every task.
+// If this breaks, storage of popped timers is not used again and memory grows with every task.
 test('timers that were popped leave their place to others (WHEEL-2)', () => {
   const wheel = new TimingWheel()
   for (let round = 0; round < 50; round += 1) {

@@ -1,5 +1,5 @@
-// If this broke, a collector that takes only protobuf would refuse every span, or spans that it
-// rejects would vanish without a word.
+// Tests the OTLP exporter. A failure means that a collector that takes only protobuf would refuse
+// every span, or spans that it rejects would vanish silently.
 
 import assert from 'node:assert/strict'
 import { buffer } from 'node:stream/consumers'

@@ -1,4 +1,5 @@
-// If this broke, a collector that hangs would fill the node's memory or its log.
+// Tests the queue of spans that wait for export. A failure means that a collector that hangs would
+// fill the node's memory or its log.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

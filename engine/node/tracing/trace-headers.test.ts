@@ -1,4 +1,5 @@
-// If this broke, a caller's headers could make its task invalid, or join it to a wrong trace.
+// Tests parsing trace context headers. A failure means that a caller's headers could make its task
+// invalid, or join it to a wrong trace.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, schedules whose times are hard to find stall the node that forecasts them.
+// Tests the pacing of the forecast's search for schedule runs. A failure means that schedules whose
+// times are hard to find stall the node that forecasts them.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

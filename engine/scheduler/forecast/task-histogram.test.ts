@@ -1,5 +1,5 @@
-// If this breaks, the forecast shows tasks that do not exist, misses some, or reads the whole store
-// for each request.
+// Tests the histogram of tasks' due times. A failure means that the forecast shows tasks that do
+// not exist, misses some, or reads the whole store for each request.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -94,7 +94,7 @@ for (const kind of ['queue', 'key', 'hostLimit'] as const) {
   })
 }
 
-// If it broke, an operator who throttles a queue in an emergency would have to wait, or restart.
+// If this broke, an operator who throttles a queue in an emergency would have to wait, or restart.
 test('a limit that is changed counts from then on', async () => {
   const store = new SoloTable()
   const view = new LimitView({ table: () => store.table })
@@ -119,7 +119,7 @@ test('a limit that is changed counts from then on', async () => {
   assert.ok(played.used.reduce((sum, count) => sum + count, 0) <= 3)
 })
 
-// If it broke, "one a minute" would be one every ten seconds, for tasks that come one by one.
+// If this broke, "one a minute" would be one every ten seconds, for tasks that come one by one.
 test('a low rate holds for what comes now and then, however many scopes there are (LIMIT-1)', () => {
   const limit = { ratePerSecond: 0.01, burst: 1, concurrentMax: Infinity, slowStartMs: 10_000 }
   const limiter = new DistributedRateLimiter(0)
@@ -144,7 +144,7 @@ test('a low rate holds for what comes now and then, however many scopes there ar
   assert.ok(given >= most * 0.8, `${given} of ${most}`)
 })
 
-// If it broke, the hundred mails of a quiet customer would take minutes where a burst is allowed.
+// If this broke, the hundred mails of a quiet customer would take minutes where a burst is allowed.
 test('a burst that nobody has used starts at once, and fills again', () => {
   const limit = { ratePerSecond: 1, burst: 50, concurrentMax: Infinity, slowStartMs: 0 }
   const limiter = new DistributedRateLimiter(0)

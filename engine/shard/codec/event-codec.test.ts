@@ -1,4 +1,4 @@
-// If this breaks: stored events come back with another time, queue or position than they had.
+// Checks that stored events are read back with the same time, queue and position.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, every stored record and log entry may be written or read wrongly.
+// Tests how fields are laid out in storage. A failure means that every stored record and log entry
+// may be written or read wrongly.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks: the manual's layout of a task record is not the one on disk.
+// Tests the printer of stored task records. A failure means that the manual's layout of a task
+// record is not the one on disk.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

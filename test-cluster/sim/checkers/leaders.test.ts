@@ -1,4 +1,5 @@
-// If this breaks, a shard without a leader is noticed only when all faults are over.
+// Tests the simulation's check that a healthy majority elects a leader in time. A failure means
+// that a shard without a leader is noticed only when all faults are over.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

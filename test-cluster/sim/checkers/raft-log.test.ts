@@ -1,5 +1,5 @@
-// If this breaks, a simulated node may vote twice, acknowledge what it does not hold, or go on as
-// its old member after it lost what it had promised, and no simulation notices.
+// Checks that the simulation notices a node that votes twice, acknowledges entries that are not on
+// its disk, or keeps its Raft identity after losing data.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// If this breaks, the simulation and the chaos tests pass although a worker's success was repeated.
+// Tests the checker of repeated work. A failure means that the simulation and the chaos tests pass
+// although a worker's success was repeated.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
