@@ -126,7 +126,8 @@ async function open(store: StateStore, leads: boolean): Promise<DrivenReplica> {
 }
 
 async function run(parent: string, tasks = tasksDefault): Promise<Figure[]> {
-  for (const leads of [true, false]) await measureLifecycle(parent, { count: 10_000, leads }) // Warm-up.
+  // The first two runs only warm up the code.
+  for (const leads of [true, false]) await measureLifecycle(parent, { count: 10_000, leads })
   const led = await measureLifecycle(parent, { count: tasks, leads: true })
   return [...led, ...(await measureLifecycle(parent, { count: tasks, leads: false }))]
 }

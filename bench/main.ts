@@ -261,7 +261,8 @@ function formatTitle({ name, summary }: Scenario, options: BenchArguments): stri
   if (name === 'single' && !options.batch) parts.push('without batching')
   if (options.cold) parts.push('on cold nodes')
   if (options.kill) parts.push('one node killed')
-  return `${name}: ${parts.join(', ')} [${options.nodes} nodes, ${describeDurability(options.nodes)}]`
+  const durability = describeDurability(options.nodes)
+  return `${name}: ${parts.join(', ')} [${options.nodes} nodes, ${durability}]`
 }
 
 function printDetails(name: string, repetitions: readonly Repetition[]): void {

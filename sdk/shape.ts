@@ -42,7 +42,8 @@ export const texts: Check = (value, field) => {
     throw invalidArgument(field, `${quoteInput(value)} is not an object with string values`)
   for (const key in value) {
     if (typeof value[key] !== 'string') {
-      const what = `${quoteInput(value[key])} is not a text: write ${quoteInput(String(value[key]))}`
+      const asString = quoteInput(String(value[key]))
+      const what = `${quoteInput(value[key])} is not a text: write ${asString}`
       throw invalidArgument(`${field}.${key}`, what)
     }
   }

@@ -206,7 +206,8 @@ function* formatFinding(finding: WalFinding): Generator<string, void, undefined>
       const { header } = finding
       const about = header === undefined ? 'header unreadable' : describeHeader(header)
       const aside = finding.name.endsWith(damagedSuffix) ? 'quarantined, never read again; ' : ''
-      yield `${finding.name}  ${aside}${about}, ${finding.size} bytes${formatProblem(finding.problem)}`
+      const problem = formatProblem(finding.problem)
+      yield `${finding.name}  ${aside}${about}, ${finding.size} bytes${problem}`
       return
     }
     case 'frame': {

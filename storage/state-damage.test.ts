@@ -345,7 +345,8 @@ test('an empty directory and a half-made database are no damage', async (t) => {
   assert.equal((await checkStateFiles(directory, { data: true })).tables, 0)
   await (await openStateStore(directory)).close()
   rmSync(join(directory, 'CURRENT'))
-  for (const log of listMatchingFiles(directory, /\.log$/)) rmSync(log) // died before CURRENT was written
+  // The process died before it wrote CURRENT.
+  for (const log of listMatchingFiles(directory, /\.log$/)) rmSync(log)
   const store = await openStateStore(directory)
   assert.deepEqual(await readAll(store, everything), [])
   await store.close()

@@ -205,7 +205,8 @@ test('a write whose fsync fails is refused, and so is every call after it (STORA
     const directory = temporaryDirectory(t)
     const store = await openStateStore(directory, { writeBufferBytes: 64 * 1024 })
     await writeRows(store, generateRows({ from: 0, until: 36_000, bytes: 1 }))
-    await writeRows(store, generateRows({ from: 0, until: 1 })) // the log behind the big batch is begun
+    // This write starts the log that follows the big batch.
+    await writeRows(store, generateRows({ from: 0, until: 1 }))
     breakNextLog(directory)
     const isDiskFailure = (error: unknown): boolean =>
       error instanceof DiskFailure && error.code === 'DISK_FAILED'

@@ -57,8 +57,8 @@ export class WalReadError extends Error {
 
   constructor(directory: string, cause: unknown) {
     super(
-      `the write-ahead log in ${directory} could not be read: ${getErrorMessage(cause)}. Nothing was` +
-        ' changed: fix the cause, then start the node',
+      `the write-ahead log in ${directory} could not be read: ${getErrorMessage(cause)}.` +
+        ' Nothing was changed: fix the cause, then start the node',
       { cause },
     )
   }
@@ -74,8 +74,9 @@ export class WalWriteError extends Error {
     super(
       full
         ? `no space left for the write-ahead log in ${directory}: free some, then start the node`
-        : `the write-ahead log in ${directory} could not be written: ${getErrorMessage(cause)}. The` +
-            ' node stops. Check the disk; when the node starts it reads what the disk really holds',
+        : `the write-ahead log in ${directory} could not be written: ${getErrorMessage(cause)}.` +
+            ' The node stops. Check the disk; when the node starts it reads what' +
+            ' the disk really holds',
       { cause },
     )
     this.code = full ? 'DISK_FULL' : 'WAL_WRITE_FAILED'

@@ -75,5 +75,6 @@ export function buildCommandWithPayload(
   if (payload === undefined || !/^(?:@|-?$)/.test(payload)) {
     return schedctl(command, operands, { ...options, data: payload })
   }
-  return `printf %s ${quoteForShell(payload)} | ${schedctl(command, operands, { ...options, data: '-' })}`
+  const reader = schedctl(command, operands, { ...options, data: '-' })
+  return `printf %s ${quoteForShell(payload)} | ${reader}`
 }

@@ -97,9 +97,8 @@ function formatChecks(checks: readonly Check[]): readonly string[] {
     ]
     if (lines.length > 0) return lines
     if (unknown.length === 0) return [`ok  ${about.padEnd(9)} ${summary}`]
-    return [
-      `?   ${about.padEnd(9)} unknown for node ${formatNodeIds(unknown)}; on the others, ${summary}`,
-    ]
+    const ids = formatNodeIds(unknown)
+    return [`?   ${about.padEnd(9)} unknown for node ${ids}; on the others, ${summary}`]
   })
 }
 
@@ -186,7 +185,8 @@ function checkVersions({ nodes, clusterVersion: inForce }: Status): Check {
     )
   if (all.length > 1) {
     const where = all.map((version) => {
-      return `${version} on node ${formatNodeIds(running.filter((node) => node.version === version))}`
+      const ids = formatNodeIds(running.filter((node) => node.version === version))
+      return `${version} on node ${ids}`
     })
     return { about, summary: `an upgrade is under way: ${where.join('; ')}`, problems, unknown }
   }

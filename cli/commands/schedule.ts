@@ -170,7 +170,8 @@ async function update(
     out.note(`schedule ${scheduleId} would be changed (dry run)`)
     return await show(scheduleKind, schedule)
   }
-  const summary = `schedule/${scheduleId} changed: ${paths.join(', ')}${describeNextRun(out, schedule)}`
+  const nextRun = describeNextRun(out, schedule)
+  const summary = `schedule/${scheduleId} changed: ${paths.join(', ')}${nextRun}`
   await done(scheduleKind, schedule, summary)
   noteInFlight(out, response, 'continues with the old definition')
 }

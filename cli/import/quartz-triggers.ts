@@ -92,8 +92,10 @@ function extractXmlTriggers(root: XmlElement): Json[] {
     )
   }
   const schedules = findChildren([root], 'schedule')
-  const keyOf = (element: XmlElement, prefix = ''): string =>
-    `${readChildText(element, `${prefix}group`) ?? 'DEFAULT'}\n${readChildText(element, `${prefix}name`)}`
+  const keyOf = (element: XmlElement, prefix = ''): string => {
+    const group = readChildText(element, `${prefix}group`) ?? 'DEFAULT'
+    return `${group}\n${readChildText(element, `${prefix}name`)}`
+  }
   // The list is reversed so that, if two jobs have the same name, the first one wins.
   const jobs = new Map(
     findChildren(schedules, 'job')

@@ -70,7 +70,8 @@ export function suggestWhatIf({ latePeriods, peak }: Forecast): string | undefin
 function formatSummary(forecast: Forecast, screen: Screen): string[] {
   const { latePeriods, overdueCount, taskCounts, runCounts, startTime, step } = forecast
   const until = formatWeekdayTime(spanToMs(startTime) + taskCounts.length * spanToMs(step), screen)
-  const due = `${formatCount(sum(taskCounts), 'task')} and ${formatCount(sum(runCounts), 'schedule run')}`
+  const runs = formatCount(sum(runCounts), 'schedule run')
+  const due = `${formatCount(sum(taskCounts), 'task')} and ${runs}`
   const already = overdueCount === '0' ? '' : `; ${number(Number(overdueCount))} are due already`
   const least = forecast.lowerBound ? 'At least ' : ''
   const fits = forecast.lowerBound

@@ -27,8 +27,10 @@ export class ConfigError extends Error {
 export function parseConfig(value: unknown, source: string): NodeConfig {
   const parsed = configSchema.safeParse(value, { reportInput: true })
   if (!parsed.success) {
-    const formatIssue = (issue: Issue): string =>
-      `${issue.path.join('.') || '(top level)'}: ${describeFix(issue)}${suggestRemovingQuotes(issue)}`
+    const formatIssue = (issue: Issue): string => {
+      const path = issue.path.join('.') || '(top level)'
+      return `${path}: ${describeFix(issue)}${suggestRemovingQuotes(issue)}`
+    }
     throw new ConfigError(source, parsed.error.issues.map(formatIssue))
   }
   const problems = findCrossFieldProblems(parsed.data)

@@ -324,15 +324,15 @@ function assertValidTimes(request: RestoreRequest, point: RestorePoint, nowMs: n
     (expireUntilMs < manifest.createdMs || expireUntilMs > nowMs)
   ) {
     throw new RestoreError(
-      `tasks can not expire until ${formatIsoTime(expireUntilMs)}: give a time between the backup ` +
-        `(${formatIsoTime(manifest.createdMs)}) and ${now}`,
+      `tasks can not expire until ${formatIsoTime(expireUntilMs)}: give a time between ` +
+        `the backup (${formatIsoTime(manifest.createdMs)}) and ${now}`,
     )
   }
   const aliveMs = Math.max(manifest.completedMs, archive?.endMs ?? 0)
   if (stoppedMs !== undefined && (stoppedMs < aliveMs || stoppedMs > nowMs)) {
     throw new RestoreError(
-      `the old cluster can not have stopped at ${formatIsoTime(stoppedMs)}: give a time between its ` +
-        `last write to the location (${formatIsoTime(aliveMs)}) and ${now}`,
+      `the old cluster can not have stopped at ${formatIsoTime(stoppedMs)}: give a time ` +
+        `between its last write to the location (${formatIsoTime(aliveMs)}) and ${now}`,
     )
   }
 }

@@ -107,7 +107,8 @@ function formatResult(scope: Scope, result: ExploreResult): string {
       : 'FAILED'
   return (
     `${scope.name.padEnd(18)} ${size}; ${how}: ${seen}\n` +
-    `  ${formatCount(result.states)} states (${formatCount(result.unreducedStates)} without symmetry), ` +
+    `  ${formatCount(result.states)} states ` +
+    `(${formatCount(result.unreducedStates)} without symmetry), ` +
     `${formatCount(result.transitions)} transitions, depth ${result.depth}, ` +
     `${formatCount(result.coreStates)} states of a replica, ` +
     `${formatCount(result.stepsOfCore)} steps of the core, ` +

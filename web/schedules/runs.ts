@@ -73,7 +73,8 @@ function tallyText(runs: readonly Task[] | undefined): string {
 
 function runText(run: Task): string {
   const ms = runDurationMs(run)
-  return `${timeText(run.nominalTime)}: ${stateOf(run)}${ms === undefined ? '' : ` in ${formatSpan(ms)}`}`
+  const took = ms === undefined ? '' : ` in ${formatSpan(ms)}`
+  return `${timeText(run.nominalTime)}: ${stateOf(run)}${took}`
 }
 
 export function durationBars(newestFirst: readonly Task[]): ComponentChildren {

@@ -49,10 +49,11 @@ function grid(steps: readonly Column[], shown: Column | undefined, choose: (atMs
     if (step === undefined) return h('span', null)
     if (step.runCount === 0) return h('span', { class: 'idle' })
     const heat = 6 + 36 * computeHeat(step.runCount, least, most)
+    const runs = plural(step.runCount, 'run')
     const button = {
       type: 'button',
       style: { '--heat': `${heat}%` },
-      'aria-label': `${formatDay(step.atMs)} ${clockTime(step.atMs)}: ${plural(step.runCount, 'run')}`,
+      'aria-label': `${formatDay(step.atMs)} ${clockTime(step.atMs)}: ${runs}`,
       'aria-pressed': step === shown,
       onClick: () => choose(step.atMs),
     } as const

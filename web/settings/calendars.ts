@@ -50,5 +50,6 @@ export const calendars: Listing<Calendar> = {
     { title: 'Subscription', isLong: true, cell: renderSubscription },
   ],
   consequence: (one) =>
-    `${one.calendarId} and its days (${summarizeDays(one)}) are deleted, unless a schedule uses it.`,
+    `${one.calendarId} and its days (${summarizeDays(one)}) are deleted, ` +
+    'unless a schedule uses it.',
 }

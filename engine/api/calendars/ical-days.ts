@@ -183,7 +183,8 @@ function selectEvents(events: readonly IcalEvent[], { only = [], except = [] }: 
 
 function explainEmptySelection(events: readonly IcalEvent[], chosen: readonly IcalEvent[]): string {
   if (events.length > 0 && chosen.length === 0) {
-    return `has ${events.length} events, and ics_only and ics_except leave none: ${formatEventNames(events)}`
+    const names = formatEventNames(events)
+    return `has ${events.length} events, and ics_only and ics_except leave none: ${names}`
   }
   const what = events.length === 0 ? 'no events' : `${chosen.length} events, none of whole days off`
   return `has ${what}: a calendar is made of all-day events (DTSTART;VALUE=DATE)`

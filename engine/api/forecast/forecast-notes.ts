@@ -43,21 +43,23 @@ export function buildForecastNotes(
   }
   if (unmeasured.length > 0) {
     notes.push(
-      `The concurrency limit of ${formatNames(unmeasured)} is left out until an attempt there has ` +
-        'ended and shows how long one takes.',
+      `The concurrency limit of ${formatNames(unmeasured)} is left out until an attempt there ` +
+        'has ended and shows how long one takes.',
     )
   }
   const hosts = latePeriods.flatMap((one) => (one.isPaused ? [] : (one.capacity.host ?? [])))
   if (hosts.length > 0) {
+    const names = formatNames([...new Set(hosts)])
     notes.push(
-      `The connections to ${formatNames([...new Set(hosts)])} are the limit, if the coming tasks call ` +
+      `The connections to ${names} are the limit, if the coming tasks call ` +
         'the same hosts as the recent ones. "schedctl target limit --connections" raises it.',
     )
   }
   const sampled = [...new Set(parts.flatMap((part) => part.sampledQueues ?? []))].sort()
   if (sampled.length > 0) {
+    const names = formatNames(sampled.map(idOf))
     notes.push(
-      `The tasks of the large queues (${formatNames(sampled.map(idOf))}) are counted from a sample ` +
+      `The tasks of the large queues (${names}) are counted from a sample ` +
         `of 1 in ${countLimits.sampleEvery}. Their sum is exact; a queue's count of 100,000 ` +
         'may be off by 5 %, and a count of 10,000 by 16 %.',
     )

@@ -40,7 +40,8 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
       detail: joinSentences(
         count > 0 && `${formatCount(count, 'task waits', 'tasks wait')}.`,
         failureCount > 0 &&
-          `${failureCount} of ${formatCount(attemptCount, 'attempt')} failed in the last ${window}.`,
+          `${failureCount} of ${formatCount(attemptCount, 'attempt')} failed ` +
+            `in the last ${window}.`,
       ),
       remedy: 'Fix the receiver. Its tasks resume automatically.',
       command: 'target receivers',

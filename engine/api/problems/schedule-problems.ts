@@ -122,8 +122,9 @@ export function findFailingSchedules(queue: QueueTotals): Problem[] {
   const named = queue.failing
     .flatMap((group) => group.named)
     .map(({ id, failuresInRow: count, sinceMs, sample }): Problem => {
+      const runs = count === 1 ? 'run' : formatCount(count, 'run')
       const words = () => ({
-        title: `the last ${count === 1 ? 'run' : formatCount(count, 'run')} of schedule ${id} failed`,
+        title: `the last ${runs} of schedule ${id} failed`,
         detail: sample === undefined ? '' : describeFailureSource(sample),
         remedy: 'Fix the cause, then retry the run or trigger a new one.',
         command: `schedule occurrences ${id}`,

@@ -51,7 +51,8 @@ export function toGroupError(
     const details = { metadata, violations: [{ field, description }] }
     return new SchedulerError('INVALID_ARGUMENT', `${field}: ${description}`, details)
   }
-  const message = `task ${key} ${description}${heldBy === undefined ? '' : describeDependent(heldBy, key)}`
+  const dependent = heldBy === undefined ? '' : describeDependent(heldBy, key)
+  const message = `task ${key} ${description}${dependent}`
   return new SchedulerError('GROUP_REFUSED', message, { metadata })
 }
 

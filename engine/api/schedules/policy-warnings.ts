@@ -51,8 +51,8 @@ function checkCatchUpDeadline({ policy, template: { startDeadlineMs } }: Defined
   if (policy.catchup !== 'ALL' || startDeadlineMs === 0) return []
   if (startDeadlineMs >= policy.catchupWindowMs) return []
   const message =
-    `cannot run what was missed more than ${describeDuration(startDeadlineMs)} ago: it expires by the ` +
-    'start_deadline; raise that, or lower catchup.window to it'
+    `cannot run what was missed more than ${describeDuration(startDeadlineMs)} ago: ` +
+    'it expires by the start_deadline; raise that, or lower catchup.window to it'
   return [{ code: 'RUNS_LOST', field: 'schedule.catchup.mode', message }]
 }
 

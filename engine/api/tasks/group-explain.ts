@@ -104,7 +104,8 @@ function explainBarrier(task: TaskRecord, open: AwaitedPage, lost: AwaitedPage):
     )
   }
   if (barrier.state === 'OPEN') {
-    const message = `its group is not sealed, so more children may come; it has ${sumTally(barrier)}`
+    const count = sumTally(barrier)
+    const message = `its group is not sealed, so more children may come; it has ${count}`
     findings.push(buildExplanation('NOT_SEALED', message, 0))
   }
   if (!isBlocked(task)) return findings

@@ -121,8 +121,8 @@ export class BackupWriter {
     const begun = await readStartMarker(store, backupId)
     if (begun === undefined) {
       throw new Error(
-        `${formatBackupPath(store, backupId)} is not there: the location has to be one directory or bucket ` +
-          'that every node can write',
+        `${formatBackupPath(store, backupId)} is not there: the location has to be ` +
+          'one directory or bucket that every node can write',
       )
     }
     // After a failover, the new coordinator may not know that the backup was completed. It must not

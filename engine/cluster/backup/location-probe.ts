@@ -31,8 +31,8 @@ export async function answerProbe(store: BackupStore, backupId: string, node: nu
   } catch (error) {
     if (!(error instanceof MissingFileError)) throw error
     throw new Error(
-      `${formatBackupPath(store, backupId)} is not there: the location has to be one directory or bucket ` +
-        'that every node can write; check the mount on every node',
+      `${formatBackupPath(store, backupId)} is not there: the location has to be ` +
+        'one directory or bucket that every node can write; check the mount on every node',
     )
   }
   await store.write(backupId, `${probeName}-${node}`, [Buffer.from(backupId)])
