@@ -157,9 +157,12 @@ export class LoadTest {
     const { client } = this
     const { namespace } = this.options
     const request = { namespace, filter: {} }
-    const { operation } = await client.call('BulkDeleteTasks', request)
-    const operationId = operation?.operationId ?? ''
-    await client.operations.wait(operationId, { timeoutMs: cleanMsMax })
+    // Only tasks that have ended can be deleted, and those that count as lost may still be waiting.
+    for (const method of ['BulkCancelTasks', 'BulkDeleteTasks'] as const) {
+      const { operation } = await client.call(method, request)
+      const operationId = operation?.operationId ?? ''
+      await client.operations.wait(operationId, { timeoutMs: cleanMsMax })
+    }
     await client.namespaces.delete(namespace)
   }
 }

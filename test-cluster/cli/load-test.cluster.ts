@@ -48,7 +48,11 @@ test('a load is measured, and nothing of it stays', { timeout: 170_000 }, async 
     const namespace = (await namespaces()).find((name) => !before.includes(name))
     if (namespace === undefined) return 'there is no namespace'
     const { count } = await client.call('CountTasks', { namespace })
-    return Number(count) > 0 || 'there is no task'
+    if (Number(count) === 0) return 'there is no task'
+    // Like a task that the run has given up on, this one is still waiting when the cleanup begins.
+    const task = { namespace, target: { worker: {} }, delay: { seconds: '3600' } }
+    await client.call('CreateTask', { task })
+    return true
   }
   const broken = await schedctl.run([...args, '--for', '10m'], {
     env,
