@@ -23,7 +23,10 @@ export async function scanSchedules(
   const bounds = afterId === '' ? { prefix } : { prefix, after: `${prefix}${afterId}` }
   const schedules: ScheduleRecord[] = []
   let bytes = 0
-  for await (const page of store.scan({ ...keys.scheduleRange(group, bounds), limitRows: limit })) {
+  // The scan may need more than `limit` rows, because a schedule that was deleted since the flush
+  // still has one. A page that is not full would be taken for the last.
+  const range = { ...keys.scheduleRange(group, bounds), firstPageRows: limit }
+  for await (const page of store.scan(range)) {
     for (const row of page) {
       const { key } = decodeSchedule(row.value)
       const schedule = machine.readSchedule(key)
