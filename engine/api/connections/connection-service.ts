@@ -16,7 +16,7 @@ import type { CallContext, ResourceContext, ShardContext } from '../request/cont
 import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
 import { findMatchingSchedules } from '../request/schedule-users.ts'
-import { onEveryShard } from '../request/shard-calls.ts'
+import { findFirstMatches } from '../request/shard-calls.ts'
 import { toRichStatus } from '../request/status.ts'
 import {
   createResource,
@@ -43,11 +43,6 @@ const addressesMax = 16
 const optionsMax = 64
 /** The maximum number of tasks that the error lists when a connection is still in use. */
 const namedMax = 5
-/**
- * The maximum number of rows to scan in a shard's index of unfinished tasks. Only a few of those
- * rows belong to tasks that have just ended.
- */
-const scanMax = 1_000
 
 const connections: EditableType<Connection, ConnectionContext> = {
   kind: 'connection',
@@ -99,13 +94,10 @@ export function createConnectionUserFinder(context: ShardContext): ConnectionCon
       const callbacks = lifeOf(schedule).policy.callbacks.map(({ definition }) => definition)
       return [schedule.template, ...callbacks].some((each) => usesConnection(each, id))
     }
-    const page = { namespace, afterId: '', scanMax, limit: namedMax, stale: false }
-    const list = { ...page, kind: 'task', filter: { connectionInUse: id } } as const
+    const filter = { connectionInUse: id }
     const [schedules, pages] = await Promise.all([
       findMatchingSchedules(context, { namespace, isUser }, call),
-      onEveryShard(context, call, (shard, endMs) =>
-        context.router.call(shard, 'list', list, endMs),
-      ),
+      findFirstMatches(context, call, { kind: 'task', namespace, filter, limit: namedMax }),
     ])
     const tasks = pages.flatMap((one) => one.tasks).map(({ key }) => `task ${idOf(key)}`)
     return [...schedules.map((name) => `schedule ${name}`), ...tasks.slice(0, namedMax)]

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
-test('a namespace with tasks is not deleted, and the refusal claims no exact count', async (t) => {
+test('a namespace is deleted only when its last task is gone', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const namespace = 'team'
   await fixture.ask('NamespaceService/CreateNamespace', { namespace: { namespace } })
@@ -13,6 +13,12 @@ test('a namespace with tasks is not deleted, and the refusal claims no exact cou
   for (const taskId of ['a', 'b', 'c']) {
     await fixture.ask('TaskService/CreateTask', { task: { namespace, taskId, target } })
   }
-  const deletion = fixture.ask('NamespaceService/DeleteNamespace', { namespace })
-  await assert.rejects(deletion, /still holds 1 or more tasks or schedules/)
+  // A deleted task keeps its row until the next flush, and must not hide the tasks behind it.
+  await fixture.shard.replica.flush()
+  const remove = () => fixture.ask('NamespaceService/DeleteNamespace', { namespace })
+  for (const taskId of ['a', 'b', 'c']) {
+    await assert.rejects(remove(), /still holds 1 or more tasks or schedules/)
+    await fixture.ask('TaskService/DeleteTask', { namespace, taskId, force: true })
+  }
+  await remove()
 })

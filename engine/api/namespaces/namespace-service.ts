@@ -18,7 +18,7 @@ import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkHosts, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
 import { paginateMessages, refresh } from '../request/resource-calls.ts'
-import { onEveryShard } from '../request/shard-calls.ts'
+import { findFirstMatches } from '../request/shard-calls.ts'
 import { runValidation } from '../service/checks.ts'
 import {
   createResource,
@@ -50,11 +50,8 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
    * per shard is enough to decide that, but gives only a lower bound for the message.
    */
   async assertUnused(context, { namespace }, call) {
-    const first = { namespace, afterId: '', scanMax: 1, limit: 1, filter: {}, stale: false }
     const list = (kind: 'task' | 'schedule') =>
-      onEveryShard(context, call, (shard, deadlineMs) =>
-        context.router.call(shard, 'list', { ...first, kind }, deadlineMs),
-      )
+      findFirstMatches(context, call, { kind, namespace, filter: {}, limit: 1 })
     const pages = (await Promise.all([list('task'), list('schedule')])).flat()
     const count = pages.reduce((sum, page) => sum + page.tasks.length + page.schedules.length, 0)
     assertNone(namespace, count, 'or more tasks or schedules')

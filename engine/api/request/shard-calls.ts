@@ -5,7 +5,13 @@ import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { hashContent, hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
-import type { ReadRequest, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
+import type {
+  ListAnswer,
+  ListRequest,
+  ReadRequest,
+  WriteAnswer,
+  WriteRequest,
+} from '#engine/scheduler/local-shard'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { parseEtagVersion } from '#engine/shard/task-output'
 import { type Command, joinKey, type Outcome, type QualifiedName, requestSpan } from '#machine'
@@ -29,6 +35,29 @@ export function onEveryShard<T>(
 ): Promise<T[]> {
   const deadlineMs = deadlineOf(context, call)
   return Promise.all(allShards(context).map((shard) => query(shard, deadlineMs)))
+}
+
+/** The maximum number of rows that `findFirstMatches` scans in one call to a shard. */
+const scanMax = 1_000
+
+/**
+ * Returns each shard's first page that has a match, or an empty page if the shard has none. One
+ * empty page proves nothing, since all of its rows may belong to tasks that were just deleted.
+ */
+export function findFirstMatches(
+  context: ShardContext,
+  call: CallContext,
+  query: Pick<ListRequest, 'kind' | 'namespace' | 'filter' | 'limit'>,
+): Promise<ListAnswer[]> {
+  return onEveryShard(context, call, async (shard, deadlineMs) => {
+    for (let afterId = ''; ; ) {
+      const list = { ...query, afterId, scanMax, stale: false }
+      const page = await context.router.call(shard, 'list', list, deadlineMs)
+      const hasMatch = page.tasks.length + page.schedules.length > 0
+      if (hasMatch || page.nextAfterId === undefined) return page
+      afterId = page.nextAfterId
+    }
+  })
 }
 
 /**
