@@ -9,7 +9,7 @@ import { compileCache } from '../testing/compile-cache.ts'
 import { createProgram } from '../program.ts'
 import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
-const { home, node } = setUpSchedctl()
+const { home, node, run } = setUpSchedctl()
 
 /** The commands that use their arguments locally and do not send them to a node. */
 const local: ReadonlySet<string> = new Set([
@@ -112,4 +112,10 @@ test('each argument of each command reaches the node as it was typed', async () 
   const lost = runs.filter(isLost).map(({ path }) => path)
   assert.deepEqual(lost, [], told)
   assert.ok(runs.length >= 80, `only ${runs.length} commands take arguments`)
+})
+
+test('group commands accept an id as `group create -o name` prints it', async () => {
+  node.answers = { AddChildren: { task: { taskId: 'billing' } } }
+  await run(['group', 'seal', 'task/billing'])
+  assert.partialDeepStrictEqual(node.calls.at(-1)?.request, { taskId: 'billing' })
 })

@@ -100,6 +100,7 @@ function repeatedOptionError({ long, flags }: Option, values: readonly unknown[]
 /** Command groups whose resources have another name in `-o name`. */
 const kindsOfGroups: Readonly<Record<string, string>> = {
   dlq: 'task',
+  group: 'task',
   ns: 'namespace',
   op: 'operation',
 }
