@@ -67,3 +67,16 @@ test('an update without a kind needs no secret', async () => {
   const sent = node.calls[0]?.request as { updateMask: { paths: string[] } } | undefined
   assert.deepEqual(sent?.updateMask.paths, ['description'])
 })
+
+test('an option that the kind of credential would not use is refused', async () => {
+  for (const [line, message] of [
+    ['create a --bearer --scope read', /--scope needs --oauth/],
+    ['update a --description d --region eu', /--region needs --aws/],
+    ['update a --description d --secret-file -', /--secret-file needs a kind/],
+  ] as const) {
+    const ran = await run(['credential', ...line.split(' ')], { input: 'hidden\n' })
+    assert.equal(ran.code, exitCodes.usage, line)
+    assert.match(ran.stderr, message)
+  }
+  assert.equal(node.calls.length, 0)
+})

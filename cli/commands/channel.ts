@@ -5,9 +5,9 @@ import { spanToMs } from '../input/times.ts'
 import { parseName, snakeCase } from '../input/values.ts'
 import {
   type Definition,
+  findOptionOfOtherKind,
   type GivenOptions,
   readDefinition,
-  optionKey,
 } from '../options/resource-options.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
@@ -101,11 +101,8 @@ function findSecretName(kind: string): string {
 }
 
 function assertOptionsFitKind(kind: string, options: GivenOptions): void {
-  for (const field of offeredFields('NotificationChannel')) {
-    const owner = findChoosablePart(field) ?? kind
-    // `--secret-file` is valid for every kind of channel.
-    if (owner === kind || field.syntax === 'secret' || !(optionKey(field) in options)) continue
-    const why = `this channel is of the kind ${kind}`
-    throw new UsageError(`--${field.option} is an option of ${owner} channels`, why, 'leave it out')
-  }
+  const other = findOptionOfOtherKind('NotificationChannel', options, kind)
+  if (other === undefined) return
+  const what = `--${other.option} is an option of ${other.owner} channels`
+  throw new UsageError(what, `this channel is of the kind ${kind}`, 'leave it out')
 }

@@ -1,7 +1,12 @@
 // `schedctl credential …`: the credentials that webhooks and broker connections authenticate with.
 
 import { snakeCase } from '../input/values.ts'
-import { type Definition, type GivenOptions, readDefinition } from '../options/resource-options.ts'
+import {
+  type Definition,
+  findOptionOfOtherKind,
+  type GivenOptions,
+  readDefinition,
+} from '../options/resource-options.ts'
 import { UsageError } from '../process/failure.ts'
 import { credentialKind, credentialKinds } from '../views/secret-kinds.ts'
 import { StandardCommands } from './standard-commands.ts'
@@ -57,7 +62,26 @@ function findKind(options: GivenOptions): string | undefined {
  */
 async function readCredential(options: GivenOptions): Promise<Definition> {
   const kind = findKind(options) ?? 'none'
+  assertOptionsFitKind(kind, options)
   const given = { secretFile: '-', ...options }
   const { message } = await readDefinition('Credential', given, { kind, secretUser: `--${kind}` })
   return { message, paths: Object.keys(message).map(snakeCase) }
+}
+
+function assertOptionsFitKind(kind: string, options: GivenOptions): void {
+  const other = findOptionOfOtherKind('Credential', options, kind)
+  if (other !== undefined) {
+    throw new UsageError(
+      `--${other.option} needs --${other.owner}`,
+      `it is an option of ${other.owner} credentials`,
+      `leave it out, or give --${other.owner} with all of its options`,
+    )
+  }
+  if (kind === 'none' && 'secretFile' in options) {
+    throw new UsageError(
+      '--secret-file needs a kind',
+      'a new secret replaces all of the authentication data',
+      `give one of --${credentialKinds.join(', --')}`,
+    )
+  }
 }

@@ -29,8 +29,7 @@ export interface ReadContext extends Purpose {
 }
 
 /** Returns the key under which Commander stores an option, such as `eventsUrl` for `events-url`. */
-export const optionKey = ({ option }: OfferedField): string =>
-  camelCase(option.replaceAll('-', '_'))
+const optionKey = ({ option }: OfferedField): string => camelCase(option.replaceAll('-', '_'))
 
 export async function readDefinition(
   name: DefinedMessage,
@@ -51,6 +50,23 @@ export async function readDefinition(
   }
   const { message, paths } = parseFieldOptions(tableOptions(fields), values, context)
   return { message: { ...message }, paths }
+}
+
+/**
+ * Finds a given option that belongs to another kind of channel or credential, which
+ * `readDefinition` would ignore. `--secret-file` belongs to every kind.
+ */
+export function findOptionOfOtherKind(
+  name: DefinedMessage,
+  options: GivenOptions,
+  kind: string,
+): { readonly option: string; readonly owner: string } | undefined {
+  for (const field of offeredFields(name)) {
+    const owner = findChoosablePart(field) ?? kind
+    if (owner === kind || field.syntax === 'secret' || !(optionKey(field) in options)) continue
+    return { option: field.option, owner }
+  }
+  return undefined
 }
 
 /**
