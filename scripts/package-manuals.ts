@@ -75,17 +75,23 @@ export function manualPage(
     '.SH OPTIONS',
     ...command.options.flatMap(optionLines),
     ...(command.commands.length === 0 ? [] : ['.SH COMMANDS']),
-    ...command.commands.flatMap((each) => commandLines(each, [])),
+    ...listVisibleCommands(command).flatMap((each) => commandLines(each, [])),
     '.SH SEE ALSO',
     `${section === 1 ? 'schedd(8)' : 'schedctl(1)'}, /usr/share/doc/schedd`,
     '',
   ].join('\n')
 }
 
+/** Lists the subcommands that `--help` shows, except the `help` command that Commander adds. */
+function listVisibleCommands(command: Command): Command[] {
+  const visible = command.createHelp().visibleCommands(command)
+  return command.commands.filter((each) => visible.includes(each))
+}
+
 function commandLines(command: Command, above: readonly string[]): string[] {
   const path = [...above, command.name()]
   if (command.commands.length > 0) {
-    return command.commands.flatMap((each) => commandLines(each, path))
+    return listVisibleCommands(command).flatMap((each) => commandLines(each, path))
   }
   return [
     `.SS ${escapeRoff([...above, command.name(), command.usage()].join(' '))}`,
