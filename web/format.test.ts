@@ -72,3 +72,8 @@ test('steps that were counted further take the place of what was known of them',
     ['1', '5', '6', '7'],
   )
 })
+
+test('a payload of 256 KiB is encoded whole', () => {
+  const text = 'é'.repeat(128 * 1024)
+  assert.equal(format.toBase64(text), Buffer.from(text).toString('base64'))
+})

@@ -92,7 +92,9 @@ export function payload(base64: string | undefined): string {
 }
 
 export function toBase64(text: string): string {
-  return btoa(String.fromCharCode(...new TextEncoder().encode(text)))
+  // Convert byte by byte, because a large payload has more bytes than a call can have arguments.
+  const bytes = new TextEncoder().encode(text)
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
 }
 
 const skipTexts: Readonly<Record<string, string>> = {
