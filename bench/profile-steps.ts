@@ -60,7 +60,7 @@ const rules: readonly StepRule[] = [
   {
     step: 'write-behind: LevelDB batch',
     path: /^storage\/state-(batch|store)/,
-    functions: /^(put|del|write|batch|grow|take|checksum)/,
+    functions: /^(put|del|write|batch|countOperation|take|checksum)/,
   },
   {
     step: 'apply: read facts',
@@ -72,7 +72,7 @@ const rules: readonly StepRule[] = [
   {
     step: 'write-behind: collect and sort',
     path: /^engine\/machine\/store\/overlay/,
-    functions: /^(freeze|written|changed)/,
+    functions: /^(freeze|confirmFlush|changed)/,
   },
   { step: 'due window: load', path: /^engine\/machine\/timers\/timers/, functions: /^load/ },
   { step: 'scheduler: leader plans', path: /^engine\/machine\/dispatch\/(leader-view|ready)/ },
@@ -92,7 +92,7 @@ const rules: readonly StepRule[] = [
   { step: 'executor: webhook', path: /^node_modules\/undici\// },
   {
     step: 'ingress: decode, validate, answer',
-    path: /^(engine\/api|engine\/cluster\/router|proto)\//,
+    path: /^(engine\/api\/|engine\/cluster\/router|proto\/)/,
   },
   {
     step: 'ingress: decode, validate, answer',

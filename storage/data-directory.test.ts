@@ -119,7 +119,7 @@ test('a path that can not be written to: the setting, the path and what to do', 
   }
 })
 
-test('only what somebody has to mend is final', () => {
+test('only errors that an operator has to fix are final', () => {
   // If this breaks, a data disk that is mounted late leaves the node down for good.
   const isFinal = (code: DataDirectoryCode): boolean => new DataDirectoryError(code, '').isFinal
   assert.deepEqual((['DATA_DIR_REFUSED', 'DATA_DIR_LOCKED'] as const).map(isFinal), [false, false])

@@ -139,16 +139,16 @@ describe('damage and groups (STORAGE-18)', () => {
     const image = disk.image()
     const whole = await foundIn(new SimulatedDisk(image))
     const paths = segmentsIn(image)
-    let mended = 0
+    let repaired = 0
     for (const { path, offset, parts } of await framesOf(image)) {
       const { groups, damaged } = await foundIn(new SimulatedDisk(flipped(image, path, offset + 9)))
       const isNeeded = path === paths.at(-1) || raftGroupsOf(parts).includes(pinned)
       assert.deepEqual([...damaged.keys()], isNeeded ? raftGroupsOf(parts) : [])
       if (isNeeded) continue
       assert.deepEqual(groups, whole.groups)
-      mended += 1
+      repaired += 1
     }
-    assert.ok(mended > 20, `${mended} frames that nobody needed`)
+    assert.ok(repaired > 20, `${repaired} frames that nobody needed`)
   })
 
   // If this breaks, a second restart starts a damaged replica, or the replica can never be started

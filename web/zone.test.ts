@@ -5,17 +5,17 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 
 process.env['TZ'] = 'Europe/Zurich'
-const { editableTime, parseInstant: instantOf, showUtc } = await import('./zone.ts')
+const { editableTime, parseInstant, showUtc } = await import('./zone.ts')
 
 test('a time is read in the display zone, unless it has an offset', () => {
   showUtc(false)
-  assert.equal(instantOf('2027-01-31 15:00'), '2027-01-31T14:00:00.000Z')
-  assert.equal(instantOf('2027-07-01'), '2027-06-30T22:00:00.000Z')
-  assert.equal(instantOf('2027-01-31T15:00+05:30'), '2027-01-31T09:30:00.000Z')
+  assert.equal(parseInstant('2027-01-31 15:00'), '2027-01-31T14:00:00.000Z')
+  assert.equal(parseInstant('2027-07-01'), '2027-06-30T22:00:00.000Z')
+  assert.equal(parseInstant('2027-01-31T15:00+05:30'), '2027-01-31T09:30:00.000Z')
   showUtc(true)
-  assert.equal(instantOf('2027-01-31 5:00'), '2027-01-31T05:00:00.000Z')
+  assert.equal(parseInstant('2027-01-31 5:00'), '2027-01-31T05:00:00.000Z')
   for (const text of ['2027-02-30', '2027-13-01', '2027-01-31 25:00', 'tomorrow', '5', '']) {
-    assert.equal(instantOf(text), undefined, text)
+    assert.equal(parseInstant(text), undefined, text)
   }
 })
 
@@ -26,8 +26,8 @@ test('what a field shows is read back as the same time, and no text throws', () 
     fc.string(),
     (seconds, text) => {
       const ms = seconds * 1_000
-      instantOf(editableTime(ms) + text)
-      return instantOf(editableTime(ms)) === new Date(ms).toISOString()
+      parseInstant(editableTime(ms) + text)
+      return parseInstant(editableTime(ms)) === new Date(ms).toISOString()
     },
   )
   fc.assert(property, { seed: 29 })

@@ -80,9 +80,9 @@ async function exportAll(session: Session, options: Options<typeof exportOptions
   const { joinKeySlices } = await import('#sdk')
   const resources: Resource__Output[] = []
   for await (const resource of joinKeySlices(exported())) resources.push(resource)
-  const { formatResources: textOfResources } = await import('../resource-files/resource-text.ts')
+  const { formatResources } = await import('../resource-files/resource-text.ts')
   const format = output === 'json' || output === 'jsonl' ? output : 'yaml'
-  session.out.line(await textOfResources(resources, format))
+  session.out.line(await formatResources(resources, format))
 }
 
 async function apply(session: Session, options: ApplyOptions): Promise<void> {

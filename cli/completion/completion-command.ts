@@ -26,8 +26,8 @@ export function registerCompletion(program: Command): void {
     .command('__complete', { hidden: true })
     .argument('[words...]')
     .action(async (words: readonly string[]) => {
-      const { findCandidates: candidatesOf } = await import('./candidates.ts')
-      const found = await candidatesOf(program, words)
+      const { findCandidates } = await import('./candidates.ts')
+      const found = await findCandidates(program, words)
       const lines =
         found === 'files' ? [':files'] : found.map(({ text, about }) => `${text}\t${about}`)
       process.stdout.write(lines.map((line) => `${line}\n`).join(''))

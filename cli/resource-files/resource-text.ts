@@ -9,6 +9,6 @@ export async function formatResources(
 ): Promise<string> {
   const json = resources.map((resource) => toJson('Resource', resource))
   // Import lazily, so that other commands do not load the YAML library.
-  const { formatResourceDocument: documentOf } = await import('./resource-documents.ts')
-  return documentOf(json, format)
+  const { formatResourceDocument } = await import('./resource-documents.ts')
+  return formatResourceDocument(json, format)
 }

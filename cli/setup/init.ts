@@ -19,14 +19,7 @@ import {
 } from './own-node.ts'
 import { newToken } from './tokens.ts'
 
-const {
-  keyFileNames,
-  newKey,
-  openDataDirectory,
-  toPem: pemOf,
-  readAuthority,
-  signAuthority,
-} = setupTools
+const { keyFileNames, newKey, openDataDirectory, toPem, readAuthority, signAuthority } = setupTools
 
 const authorityDays = 3_650
 const tokenMs = 3_600_000
@@ -106,7 +99,7 @@ async function makeKeys(files: MachineFiles, cluster: string): Promise<void> {
     const why = 'it is the CA of another cluster, whose key is not here'
     throw new UsageError(`${files.pathOf(authority)} is in the way`, why, 'move it away')
   }
-  const key = createPrivateKey(files.writeIfMissing(authorityKey, pemOf(newKey())))
+  const key = createPrivateKey(files.writeIfMissing(authorityKey, toPem(newKey())))
   files.writeIfMissing(
     authority,
     await signAuthority(key, { cluster, nowMs: Date.now(), days: authorityDays }),

@@ -11,13 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { setupTools } from '#engine'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
-const {
-  parseCertificates: certificatesIn,
-  claimHeader,
-  hostAndPort,
-  joinPath,
-  computeCertificatePin: pinOf,
-} = setupTools
+const { parseCertificates, claimHeader, hostAndPort, joinPath, computeCertificatePin } = setupTools
 
 const timeoutMs = 30_000
 /** Retry long enough for an election, or for a node that has just joined to report its version. */
@@ -39,8 +33,8 @@ export function findPinnedCertificate(
   pem: string,
   { pin }: setupTools.JoinToken,
 ): string | undefined {
-  return certificatesIn(pem)
-    .find((certificate) => pinOf(certificate) === pin)
+  return parseCertificates(pem)
+    .find((certificate) => computeCertificatePin(certificate) === pin)
     ?.toString()
 }
 

@@ -10,13 +10,8 @@ import { parseDuration } from '../input/times.ts'
 import { runWithUsageErrors, MachineFiles } from './machine-files.ts'
 import { ownMember } from './own-node.ts'
 
-const {
-  encodeJoinToken,
-  joinTokenMsMax,
-  computeCertificatePin: pinOf,
-  readAuthority,
-  readRootKey,
-} = setupTools
+const { encodeJoinToken, joinTokenMsMax, computeCertificatePin, readAuthority, readRootKey } =
+  setupTools
 
 export function printToken(
   out: Output,
@@ -42,7 +37,7 @@ export function newToken(config: NodeConfig, lifeMs: number): string {
   )
   const token = {
     address: ownMember(config).admin,
-    pin: pinOf(new X509Certificate(certificate)),
+    pin: computeCertificatePin(new X509Certificate(certificate)),
     id: randomBytes(8).toString('hex'),
     untilMs: Math.round(Date.now() + lifeMs),
   }

@@ -93,17 +93,18 @@ export class OutageWatch {
     const lasting = [...this.leaderlessSinceMs].filter(([, ms]) => nowMs - ms >= outageAfterMs)
     const raftGroups = lasting.map(([raftGroup]) => raftGroup)
     this.hasMajority = 2 * raftGroups.length < all.length
-    const { reportedOutage: told } = this
+    const { reportedOutage } = this
     if (raftGroups.length === 0) {
       this.reportedOutage = undefined
-      if (told !== undefined) emit({ type: 'leadersBack', seconds: elapsedSeconds(told, nowMs) })
+      if (reportedOutage !== undefined)
+        emit({ type: 'leadersBack', seconds: elapsedSeconds(reportedOutage, nowMs) })
       return
     }
     // Limit the rate of events. Leaders are lost and elected one by one, and a line for each would
     // flood the log.
-    const waitMs = told?.groups === raftGroups.join() ? remindEveryMs : outageAfterMs
-    if (nowMs - (told?.reportedMs ?? Number.NEGATIVE_INFINITY) < waitMs) return
-    const sinceMs = told?.sinceMs ?? Math.min(...lasting.map(([, ms]) => ms))
+    const waitMs = reportedOutage?.groups === raftGroups.join() ? remindEveryMs : outageAfterMs
+    if (nowMs - (reportedOutage?.reportedMs ?? Number.NEGATIVE_INFINITY) < waitMs) return
+    const sinceMs = reportedOutage?.sinceMs ?? Math.min(...lasting.map(([, ms]) => ms))
     this.reportedOutage = { sinceMs, reportedMs: nowMs, groups: raftGroups.join() }
     emit({
       type: 'leadersLost',
@@ -140,8 +141,10 @@ function isMajorityAlive(members: readonly NodeId[], isAlive: (node: NodeId) => 
   return 2 * members.filter((member) => isAlive(nodeOf(member))).length > members.length
 }
 
-function isDue({ sinceMs, reportedMs: toldMs }: Outage, nowMs: number): boolean {
-  return toldMs === undefined ? nowMs - sinceMs >= outageAfterMs : nowMs - toldMs >= remindEveryMs
+function isDue({ sinceMs, reportedMs }: Outage, nowMs: number): boolean {
+  return reportedMs === undefined
+    ? nowMs - sinceMs >= outageAfterMs
+    : nowMs - reportedMs >= remindEveryMs
 }
 
 const elapsedSeconds = ({ sinceMs }: Outage, nowMs: number): number =>

@@ -16,7 +16,7 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered bef
   const { clock, scheduler, log } = shard
   t.after(() => clock.pass(60_000))
   const order = {}
-  const orders = new Set<object>()
+  const leaseRequests = new Set<object>()
   const done: string[] = []
   const node: BarrierNode = {
     clock,
@@ -25,7 +25,7 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered bef
       machine: { flush: async () => void done.push('on disk') },
     } as never,
     shards: { shards: new Map([[1, { scheduler }]]) },
-    router: { leaseRequests: orders },
+    router: { leaseRequests },
   }
   const pass = (): Promise<unknown> => pauseBarrier(node, 60_000).then(() => done.push('passed'))
   await createWork(shard, 'a')
@@ -39,16 +39,16 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered bef
   await planned
   assert.ok(scheduler.isSettled)
 
-  orders.add(order)
+  leaseRequests.add(order)
   const ordered = pass()
   await turns()
   assert.equal(done.length, 5)
-  orders.delete(order)
+  leaseRequests.delete(order)
   // Requests for tasks that were made after the pause do not delay the barrier.
-  orders.add({})
+  leaseRequests.add({})
   await ordered
 
-  orders.add(order)
+  leaseRequests.add(order)
   const late = pauseBarrier(node, 20)
   clock.pass(20)
   await assert.rejects(late, /did not settle in time/)

@@ -40,8 +40,10 @@ export async function pauseBarrier(node: BarrierNode, timeoutMs: number): Promis
   await metadata.machine.flush()
   // Wait only for the work that is in flight now, because a busy leader never becomes idle.
   const planned = [...shards.shards.values()].flatMap(({ scheduler }) => {
-    const { entryInFlight: underWay } = scheduler
-    return underWay === undefined ? [] : [until(() => scheduler.entryInFlight !== underWay)]
+    const { entryInFlight } = scheduler
+    return entryInFlight === undefined
+      ? []
+      : [until(() => scheduler.entryInFlight !== entryInFlight)]
   })
   const ordered = [...router.leaseRequests].map((order) =>
     until(() => !router.leaseRequests.has(order)),

@@ -92,12 +92,13 @@ export class Quiescence {
 
   /** The longest silence among the nodes that this replica depends on (HOST-6, HOST-7). */
   private silentTicks(group: RaftGroup): number {
-    const { core, lastNoticeTicks: heard, self } = group
-    if (core.role !== 'leader') return this.now - (heard.get(nodeOf(core.leader) as NodeId) ?? 0)
+    const { core, lastNoticeTicks, self } = group
+    if (core.role !== 'leader')
+      return this.now - (lastNoticeTicks.get(nodeOf(core.leader) as NodeId) ?? 0)
     let most = 0
     for (const member of members(core.membership)) {
       if (member === self) continue
-      const at = heard.get(nodeOf(member))
+      const at = lastNoticeTicks.get(nodeOf(member))
       most = Math.max(most, at === undefined ? Number.POSITIVE_INFINITY : this.now - at)
     }
     return most
@@ -126,17 +127,18 @@ export class Quiescence {
   private sendNotices(groups: Iterable<RaftGroup>): void {
     const { outgoing } = this.options
     for (const group of groups) {
-      const { core, id, noticeToAcknowledge: agreed, self } = group
+      const { core, id, noticeToAcknowledge, self } = group
       if (core.role === 'leader') {
         if (!group.isAsleep && !this.proposesSleep(group)) continue
         const note = { group: id, term: core.term, index: core.lastIndex }
         const others = members(core.membership).filter((member) => member !== self)
         for (const member of others) outgoing.sendSleepNotice(nodeOf(member), note)
-      } else if (agreed !== undefined) {
+      } else if (noticeToAcknowledge !== undefined) {
         group.noticeToAcknowledge = undefined
         // Do not acknowledge if the replica has since moved to a new term, which has its own
         // leader.
-        if (agreed.note.term === core.term) outgoing.acknowledgeSleep(agreed.to, agreed.note)
+        if (noticeToAcknowledge.note.term === core.term)
+          outgoing.acknowledgeSleep(noticeToAcknowledge.to, noticeToAcknowledge.note)
       }
     }
   }

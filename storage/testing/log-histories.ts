@@ -133,7 +133,7 @@ export async function recordHistory(shape: LogShape, seed: number): Promise<LogH
   const model = new LogModel()
   const states = [describeEachRaftGroup(model.recovered())]
   const earlier: DiskImage[] = []
-  let calledAt = 0
+  let endMarkerAt = 0
   for (let life = 0; life < shape.lives; life += 1) {
     const store = await openWal({ ...options, files: disk.files })
     for (let i = 0; i < shape.rounds; i += 1) {
@@ -147,23 +147,23 @@ export async function recordHistory(shape: LogShape, seed: number): Promise<LogH
       states.push(describeEachRaftGroup(model.recovered()))
       if (prng.range(0, 10) === 0) {
         await waitForEndMarker(clock)
-        calledAt = states.length - 1
+        endMarkerAt = states.length - 1
       }
       if (prng.range(0, shape.rounds) < earlierImagesMax) earlier.push(disk.image())
     }
     const isLast = life === shape.lives - 1
     if (shape.rests) {
       await waitForEndMarker(clock)
-      calledAt = states.length - 1
+      endMarkerAt = states.length - 1
     }
     if (!isLast || shape.closes) {
       await store.close()
       model.carryOutReleases()
       states.push(describeEachRaftGroup(model.recovered()))
-      calledAt = states.length - 1
+      endMarkerAt = states.length - 1
     }
   }
-  return { shape, image: disk.image(), earlier, states, endMarkerAt: calledAt, options }
+  return { shape, image: disk.image(), earlier, states, endMarkerAt, options }
 }
 
 /** Lets the end marker be written, which takes a few turns of the event loop. */

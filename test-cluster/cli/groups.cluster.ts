@@ -40,9 +40,9 @@ test('groups in schedctl', async (t) => {
       false,
     )
     await says('group get g', /0 of 600 completed, 600 unfinished; 2 may fail; not sealed/)
-    const mended = add(...rows, 'x,,', 'y,"c1, x",')
-    await says(mended, /g sealed\n2 created, 600 existed/)
-    await says(mended, /g sealed\n0 created, 602 existed/)
+    const corrected = add(...rows, 'x,,', 'y,"c1, x",')
+    await says(corrected, /g sealed\n2 created, 600 existed/)
+    await says(corrected, /g sealed\n0 created, 602 existed/)
     await says('group add g --name late --worker w', /is sealed[^]*try: put them into a new/, false)
     await says('task list --parent g --state pending', /\ny +g@\S+ +PENDING +waits for 2 of 2/)
     await says('task list --state pending', /\ng +PENDING +waits for 602 of 602/)

@@ -38,7 +38,7 @@ async function open(t: TestContext, isDeclined: (day: string) => boolean = () =>
 
 const reminder = '01-21T00 Your trial ends on 2030-01-24.'
 
-test('day 31 is the last of each month, at nine in Berlin, and a retry may mend it', async (t) => {
+test('day 31 is the last of each month, at nine in Berlin, and a retry may succeed', async (t) => {
   const { clock, events } = await open(t, (day) => day === '02-28')
   await clock.advanceTo('2030-05-01T00:00:00Z')
   assert.deepEqual(events, [

@@ -23,7 +23,7 @@ export function cliRoute(schedctl: RunSchedctl, url: string): Route {
   }
   return {
     run: createSequentialRunner(runStep),
-    selectSupportedFields: (kind, sample) => offered(kind, sample, url),
+    selectSupportedFields: (kind, sample) => selectSupportedFields(kind, sample, url),
   }
 }
 
@@ -31,7 +31,7 @@ export function cliRoute(schedctl: RunSchedctl, url: string): Route {
  * Reduces a sample to the fields that schedctl has options for. Options can express only plain
  * webhook callbacks, so callbacks are replaced by one to `url`.
  */
-function offered(kind: Kind, sample: JsonObject, url: string): JsonObject {
+function selectSupportedFields(kind: Kind, sample: JsonObject, url: string): JsonObject {
   const fields = listFields(kind)
   const callback = {
     events: [kind === 'Task' ? 'CALLBACK_EVENT_SUCCESS' : 'CALLBACK_EVENT_CONSECUTIVE_FAILURES'],

@@ -37,7 +37,8 @@ export const apiMutants: readonly Mutant[] = [
     rule: 'CLOCK-3',
     file: 'engine/api/workers/gateway.ts',
     find: 'if (nowMs - worker.lastMessageAtMs <= worker.info.ttlMs) continue',
-    replace: 'if (this.options.clock.wallMs() - worker.heardWallMs <= worker.info.ttlMs) continue',
+    replace:
+      'if (this.options.clock.wallMs() - worker.lastMessageWallMs <= worker.info.ttlMs) continue',
     effect: 'a clock that is set takes from workers what they run, and it is run twice',
   },
   {

@@ -95,7 +95,7 @@ export const backlogMutants: readonly Mutant[] = [
     id: 'trimmer-counts-old-state',
     rule: 'HOST-11',
     file: 'engine/scheduler/local-shard.ts',
-    find: 'await this.handle.catchUp()\n' + '    this.assertIsLeader()',
+    find: 'await this.handle.catchUp()\n    this.assertIsLeader()',
     replace: 'this.assertIsLeader()',
     effect: 'a new leader lets the trimmer delete too many dead letters',
   },

@@ -57,7 +57,7 @@ export const groupMutants: readonly Mutant[] = [
     id: 'redrive-not-counted',
     rule: 'GROUP-1',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: '  countRedrive(state, task)\n' + '  endWaitIfComplete',
+    find: '  countRedrive(state, task)\n  endWaitIfComplete',
     replace: '  endWaitIfComplete',
     effect: 'a redriven child is counted twice',
   },

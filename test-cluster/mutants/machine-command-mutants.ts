@@ -168,7 +168,7 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'cancel-of-running-ignored',
     rule: 'TASK-1',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: "  const { requestHash: hash, reason = '' } = command\n" + '  return withInFlightAttempt',
+    find: "  const { requestHash: hash, reason = '' } = command\n  return withInFlightAttempt",
     replace:
       "  const { requestHash: hash, reason = '' } = command\n" +
       '  if (task.lease !== undefined) return withInFlightAttempt(ok(task.version), ' +
@@ -182,7 +182,7 @@ export const machineCommandMutants: readonly Mutant[] = [
     file: 'engine/machine/tasks/task-commands.ts',
     find: '{ ...(command.definition ?? task.definition), fireAtMs }',
     replace: '{ ...task.definition, fireAtMs }',
-    effect: 'a dead letter is sent again with the payload that was to be mended',
+    effect: 'a dead letter is sent again with the payload that was to be replaced',
   },
   {
     id: 'update-of-retry-lost',

@@ -31,7 +31,7 @@ export const pairMutants: readonly Mutant[] = [
     id: 'held-task-outlives-deadline',
     rule: 'LIMIT-16',
     file: 'engine/scheduler/wait-timeouts.ts',
-    find: 'computeWaitDeadline(task, asOfMs)\n' + '      : startDeadlineOf(task)',
+    find: 'computeWaitDeadline(task, asOfMs)\n      : startDeadlineOf(task)',
     replace: 'computeWaitDeadline(task, asOfMs) : Infinity',
     effect: 'a task of a paused queue expires only when the pause ends',
   },

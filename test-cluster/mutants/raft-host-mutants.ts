@@ -7,7 +7,7 @@ export const raftHostMutants: readonly Mutant[] = [
     id: 'dead-leader-waited-for',
     rule: 'HOST-10',
     file: 'raft/host/host.ts',
-    find: 'if (isRefused)\n' + '      this.runner.guard(',
+    find: 'if (isRefused)\n      this.runner.guard(',
     replace: 'if (isRefused && node === 0) this.runner.guard(',
     effect:
       'on a busy machine the shards of a node that was killed have no leader for half a minute',

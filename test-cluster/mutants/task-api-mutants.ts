@@ -42,7 +42,7 @@ export const taskApiMutants: readonly Mutant[] = [
     rule: 'OPERATION-2',
     file: 'engine/api/operations/bulk-step.ts',
     find: 'if (outcome.ok && !outcome.repeated) tally',
-    replace: 'if (outcome.ok || harmless.includes(outcome.code)) tally',
+    replace: 'if (outcome.ok || harmlessCodes.includes(outcome.code)) tally',
     effect: 'a page that is done twice is counted twice',
   },
   {
@@ -132,8 +132,8 @@ export const taskApiMutants: readonly Mutant[] = [
     id: 'bulk-cancel-spares-running',
     rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
-    find: '!== 0) return undefined\n' + '  return buildCancelCommand(',
-    replace: '!== 0 || task.attemptCount > 0) return undefined\n' + '  return buildCancelCommand(',
+    find: '!== 0) return undefined\n  return buildCancelCommand(',
+    replace: '!== 0 || task.attemptCount > 0) return undefined\n  return buildCancelCommand(',
     effect: 'a cancellation by filter leaves out what was tried before',
   },
 ]

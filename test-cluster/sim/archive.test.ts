@@ -25,7 +25,7 @@ const seeds = process.env['ARCHIVE_SEEDS']?.split(' ').map(Number) ?? [1, 5, 6, 
 const faultMs = 9_000
 const promisedMs = 10_000
 /** Failed backups are repeated at doubling intervals. */
-const mendMsMax = 600_000
+const recoveryMsMax = 600_000
 const seen = { overlaps: 0, boundsReached: 0, newChains: 0, replayed: 0 }
 
 for (const seed of seeds) {
@@ -45,7 +45,7 @@ for (const seed of seeds) {
     const plan = hasBound ? { retainedBytes: 1_024, safetyMs: 45_000 } : {}
     await runSeed(seed, { location, plan, onBegin, onLine })
     const { sim, checker } = defined(begun, 'the simulation began')
-    const untilMs = sim.queue.nowMs + mendMsMax
+    const untilMs = sim.queue.nowMs + recoveryMsMax
     await runEvents(sim, () => ageMs(sim) < promisedMs / 2 || sim.queue.nowMs > untilMs)
     const calmUntilMs = sim.queue.nowMs + promisedMs
     await runEvents(sim, () => ageMs(sim) > promisedMs || sim.queue.nowMs > calmUntilMs)

@@ -153,10 +153,10 @@ export class FaultInjector {
     const { host } = placeOf(plan, id)
     const lost = machines.filter((each) => placeOf(plan, each.id).host === host)
     const wasUp = lost.some(({ process }) => process !== undefined)
-    const { randomDurationMs: spellMs } = this
+    const { randomDurationMs } = this
     for (const machine of lost) {
       machine.end('lost power')
-      machine.startLater(spellMs)
+      machine.startLater(randomDurationMs)
     }
     return wasUp
   }

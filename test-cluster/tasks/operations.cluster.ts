@@ -75,7 +75,7 @@ test('a bulk cancel ends what its filter means and nothing else, over a failover
 })
 
 // If this broke, dead letters could not be redriven, or would be altered unintentionally.
-test('dead letters are redriven with what was mended; labels, run and delete do', async (t) => {
+test('dead letters are redriven with changes; bulk label, run and delete work', async (t) => {
   const { client, receiver } = await startFixture(t, { cluster: { shards: 2 } })
   const nobody = 'http://127.0.0.1:1/'
   const inputs = Array.from({ length: 40 }, (_, i) => ({
@@ -99,9 +99,9 @@ test('dead letters are redriven with what was mended; labels, run and delete do'
   assert.equal(dry.operation?.totalCount, '40', 'a dry run answers with the count')
   const overrides = {
     target: { webhook: { url: receiver.url } },
-    payload: Buffer.from('mended'),
+    payload: Buffer.from('fixed'),
     overridePayload: true,
-    labels: { mended: 'yes' },
+    labels: { fixed: 'yes' },
   }
   const options = { maxPerSecond: 1_000 }
   const redrive = await client.call('RedriveDeadLetters', { filter, overrides, options })
@@ -109,14 +109,14 @@ test('dead letters are redriven with what was mended; labels, run and delete do'
   assert.equal(redriven.succeededCount, '40')
   await within(30_000, 'all arrive', receiver.waitForCount(40))
   for (const arrival of receiver.arrivals) {
-    assert.equal(arrival.bodyBytes, 'mended'.length)
+    assert.equal(arrival.bodyBytes, 'fixed'.length)
     assert.equal(arrival.attempt, 2, 'attempts go on where they were')
   }
   await eventually('all are done', async () => {
     const done = await stateOf('COMPLETED')
     return done.length === 40 ? true : `${done.length} are`
   })
-  const remove = await client.call('BulkDeleteTasks', { filter: { labelSelector: 'mended=yes' } })
+  const remove = await client.call('BulkDeleteTasks', { filter: { labelSelector: 'fixed=yes' } })
   const removed = await ended(client, remove.operation?.operationId ?? '')
   assert.equal(removed.succeededCount, '40')
   assert.deepEqual(await stateOf('COMPLETED'), [])

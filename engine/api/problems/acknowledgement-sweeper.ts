@@ -42,10 +42,10 @@ export class AcknowledgementSweeper {
     // between may refer to a problem that the read did not see yet, and must not be deleted.
     const records = this.options.store.table.list('acknowledgement')
     const needsForecast = records.some(({ key }) => forecastProblemKey.test(key))
-    const { list, completeAtMs: wholeAtMs } = await this.reader.read({ needsForecast })
+    const { list, completeAtMs } = await this.reader.read({ needsForecast })
     const lapsed = records.filter((record) => {
       const { atMs, untilMs } = decodeAcknowledgement(record)
-      const isUncovered = atMs <= wholeAtMs && list.acknowledgementOf(record.key) === undefined
+      const isUncovered = atMs <= completeAtMs && list.acknowledgementOf(record.key) === undefined
       return isUncovered || untilMs <= list.scene.nowMs
     })
     if (lapsed.length === 0 || !this.options.leads()) return

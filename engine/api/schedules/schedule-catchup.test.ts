@@ -74,7 +74,7 @@ test('an update keeps the occurrences of a pause, unless it changes the times', 
     await fixture.lead()
     return resumed.releasedCount
   }
-  assert.deepEqual(await pauseAndUpdate({ description: 'mended' }), [])
+  assert.deepEqual(await pauseAndUpdate({ description: 'fixed' }), [])
   assert.equal(await resume(), 3)
   assert.deepEqual(await runAll(fixture, startMs), [1, 2, 3])
   assert.deepEqual(await pauseAndUpdate({ spec: { cron: ['* * * * *'] } }), ['PAUSE_SKIPPED'])

@@ -86,11 +86,11 @@ export async function checkDifferences(
   )
   const v = new Violations()
   const warnings = new Map<string, Warning>()
-  for (const [{ field, describe, isRefusedByDefault: isGrave }, values] of seen) {
+  for (const [{ field, describe, isRefusedByDefault }, values] of seen) {
     if (values.size < 2 || warnings.has(field)) continue
     const message = describe([...values].sort().join(', '))
     warnings.set(field, { code: 'OVERWRITES_DIFFERENCES', field, message })
-    if (isGrave === true || onDifference === 'ON_DIFFERENCE_REFUSE') {
+    if (isRefusedByDefault === true || onDifference === 'ON_DIFFERENCE_REFUSE') {
       v.add(field, `${message}. Narrow the filter, or allow overwriting (--overwrite)`)
     }
   }

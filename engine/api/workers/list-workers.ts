@@ -33,16 +33,9 @@ export function workersHere({
   options: { nodeId },
 }: WorkerGateway): ListedWorker[] {
   const connected = [...workers.values()].map((worker) => {
-    const {
-      info,
-      credits,
-      leases,
-      lastMessageWallMs: heardWallMs,
-      isDraining,
-      overdueCount,
-    } = worker
+    const { info, credits, leases, lastMessageWallMs, isDraining, overdueCount } = worker
     const { sessionId: _1, ttlMs: _2, reportsStops: _3, reportsTimeouts: _4, ...listed } = info
-    const state = { inFlightCount: leases.size, seenAtMs: heardWallMs, draining: isDraining }
+    const state = { inFlightCount: leases.size, seenAtMs: lastMessageWallMs, draining: isDraining }
     return { ...listed, ...state, credits, overdueCount, nodeId }
   })
   const unknown = { capacity: 0, credits: 0, clientVersion: '', draining: false }

@@ -88,10 +88,10 @@ export class ArchiveProgress {
 
   /** Saves the progress. It skips the write if only times have changed. */
   async save(): Promise<void> {
-    const { report: reach } = this
-    if (reach.spans.every(([raftGroup, { last }]) => last === this.saved.get(raftGroup)?.last))
+    const { report } = this
+    if (report.spans.every(([raftGroup, { last }]) => last === this.saved.get(raftGroup)?.last))
       return
-    await writeValues(this.store, { archived: JSON.stringify(reach) })
-    this.saved = new Map(reach.spans)
+    await writeValues(this.store, { archived: JSON.stringify(report) })
+    this.saved = new Map(report.spans)
   }
 }

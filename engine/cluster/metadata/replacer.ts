@@ -80,12 +80,12 @@ export class Replacer {
     if (!leads() || nowMs - this.checkedMs > lapseMsMax) this.downSince.clear()
     this.checkedMs = nowMs
     if (!leads()) return
-    const { downSince: awaySince } = this
+    const { downSince } = this
     const nodes = state().nodes.map(({ id }) => id)
-    for (const node of awaySince.keys()) if (!nodes.includes(node)) awaySince.delete(node)
+    for (const node of downSince.keys()) if (!nodes.includes(node)) downSince.delete(node)
     for (const node of nodes) {
-      if (isAlive(node)) awaySince.delete(node)
-      else if (!awaySince.has(node)) awaySince.set(node, nowMs)
+      if (isAlive(node)) downSince.delete(node)
+      else if (!downSince.has(node)) downSince.set(node, nowMs)
     }
   }
 

@@ -96,7 +96,7 @@ test('an attempt arrives as it is, and its report comes back whole', async (t) =
 })
 
 // If this broke, receivers would reject the signatures of a node whose system clock has jumped.
-test('signatures and moments are by the clock that the node keeps, also when mended', async (t) => {
+test("signatures and timestamps use the node's clock, even after it is corrected", async (t) => {
   const server = await receiver(t)
   let offMs = 0
   const clock = { ...systemClock, wallMs: () => systemClock.wallMs() + offMs }

@@ -120,7 +120,7 @@ const ended: readonly Step[] = [
   make({
     taskId: 'dead-refused',
     target: webhook('bad-request'),
-    payload: encodePayload('mend me'),
+    payload: encodePayload('fix me'),
     ...now,
   }),
   make({
