@@ -86,7 +86,8 @@ export function estimateTaskBytes(task: WireTask): number {
   const { payload, target, labels, metadata } = task
   let bytes = 256 + (payload?.length ?? 0) + 3 * (target?.webhook?.url?.length ?? 0)
   bytes += mapBytes(target?.webhook?.headers) + mapBytes(labels) + mapBytes(metadata)
-  // A destination has at most two texts of about a thousand characters.
+  // `target.queue` is a message broker target. Its destination has at most two strings, such as a
+  // Kafka topic and key, of up to about 1,000 characters each. Allow 4 KiB without measuring them.
   if (target?.queue) bytes += 4_096 + mapBytes(target.queue.headers)
   return bytes
 }

@@ -18,8 +18,9 @@ export interface Dialect {
   /** One of the day fields must be `?`. */
   readonly needsQuestionMark: boolean
   /**
-   * Set if, at a daylight saving change, a step in the hour field behaves like a fixed list of
-   * hours and not like a star.
+   * Set if the dialect treats an hour field with a step (every second hour, say) as a list of fixed
+   * hours. This matters when the clocks go back and an hour repeats: a fixed hour runs once, while
+   * schedd runs a step in both. The import therefore writes such a step out as a list.
    */
   readonly hasFixedSteps?: true
   /** A day must match both day fields, however they are written. */
@@ -96,11 +97,12 @@ export function translateCron(
   const context = { dialect, notes }
   const all = (fields.length === 5 ? ['0', ...fields] : fields).map((one) => one.toUpperCase())
   const [second = '', minute = '', hour = '', day = '', month = '', weekday = '', year = '*'] = all
-  const plain = (field: Field, text: string): string => translateSimpleField(field, text, context)
-  const time = [plain(seconds, second), plain(minutes, minute), plain(hours, hour)]
+  const translate = (field: Field, text: string): string =>
+    translateSimpleField(field, text, context)
+  const time = [translate(seconds, second), translate(minutes, minute), translate(hours, hour)]
   const found = translateDayFields(day, weekday, context)
-  const parts = [...time, found.day, plain(months, month), found.weekday]
-  const inYears = plain(years, year)
+  const parts = [...time, found.day, translate(months, month), found.weekday]
+  const inYears = translate(years, year)
   if (inYears !== '*') parts.push(inYears)
   else if (parts[0] === '0') parts.shift()
   const cron = parts.join(' ')
@@ -195,10 +197,10 @@ function translateDayOfMonth(text: string, context: Context): string {
     )
   }
   const items = text.split(',')
-  const plain = items.filter((item) => item !== 'L' || !context.dialect.hasLast)
-  const values = plain.length === 0 ? [] : expandField(days, plain.join(), context)
+  const withoutLast = items.filter((item) => item !== 'L' || !context.dialect.hasLast)
+  const values = withoutLast.length === 0 ? [] : expandField(days, withoutLast.join(), context)
   if (values.length === days.max) return '*'
-  return [formatRanges(values, String), plain.length < items.length ? 'L' : '']
+  return [formatRanges(values, String), withoutLast.length < items.length ? 'L' : '']
     .filter(Boolean)
     .join()
 }
@@ -233,23 +235,25 @@ function expandField(field: Field, text: string, context: Context): number[] {
 
 function expandItem(field: Field, item: string, { dialect, notes }: Context): number[] {
   const { name, min, max, names = [] } = field
-  const wrong = (why: string, nearest = `write values from ${min} to ${max}`): never =>
+  const refuseItem = (why: string, nearest = `write values from ${min} to ${max}`): never =>
     refuse(`the ${name} ${quoteInput(item)} ${why}`, nearest)
-  if (/~|^H\b/.test(item)) wrong('is chosen at random', 'write one value, and add --jitter')
+  if (/~|^H\b/.test(item)) refuseItem('is chosen at random', 'write one value, and add --jitter')
   const starred = dialect.wraps ? item.replace(/^\//, '*/') : item
   const match = /^(?:[*?]|(\w+)(?:-(\w+))?)(?:\/(\d{1,4}))?$/.exec(starred)
-  const [, first, last, stepText] = match ?? wrong('cannot be read')
+  const [, first, last, stepText] = match ?? refuseItem('cannot be read')
   const valueOf = (text: string): number => {
     const value = /^\d+$/.test(text) ? Number(text) : names.indexOf(text) + min
     const isKnown = /^\d+$/.test(text) || names.includes(text)
-    return isKnown && value >= min && value <= max ? value : wrong('is not a valid value')
+    return isKnown && value >= min && value <= max ? value : refuseItem('is not a valid value')
   }
   const from = first === undefined ? min : valueOf(first)
   const isOpen = first === undefined || stepText !== undefined
   const to = last === undefined ? (isOpen ? max : from) : valueOf(last)
   const step = Number(stepText ?? 1)
-  if (step === 0) wrong('has a step of 0', 'write a step of 1 or more')
-  if (from > to && !dialect.wraps) wrong('runs backwards', `write "${from}-${max},${min}-${to}"`)
+  if (step === 0) refuseItem('has a step of 0', 'write a step of 1 or more')
+  if (from > to && !dialect.wraps) {
+    refuseItem('runs backwards', `write "${from}-${max},${min}-${to}"`)
+  }
   const size = max - min + 1
   const span = (to - from + size) % size
   if (step > span && step > 1) {

@@ -190,8 +190,10 @@ export class Router {
 }
 
 /**
- * A write is sent only if its commands are in force. A leader that refuses them as too new has not
- * applied the finalization yet, and will accept them in a moment.
+ * Builds the retriable error that replaces a leader's UPGRADE_NOT_FINALIZED. This node sends a
+ * command of a new version only after it has seen that the operator finalized the upgrade, which
+ * enables such commands. Each node learns that from its own replica of the metadata group. A leader
+ * that still refuses the command is therefore only lagging, and will accept a retry.
  */
 function createLeaderBehindError(raftGroup: RaftGroupId): SchedulerError {
   const message = `the leader of shard ${raftGroup} has not seen the upgrade yet; try again`

@@ -17,6 +17,7 @@ export function addAliases(
   const open = node.shards.hostBreakers.openHosts().length
   alias('attempts_taken', node.shards.stealer.takenCount)
   alias('calls_refused', refused)
+  // Version 0.1.0 called a host "shut" while its circuit breaker was open.
   alias('hosts_shut', open, 'schedd_circuit_breakers_open') // released name
   alias('log_lines_dropped', droppedLines)
   alias('log_writes', host.writes)

@@ -1,6 +1,7 @@
-// Reads records shortly before they fall due, so that a load peak does not wait for the disk. In
-// the shards that this node leads, it pins those records in memory and plans the next steps of
-// their schedules. Followers do not prefetch, because no delivery waits for their reads.
+// Reads tasks and schedules from disk shortly before they are due, so that deliveries do not wait
+// for the disk when many are due at once. Each record is pinned, which keeps it in the cache. For a
+// schedule, the prefetcher also prepares the next step: the decision which run to create and when
+// the schedule is due again. Followers do not prefetch, because only a shard's leader starts tasks.
 //   AHEAD-3. Pinning stops at the node's memory budget, and every pin is eventually released.
 //       Records that were not pinned are read when they are due.
 

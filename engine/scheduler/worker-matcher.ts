@@ -67,7 +67,10 @@ export interface WorkerMatcherOptions extends LeaderContext {
     GrantLimits,
     'scopesOf' | 'hostScopeOf' | 'findBlockingLimit' | 'take' | 'roomAt'
   >
-  /** Throttles concurrency keys. If this is absent, a worker's response never throttles a key. */
+  /**
+   * Holds back the tasks of a concurrency key (such as one customer's tasks) after an attempt with
+   * that key has signalled overload. If this is absent, such signals do not delay other tasks.
+   */
   readonly keys?: ResourceQueues
   /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
   readonly random: () => number
@@ -263,6 +266,11 @@ export class WorkerMatcher {
     return { ...this.emptyAnswer(), gone, waiting: this.findInterestsWithWork(request, waitLists) }
   }
 
+  /**
+   * An interest is a queue and the handlers that a worker serves in it. Returns the positions in
+   * `interests` of those for which a task has arrived since `after`, the mark of the gateway's
+   * previous poll. Without a mark from this Raft term, every waiting task counts as new.
+   */
   private findInterestsWithWork(
     { interests, after }: AwaitWorkRequest,
     waitLists: WorkerWaitLists,
@@ -367,13 +375,18 @@ export class WorkerMatcher {
     return levelsGained(task, asOfMs, agingMs)
   }
 
+  /**
+   * Ends each attempt that has timed out, unless it may overrun. In an overrun, the attempt keeps
+   * its lease past the timeout until the worker reports that the handler has stopped, so that the
+   * retry does not overlap that handler (LEASE-10).
+   */
   private planTimeouts(asOfMs: number): WorkPlan | undefined {
     const over = this.timeouts.take(asOfMs)
     if (over.length === 0) return undefined
     const report = buildTimeoutReport(this.options.clock.wallMs())
     const mayOverrun = ({ key }: HeldTask): boolean => {
       const task = this.options.machine().readTask(key)
-      // A cancelled task has no next attempt that would have to wait.
+      // An overrun only serves to delay the retry, and a cancelled task is never retried.
       return task?.lease?.overrun === 'ALLOWED' && task.state !== 'CANCELLED'
     }
     const request = {

@@ -109,6 +109,9 @@ var (
 	fixableField = regexp.MustCompile(`\]\.task\.(queue|target|callbacks|payload)\b`)
 )
 
+// isNeverValid reports whether a request to start jobs would be refused on every retry. That is so
+// if it breaks a rule of groups, which the server names in the metadata entry "rule", or if it has
+// an invalid member or policy that no operator can fix.
 func isNeverValid(refusal *Error) bool {
 	return refusal.Metadata["rule"] != "" || slices.ContainsFunc(refusal.Violations, func(one Violation) bool {
 		return groupField.MatchString(one.Field) && !fixableField.MatchString(one.Field)

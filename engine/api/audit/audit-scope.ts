@@ -45,8 +45,10 @@ function findGrantsScope(request: object, table: ResourceReader | undefined): st
   const before = subject ? table?.get('subject', subject) : undefined
   const had = [
     ...(key === undefined ? [] : decodeKey(key.value).shown.grants),
-    // Setting new grants does not touch those that other admins gave the subject. The subject's
-    // previous grants therefore count only when the request gives none.
+    // A subject (a user or a certificate's name) can have grants in several namespaces, and a call
+    // replaces only those that its caller administers. So a call that sets grants is filed under
+    // their namespace alone. A call that only revokes has an empty list, which names no namespace,
+    // so the subject's previous grants supply it.
     ...(before === undefined || given.length > 0 ? [] : subjectCodec.decode(before.value).grants),
   ]
   const all = new Set([...given, ...had].map(({ namespace }) => namespace))
