@@ -14,13 +14,16 @@ import { allocatedBytes, startCounting } from './allocation.ts'
 
 setFlagsFromString('--no-opt')
 setFlagsFromString('--no-maglev')
+// Buffers that a helper thread frees after a collection would be missing from the count, which then
+// varies by up to a tenth from run to run.
+setFlagsFromString('--no-concurrent-array-buffer-sweeping')
 
 const tasks = 5_000
 /**
- * The limit for one replica, from decoding a task's entries to completing it. It is 3% above the
- * measured value.
+ * The limit for one replica, from decoding a task's entries to completing it. Each limit in this
+ * file is 1% to 2% above the measured value.
  */
-const bytesMax = 15_350
+const bytesMax = 15_550
 
 test('what a replica allocates for the life of a task', () => {
   cycle(tasks)
@@ -30,7 +33,7 @@ test('what a replica allocates for the life of a task', () => {
 
 const runs = 2_000
 /** The limit for one run, including reading its schedule and planning the next step. */
-const runBytesMax = 31_000
+const runBytesMax = 31_450
 
 test('what a leader allocates for a run of a stored schedule', () => {
   storedSchedules(runs / 2)()
@@ -41,7 +44,7 @@ test('what a leader allocates for a run of a stored schedule', () => {
 /** Few enough that no flush begins, whose progress would depend on the disk. */
 const requests = 10
 /** The limit for one call of `createTask`, in the client and the leader together. */
-const callBytesMax = 28_300
+const callBytesMax = 27_800
 
 test('what a client and a leader allocate for a call of createTask', async (t) => {
   const fixture = await startTaskFixture(t)
