@@ -67,12 +67,12 @@ const s3Schema = z
   .strictObject({
     endpoint: createCheckedString(endpointProblem)
       .optional()
-      .describe('The URL of the S3 server; without it, AWS_ENDPOINT_URL.'),
+      .describe('The URL of the S3 server. It defaults to AWS_ENDPOINT_URL.'),
     region: z
       .string()
       .regex(/^[\w-]{1,63}$/, 'must be a region, such as eu-west-1')
       .optional()
-      .describe('The region of the bucket; without it, AWS_REGION or us-east-1.'),
+      .describe('The region of the bucket. It defaults to AWS_REGION, or else to us-east-1.'),
     addressing: z
       .enum(['path', 'virtual'])
       .default('path')
@@ -81,7 +81,10 @@ const s3Schema = z
       .string()
       .min(1)
       .optional()
-      .describe('The access key; without it, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.'),
+      .describe(
+        'The id of the access key. If it is not set, the node uses AWS_ACCESS_KEY_ID and ' +
+          'AWS_SECRET_ACCESS_KEY.',
+      ),
     secretAccessKeyFile: z
       .string()
       .min(1)
@@ -95,12 +98,15 @@ const s3Schema = z
     serverSideEncryption: z
       .enum(['AES256', 'aws:kms'])
       .optional()
-      .describe('Sent as x-amz-server-side-encryption, for a bucket whose policy demands it.'),
+      .describe(
+        "The value of the x-amz-server-side-encryption header. Set it if the bucket's policy " +
+          'requires that header.',
+      ),
     kmsKeyId: z
       .string()
       .regex(/^[!-~]+$/, 'must be the id, alias or ARN of a key')
       .optional()
-      .describe("The key for aws:kms; without it, the bucket's."),
+      .describe("The KMS key to use with aws:kms. It defaults to the bucket's key."),
     proxy: proxySchema.describe('The URL of an HTTP proxy through which the server is reached.'),
   })
   .refine(
@@ -119,14 +125,20 @@ export const backupSchema = z
       .describe('Where backups go: a directory that all nodes share, or s3://BUCKET/PREFIX.'),
     every: createCheckedString((text) => durationProblem(text, everyMsMin))
       .optional()
-      .describe('The time between scheduled backups, such as 6h; without it there are none.'),
+      .describe(
+        'The time between scheduled backups, such as 6h. If it is not set, no backups are ' +
+          'scheduled.',
+      ),
     continuous: z
       .boolean()
       .default(false)
       .describe('Whether every change is archived within seconds, between the scheduled backups.'),
     offset: createCheckedString((text) => durationProblem(text, 0))
       .default('0s')
-      .describe('Shifts the schedule: every 1d with offset 3h is at 03:00 UTC.'),
+      .describe(
+        'Shifts the times of scheduled backups. For example, `every: 1d` with `offset: 3h` ' +
+          'makes a backup at 03:00 UTC.',
+      ),
     keepLast: z
       .int()
       .min(1)
@@ -143,12 +155,15 @@ export const backupSchema = z
       .int()
       .min(0)
       .default(0)
-      .describe('The rate at which a scheduled backup is written; 0 is no limit.'),
+      .describe('The maximum rate at which a scheduled backup is written. 0 means no limit.'),
     encryptTo: z
       .array(createCheckedString(recipientProblem))
       .max(16)
       .default([])
-      .describe('Public age keys; every backup is encrypted so that each of them opens it.'),
+      .describe(
+        'The public `age` keys to encrypt backups with. Any one of the matching private keys ' +
+          'can decrypt a backup.',
+      ),
     s3: s3Schema.prefault({}).describe('The server and credentials for s3:// locations.'),
   })
   .refine(({ every, location }) => every === undefined || location !== undefined, {
@@ -160,7 +175,7 @@ export const backupSchema = z
     error: 'is missing; backup.continuous needs scheduled backups to build on',
   })
   .prefault({})
-  .describe('Backups; the same on all nodes.')
+  .describe('The backup settings must be the same on all nodes.')
 
 export type BackupConfig = z.infer<typeof backupSchema>
 export type S3Config = BackupConfig['s3']

@@ -26,22 +26,26 @@ const text = z.string().min(1)
 const nodeId = z.int().min(1).max(8191)
 
 const node = z.strictObject({
-  id: nodeId.describe('Which entry of `cluster.nodes` this node is.'),
-  dataDirectory: text.describe('Holds the log and the state. It must be on a local disk.'),
+  id: nodeId.describe('The id of this node. It must match an entry of `cluster.nodes`.'),
+  dataDirectory: text.describe(
+    'The directory for the log and the state. It must be on a local disk.',
+  ),
   joinToken: text
     .max(256)
     .optional()
     .meta({ isSecret: true })
     .describe(
-      'From `schedctl node add`, for the first start of a node that joins a running cluster. ' +
-        '`cluster.nodes` then needs only this node and some of the others.',
+      'The token that `schedctl node add` prints. A node needs it the first time it starts, ' +
+        'to join a running cluster. `cluster.nodes` then needs to list only this node and some ' +
+        'of the others.',
     ),
   mayFoundCluster: z
     .boolean()
     .default(true)
     .describe(
-      'If false, a node with an empty data directory starts only if `cluster.nodes` names ' +
-        'another one. `schedd init` sets it, so that a lost disk never makes a second cluster.',
+      'Whether this node may create a new cluster on its own. If false, a node with an empty ' +
+        'data directory starts only if `cluster.nodes` lists another node. `schedd init` sets ' +
+        'it to false, so that a node that loses its disk does not create a second cluster.',
     ),
 })
 
@@ -54,10 +58,15 @@ const member = z.strictObject({
   host: text
     .max(253)
     .optional()
-    .describe('The machine, if several nodes share one. It gets at most one replica of a shard.'),
-  client: address.describe('`host:port` of the gRPC API for applications.'),
-  peer: address.describe('`host:port` for traffic between nodes.'),
-  admin: address.describe('`host:port` of REST, the dashboard, health checks and metrics.'),
+    .describe(
+      'The name of the machine. Set it if several nodes share one, so that the machine gets ' +
+        'at most one replica of each shard.',
+    ),
+  client: address.describe('The `host:port` of the gRPC API for applications.'),
+  peer: address.describe('The `host:port` for traffic between nodes.'),
+  admin: address.describe(
+    'The `host:port` of the REST API, the dashboard, health checks and metrics.',
+  ),
 })
 
 const cluster = z.strictObject({
@@ -67,34 +76,47 @@ const cluster = z.strictObject({
       /^[a-z0-9][a-z0-9-]{0,62}$/,
       'must be 1 to 63 of [a-z0-9-], starting with a letter or digit',
     )
-    .describe('Lower-case letters, digits and hyphens. Nodes refuse peers of another name.'),
-  nodes: z.array(member).min(1).max(101).describe('The nodes that found the cluster.'),
+    .describe(
+      'The name of the cluster, in lower-case letters, digits and hyphens. A node refuses ' +
+        'peers whose cluster has a different name.',
+    ),
+  nodes: z
+    .array(member)
+    .min(1)
+    .max(101)
+    .describe('The nodes that form the cluster when it first starts.'),
   addressesFrom: z
     .enum(['cluster', 'file'])
     .default('cluster')
     .describe(
-      '`file`: nodes are called at the addresses of `cluster.nodes` instead of the stored ones, ' +
-        'and this node stores its own. For a move to new addresses.',
+      'Where this node looks up the addresses of nodes. With `file`, it uses `cluster.nodes` ' +
+        'instead of the addresses stored in the cluster, and updates its own stored addresses. ' +
+        'Use `file` to move a cluster to new addresses.',
     ),
-  shards: z.int().min(1).max(1024).default(16).describe('Fixed for the life of the cluster.'),
+  shards: z
+    .int()
+    .min(1)
+    .max(1024)
+    .default(16)
+    .describe('The number of shards. It cannot change after the cluster is created.'),
   replicationFactor: z
     .union([z.literal(1), z.literal(3), z.literal(5)], 'must be 1, 3 or 5')
     .default(3)
-    .describe('Replicas of each shard when the cluster is founded.'),
+    .describe('The number of replicas of each shard when the cluster is created.'),
   replaceAfterMs: z
     .int()
     .refine((ms) => ms === 0 || (ms >= 3_000 && ms <= 604_800_000), replaceAdvice)
     .default(replaceAfterMsDefault)
     .describe(
-      'The replicas of a node that is down this long are rebuilt on other nodes. ' +
-        '3000 to 604800000 (a week), or 0 to leave that to an operator.',
+      'How long a node may be down before its replicas are rebuilt on other nodes, from 3000 ' +
+        'to 604800000 (a week). With 0, an operator has to replace the node.',
     ),
   autoRebalance: z
     .boolean()
     .default(false)
     .describe(
-      'Starts a rebalance when a node without replicas could take some, or when a shard lacks a ' +
-        'replica that a node could take. `schedd init` sets it.',
+      'Whether a rebalance starts automatically when an empty node could take replicas, or ' +
+        'when a shard lacks a replica that a node could take. `schedd init` sets it to true.',
     ),
   auditKeptDays: z
     .int()
@@ -105,17 +127,28 @@ const cluster = z.strictObject({
 })
 
 const timing = z.strictObject({
-  tickMs: z.int().min(10).max(1_000).default(50).describe("One step of Raft's logical time."),
+  tickMs: z
+    .int()
+    .min(10)
+    .max(1_000)
+    .default(50)
+    .describe("The length of a tick, the unit of Raft's timeouts."),
   electionTicks: z
     .int()
     .min(4)
     .max(100)
     .default(12)
     .describe(
-      'A follower starts an election after one to two times this without a leader. ' +
-        'It must be more than twice `heartbeatTicks`.',
+      'The election timeout, in ticks. A follower starts an election when it has not heard ' +
+        'from a leader for one to two times this long. It must be more than twice ' +
+        '`heartbeatTicks`.',
     ),
-  heartbeatTicks: z.int().min(1).max(20).default(2).describe('Ticks between heartbeats.'),
+  heartbeatTicks: z
+    .int()
+    .min(1)
+    .max(20)
+    .default(2)
+    .describe("The number of ticks between a leader's heartbeats."),
   sessionTtlMs: z
     .int()
     .min(3_000)
@@ -130,7 +163,10 @@ const raft = z.strictObject({
     .min(0)
     .max(32 << 20)
     .default(1 << 20)
-    .describe('Log kept per shard after a flush, so that a lagging follower needs no snapshot.'),
+    .describe(
+      'How much of its log each shard keeps after a flush, so that a lagging follower can ' +
+        'catch up without a snapshot.',
+    ),
 })
 
 const tasks = z.strictObject({
@@ -139,7 +175,10 @@ const tasks = z.strictObject({
     .min(1)
     .max(apiLimits.payloadBytesMax)
     .default(apiLimits.payloadBytesDefaultMax)
-    .describe('This node refuses longer payloads. It still runs tasks that other nodes accepted.'),
+    .describe(
+      'The largest payload that this node accepts. It still runs tasks with larger payloads ' +
+        'that other nodes have accepted.',
+    ),
 })
 
 const webhook = z.strictObject({
@@ -148,24 +187,30 @@ const webhook = z.strictObject({
     .min(1)
     .max(10_000)
     .default(2_048)
-    .describe('Attempts that this node runs at the same time.'),
+    .describe('The maximum number of attempts that this node runs at the same time.'),
   connectionsPerOrigin: z
     .int()
     .min(1)
     .max(1_000)
     .default(64)
-    .describe('Connections from this node to one scheme, host and port that has no own limit.'),
+    .describe(
+      'The maximum number of connections from this node to one origin (scheme, host and ' +
+        'port), unless that origin has a limit of its own.',
+    ),
   batchSize: z
     .int()
     .min(1)
     .max(10_000)
     .default(128)
-    .describe('Attempts that this node starts per commit while clients are writing.'),
+    .describe('How many attempts this node starts per commit while clients are writing.'),
   allowNetworks: z
     .array(network)
     .max(256)
     .default([])
-    .describe('Private networks that webhooks and brokers may be in, such as `10.1.0.0/16`.'),
+    .describe(
+      'The private networks in which this node may contact webhooks and brokers, such as ' +
+        '`10.1.0.0/16`.',
+    ),
 })
 
 const tlsSettings = z.strictObject({
@@ -177,27 +222,33 @@ const tlsSettings = z.strictObject({
   authorityKeyFile: text
     .optional()
     .describe(
-      "The CA's private key, in place of `certificateFile` and `keyFile`. The node then issues " +
-        'and renews its own certificate, and lets machines in by `schedd join`.',
+      "The CA's private key. Set it instead of `certificateFile` and `keyFile` to have the " +
+        'node issue and renew its own certificate, and admit machines that run `schedd join`.',
     ),
   names: z
     .array(z.string().regex(/^[\w*.:-]{1,253}$/, 'must be a host name or an IP address'))
     .max(100)
     .optional()
     .describe(
-      "With `authorityKeyFile`: further hosts for the certificate, such as a load balancer's.",
+      "Additional host names for the certificate, such as a load balancer's. This setting " +
+        'requires `authorityKeyFile`.',
     ),
   peers: z
     .enum(['required', 'preferred', 'accepted'])
     .default('required')
     .describe(
-      'TLS between nodes. `accepted` and `preferred` also accept plain connections, and only ' +
-        '`preferred` connects with TLS: the two steps that move a running cluster to `required`.',
+      'Whether nodes use TLS with each other. With `accepted`, a node accepts both TLS and ' +
+        'plain connections, and connects without TLS. With `preferred`, it accepts both, and ' +
+        'connects with TLS. To turn on TLS in a running cluster, go through `accepted`, ' +
+        '`preferred` and `required` in that order.',
     ),
   clients: z
     .enum(['required', 'accepted', 'certified']) // released name
     .default('required')
-    .describe('The client and admin ports, in order: TLS only, TLS or plain, mutual TLS only.'),
+    .describe(
+      'What the client and admin ports accept. `required` accepts only TLS, `accepted` also ' +
+        'accepts plain connections, and `certified` accepts only mutual TLS.',
+    ),
 })
 
 const tls = tlsSettings
@@ -219,7 +270,8 @@ const listenHost = (port: 'client' | 'admin') =>
     .refine((host) => isIP(host) !== 0, 'must be an IP address, such as "0.0.0.0" or "::" for all')
     .optional()
     .describe(
-      `The IP address to listen on, if not that of the node's \`${port}\`; \`0.0.0.0\` for all.`,
+      `The IP address to listen on. It defaults to the host of the node's \`${port}\` address. ` +
+        'Use `0.0.0.0` to listen on all interfaces.',
     )
 
 const client = z.strictObject({ listenHost: listenHost('client') })
@@ -231,8 +283,8 @@ const admin = z.strictObject({
     .max(100)
     .default([])
     .describe(
-      "Further host names that the admin port answers to, such as a reverse proxy's; `*` for " +
-        'any. Checked only without `access`.',
+      "Additional host names that the admin port answers to, such as a reverse proxy's. `*` " +
+        'allows any name. Names are checked only if `access` is not configured.',
     ),
 })
 
@@ -257,10 +309,12 @@ const tokens = z
 
 const access = z.strictObject({
   rootKeyFile: text.describe(
-    'Holds the root key, which creates the first API keys: at least 32 characters, the same on ' +
-      'all nodes.',
+    'The file with the root key, which you use to create the first API keys. The key must ' +
+      'have at least 32 characters, and be the same on all nodes.',
   ),
-  tokens: tokens.optional().describe('Accepts JWTs of an identity provider.'),
+  tokens: tokens
+    .optional()
+    .describe('Lets callers authenticate with JWTs from an identity provider.'),
   oidc: oidcSchema.optional().describe('Lets people sign in to the dashboard by OpenID Connect.'),
   sessionHours: z
     .int()
@@ -273,12 +327,18 @@ const access = z.strictObject({
 const secrets = z.strictObject({
   keyFile: text
     .optional()
-    .describe('Needed to store secrets: 32 bytes in base64, the same on all nodes.'),
+    .describe(
+      'The file with the key that encrypts secrets. You need it to store any secret. The key ' +
+        'is 32 bytes in base64, and must be the same on all nodes.',
+    ),
   oldKeyFiles: z
     .array(text)
     .max(16)
     .default([])
-    .describe('Previous keys, needed until every secret is encrypted with the new one.'),
+    .describe(
+      'The files with previous keys. Keep them until every secret is encrypted with the new ' +
+        'key.',
+    ),
 })
 
 const log = z.strictObject({
@@ -289,28 +349,42 @@ const log = z.strictObject({
 })
 
 export const configSchema = z.strictObject({
-  node: node.describe('What differs from node to node.'),
-  cluster: cluster.describe('The same on all nodes.'),
-  timing: timing.prefault({}).describe('How quickly a failure is noticed.'),
-  raft: raft.prefault({}).describe('The replicated log.'),
-  tasks: tasks.prefault({}).describe('What the API accepts.'),
-  webhook: webhook.prefault({}).describe('Outgoing requests.'),
+  node: node.describe('These settings differ from node to node.'),
+  cluster: cluster.describe('These settings must be the same on all nodes.'),
+  timing: timing.prefault({}).describe('These settings control how quickly a failure is detected.'),
+  raft: raft.prefault({}).describe('This section configures the replicated log.'),
+  tasks: tasks.prefault({}).describe('This section limits the tasks that the API accepts.'),
+  webhook: webhook.prefault({}).describe('These settings control outgoing requests.'),
   tls: tls
     .optional()
-    .describe('Without it no port has TLS. The files are PEM and are read again when they change.'),
-  client: client.prefault({}).describe('The client port.'),
-  admin: admin.prefault({}).describe('The admin port.'),
+    .describe(
+      'Without this section, no port uses TLS. The files are in PEM format, and the node ' +
+        'reads them again when they change.',
+    ),
+  client: client.prefault({}).describe('This section configures the port of the gRPC API.'),
+  admin: admin
+    .prefault({})
+    .describe('This section configures the port of the REST API and the dashboard.'),
   access: access
     .optional()
-    .describe('Without it anyone who can reach the client or admin port has full access.'),
+    .describe(
+      'Without this section, anyone who can reach the client or admin port has full access.',
+    ),
   insecure: z
     .boolean()
     .default(false)
-    .describe('`true` ends the warnings of a node that is on a network without `tls` or `access`.'),
-  secrets: secrets.prefault({}).describe('Encryption of stored secrets.'),
-  metrics: metricsConfig.prefault({}).describe('What `/metrics` reports.'),
+    .describe(
+      'Set this to true to silence the warnings about a node that is open to a network ' +
+        'without `tls` or `access`.',
+    ),
+  secrets: secrets
+    .prefault({})
+    .describe('These settings control the encryption of stored secrets.'),
+  metrics: metricsConfig.prefault({}).describe('This section controls what `/metrics` reports.'),
   tracing: tracingSchema,
   backup: backupSchema,
   notifications: notificationsSchema,
-  log: log.prefault({}).describe('The log on standard output, one JSON object a line.'),
+  log: log
+    .prefault({})
+    .describe('A node writes its log to standard output, as one JSON object per line.'),
 })

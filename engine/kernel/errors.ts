@@ -16,7 +16,7 @@ interface ErrorKind {
 
 /** All error codes. docs/reference/errors.md is generated from their one-line comments. */
 export const errorTable = {
-  /** This node does not lead the shard; the metadata names the leader. Nothing was written. */
+  /** This node does not lead the shard, and wrote nothing. The metadata names the leader. */
   NOT_LEADER: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
   /** The shard has no reachable leader at the moment. */
   NO_LEADER: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
@@ -26,17 +26,17 @@ export const errorTable = {
   STOPPING: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
   /** The write was sent but not confirmed, so it may have been applied. */
   OUTCOME_UNKNOWN: { grpc: status.DEADLINE_EXCEEDED, tryAgain: 'sameRequestId' },
-  /** A limit or quota was reached; the message and the metadata name it. */
+  /** A limit or quota was reached. The message and the metadata say which one. */
   OVERLOADED: { grpc: status.RESOURCE_EXHAUSTED, tryAgain: 'yes' },
-  /** A field is wrong; the details list each one with its fix. */
+  /** The request has invalid fields. The details list each one, and say how to fix it. */
   INVALID_ARGUMENT: { grpc: status.INVALID_ARGUMENT, tryAgain: 'no' },
   /** Another request has created a task with this id. */
   TASK_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
-  /** There is no such task, or its retention has passed. */
+  /** The task does not exist, or was deleted at the end of its retention period. */
   TASK_NOT_FOUND: { grpc: status.NOT_FOUND, tryAgain: 'no' },
   /** The task has ended and cannot change. */
   TASK_ENDED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The task has not ended; the request needs `force`. */
+  /** The task has not ended yet. Set `force` to go ahead anyway. */
   TASK_NOT_ENDED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The task is not a dead letter. */
   TASK_NOT_FAILED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
@@ -46,17 +46,17 @@ export const errorTable = {
   TASK_IN_FLIGHT: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** A receiver may already have seen this task id, and would drop a new task as a duplicate. */
   TASK_DELIVERED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** Another task holds the dedupe key; the metadata names it. */
+  /** Another task holds the dedupe key. The metadata names that task. */
   DEDUPE_KEY_HELD: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
-  /** A rule or limit of groups forbids it; the message says which, and what to do. */
+  /** The call would break a rule or limit of groups. The message says which, and what to do. */
   GROUP_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The resource has changed since the `etag` was read. Read it again, then decide. */
+  /** The resource has changed since you read its `etag`. Read it again before you retry. */
   VERSION_MISMATCH: { grpc: status.ABORTED, tryAgain: 'no' },
   /** The request id was used before for a different request. */
   REQUEST_REUSED: { grpc: status.INVALID_ARGUMENT, tryAgain: 'no' },
-  /** The attempt is no longer this caller's: its lease has ended or passed to another. */
+  /** The caller no longer holds the attempt's lease. A late success may still be recorded. */
   STALE_LEASE: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The executor's session has expired, and its leases with it. */
+  /** The session of the node or worker has expired, so it has lost its leases. */
   SESSION_NOT_FOUND: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** Another request has created a schedule with this id. */
   SCHEDULE_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
@@ -74,25 +74,25 @@ export const errorTable = {
   CONNECTION_FAILED: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
   /** The node has no such replica, or the replica cannot serve the request. */
   REPLICA_UNFIT: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A node runs an older version, or is down so that its version is unknown. */
+  /** A node runs an older version, or its version is unknown because it is down. */
   NODE_TOO_OLD: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The feature is new in this version, and waits for `schedctl cluster finalize`. */
+  /** The feature is new in this version. Run `schedctl cluster finalize` to turn it on. */
   UPGRADE_NOT_FINALIZED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A backup cannot be made or used; the message says why. */
+  /** A backup cannot be created or used. The message says why. */
   BACKUP_FAILED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The node lacks a setting; the message names it. */
+  /** The call needs a setting that this node lacks. The message names the setting. */
   NOT_CONFIGURED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** A resume token is older than the retained events. */
   EVENTS_GONE: { grpc: status.OUT_OF_RANGE, tryAgain: 'no' },
-  /** The schedule had an occurrence during the call. Make the call again. */
+  /** The schedule fired while the call was in progress. Make the call again. */
   STALE_OCCURRENCE: { grpc: status.ABORTED, tryAgain: 'no' },
   /** The API key, token or certificate is missing, unknown, revoked or expired. */
   UNAUTHENTICATED: { grpc: status.UNAUTHENTICATED, tryAgain: 'no' },
-  /** The caller lacks a role; the message names it. */
+  /** The caller lacks the required role. The message names that role. */
   PERMISSION_DENIED: { grpc: status.PERMISSION_DENIED, tryAgain: 'no' },
   /** This server does not offer the call. */
   UNIMPLEMENTED: { grpc: status.UNIMPLEMENTED, tryAgain: 'no' },
-  /** A bug in schedd; the node's log has more. */
+  /** The call ran into a bug in schedd. The node's log has the details. */
   INTERNAL: { grpc: status.INTERNAL, tryAgain: 'no' },
 } as const satisfies Record<string, ErrorKind>
 

@@ -9,6 +9,6 @@ export const metricsConfig = z.strictObject({
     .max(1_000)
     .default(100)
     .describe(
-      'Queues that get series of their own in `/metrics`; the rest are summed as `(other)`.',
+      'How many queues get their own series in `/metrics`. The rest are summed as `(other)`.',
     ),
 })

@@ -24,4 +24,4 @@ export const notificationsSchema = z
       .describe('The hosts of channels that go through `proxy`. Their addresses are not checked.'),
   })
   .prefault({})
-  .describe('Messages about queues and schedules.')
+  .describe('These settings control how notifications about queues and schedules are sent.')

@@ -10,7 +10,8 @@ export const requireVerifiedEmail = z
   .boolean()
   .default(false)
   .describe(
-    'With `subjectClaim: email`, also refuses a token without `email_verified` or `xms_edov`.',
+    'If this is true and `subjectClaim` is `email`, a token that has neither ' +
+      '`email_verified` nor `xms_edov` is also refused.',
   )
 
 /** Parameters that cannot be configured: the node sets them, or they would change the flow. */
@@ -34,19 +35,28 @@ export const oidcSchema = z.strictObject({
     .refine(isConfidential, 'must begin with https://, unless the provider is on this machine')
     .describe("The provider's issuer URL, without `/.well-known/openid-configuration`."),
   clientId: text.describe('The id under which the dashboard is registered with the provider.'),
-  clientSecretFile: text.optional().describe('Holds the client secret. A public client has none.'),
+  clientSecretFile: text
+    .optional()
+    .describe('The file with the client secret. Leave it out for a public client.'),
   clientAuthentication: z
     .enum(['client_secret_basic', 'client_secret_post'])
     .optional()
     .describe(
-      'How the secret is sent; without it, Basic unless the provider offers only the other.',
+      'How the client secret is sent. The default is `client_secret_basic`, unless the ' +
+        'provider offers only `client_secret_post`.',
     ),
-  name: text.max(40).default('single sign-on').describe('Completes the button "Sign in with …".'),
+  name: text
+    .max(40)
+    .default('single sign-on')
+    .describe('The provider\'s name on the "Sign in with …" button.'),
   scopes: z
     .array(text)
     .max(16)
     .default(['email', 'profile'])
-    .describe('Requested besides `openid`. Some providers renew only with `offline_access`.'),
+    .describe(
+      'The scopes to request in addition to `openid`. Some providers renew a sign-in only if ' +
+        'you include `offline_access`.',
+    ),
   authorizationParameters: z
     .record(z.string(), text)
     .refine(
@@ -54,12 +64,17 @@ export const oidcSchema = z.strictObject({
       `must not have what the node sets itself: ${ownParameters.join(', ')}`,
     )
     .default({})
-    .describe("Added to the provider's sign-in URL, such as Google's `access_type: offline`."),
+    .describe(
+      "Parameters to add to the provider's sign-in URL, such as Google's `access_type: " +
+        'offline`.',
+    ),
   tenants: z
     .array(z.guid('must be the id of a tenant, which is a GUID').toLowerCase())
     .max(64)
     .default([])
-    .describe('The tenants of Entra ID whose people may sign in, by the claim `tid`.'),
+    .describe(
+      'The Entra ID tenants whose users may sign in. They are compared with the `tid` claim.',
+    ),
   subjectClaim: text
     .default('sub')
     .describe('The claim that names the subject, to which `schedctl subject set` grants roles.'),

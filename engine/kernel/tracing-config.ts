@@ -15,13 +15,18 @@ export const tracingSchema = z
       .string()
       .refine(isEndpoint, `${endpointAdvice}; credentials go in OTEL_EXPORTER_OTLP_HEADERS`)
       .optional()
-      .describe('Base URL of an OTLP/HTTP collector; without one the node records no spans.'),
+      .describe(
+        'The base URL of an OTLP/HTTP collector. If it is not set, the node records no spans.',
+      ),
     sampleRatio: z
       .number()
       .min(0)
       .max(1)
       .default(1)
-      .describe('Share of the tasks without a trace context of their own that are traced.'),
+      .describe(
+        'The fraction of tasks to trace. It applies only to tasks that have no trace context of ' +
+          'their own.',
+      ),
     serviceName: z
       .string()
       .min(1)
@@ -30,7 +35,7 @@ export const tracingSchema = z
       .describe('The service.name of all spans of this node.'),
   })
   .prefault({})
-  .describe('OpenTelemetry traces of tasks.')
+  .describe('These settings control the OpenTelemetry traces of tasks.')
 
 export type TracingConfig = z.infer<typeof tracingSchema>
 

@@ -51,7 +51,10 @@ export interface LeaderSchedulerOptions {
   readonly limits: Omit<GrantLimits, 'waitReasonAt'>
   /** The hosts' connection limits and circuit breakers. If this is absent, there are none. */
   readonly hosts?: ResourceQueues
-  /** Throttles concurrency keys. If this is absent, a receiver's response never throttles a key. */
+  /**
+   * Slows down the tasks of a concurrency key after a receiver has asked for fewer requests, for
+   * example with HTTP 429. If this option is absent, such a response does not affect the key.
+   */
   readonly keys?: ResourceQueues
   /** The log archive of continuous backup. If it is absent, no task waits for the archive. */
   readonly archive?: ShardArchive

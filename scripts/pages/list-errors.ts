@@ -18,11 +18,11 @@ Every error has a stable code. It is the \`reason\` of the \`ErrorInfo\` detail 
 
 | retry | meaning | \`try_again\` |
 |---|---|---|
-| yes | Nothing was done. Repeat the call, after \`RetryInfo\` if there is one. | \`yes\` |
-| same id | It may have been done. Repeat it with the same request id. | \`sameRequestId\` |
+| yes | Nothing was done. Repeat the call after the delay in \`RetryInfo\`, if any. | \`yes\` |
+| same id | It may have taken effect. Repeat it with the same request id. | \`sameRequestId\` |
 | no | The same call would fail again. | \`no\` |
 
-The SDK and schedctl retry by themselves until their deadline. If any try of a write may have been
+The SDK and schedctl retry automatically until their deadline. If any try of a write may have been
 applied, they report \`OUTCOME_UNKNOWN\` unless a later try gets a definite answer.
 
 ## From the server

@@ -23,12 +23,13 @@ export interface JobRetry {
    */
   readonly attempts?: RetryInput['maxAttempts'] | undefined
   /**
-   * How long the task is retried, from 1 second to 366 days. It counts from the due time, with two
-   * exceptions. If the first attempt was delayed by more than a tenth of this age, it counts from
-   * that attempt. If a worker or receiver postponed the task, it counts from the new time. If
-   * unset, it is inherited. The default is no limit if `attempts` is set, and otherwise 3 days. A
-   * schedule's run that holds up later runs is instead retried until the next one is due, but for
-   * at least 10 minutes.
+   * How long the task is retried, from 1 second to 366 days. The period normally starts at the due
+   * time. If the first attempt is late by more than a tenth of `maxAge`, the period starts at that
+   * attempt. If a worker or receiver postpones the task, the period restarts at the new time. If
+   * unset, the value comes from the queue or namespace. The default is no limit if `attempts` is
+   * set, and otherwise 3 days. A schedule's run has another default if the overlap policy makes
+   * later runs wait for it or skips them: the run is retried until the next run is due, but for at
+   * least 10 minutes.
    */
   readonly maxAge?: Duration | undefined
   /**
