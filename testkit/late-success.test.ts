@@ -30,6 +30,10 @@ test('LEASE-9: a dead letter that succeeded says so, and a bulk redrive leaves i
   const { explanations } = await client.call('ExplainTask', { taskId: 'done' })
   const late = explanations.find(({ code }) => code === 'LATE_SUCCESS')
   assert.match(late?.message ?? '', /^attempt 1 did succeed.*bulk redrive leaves this task out$/)
+  assert.match(explanations.at(-1)?.message ?? '', /but a redrive would repeat its work$/)
+  const { deadLetters } = await client.call('ListDeadLetters', {})
+  const marked = deadLetters.filter((one) => one.lateSuccessTime).map(({ task }) => task?.taskId)
+  assert.deepEqual(marked, ['done'])
   await client.call('RedriveDeadLetters', { filter: {} })
   await clock.advance('1m')
   assert.equal((await client.getTask('unknown')).state, 'READY')
@@ -52,6 +56,23 @@ test('LEASE-9: a late success waits for its children, and counts for its parent'
   await client.call('CompleteTask', { report: child, completed })
   const { state, attemptCount } = await client.getTask('parent')
   assert.deepEqual([state, attemptCount], ['COMPLETED', 1])
+})
+
+test('a member that succeeded too late is settled by running its parent', async (t) => {
+  const { client, clock } = await startRecordingCluster(t)
+  await client.createTask({ taskId: 'parent', worker: {} })
+  const parent = await lease(client)
+  const starter = { taskId: 'parent', fencingToken: Number(parent.leaseToken) }
+  const task = { worker: {}, deliveryGuarantee: 'AT_MOST_ONCE' } as const
+  await client.groups.start(starter, [{ name: 'child', task }])
+  await client.call('CompleteTask', { report: parent })
+  const report = await lease(client)
+  await clock.advance('1m')
+  await assert.rejects(client.call('CompleteTask', { report, completed }), { code: 'STALE_LEASE' })
+  assert.equal((await client.getTask('parent')).endReason, 'DEPENDENCY_FAILED')
+  await client.call('RunTask', { taskId: 'parent' })
+  assert.equal((await client.getTask('parent')).state, 'COMPLETED')
+  await client.call('DeleteTask', { taskId: report.taskId })
 })
 
 test('LEASE-9: a receiver that reports after its deadline saves the retry', async (t) => {

@@ -77,6 +77,48 @@ test('dead letters are redriven or deleted by ids, by a filter, or all of them',
   assert.equal((await run(['dlq', 'purge', '--error', 'refused'])).code, exitCodes.ok)
 })
 
+const succeededLate = {
+  task: task('a', { attemptCount: 1, deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' }),
+  lateSuccessTime: { seconds: 1 },
+}
+
+test('a dead letter that succeeded is marked, and runs again only with a warning', async () => {
+  node.answers = {
+    ListDeadLetters: { deadLetters: [succeededLate] },
+    GetDeadLetter: { deadLetter: succeededLate },
+    RedriveDeadLetter: { task: task('a') },
+    RetryTask: { task: task('a') },
+  }
+  assert.match((await run(['dlq', 'list'])).stdout, /^a .*SUCCEEDED LATE/m)
+  const shown = await run(['dlq', 'get', 'a'])
+  assert.match(shown.stdout, /^late success: .*would repeat the work$/m)
+  assert.match(shown.stdout, /^attempts: +1 \(at most once\)$/m)
+  for (const words of ['dlq redrive a', 'task retry a']) {
+    const { code, stdout, stderr } = await run(words.split(' '))
+    assert.deepEqual([code, stdout], [exitCodes.ok, 'task/a requeued\n'])
+    assert.match(stderr, /^warning: task\/a did succeed/)
+  }
+  node.answers = { ...node.answers, GetDeadLetter: { deadLetter: { task: task('a') } } }
+  assert.equal((await run(['dlq', 'redrive', 'a'])).stderr, '')
+})
+
+test('a bulk redrive says what it leaves out, and why', async () => {
+  const parent = { task: task('p', { endReason: 'END_REASON_DEPENDENCY_FAILED' }) }
+  const deadLetters = [succeededLate, succeededLate, parent, { task: task('b') }]
+  node.answers = {
+    CountTasks: { byState: [{ state: 'TASK_STATE_FAILED', count: 4 }] },
+    ListDeadLetters: { deadLetters },
+    RedriveDeadLetters: { operation },
+  }
+  const { stderr } = await run(['dlq', 'redrive', '--all'])
+  assert.match(
+    stderr,
+    /redrives 1 dead letter\n.* 2 that succeeded late.*\n.* 1 that failed because/,
+  )
+  node.answers = { ...node.answers, ListDeadLetters: { deadLetters, nextPageToken: 'more' } }
+  assert.match((await run(['dlq', 'redrive', '--all'])).stderr, /out any that succeeded late/)
+})
+
 test('a dry run changes nothing, with ids as with a filter', async () => {
   node.answers = {
     GetTask: { task: task('a') },

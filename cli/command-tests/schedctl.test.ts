@@ -267,6 +267,7 @@ describe('writes', () => {
     node.answers = {
       RunTask: { task: task('a') },
       RescheduleTask: { task: task('a'), inFlightAttempt: { attemptNumber: 3 } },
+      GetDeadLetter: {},
       RetryTask: { task: task('a') },
       DeleteTask: {},
     }
@@ -280,8 +281,8 @@ describe('writes', () => {
     const common = { namespace: 'default', taskId: 'a' }
     assert.deepEqual(sent[0], { ...common, etag: 'v2', requestId: 'r' })
     assert.deepEqual(sent[1]?.['delay'], { seconds: '10' })
-    assert.deepEqual(sent[2]?.['scheduleTime'], { seconds: String(dueMs / 1_000) })
-    assert.deepEqual([sent[3]?.['force'], sent[3]?.['allowMissing']], [true, true])
+    assert.deepEqual(sent[3]?.['scheduleTime'], { seconds: String(dueMs / 1_000) })
+    assert.deepEqual([sent[4]?.['force'], sent[4]?.['allowMissing']], [true, true])
     assert.equal((await run(['task', 'reschedule', 'a'])).code, exitCodes.usage)
   })
 
@@ -331,11 +332,15 @@ describe('writes', () => {
     ])
     assert.equal((await run(['dlq', 'list', '-o', 'name'])).stdout, 'task/a\n')
     await run(['dlq', 'redrive', 'a', '--data', '{"b":2}', '--to-queue', 'other'])
-    const overrides = omitDefaults(node.calls[2]?.request['overrides']) as Record<string, unknown>
+    const overrides = omitDefaults(node.calls.at(-1)?.request['overrides']) as Record<
+      string,
+      unknown
+    >
     assert.deepEqual(overrides, { payload: '{"b":2}', overridePayload: true, queue: 'other' })
     assert.equal((await run(['dlq', 'redrive'])).code, exitCodes.usage)
     await run(['dlq', 'purge', '--queue', 'mail', '--dry-run', '--max', '5'])
-    const asked = omitDefaults(node.calls[3]?.request) as Record<string, Record<string, unknown>>
+    const purge = node.calls.find(({ method }) => method === 'PurgeDeadLetters')
+    const asked = omitDefaults(purge?.request) as Record<string, Record<string, unknown>>
     assert.equal(asked['queueId'], 'mail')
     assert.deepEqual([asked['options']?.['dryRun'], asked['options']?.['maxAffected']], [true, '5'])
   })

@@ -1,6 +1,6 @@
 // `schedctl dlq …`: list, get, redrive, purge dead letters, the FAILED tasks of a queue.
 
-import { announceTasks, parseBulkOptions, bulkOptions, isByFilter } from '../options/bulk.ts'
+import { announce, countTasks, parseBulkOptions, bulkOptions, isByFilter } from '../options/bulk.ts'
 import { command, type Options } from '../session/command.ts'
 import { parseDueTimestamp, flags, parseOverrides } from '../options/request-options.ts'
 import { deadLetterKind, taskKind } from '../views/task-kinds.ts'
@@ -8,6 +8,7 @@ import { followOperation } from '../session/operation-wait.ts'
 import type { Session } from '../session/session.ts'
 import { parseDestination } from '../options/table-options.ts'
 import { failureFilterOptions, parseTaskFilter } from '../options/task-filter.ts'
+import { findLeftOut, warnIfSucceeded } from './redrive-notes.ts'
 
 const { '--queue <queues>': _, ...otherFilters } = failureFilterOptions
 const filters = { '--queue <queue>': 'filter by queue', ...otherFilters }
@@ -73,6 +74,7 @@ export const deadLetterCommands = [
         scheduleTime: parseDueTimestamp(options),
       }
       for (const taskId of ids) {
+        await warnIfSucceeded(session, taskId)
         if (options.dryRun) {
           const { deadLetter } = await call('GetDeadLetter', { namespace, taskId })
           const summary = `task/${taskId} would be requeued (dry run)`
@@ -109,9 +111,18 @@ async function parseRedriveOverrides(options: Options<typeof redriveOptions>) {
 }
 
 /** Prints the number of matches and returns the request. */
-async function prepareBulk(session: Session, options: Options<typeof selectOptions>, verb: string) {
+async function prepareBulk(
+  session: Session,
+  options: Options<typeof selectOptions>,
+  verb: 'redrives' | 'deletes',
+) {
   const { queueId, filter } = await parseDeadLetterFilter(options)
   const counted = { ...filter, queues: queueId === '' ? [] : [queueId] }
-  await announceTasks(session, counted, { verb, noun: selection.noun, states: ['FAILED'] })
+  const leftOut = verb === 'redrives' ? await findLeftOut(session, { queueId, filter }) : undefined
+  await announce(session, { verb, noun: selection.noun }, async () => {
+    const { count, lowerBound } = await countTasks(session, counted, ['FAILED'])
+    return { count: Math.max(0, count - (leftOut?.count ?? 0)), lowerBound }
+  })
+  for (const note of leftOut?.notes ?? []) session.out.note(note)
   return { namespace: session.namespace, queueId, filter, options: parseBulkOptions(options) }
 }

@@ -17,6 +17,7 @@ import {
 } from '../options/task-options.ts'
 import { parseOptionalDuration, msToSpan } from '../input/times.ts'
 import { readInputBytes, readPayload } from '../input/values.ts'
+import { warnIfSucceeded } from './redrive-notes.ts'
 
 const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
 
@@ -123,8 +124,10 @@ export const taskCommands = [
     summary: 'run a FAILED task again, now or at a given time',
     options: { ...flags.due, ...flags.etag, ...flags.requestId },
     examples: ['task retry order-1 --in 10m'],
-    async run({ write, done, namespace }, { etag = '', ...options }, taskId) {
+    async run(session, { etag = '', ...options }, taskId) {
+      const { write, done, namespace } = session
       const scheduleTime = parseDueTimestamp(options)
+      await warnIfSucceeded(session, taskId)
       const { task } = await write('RetryTask', { namespace, taskId, etag, scheduleTime })
       await done(taskKind, task, `task/${taskId} requeued`)
     },

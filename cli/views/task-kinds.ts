@@ -194,7 +194,6 @@ function formatGroupProgress(group: Message<'GroupProgress'> | undefined): strin
 }
 
 function taskDetails(task: Task, show: CellFormatter): Details {
-  const retry = task.retryPolicy ?? {}
   const error = task.lastError ?? {}
   const flight = task.inFlightAttempt ?? {}
   return [
@@ -220,7 +219,7 @@ function taskDetails(task: Task, show: CellFormatter): Details {
     ['payload', formatPayload(task)],
     ['labels', map(task.labels)],
     ['metadata', map(task.metadata)],
-    ['attempts', formatAttemptCount(Number(task.attemptCount ?? 0), Number(retry.maxAttempts))],
+    ['attempts', formatAttemptCount(task)],
     ['in flight', flight.executor === undefined ? '' : describeInFlight(flight, show)],
     ['progress', formatAttemptProgress(flight)],
     ['last error', formatAttemptError(error)],
@@ -236,7 +235,9 @@ function taskDetails(task: Task, show: CellFormatter): Details {
   ]
 }
 
-function formatAttemptCount(count: number, max: number): string {
+function formatAttemptCount(task: Task): string {
+  const [count, max] = [task.attemptCount ?? 0, Number(task.retryPolicy?.maxAttempts)]
+  if (task.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE') return `${count} (at most once)`
   if (!(max > 0)) return `${count} of any number`
   const uncounted = 'interrupted ones and those before a redrive do not count'
   return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
@@ -359,8 +360,12 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
     {
       header: 'ERROR',
       // Add the name of a group's child, because its id is only a hash.
-      cell: ({ task }) =>
-        [text(task?.parent?.name), formatAttemptError(task?.lastError ?? {})]
+      cell: ({ task, lateSuccessTime }) =>
+        [
+          lateSuccessTime && 'SUCCEEDED LATE',
+          text(task?.parent?.name),
+          formatAttemptError(task?.lastError ?? {}),
+        ]
           .filter(Boolean)
           .join(': '),
     },
@@ -370,10 +375,22 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
   details: (letter, show) => [
     ['reason', enumName('DEAD_LETTER_REASON_', letter.reason)],
     ['since', show.time(letter.deadLetterTime)],
+    [
+      'late success',
+      letter.lateSuccessTime
+        ? `${show.time(letter.lateSuccessTime)}; a redrive would repeat the work`
+        : '',
+    ],
     ...taskDetails(letter.task ?? {}, show),
     ...(letter.attempts ?? []).map((attempt): [string, string] => [
       `attempt ${text(attempt.attemptNumber)}`,
-      `${enumName('ATTEMPT_OUTCOME_', attempt.outcome)} ${formatAttemptError(attempt.error ?? {})}`,
+      [
+        enumName('ATTEMPT_OUTCOME_', attempt.outcome),
+        attempt.lateSuccessTime && '(succeeded late)',
+        formatAttemptError(attempt.error ?? {}),
+      ]
+        .filter(Boolean)
+        .join(' '),
     ]),
     ...stackDetails(letter.attempts ?? []),
   ],

@@ -414,6 +414,7 @@ export function deadLetterOf(wire: MessageOutputs['DeadLetter']): DeadLetter {
     since: dateOf(wire.deadLetterTime),
     attempts: wire.attempts.map(attemptOf),
     expireTime: dateOf(wire.expireTime),
+    lateSuccessTime: dateOf(wire.lateSuccessTime),
   }
 }
 

@@ -141,6 +141,7 @@ function buildConfirmationForm(
       subject && [h('strong', null, subject), h('br', null)],
       `${many} will be ${done}.${isDangerous ? ' This cannot be undone.' : ''}`,
       kind.groupNote && ` ${kind.groupNote}`,
+      kind.all.note && ` ${kind.all.note}`,
     ],
     isDangerous,
     fields: [

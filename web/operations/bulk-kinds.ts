@@ -29,6 +29,8 @@ export interface BulkKind {
   readonly isDangerous?: boolean
   readonly fields?: readonly Field[]
   readonly all: {
+    /** A sentence that the confirmation form adds. */
+    readonly note?: string
     readonly method: Method
     /** The REST path, relative to the namespace. */
     readonly path: string
@@ -38,6 +40,8 @@ export interface BulkKind {
     readonly perSecond?: number
   }
   readonly each: {
+    /** A sentence that the confirmation form adds. */
+    readonly note?: string
     readonly method: Method
     /** Changes one task. Resolves to false if the task turned out to need no change. */
     readonly change: (task: Task, values: Values, requestId: string) => Promise<boolean>
@@ -171,6 +175,7 @@ export const retry: BulkKind = {
   all: {
     method: 'QueueService/RedriveDeadLetters',
     path: 'deadLetters:redrive',
+    note: 'Any that succeeded too late, or failed because of other tasks, are left out.',
     // A receiver that has just recovered must not be overrun.
     perSecond: 10,
     request: (values) => ({
@@ -193,6 +198,7 @@ export const retry: BulkKind = {
   },
   each: {
     method: 'TaskService/RetryTask',
+    note: 'Any that succeeded too late will repeat their work.',
     change: (task, _, requestId) => post(`${pathOf(task)}:retry`, { requestId }).then(Boolean),
     command: (ids, namespace) =>
       ids.map((id) => schedctl('task retry', [id], { namespace })).join('\n'),

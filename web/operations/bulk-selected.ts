@@ -77,7 +77,8 @@ function BatchForm(props: {
     meter(doneCount, tasks.length, 'Progress'),
   ]
   const hasGroups = tasks.some(({ awaited, started }) => awaited ?? started)
-  const note = hasGroups && kind.groupNote ? ` ${kind.groupNote}` : ''
+  const notes = [hasGroups && kind.groupNote, kind.each.note]
+  const note = notes.map((one) => (one ? ` ${one}` : '')).join('')
   const warning = isDangerous ? ' This cannot be undone.' : ''
   return h(Form, {
     title: `${verb} the selected ${noun}s`,

@@ -33,6 +33,7 @@ import type { Column } from '../table.ts'
 import { idOf, nameCell, noteLine, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
 import { type Filter, parseTaskFilter, toTaskQuery, withTimeRange } from '../tasks/filter.ts'
+import { repeatWarning } from '../tasks/task-actions.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { plural } from '../wording.ts'
 
@@ -173,8 +174,13 @@ async function fetchDownReceivers(
 
 // ------------------------------------------------------------------------------------ one by one
 
-const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Task[] | undefined =>
-  deadLetters?.map(({ task = {} }) => task)
+type Row = Task & { readonly hasSucceededLate: boolean }
+
+const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Row[] | undefined =>
+  deadLetters?.map(({ task = {}, lateSuccessTime }) => ({
+    ...task,
+    hasSucceededLate: lateSuccessTime !== undefined,
+  }))
 
 function DeadLetters(props: ViewProps): ComponentChildren {
   const { route, session, range } = props
@@ -183,7 +189,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     range,
     queryOf: (bounds: Bounds) => toTaskQuery(buildFilter(route, bounds)),
   }
-  const paged = useRangedPages<'ListDeadLettersResponse', Task>(route, list, tasksOf)
+  const paged = useRangedPages<'ListDeadLettersResponse', Row>(route, list, tasksOf)
   const { items: rows = [], reload } = paged
   const selection = useSelection(rows.map(idOf))
   const mayChange = session.mayCall(retry.each.method, route.namespace)
@@ -197,7 +203,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     name: `dead-letters-${route.namespace}`,
     at: list.at,
     query: list.queryOf(range.bounds()),
-    itemsOf: tasksOf,
+    itemsOf: ({ deadLetters }) => deadLetters?.map(({ task = {} }) => task),
     columns: taskColumns,
   })
   return renderFailuresPage(
@@ -208,7 +214,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
   )
 }
 
-function buildColumns(route: Route): Column<Task>[] {
+function buildColumns(route: Route): Column<Row>[] {
   return [
     { title: 'Task', isLong: true, cell: (row) => nameCell(route, row) },
     {
@@ -219,17 +225,25 @@ function buildColumns(route: Route): Column<Task>[] {
       ],
     },
     { title: 'Queue', cell: ({ queue }) => queue },
-    { title: 'Last error', isLong: true, cell: ({ lastError }) => longText(lastError?.message) },
+    {
+      title: 'Last error',
+      isLong: true,
+      cell: ({ lastError, hasSucceededLate }) => [
+        longText(lastError?.message),
+        hasSucceededLate && noteLine('succeeded too late'),
+      ],
+    },
   ]
 }
 
-function retryColumn({ namespace }: Route, after: () => Promise<void>): Column<Task> {
-  const cell = (row: Task): ComponentChildren => {
+function retryColumn({ namespace }: Route, after: () => Promise<void>): Column<Row> {
+  const cell = (row: Row): ComponentChildren => {
     const id = idOf(row)
     // Use the same API call as the task's page, so that both buttons require the same role.
     const act = invoke(path`/v1/namespaces/${namespace}/tasks/${id}:retry`, `Retrying ${id}.`)
     const command = schedctl('task retry', [id], { namespace })
-    return h(Action, { label: 'Retry', name: `Retry ${id}`, command, after, act })
+    const warning = row.hasSucceededLate && { question: repeatWarning }
+    return h(Action, { label: 'Retry', name: `Retry ${id}`, command, after, act, ...warning })
   }
   return { title: '', isActions: true, cell }
 }

@@ -51,6 +51,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)
   const command = schedctl('task get', [id], { namespace, output: 'json' })
+  const hasSucceededLate = explanations.some(({ code }) => code === 'LATE_SUCCESS')
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
   return page(
     {
@@ -60,7 +61,16 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     },
     [
       h(JsonButton, { title: `Task ${id}`, message: task, command }),
-      mayChange && h(TaskActions, { key: at, route, session, task, after: reload, duplicate }),
+      mayChange &&
+        h(TaskActions, {
+          key: at,
+          route,
+          session,
+          task,
+          after: reload,
+          duplicate,
+          hasSucceededLate,
+        }),
     ],
     errorAlert(error),
     verdict(route, task, explanations),

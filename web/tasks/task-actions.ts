@@ -24,15 +24,19 @@ import { detectContentType } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
   readonly task: Task
+  readonly hasSucceededLate: boolean
   readonly after: () => Promise<void>
   readonly duplicate: () => void
 }
+
+export const repeatWarning =
+  'This task did succeed, but reported it too late. A retry repeats its work.'
 
 const pathOf = ({ namespace = '', taskId = '' }: Task): string =>
   path`/v1/namespaces/${namespace}/tasks/${taskId}`
 
 export function TaskActions(props: ActionsProps): ComponentChildren {
-  const { route, session, task, after, duplicate } = props
+  const { route, session, task, after, duplicate, hasSucceededLate } = props
   const { namespace, id } = route
   const { queue: queues = [] } = useSuggestions(namespace)
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
@@ -61,8 +65,17 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
       h(Action, action('retry', 'Wait again', 'The task has a new deadline.')),
     state === 'failed' &&
       !isBehindOthers && [
-        h(Action, { ...action('retry', 'Retry', 'Retrying the task.'), isMain: true }),
-        mayRedrive && opener('Edit and retry', () => setForm(editForm(task, queues))),
+        h(Action, {
+          ...action('retry', 'Retry', 'Retrying the task.'),
+          ...(hasSucceededLate ? { question: repeatWarning } : { isMain: true }),
+        }),
+        mayRedrive &&
+          opener('Edit and retry', () =>
+            setForm({
+              ...editForm(task, queues),
+              ...(hasSucceededLate && { intro: repeatWarning }),
+            }),
+          ),
       ],
     isBehindOthers
       ? h(Action, { ...runNow, question: runQuestion(task) })

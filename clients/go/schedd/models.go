@@ -291,12 +291,13 @@ type RetryPolicy struct {
 	// the value is inherited, and by default only MaxAge limits the attempts. -1 means no limit,
 	// and requires MaxAge.
 	MaxAttempts int
-	// How long the task is retried, from 1 second to 366 days. It counts from the due time, with
-	// two exceptions. If the first attempt was delayed by more than a tenth of this age, it counts
-	// from that attempt. If a worker or receiver postponed the task, it counts from the new time.
-	// If unset, it is inherited. The default is no limit if MaxAttempts is set, and otherwise 3
-	// days. A schedule's run that holds up later runs is instead retried until the next one is due,
-	// but for at least 10 minutes.
+	// How long the task is retried, from 1 second to 366 days. The period normally starts at the
+	// due time. If the first attempt is late by more than a tenth of MaxAge, the period starts at
+	// that attempt. If a worker or receiver postpones the task, the period restarts at the new
+	// time. If unset, the value comes from the queue or namespace. The default is no limit if
+	// MaxAttempts is set, and otherwise 3 days. A schedule's run has another default if the overlap
+	// policy makes later runs wait for it or skips them: the run is retried until the next run is
+	// due, but for at least 10 minutes.
 	MaxAge time.Duration
 	// The wait before the second attempt. If unset, it is inherited, and is by default 1 second.
 	// The range is 100 ms to 24 hours.
@@ -409,12 +410,14 @@ const (
 type DeliveryGuarantee string
 
 const (
-	// An attempt whose outcome was lost with its executor is repeated, with the same idempotency
-	// key, a higher attempt number and a higher fencing token. No other duplicate is ever made.
+	// If the node or worker that runs an attempt is lost before it reports the outcome, the attempt
+	// is repeated, with the same idempotency key, a higher attempt number and a higher fencing
+	// token. Work that succeeded is repeated only if its outcome is unknown.
 	DeliverAtLeastOnce DeliveryGuarantee = "DELIVERY_GUARANTEE_AT_LEAST_ONCE"
-	// Only an attempt that never left its executor is retried. An unknown outcome ends the task
-	// FAILED as OUTCOME_UNKNOWN. Any other failure is final too, because an error response does not
-	// prove that the receiver did nothing.
+	// A failed attempt is retried only if it certainly never reached the target, for example
+	// because no connection could be opened. If the outcome is unknown, the task becomes FAILED
+	// with the reason OUTCOME_UNKNOWN. Any other failure is final too, because an error response
+	// does not prove that the receiver did nothing.
 	DeliverAtMostOnce DeliveryGuarantee = "DELIVERY_GUARANTEE_AT_MOST_ONCE"
 )
 
@@ -523,9 +526,10 @@ type Fairness struct {
 	Weight int
 }
 
-// TraceContext: W3C trace context, kept with the task and sent with every attempt. A node that
-// records traces sends the context of the attempt's span instead, also in the task of a
-// WorkerAssignment.
+// TraceContext is the W3C trace context that is stored with a task. If tracing is off on the
+// node, every attempt passes this context to the target unchanged. If tracing is on, the target
+// gets the context of the attempt's own span, which is in the same trace. A worker finds the
+// context in `WorkerAssignment.task.trace_context`.
 type TraceContext struct {
 	// The value of the Traceparent header. At most 128 characters.
 	Traceparent string
@@ -1445,6 +1449,9 @@ type DeadLetter struct {
 	Attempts []Attempt
 	// When it will be deleted.
 	ExpireTime time.Time
+	// When an attempt reported a success that came too late to complete the task. If this is set, a
+	// redrive would repeat work that is done, so a bulk redrive leaves the task out.
+	LateSuccessTime time.Time
 }
 
 // TaskFilter is a filter that selects tasks. Fields are joined by AND, the values of a repeated

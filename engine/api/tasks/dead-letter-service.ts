@@ -5,7 +5,7 @@ import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { attemptToWire } from '#engine/shard/task-output'
-import type { Command } from '#machine'
+import { type Command, findUncountedSuccess, isKnownDone } from '#machine'
 import { namePatterns } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging, fingerprint } from '../request/paging.ts'
@@ -104,11 +104,13 @@ function toWire(found: FoundTask, full: boolean): Output<'DeadLetter'> {
   const { task } = found
   const wire = foundToWire(found, full)
   const newest = full ? task.attempts.toReversed() : []
+  const success = isKnownDone(task) ? findUncountedSuccess(task) : undefined
   return {
     task: wire,
     reason: wire.deadLetterReason,
     deadLetterTime: toTimestamp(task.endedAtMs),
     attempts: newest.map((attempt) => attemptToWire(task, attempt, true)),
     expireTime: wire.expireTime,
+    lateSuccessTime: toTimestamp(success?.lateSuccessAtMs ?? 0),
   }
 }

@@ -390,9 +390,12 @@ function explainEnded(task: TaskRecord, state: VisibleTaskState): Explanation {
   const age = describeDuration(task.definition.retry.maxAgeMs)
   const reason = task.extra?.endNote || (asked ? `${asked} would end after its age of ${age}` : '')
   const why = reason === '' ? '' : `: ${reason}`
+  const advice = isKnownDone(task)
+    ? ', but a redrive would repeat its work'
+    : ' and can be redriven'
   const kept =
     state === 'FAILED' && task.endReason !== 'DEPENDENCY_FAILED'
-      ? '; it is a dead letter and can be redriven'
+      ? `; it is a dead letter${advice}`
       : ''
   const stops = task.lease ? '; its handler is still stopping, and keeps its slot until then' : ''
   return buildExplanation(

@@ -216,12 +216,13 @@ class RetryPolicy:
     the value is inherited, and by default only `max_age` limits the attempts. -1 means no limit,
     and requires `max_age`."""
     max_age: Optional[timedelta] = None
-    """How long the task is retried, from 1 second to 366 days. It counts from the due time, with
-    two exceptions. If the first attempt was delayed by more than a tenth of this age, it counts
-    from that attempt. If a worker or receiver postponed the task, it counts from the new time. If
-    unset, it is inherited. The default is no limit if `max_attempts` is set, and otherwise 3 days.
-    A schedule's run that holds up later runs is instead retried until the next one is due, but for
-    at least 10 minutes."""
+    """How long the task is retried, from 1 second to 366 days. The period normally starts at the
+    due time. If the first attempt is late by more than a tenth of `max_age`, the period starts at
+    that attempt. If a worker or receiver postpones the task, the period restarts at the new time.
+    If unset, the value comes from the queue or namespace. The default is no limit if `max_attempts`
+    is set, and otherwise 3 days. A schedule's run has another default if the overlap policy makes
+    later runs wait for it or skips them: the run is retried until the next run is due, but for at
+    least 10 minutes."""
     min_backoff: Optional[timedelta] = None
     """The wait before the second attempt. If unset, it is inherited, and is by default 1 second.
     The range is 100 ms to 24 hours."""
@@ -355,8 +356,10 @@ class Fairness:
 
 @dataclass(frozen=True)
 class TraceContext:
-    """W3C trace context, kept with the task and sent with every attempt. A node that records traces
-    sends the context of the attempt's span instead, also in the task of a WorkerAssignment."""
+    """The W3C trace context that is stored with a task. If tracing is off on the node, every
+    attempt passes this context to the target unchanged. If tracing is on, the target gets the
+    context of the attempt's own span, which is in the same trace. A worker finds the context in
+    `WorkerAssignment.task.trace_context`."""
 
     traceparent: str = ""
     """The value of the `traceparent` header. At most 128 characters."""
@@ -1349,6 +1352,9 @@ class DeadLetter:
     """The last attempts, at most 10, the newest first. Only the FULL view includes this."""
     expire_time: Optional[datetime] = None
     """When it will be deleted."""
+    late_success_time: Optional[datetime] = None
+    """When an attempt reported a success that came too late to complete the task. If this is set, a
+    redrive would repeat work that is done, so a bulk redrive leaves the task out."""
 
 
 OperationKind = Annotated[Literal[
