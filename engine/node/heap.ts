@@ -9,7 +9,7 @@ export function tuneHeap(): void {
   // and two thirds of the CPU. Counted with the heap, they cause one every few seconds (Raft alone,
   // 1 KiB commands: 13 µs of CPU each instead of 28).
   setFlagsFromString('--external-memory-accounted-in-global-limit')
-  // A scavenge (at most 16 MiB) ends before helper threads can contribute. Without them the main
+  // A scavenge ends before helper threads can contribute. Without them the main
   // thread is no slower and a task costs the process 8 % less (bench: life).
   setFlagsFromString('--no-parallel-scavenge')
   // Pretenuring put the short-lived objects of record writes into fresh old-space pages, a fifth of
