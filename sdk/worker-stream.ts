@@ -23,7 +23,7 @@ const silentShare = 0.6
 export interface StreamEvents {
   /**
    * Called when the node accepts the worker. The leases listed in the hello message have been
-   * renewed, except for `createLostError`.
+   * renewed, except for those in `lost`.
    */
   readonly onWelcome: (lost: readonly HeldLease[], warnings: readonly Warning[]) => void
   /**

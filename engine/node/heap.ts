@@ -1,36 +1,44 @@
-// Settings of V8's garbage collector and compilers. They do not bound memory; named limits do.
+// Tunes V8's garbage collector and compilers for short pauses and low CPU use. These flags do not
+// cap memory, which is bounded by the limits of each cache and buffer. A "peak" is a time when many
+// tasks are due at once, and a "scavenge" is a collection of V8's young generation.
 
 import { availableParallelism } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
 
-/** Call before starting a node. */
+/** Sets V8's flags for the whole process. Call it before starting a node. */
 export function tuneHeap(): void {
-  // V8 starts a full collection per 32 MiB of new buffers: at 100 MB/s of replication, 15 a second
-  // and two thirds of the CPU. Counted with the heap, they cause one every few seconds (Raft alone,
-  // 1 KiB commands: 13 µs of CPU each instead of 28).
+  // By default, V8 starts a full collection for every 32 MiB of new buffers. While replicating 100
+  // MB/s, we measured 15 collections a second, which took two thirds of the CPU. This flag counts
+  // buffers as part of the heap, so they cause a collection only every few seconds. In a benchmark
+  // of Raft alone, a 1 KiB command then costs 13 µs of CPU instead of 28.
   setFlagsFromString('--external-memory-accounted-in-global-limit')
-  // A scavenge ends before helper threads can contribute. Without them the main
-  // thread is no slower and a task costs the process 8 % less (bench: life).
+  // Our scavenges end before V8's helper threads can contribute. Without those threads, the main
+  // thread is no slower, and a task costs 8 % less CPU in the `life` benchmark.
   setFlagsFromString('--no-parallel-scavenge')
-  // Pretenuring put the short-lived objects of record writes into fresh old-space pages, a fifth of
-  // that space (bench: workers, 314 µs a task instead of 350).
+  // V8 allocates objects directly in the old generation if it expects them to live long. It wrongly
+  // expected that of the temporary objects for writing records, which filled a fifth of that
+  // generation. With this turned off, a task costs 314 µs instead of 350 in the `workers`
+  // benchmark.
   setFlagsFromString('--no-allocation-site-pretenuring')
-  // When idle, V8 unmaps free pages one by one, pausing all threads each time. Replicas did so in
-  // step, stalled for over a second and lost leaderships (bench: burst of a million).
+  // By default, an idle V8 unmaps its free pages one by one, and pauses all threads each time.
+  // After a burst of a million tasks, all nodes did so at once. They stalled for over a second,
+  // which caused Raft elections.
   setFlagsFromString('--no-memory-reducer-favors-memory')
-  // V8 sizes the young generation by the machine's memory, up to 64 MiB. In a peak much of it
-  // survives, and scavenging all of it stopped calls for 30 to 100 ms. Scavenging it when it is a
-  // quarter full makes the pauses short, and leaves the other pages untouched (bench: midnight).
+  // V8 sizes the young generation by the machine's memory, up to 64 MiB. In a peak, many of its
+  // objects are still alive and must be copied, so a scavenge held up API calls for 30 to 100 ms in
+  // the `midnight` benchmark. Scavenging when the generation is a quarter full keeps the pauses
+  // short, and leaves the rest of its memory untouched.
   setFlagsFromString('--minor-gc-task-trigger=25')
-  // When a peak begins, V8 compiles hundreds of functions. By default its helper threads then take
-  // most of a small machine from the thread that serves calls.
+  // When a peak begins, V8 compiles hundreds of functions. On a small machine, its helper threads
+  // would take most of the CPU from the main thread, so allow only one for every four cores.
   const helperCount = Math.min(Math.ceil(availableParallelism() / 4), 4)
   setFlagsFromString(`--concurrent-turbofan-max-threads=${helperCount}`)
   setFlagsFromString(`--concurrent-maglev-max-threads=${helperCount}`)
   setFlagsFromString(`--concurrent-marking-max-worker-num=${helperCount}`)
-  // The optimizing compiler took a tenth of the CPU of a peak, much of it for code that runs only
-  // once per round or call. It now waits for 20,000 calls instead of 3,000, and inlines 200 bytes
-  // instead of 920. Either change alone saved a third of the helper threads' time.
+  // By default, the optimizing compiler takes a tenth of the CPU in a peak, much of it for code
+  // that runs only once per batch or API call. These flags make it wait for 20,000 invocations
+  // instead of 3,000, and inline 200 bytes of bytecode instead of 920. Either flag alone saved a
+  // third of the helper threads' time.
   setFlagsFromString('--invocation-count-for-turbofan=20000')
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=200')
 }

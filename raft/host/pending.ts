@@ -6,7 +6,7 @@ import type { LogIndex, NodeId, Term } from '#base/brand'
 
 /**
  * How a proposal ended:
- * - `releaseUpTo`: it was committed, and applied on this replica.
+ * - `applied`: it was committed, and applied on this replica.
  * - `refused`: it never entered a log.
  * - `dropped`: it will never be applied, for example because another entry replaced it.
  * - `unknown`: it may or may not be applied.

@@ -89,8 +89,9 @@ function buildRunner(job: ServedJob): WorkerHandler {
     return buildBatchRunner(job, batch.size, parseDurationOption(batch.wait, 'batch.wait'))
   if (declaration.runBatch) throw invalidArgument(`${name}.runBatch`, 'needs batch: { size, wait }')
   if (run === undefined) throw createMissingHandlerError(name, digest ? 'runDigest' : 'run')
-  // These checks run inside the transaction of `once`, so that a failed `context.start` or an
-  // invalid result rolls it back.
+  // `once` is the job's dedupe store, which may run the handler in a database transaction. Before
+  // that commits, wait until the child jobs from `context.start` are created, and validate the
+  // result. A failure of either then rolls back the handler's writes.
   const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
     const { context, starter } = createJobContext(job, task, plain)
     const returned = await run(task.payload, extendContext(context, { transaction }))
@@ -98,6 +99,7 @@ function buildRunner(job: ServedJob): WorkerHandler {
     return await validateResult(job, returned)
   }
   if (once === undefined) return checked
+  // By default `dedupe` aborts a handler after an hour. Raise that limit to a longer job timeout.
   const workMsMax = optionalMs(timeout, 'timeout') ?? 0
   return dedupe(checked, once, workMsMax > hourMs ? { workMsMax } : {})
 }

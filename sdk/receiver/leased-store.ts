@@ -1,9 +1,10 @@
 // A dedupe store, which prevents a task's work from running twice, built on any table with atomic
 // single-record updates, such as Redis. An attempt holds a lease on the task's key while it works,
 // and then stores its answer for later attempts to replay.
-//   RECEIVER-7. After `leaseMs`, an attempt with the same or a higher fencing token takes over from
-//       a holder that has crashed. It cannot know how much work that holder did. That is possible
-//       only if the work and the record share a transaction (postgres-store.ts).
+//   RECEIVER-7. After `leaseMs`, an attempt with the same or a higher fencing token (a number that
+//       grows with each attempt) takes over from a holder that has crashed. It cannot know how much
+//       that holder did, so work may be repeated. Only a store that commits the work and its record
+//       in one transaction prevents that (postgres-store.ts).
 //   RECEIVER-8. A holder that cannot renew its lease is aborted before another can take over; if it
 //       continues anyway, its answer is refused.
 

@@ -62,7 +62,8 @@ export function SavedViews({ route }: { readonly route: Route }): ComponentChild
     intro: 'The page and its filters get a link in the navigation of this browser.',
     fields: [{ name: 'name', label: 'Name', isRequired: true }],
     initial: { name: loadViews().get(here) ?? suggestedName(route) },
-    // There is no equivalent command, because views are stored only in the browser.
+    // A form normally shows the schedctl command that does the same. This one has none, because
+    // views are stored only in the browser.
     command: () => '',
     send: async (values: Values) => save(route, values['name']?.trim() ?? ''),
   }

@@ -76,9 +76,14 @@ function splitWhenField(values: Values): Values {
 export const hasTimes = (values: Values): boolean =>
   ['times', 'spec.rrules', 'spec.times'].some((name) => values[name]?.trim())
 
+/** Returns whether the payload is not valid UTF-8, so that a text field cannot show it. */
 export const hasBinaryPayload = ({ taskTemplate }: Schedule): boolean =>
   payloadText(taskTemplate?.payload) === undefined
 
+/**
+ * Describes the settings that are lost when the user duplicates this schedule, because the form has
+ * no fields for them.
+ */
 export function listUncopiedScheduleParts(schedule: Schedule): string[] {
   return uncopiedParts(schedule.taskTemplate ?? {}, {
     'the callbacks of its tasks': schedule.taskTemplate?.callbacks?.length,
@@ -155,8 +160,9 @@ export function updateCommand(before: Schedule, values: Values): string {
   const { paths } = diffSchedule(before, values)
   if (paths.length === 0) return ''
   const options = buildScheduleOptions(before, values)
-  // `schedule update` would replace all callbacks with the two that it has options for, and can
-  // clear the retention only as a whole. Use `apply` if that would lose something.
+  // `schedctl schedule update` has options only for the "failing" and "recovered" callbacks, and
+  // replaces all callbacks with those. It can also clear the retention only as a whole. If that
+  // would lose a setting, show a `schedctl apply` command instead.
   const losesCallbacks = paths.includes('callbacks') && hasRichCallbacks(before)
   const losesRetention =
     String(options['clear']).split(',').includes('retention') &&

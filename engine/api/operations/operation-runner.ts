@@ -3,8 +3,8 @@
 // file handles pacing, checkpoints, cancellation and resumption after a failover.
 //   OPERATION-1. An accepted operation eventually ends: a new leader resumes it at the saved
 //       cursor.
-//   OPERATION-2. A page may run twice, on an old and a new leader or after a crash: steps are
-//       idempotent, and the second run counts as unchanged.
+//   OPERATION-2. A page may run twice, on an old and a new leader or after a crash. Steps are
+//       idempotent, so the second run leaves alone the items that the first has already changed.
 //   OPERATION-3. Progress is written only if the record's version is unchanged, so a runner stops
 //       once another has taken over.
 //   OPERATION-4. The keys of a bulk page are saved before its records are changed, and no page
@@ -209,6 +209,8 @@ export class OperationRunner {
     const begunMs = Number(operation.createTime?.seconds ?? 0) * 1_000
     const earliestMs = begunMs + (doneCount / request.maxPerSecond) * 1_000
     const waitMs = Math.min(earliestMs - this.options.clock.wallMs(), 60_000)
+    // Skip a wait that is no longer than the last page took, which began at `startedMs`. The
+    // average rate still holds, because each wait is computed from the start of the operation.
     return waitMs > this.options.clock.monotonicMs() - startedMs ? waitMs : 0
   }
 

@@ -2,9 +2,10 @@
 // "spread" is the number of machines and zones that its replicas are in. All functions are
 // deterministic.
 //   TOPOLOGY-12. Rebalancing terminates, because every move is an improvement. It corrects a
-//       shard's replica count, or spreads the shard over more machines, or over more zones on as
-//       many machines. Otherwise it keeps the spread, and goes to a node with at least two fewer
-//       replicas.
+//       shard's replica count, or spreads the shard over more machines, or over more zones without
+//       using fewer machines. Any other move keeps the spread and evens out the load: its target
+//       node holds at least two replicas fewer than its source. With a difference of only one, the
+//       replica would move back and forth.
 
 import { chooseBestNode, mayHold } from './placement.ts'
 import {

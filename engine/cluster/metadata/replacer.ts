@@ -1,8 +1,9 @@
 // Runs on the metadata group's leader, and reassigns the replicas of a node that stays down to
 // other nodes.
 //   TOPOLOGY-15. A replica is reassigned only while a majority of all nodes is alive, the shard's
-//       leader reaches a majority but not that replica, and all other wanted members vote. So a
-//       partitioned node reassigns nothing, and a shard changes one replica at a time.
+//       leader reaches a majority but not that replica, and every other node to which the shard is
+//       assigned is already a Raft voter. So a partitioned node reassigns nothing, and a shard
+//       changes one replica at a time.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -145,8 +146,8 @@ function canMoveAny(state: Topology, gone: readonly number[], isFit: IsFit): boo
 }
 
 /**
- * Plans the replacement of a shard's replica on one of the `findNodesToReplace` nodes. Returns
- * undefined if it has none, if no node is eligible, or if a change is not safe now (TOPOLOGY-15).
+ * Plans the replacement of a shard's replica on one of the `gone` nodes. Returns undefined if the
+ * shard has no replica there, if no node can take it, or if a change is not safe now (TOPOLOGY-15).
  */
 export function planReplacement(
   state: Topology,

@@ -10,7 +10,11 @@ import type { Propose } from '../metadata/metadata-machine.ts'
 import type { AbandonedNode, RecoverGroup } from '../metadata/recovery.ts'
 
 export interface RecoveryOrder {
-  /** The Raft groups that continue from this node's replica, each under a new member number. */
+  /**
+   * The Raft groups that continue from this node's replica. Raft identifies a replica by its node
+   * and a member `number`. The replica gets a new number, so that it is not mistaken for the member
+   * that it was before the recovery.
+   */
   readonly keep: readonly {
     readonly group: RaftGroupId
     readonly number: number
@@ -19,6 +23,7 @@ export interface RecoveryOrder {
   }[]
   /** The Raft groups that continue from another node. Their local replicas are rebuilt. */
   readonly leave: readonly RaftGroupId[]
+  /** The nodes that the recovery gives up as lost, each with the id of its data directory. */
   readonly lost: readonly AbandonedNode[]
 }
 

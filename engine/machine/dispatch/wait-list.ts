@@ -1,7 +1,9 @@
-// A wait list holds the due tasks that cannot start for one particular reason. This file defines
-// those reasons. Elsewhere a list is identified by a string key of the form `type|…`, which only
-// this file builds or parses. A namespace cannot contain `|`, so a pause can use its scope as its
-// key, without a prefix.
+// A due task that cannot start, for example because its queue is paused, is set aside on a wait
+// list, so that the scheduler does not keep trying it. There is one list for each reason, and this
+// file defines the reasons. Elsewhere a list is identified by a string key of the form `type|…`,
+// which only this file builds or parses. A "scope" names what is paused or limited, such as
+// `namespace/queue`. A namespace cannot contain `|`, so a pause can use its scope as its key,
+// without a prefix.
 
 /** The reason for a wait. Each `queue` field has the form `namespace/queue`. */
 export type WaitList =
@@ -107,12 +109,16 @@ export function parseWorkerWaitLists(
 
 const releasedPrefix = 'back|'
 
-/** Builds the name of the separate fair-queue group for the tasks that a wait list has released. */
+/**
+ * Ready tasks are kept in named groups that take turns to start (fair-queue.ts). When the wait list
+ * `key` releases tasks, they become ready in a group of their own, so that they can be counted and
+ * traced back to that list. This function builds the group's name.
+ */
 export function buildReleasedGroupName(key: string): string {
   return releasedPrefix + key
 }
 
-/** Returns the wait list from which a fair-queue group's tasks were released, or '' if none. */
+/** Reverses `buildReleasedGroupName`. Returns the wait list's key, or '' for any other group. */
 export function parseReleasedGroupName(group: string): string {
   return group.startsWith(releasedPrefix) ? group.slice(releasedPrefix.length) : ''
 }

@@ -24,7 +24,10 @@ export interface KeyCounts {
   inFlight: number
   /** The number of tasks that are not due yet or wait for a retry. */
   pending: number
-  /** The wall-clock time until which responses have throttled the key. Otherwise 0 or absent. */
+  /**
+   * The wall-clock time until which the key's tasks are held back, because the response to one of
+   * them asked schedd to slow down. It is 0 or absent if the key is not throttled.
+   */
   throttledUntilMs?: number
 }
 

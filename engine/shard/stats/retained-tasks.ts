@@ -102,13 +102,18 @@ export class RetainedScan {
     }
   }
 
+  /**
+   * Lists the scopes that may have reached their limit. A shard knows only its own tasks, so these
+   * are candidates, which the trimmer checks against the counts of all shards.
+   */
   private async findFullScopes(
     source: RetentionSource,
     shardCount: number,
   ): Promise<RetentionScope[]> {
     const { machine, clock, isPostponed } = source
-    // Trimming is postponed during a load peak. Dead letters are checked anyway, since a queue may
-    // have to stop when it has too many.
+    // While many due tasks are starting late, the node postpones the removal of finished tasks.
+    // Dead letters are checked anyway, because a queue can be configured to stop when it has too
+    // many of them.
     const types = isPostponed ? (['dead'] as const) : (['dead', 'queue'] as const)
     const found: RetentionScope[] = []
     for (const { namespace, queue: id, counts } of machine.counts()) {
@@ -151,8 +156,9 @@ export class RetainedScan {
       this.runs.forget(joinKey(namespace, id))
       const { count, oldest } = await findOldestRuns(source, scope, limit)
       const max = this.readScheduleLimit(machine, scope)
-      // The remaining excess runs are too recent to remove. Keep the schedule marked for another
-      // check, because no later run may end to trigger one.
+      // A schedule is checked only when `this.runs` has counted enough newly ended runs for it. Put
+      // back the excess runs that are not removed this time, such as those that are too recent.
+      // Otherwise they would stay if the schedule never ran again.
       this.runs.add(joinKey(namespace, id), count - max - oldest.length)
       return { count, oldest, max }
     }
@@ -239,6 +245,7 @@ async function findOldestRuns(
   // children, which sort later and may number millions.
   const until = keys.taskKey(group, `${scheduleKey}@:`)
   const oldest: RetainedTask[] = []
+  // The scan counts every run, so subtract the unfinished ones in advance.
   let count = -(machine.readSchedule(scheduleKey)?.life?.runningCount ?? 0)
   for await (const page of store.scan({ from, until })) {
     for (const row of page) {
@@ -266,8 +273,9 @@ function readFinishedTask(
 }
 
 /**
- * Returns whether a finished task may be removed. It must stay while another task of its group
- * still needs it (GROUP-4), and long enough for a retried request to find it.
+ * Returns whether a finished task may be removed. In a group (a parent task and its children), it
+ * must stay while another task still needs it (GROUP-4). Every task also stays for a minimum time,
+ * so that a client that retries its create call finds the task instead of creating it again.
  */
 function isRemovable({ nowMs, machine }: RetentionSource, task: TaskRecord): boolean {
   if (findRemovalBlocker({ read: (key) => machine.readTask(key) }, task) !== undefined) return false

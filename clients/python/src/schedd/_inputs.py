@@ -41,11 +41,14 @@ def encode_task(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Jso
     return json
 
 
+# Encodes the fields that a caller replaces when it redrives a failed task or triggers a schedule by
+# hand. Returns None if there are none.
 def encode_overrides(fields: Mapping[str, Any]) -> Optional[Json]:
     json = encode_task(Overrides, fields)
     payload = fields.get("payload")
-    # If no content type is sent, the node keeps the old one where it fits the new payload. That
-    # would turn the string "42" into a JSON number, so the type is sent for such strings.
+    # If no content type is sent, the server keeps the one of the original task, as long as the new
+    # payload is valid for it. In a JSON task, the string "42" would then become a number. So the
+    # type that `encode_task` inferred is sent for strings that look like JSON scalars.
     is_like_json = isinstance(payload, str) and _JSON_SCALAR.fullmatch(payload.strip())
     if not fields.get("content_type") and not is_like_json:
         json.pop("contentType", None)
