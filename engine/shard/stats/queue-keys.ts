@@ -25,8 +25,8 @@ export interface KeyCounts {
   /** The number of tasks that are not due yet or wait for a retry. */
   pending: number
   /**
-   * The wall-clock time until which the key's tasks are held back, because the response to one of
-   * them asked schedd to slow down. It is 0 or absent if the key is not throttled.
+   * The wall-clock time until which the key's tasks are held back, because their targets have
+   * repeatedly signalled overload. It is 0 or absent if the key is not throttled.
    */
   throttledUntilMs?: number
 }
