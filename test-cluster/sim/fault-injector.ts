@@ -15,7 +15,7 @@ import {
 } from './plan.ts'
 import { Stalls } from './stalls.ts'
 import type { Trace } from './trace.ts'
-import { lies, logRots } from './virtual-disk.ts'
+import { chooseLogRot, lies } from './virtual-disk.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 import { noNetworkFaults, type VirtualNetwork } from './virtual-network.ts'
 
@@ -345,9 +345,8 @@ export class FaultInjector {
   /** Corrupts a node's log while its process is down. */
   private rot(): boolean {
     return this.damageAtRest((machine) => {
-      // Rotate through the kinds instead of drawing one, so that a few hundred runs cover them all.
-      const kind = logRots[(this.sim.plan.seed + this.rotCount) % logRots.length]
-      if (kind === undefined || !machine.disk.rotLog(kind)) return undefined
+      const kind = chooseLogRot(this.sim.plan.seed, this.rotCount)
+      if (!machine.disk.rotLog(kind)) return undefined
       this.rotCount += 1
       this.countFault(`rot ${kind}`)
       return `its log has rotted: ${kind}`

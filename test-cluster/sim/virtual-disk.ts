@@ -31,6 +31,15 @@ export type Lie = (typeof lies)[number]
 
 export const logRots = Object.keys(rotKinds) as readonly RotKind[]
 
+/**
+ * Rotates through the kinds of corruption instead of drawing one, so that few runs cover them all.
+ * The rotation shifts every thousand seeds. Plans also depend on a seed's remainder, and one kind
+ * would otherwise always fall on the plans that have no faults.
+ */
+export function chooseLogRot(seed: number, earlierCount: number): RotKind {
+  return logRots[(seed + Math.floor(seed / 1_000) + earlierCount) % logRots.length] as RotKind
+}
+
 export interface DiskSpeed {
   readonly writeMs: number
   readonly syncMs: number
