@@ -23,6 +23,13 @@ export const examples: Readonly<Record<string, Partial<Case>>> = {
   'retention by age': { retention: 'age', deadLetters: 'age', behaviour: 'refuses' },
   'never early': { dedupe: 'DEBOUNCE', time: 'delay' },
   'no idle wait': { limit: 'queue concurrency' },
+  'no idle wait: replaced runs do not open the circuit breaker': {
+    subject,
+    event: 'pause, catch up',
+    maxAttempts: 1,
+    behaviour: 'hangs once',
+    overlap: 'CANCEL_OTHER',
+  },
   'expiry in time': { event: 'queue pause', startDeadline: 5 },
   limits: { limit: 'key concurrency', behaviour: 'is slow', event: 'failover' },
   'a paused queue': { event: 'queue pause' },

@@ -138,7 +138,11 @@ export class ResourceQueues {
       // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
       const signal = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)
-      this.breakers.leave(permit, signal, nowMs, retryAfterMs)
+      // The node itself aborts a schedule's run that a later occurrence replaces. Counting that as
+      // a failure would open the breaker of a healthy host, and delay all of its tasks.
+      const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
+      const wasAborted = isReplacedRun && signal === 'SILENT'
+      this.breakers.leave(permit, wasAborted ? 'NONE' : signal, nowMs, retryAfterMs)
     }
     if (this.leased.size < before) this.onRoom()
   }
