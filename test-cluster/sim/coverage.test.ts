@@ -21,7 +21,7 @@ const results = testSeeds({ from: 1, count: seedCount })
 for (const kind of logRots) {
   test(`a cluster survives three logs with the corruption ${kind}`, async () => {
     const countRots = () => sumCounts(results).get(`fault rot ${kind}`) ?? 0
-    for (const seed of findSeedsWithRot(kind).take(20)) {
+    for (const seed of findSeedsWithRot(kind)) {
       if (countRots() >= 3) break
       const result = await runSeed(seed, { tailLines: 0 })
       assert.deepEqual(result.violations, [], `npm run sim -- ${seed}`)
@@ -33,7 +33,7 @@ for (const kind of logRots) {
 
 /** Yields seeds with frequent faults, whose first corruption of a log is of this kind. */
 function* findSeedsWithRot(kind: string): Generator<number> {
-  for (let seed = seedCount + 1; seed < 100_000; seed += 1) {
+  for (let seed = seedCount + 1; seed < 10_000; seed += 1) {
     if (chooseLogRot(seed, 0) !== kind) continue
     const { faults, faultEveryMs } = drawPlan(seed)
     if (faults.includes('rot') && faultEveryMs < 1_000) yield seed
