@@ -22,7 +22,8 @@ import { root, tarball, withBuild } from './built.ts'
 
 /** This is a third of the installed size of 0.5.0. */
 const bytesMax = 10_000_000
-const filesMax = 847
+/** A module adds up to four files: code and declarations, each as an ES module and as CommonJS. */
+const filesMax = 870
 const blockBytes = 4_096
 
 test('the client alone is small and whole', withBuild, async (t) => {
