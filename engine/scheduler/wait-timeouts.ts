@@ -75,6 +75,9 @@ export class WaitTimeouts {
       }
       if (trouble === undefined) continue
       const endMs = computeWaitDeadline(task, 0)
+      // The timer may be for the start deadline of a task that has started since. Without a maximum
+      // age, its retry may wait for ever.
+      if (endMs === Infinity) continue
       this.setTimer(task, endMs >= asOfMs ? endMs + 1 : asOfMs + recheckMs)
     }
     if (ended.length === 0) return undefined
