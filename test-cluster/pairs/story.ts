@@ -158,8 +158,10 @@ class Scenario {
       const { state, stats } = (read instanceof SchedulerError ? null : read.schedule) ?? {}
       const hasMore = stripEnumPrefix(state) === 'PAUSED' || (stats?.bufferedCount ?? 0) > 0
       if (hasMore) await cluster.call('ScheduleService/ResumeSchedule', { scheduleId })
-      await this.pollUntil(cluster.now + (isOpen() ? pollEvery : 1))
-      isAtRest = !isOpen() && !hasMore
+      // A run that ends during this wait may pause the schedule, so its state is read once more.
+      const wasOpen = isOpen()
+      await this.pollUntil(cluster.now + (wasOpen ? pollEvery : 1))
+      isAtRest = !wasOpen && !isOpen() && !hasMore
     }
     const ends = [...this.records.values()].map(({ endTime }) => toCaseSeconds(endTime))
     const lastEnd = Math.min(Math.max(0, ...ends), cluster.now)
