@@ -296,3 +296,6 @@ for (let seed = firstSeed; goesOn(seed); seed += 1) {
   await test(`new times repeat or drop no period in silence, seed ${seed}`, (t) =>
     playTimeChanges(t, seed))
 }
+
+await test('a move onto the instant of a run from an older definition warns', (t) =>
+  playTimeChanges(t, 3_000_046))

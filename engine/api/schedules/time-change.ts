@@ -117,10 +117,14 @@ function checkCatchUp(change: TimeChange, before: Evaluator, settledMs: number):
   const warn = (timeMs: number, why: string): Warning[] => [
     warnOfDrop(schedule, timeMs, `its local time has passed in the new zone, and ${why}`),
   ]
+  // The last run may stem from a definition that is older than `before`.
+  const lastMs = findLastOccurrence(change).nominalMs
+  const isTaken = (timeMs: number): boolean =>
+    timeMs === lastMs || (timeMs > schedule.createdAtMs && before.occursAt(timeMs))
   for (const item of items) {
     if (item.type === 'skip') {
       if (item.isMissed) return warn(item.firstMs, 'the catch-up policy skips it')
-    } else if (item.nominalMs > schedule.createdAtMs && before.occursAt(item.nominalMs)) {
+    } else if (isTaken(item.nominalMs)) {
       return warn(item.nominalMs, 'an earlier run has that id')
     } else if (startDeadlineMs > 0 && item.fireAtMs + startDeadlineMs < nowMs) {
       return warn(item.nominalMs, 'so has its start deadline')
