@@ -331,3 +331,17 @@ test('LEADER-11: a result that a stall has held up wins against its timeout', as
   await shard.ask('CompleteTask', { report })
   assert.equal(shard.task('a').state, 'COMPLETED')
 })
+
+test('LEASE-9: a later attempt overtakes a success even if it was snoozed', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task } = shard
+  await propose(shard, { type: 'RaiseLevel', level: 11 })
+  const retry = { ...anyDefinition.retry, minBackoffMs: 0, maxBackoffMs: 0 }
+  await createWork(shard, 'a', { retry })
+  const first = await lease()
+  await propose(shard, { type: 'CloseSession', sessionId: task('a').lease?.sessionId ?? 0 })
+  await ask('SnoozeTask', { report: await lease(), snoozed: { delay: seconds(60) } })
+  const late = ask('CompleteTask', { report: first, completed: { acceptLate: true } })
+  await assert.rejects(late, /its success is recorded on the attempt/)
+  assert.equal(task('a').state, 'RETRYING')
+})

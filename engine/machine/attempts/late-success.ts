@@ -23,6 +23,8 @@ export function isCompletedBy(task: TaskRecord, attempt: AttemptRecord): boolean
   // A retry that is blocked by a redriven child or predecessor also counts as waiting, because the
   // same success would have completed the task if it had arrived in time.
   if (!isWaiting(task)) return false
+  // A later attempt that its worker snoozed or gave back is not in the list of attempts.
+  if ((task.extra?.released?.token ?? 0) > attempt.token) return false
   return attempt.token === task.attempts.at(-1)?.token && !mayHaveHadOtherContent(task, attempt)
 }
 
