@@ -88,6 +88,8 @@ export const rulesSince = {
   loweredMaximumEndsBuffer: 11,
   /** A time that a calendar or the zone excludes does not become the schedule's last occurrence. */
   excludedTimesAreNotLast: 11,
+  /** A task that fails because of awaited tasks names the innermost counts and the first error. */
+  groupsNameFirstError: 11,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -120,6 +122,8 @@ export const shardsSince = {
   localTimesAcrossZones: 11,
   /** An update of a schedule records the times that its calendars have excluded so far. */
   updatesRecordExcludedTimes: 11,
+  /** Applications declare jobs, and leaders count the tasks of each. */
+  jobs: 11,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const
@@ -144,4 +148,6 @@ export const metadataSince = {
   connections: 10,
   joinToken: 10,
   newNodeId: 10,
+  job: 11,
+  declaration: 11,
 } as const

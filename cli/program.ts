@@ -27,6 +27,7 @@ import { forecastCommand } from './commands/forecast.ts'
 import { groupCommands } from './commands/group.ts'
 import { historyCommand } from './commands/history.ts'
 import { importCommands } from './commands/import.ts'
+import { jobCommands } from './commands/job.ts'
 import { keyCommands, subjectCommands, whoamiCommand } from './commands/key.ts'
 import { namespaceCommands } from './commands/namespace.ts'
 import { nodeCommands } from './commands/node.ts'
@@ -60,6 +61,7 @@ const commands: readonly Registration[] = [
     ...taskReadCommands,
     taskLogsCommand,
   ]),
+  group({ usage: 'job', summary: 'see and run the jobs of applications' }, jobCommands),
   group({ usage: 'group', summary: 'run a task when its children have finished' }, groupCommands),
   group({ usage: 'schedule', summary: 'manage recurring tasks' }, [
     ...scheduleCommands,

@@ -131,6 +131,11 @@ export const apiLimits = {
 
   // -------------------------------------------------------------------------------------- workers
   workerQueueCountMax: 100,
+  /** Enough for all jobs of an application and their failure handlers. */
+  workerHandlerCountMax: 2_000,
+  applicationJobCountMax: 1_000,
+  jobSchemaBytesMax: 16 << 10,
+  applicationSchemaBytesMax: 1 << 20,
   workerCapacityMax: 10_000,
   workerLeaseMsDefault: 15 * secondMs,
   workerLeaseMsMin: 5 * secondMs,

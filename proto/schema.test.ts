@@ -67,7 +67,7 @@ function fieldAt(type: protobuf.Type, path: string): protobuf.Field | undefined 
 }
 
 test('there are as many services and methods as clients are promised', () => {
-  assert.equal(new Set(methods.map(({ path }) => path.split('/')[1])).size, 15)
+  assert.equal(new Set(methods.map(({ path }) => path.split('/')[1])).size, 16)
   assert.ok(methods.length >= 130, `${methods.length} methods`)
 })
 

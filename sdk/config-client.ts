@@ -51,7 +51,8 @@ export interface ApplyOptions extends NamespaceOptions {
 }
 
 export interface ResourceChange {
-  readonly kind: ResourceKind
+  /** Only an application's declaration changes a `JOB`. */
+  readonly kind: ResourceKind | 'JOB'
   readonly id: string
   readonly action: 'NONE' | 'CREATE' | 'UPDATE' | 'DELETE'
   /** The changed fields, with their old and new values as JSON. */

@@ -146,7 +146,7 @@ export function assertNoColumns(options: Options<typeof fileOptions>): void {
   if (options.otherColumns) throw missingOptionError('--other-columns', '--file', 'tasks.csv')
 }
 
-async function reportDue(out: Output, task: object | null, summary: string): Promise<void> {
+export async function reportDue(out: Output, task: object | null, summary: string): Promise<void> {
   const json = await toProtoJson('Task', task)
   const due = describeWait(json) || `due ${out.show.time(json['scheduleTime'])}`
   await out.done(taskKind, json, `${summary}, ${due}`)

@@ -59,6 +59,10 @@ const lists = {
       formatEnumName('FAILURE_KIND_', task?.lastError?.kind ?? ''),
     ])
   },
+  async job({ client, namespace }) {
+    const { jobs } = await client.call('ListJobs', { namespace, ...few })
+    return jobs.map(({ jobId, application }) => [jobId, application])
+  },
   async schedule({ client, namespace, typed: scheduleIdPrefix }) {
     const request = { namespace, filter: { scheduleIdPrefix }, ...stale }
     const { schedules } = await client.call('ListSchedules', request)

@@ -147,6 +147,7 @@ export const groupKind: MessageKind = {
   ...taskKind,
   details: (task: Task, show) => [
     ['task', text(task.taskId)],
+    ['job', text(task.target?.worker?.handler)],
     ['state', state('TASK_STATE_', task.state, show)],
     ['reason', enumName('END_REASON_', task.endReason)],
     ...familyDetails(task, show),
@@ -198,6 +199,7 @@ function taskDetails(task: Task, show: CellFormatter): Details {
   const flight = task.inFlightAttempt ?? {}
   return [
     ['task', text(task.taskId)],
+    ['job', text(task.target?.worker?.handler)],
     ['namespace', text(task.namespace)],
     ['state', state('TASK_STATE_', task.state, show)],
     ['reason', enumName('END_REASON_', task.endReason)],

@@ -4,6 +4,7 @@
 
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
+import { createTimeSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import {
   type CalendarContext,
   calendarMethods,
@@ -17,6 +18,7 @@ import {
   connectionMethods,
   createConnectionUserFinder,
 } from './connections/connection-service.ts'
+import { jobMethods } from './jobs/job-service.ts'
 import { namespaceMethods } from './namespaces/namespace-service.ts'
 import { ruleMethods } from './notifications/rule-service.ts'
 import { keyMethods } from './queues/key-service.ts'
@@ -36,7 +38,9 @@ export function resourceHandlers(context: ResourceServicesContext): Handlers {
     return { ...definitionHandlers(scoped), ...scheduleService(scoped, { keepsCompleted: true }) }
   }
   const applier = new ConfigApply({ ...context, handlersOn })
+  const sources = createTimeSources(() => context.view, context.random)
   return {
+    ...serve('JobService', { ...context, sources, cache: new ScheduleCache(sources) }, jobMethods),
     ...definitionHandlers(context),
     ...scheduleService(context),
     ...serve('ConfigService', { ...context, applier }, configMethods, applicationMethods),

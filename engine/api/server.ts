@@ -80,6 +80,7 @@ import { WorkerGateway } from './workers/gateway.ts'
 import { listAllWorkers, workerListMethods, workersHere } from './workers/list-workers.ts'
 import { type PollCall, PollStream } from './workers/poll-stream.ts'
 import { workerMethods } from './workers/worker-service.ts'
+import { createVersionFinder } from './workers/worker-versions.ts'
 
 /** The services of the public API. */
 export const serviceNames = [
@@ -98,6 +99,7 @@ export const serviceNames = [
   'AccessService',
   'NamespaceService',
   'NotificationService',
+  'JobService',
 ] as const satisfies readonly ServiceName[]
 
 const reflectedServices = [
@@ -139,7 +141,9 @@ export function buildApiHandlers(node: ApiNode): Api {
   const context = { node, store, view, clock, random, payloadBytesMax, router, shardCount, keyring }
   const warn: Warn = (message, fields) => node.warn(message, fields)
   const guard = createAccessGuard(node, warn)
-  const gateway = new WorkerGateway({ ...context, nodeId: node.self, tracer })
+  const workers = () => listAllWorkers(node)
+  const findVersions = createVersionFinder({ ...context, workers })
+  const gateway = new WorkerGateway({ ...context, nodeId: node.self, tracer, findVersions })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
   const metadata = new MetadataReader(() => node.metadata, clock)
@@ -147,7 +151,6 @@ export function buildApiHandlers(node: ApiNode): Api {
   const audits = new AuditService(metadata)
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
   const sender = new ChannelSender({ ...context, config: () => node.config, route })
-  const workers = () => listAllWorkers(node)
   const reader = new ProblemReader({ ...context, workers, viewCluster: () => viewCluster(node) })
   const methods: Handlers = {
     ...taskService({ ...context, workers }, () => node.nodeIds().length),

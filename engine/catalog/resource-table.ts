@@ -93,6 +93,10 @@ export const resourceLimits = {
   backupSchedulesMax: 1,
   /** Join tokens that were used within a week. */
   joinTokensMax: 1_000,
+  /** Jobs that applications have declared, over all namespaces. */
+  jobsMax: 10_000,
+  /** Declarations that wait for the workers of other revisions to go, over all namespaces. */
+  declarationsMax: 1_000,
   /** Bytes of one value. */
   valueBytesMax: 256 << 10,
   /** Bytes of all values. */
@@ -127,6 +131,8 @@ const countLimits = {
   clusterVersion: 'clusterVersionsMax',
   backupSchedule: 'backupSchedulesMax',
   joinToken: 'joinTokensMax',
+  job: 'jobsMax',
+  declaration: 'declarationsMax',
 } as const
 
 export const resourceKinds = Object.keys(countLimits) as readonly ResourceKind[]

@@ -1,11 +1,12 @@
-// Decodes the queues, namespaces, calendars and connections in this node's copy of the replicated
-// resource table. It adds the default namespace and default queues, which exist implicitly without
-// a record.
+// Decodes the queues, namespaces, calendars, connections and jobs in this node's copy of the
+// replicated resource table. It adds the default namespace and default queues, which exist
+// implicitly without a record.
 
 import { memoized } from '#engine/kernel/caches'
 import { defaultNamespace, defaultQueue } from '#engine/kernel/default-names'
 import { joinKey, keyPrefix } from '#machine'
 import { apiCodec, type MessageName, type MessageOutputs } from '#proto'
+import { decodeJob, type JobMessage, type StoredJob } from './job-record.ts'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceRecord } from './resource-table.ts'
 
@@ -47,6 +48,14 @@ interface QueueLookup {
   readonly found: Resource<QueueMessage> | undefined
 }
 
+interface JobIndex {
+  readonly table: ResourceReader
+  readonly generation: number
+  readonly byName: ReadonlyMap<string, readonly JobMessage[]>
+}
+
+const noJobs: readonly JobMessage[] = []
+
 export class ResourceView {
   readonly #source: { readonly table: ResourceReader }
   /** Caches the implicit default queue of each existing namespace. */
@@ -55,6 +64,7 @@ export class ResourceView {
    * Caches the last lookup. Creating a task needs its queue five times, and often so does the next.
    */
   #lastQueue: QueueLookup | undefined
+  #jobIndex: JobIndex | undefined
 
   /** `table` is read on each use, because installing a snapshot replaces it. */
   constructor(source: { readonly table: ResourceReader }) {
@@ -103,6 +113,25 @@ export class ResourceView {
 
   connections(namespace: string): Resource<ConnectionMessage>[] {
     return this.#source.table.list('connection', keyPrefix(namespace)).map(decodeConnection)
+  }
+
+  /** Lists a namespace's jobs, including those that are marked as removed. */
+  jobs(namespace: string): StoredJob[] {
+    return this.#source.table.list('job', keyPrefix(namespace)).map(decodeJob)
+  }
+
+  /** Finds the declared jobs with this name. There is one for each application that has it. */
+  jobsNamed(namespace: string, id: string): readonly JobMessage[] {
+    const { table } = this.#source
+    if (table.countOf('job') === 0) return noJobs
+    const { generation } = table
+    if (this.#jobIndex?.table !== table || this.#jobIndex.generation !== generation) {
+      const stored = table.list('job').map((record) => decodeJob(record).message)
+      const declared = stored.filter(({ removed }) => !removed)
+      const byName = Map.groupBy(declared, (job) => joinKey(job.namespace, job.jobId))
+      this.#jobIndex = { table, generation, byName }
+    }
+    return this.#jobIndex.byName.get(joinKey(namespace, id)) ?? noJobs
   }
 
   queues(namespace: string): Resource<QueueMessage>[] {

@@ -34,6 +34,7 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
   deadLetters: 'deadLetters',
   newest: 'newest',
   failures: 'failures',
+  jobs: 'jobs',
   schedules: 'schedules',
   receivers: 'receivers',
   queueStats: 'queueStats',

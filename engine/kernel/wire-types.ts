@@ -41,4 +41,9 @@ export type WireJitter = Unchecked<MessageOutputs['Jitter']>
 export interface WireTask extends Unchecked<MessageOutputs['Task']> {
   /** The retention per final state from the task's queue and namespace. It is not an API field. */
   inheritedRetentions?: readonly StateRetention[]
+  /**
+   * The task as its creator sent it. It is present only if the task belongs to a declared job,
+   * whose policy the other fields then include. It is not an API field either.
+   */
+  asGiven?: WireTask
 }

@@ -94,6 +94,11 @@ export interface CreateTask {
   readonly memoryMs?: number | undefined
   /** If true, an existing task with this key is replaced. Otherwise the command is refused. */
   readonly replaces?: boolean | undefined
+  /**
+   * If true, the task belongs to a declared job. It then neither replaces a task with another
+   * handler nor counts as its duplicate (DEDUPE-2).
+   */
+  readonly isJob?: boolean | undefined
 }
 
 /**
@@ -126,6 +131,8 @@ export interface NewChild {
   readonly runsIfFailed: boolean
   /** If set, a child without predecessors is itself a group, to which children can be added. */
   readonly group: WaitPolicy | undefined
+  /** If true, `keepsExisting` applies only to an existing child with the same handler. */
+  readonly isJob?: boolean | undefined
 }
 
 /** Creates a task that waits for its children, together with the first batch of children. */
@@ -515,6 +522,7 @@ export type GroupFault =
   | 'TOO_MANY_CHILDREN'
   | 'TOO_MANY_EDGES'
   | 'NAME_TAKEN'
+  | 'OTHER_JOB'
   | 'LEFTOVER'
   | 'NO_PREDECESSOR'
   | 'AFTER_DEADLINE'
@@ -562,4 +570,6 @@ export type Outcome =
       readonly position?: number
       /** The state of the existing task, given with TASK_EXISTS. */
       readonly state?: TaskState
+      /** The existing task's handler, or '' for none, if the command asked for a different one. */
+      readonly otherHandler?: string
     }

@@ -1,11 +1,14 @@
 // Starts this node's metadata replica and creates the metadata leader's background jobs.
 
+import { defined } from '#base/assert'
 import type { NodeId } from '#base/brand'
+import { withAudit } from '#engine/api/audit/audit-trail'
 import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarRefresher } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
 import { createRebalanceJob } from '#engine/api/cluster/auto-rebalance'
+import { DeclarationApplier } from '#engine/api/config/waiting-declarations'
 import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
@@ -13,6 +16,8 @@ import { OperationRunner } from '#engine/api/operations/operation-runner'
 import { AcknowledgementSweeper } from '#engine/api/problems/acknowledgement-sweeper'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
 import { Trimmer } from '#engine/api/queues/trimmer'
+import { resourceHandlers, type ResourceServicesContext } from '#engine/api/resource-handlers'
+import type { LeaderJobContext } from '#engine/api/service/leader-job'
 import { listAllWorkers } from '#engine/api/workers/list-workers'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
@@ -123,6 +128,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     { name: 'download calendars', run: () => calendars.startDownloads() },
     ...new CalendarChanges(context).backgroundJobs(),
     ...new AcknowledgementSweeper(context).backgroundJobs(),
+    ...createDeclarationApplier(node, context).backgroundJobs(),
     ...evaluator.backgroundJobs(),
     { name: 'send notifications', run: () => dispatcher.startSending() },
     ...raftGroup.failureDetector.backgroundJobs(),
@@ -133,4 +139,23 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     dispatcher.stop()
   }
   return { jobs, forecast, abortRequests }
+}
+
+function createDeclarationApplier(
+  node: NodeParts,
+  context: Omit<ResourceServicesContext, 'testConnection'> & LeaderJobContext,
+): DeclarationApplier {
+  const handlers = resourceHandlers({
+    ...context,
+    clock: node.quorumBoundedClock,
+    payloadBytesMax: () => node.config.tasks.payloadBytesMax,
+    testConnection: () => Promise.reject(new Error('a declaration has no connections')),
+  })
+  const audited = withAudit(handlers, {
+    ...context,
+    keepsFields: () => true,
+    write: (record) => node.metadata.journal.audit(record),
+  })
+  const declare = defined(audited['ConfigService/DeclareApplication'], 'it is a config method')
+  return new DeclarationApplier({ ...context, declare })
 }

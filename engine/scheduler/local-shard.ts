@@ -19,6 +19,7 @@ import {
   type FailureQuery,
   groupFailures,
 } from '#engine/shard/query/failure-groups'
+import { type CountedJobs, countJobs, type JobCountQuery } from '#engine/shard/query/job-counts'
 import { findNewest, type NewestQuery, type NewestTasks } from '#engine/shard/query/newest-tasks'
 import { readOccurrencePage } from '#engine/shard/query/occurrence-scan'
 import {
@@ -100,6 +101,7 @@ export interface ShardCalls {
   deadLetters: Call<DeadLetterQuery & Consistency, DeadLetterAnswer>
   newest: Call<NewestQuery & Consistency, NewestTasks & { readonly clockMs: number }>
   failures: Call<FailureQuery & Consistency, FailureGroups>
+  jobs: Call<JobCountQuery & Consistency, CountedJobs>
   schedules: Call<ScheduleSearch & Consistency, FoundSchedules & { readonly clockMs: number }>
   receivers: Call<{ readonly namespace: string }, { readonly receivers: readonly ReceiverStats[] }>
   queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
@@ -358,6 +360,11 @@ export class LocalShard implements ShardHandlers {
   async failures(query: RequestOf<'failures'>, timeoutMs: number): Promise<FailureGroups> {
     await this.prepareRead(query, timeoutMs)
     return await groupFailures(this.source, query, this.awaitWritten)
+  }
+
+  async jobs(query: RequestOf<'jobs'>, timeoutMs: number): Promise<CountedJobs> {
+    await this.prepareRead(query, timeoutMs)
+    return await countJobs(this.source, query, () => this.replica.waitUntilFlushed())
   }
 
   async schedules(

@@ -81,6 +81,8 @@ export interface WorkOrder {
    * the timeout, so that the next attempt does not overlap it (LEASE-10).
    */
   readonly mayOverrun?: boolean | undefined
+  /** The worker's version. A task that this version could not read goes to the others first. */
+  readonly version?: string | undefined
 }
 
 export interface LeaseWorkRequest {
@@ -106,8 +108,20 @@ export interface TouchedTask extends HeldTask {
   readonly hasTimedOut?: boolean
 }
 
+export interface WorkerVersions {
+  /** The version of the worker that reports. */
+  readonly own: string
+  /** All versions that take this task, or are expected to do so soon. */
+  readonly others: readonly string[]
+}
+
 export interface ReportedTask extends HeldTask {
   readonly report: AttemptReport
+  /**
+   * This is present if the worker could not read the payload. The report is then a permanent
+   * failure, which a leader before 0.7.0 records as it is.
+   */
+  readonly unreadable?: WorkerVersions | undefined
 }
 
 export interface TouchWorkRequest {

@@ -24,6 +24,7 @@ import type { ResourceQueues } from './limits/resource-queues.ts'
 import { limitCondition, pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { MissedStarts } from './missed-starts.ts'
 import { findStopReason } from './stop-reasons.ts'
+import { unreadableLimits, UnreadableTasks } from './unreadable-tasks.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
@@ -107,6 +108,7 @@ export class WorkerMatcher {
   private readonly starts: MissedStarts
   private readonly timeouts: AttemptTimeouts
   private readonly conditions: StartConditions
+  private readonly unreadable: UnreadableTasks
   private rotation = 0
   /**
    * The longest TTL of a worker session opened here in this term. The scheduler needs it to protect
@@ -120,6 +122,7 @@ export class WorkerMatcher {
     this.touches = new CallQueue(options)
     this.starts = new MissedStarts(options)
     this.timeouts = new AttemptTimeouts(options)
+    this.unreadable = new UnreadableTasks(options.clock)
     const { holds, limits, keys, machine } = options
     const ofKeys = keys === undefined ? [] : [keys.condition(machine)]
     this.conditions = new StartConditions([
@@ -150,6 +153,7 @@ export class WorkerMatcher {
   follow(): void {
     this.leases.follow()
     this.touches.follow()
+    this.unreadable.clear()
     this.finishPolls()
   }
 
@@ -159,10 +163,8 @@ export class WorkerMatcher {
    */
   waitListFor(task: TaskRecord): string {
     const waitList = workerWaitListOf(task)
-    this.arrivals += 1
-    this.arrivedAt.set(waitList, this.arrivals)
     this.starts.note(task)
-    this.wakePolls()
+    this.announce(waitList)
     return waitList
   }
 
@@ -231,6 +233,12 @@ export class WorkerMatcher {
   }
 
   // ---- long polls
+
+  private announce(waitList: string): void {
+    this.arrivals += 1
+    this.arrivedAt.set(waitList, this.arrivals)
+    this.wakePolls()
+  }
 
   private finishPolls(): void {
     for (const poll of this.polls) poll.finish(this.buildPollAnswer(poll.request))
@@ -352,6 +360,12 @@ export class WorkerMatcher {
           this.starts.note(task)
           continue
         }
+        const mayPass = missed.length < unreadableLimits.passedOverMax
+        if (mayPass && this.unreadable.isKeptFrom(order.version, task, asOfMs)) {
+          missed.push({ key: task.key, waitList })
+          this.unreadable.offerAgainLater(waitList, () => this.announce(waitList))
+          continue
+        }
         // A pause or a limit may hold the task back although a worker is free.
         const elsewhere = this.conditions.admit(task, asOfMs)
         if (elsewhere !== undefined) {
@@ -363,7 +377,8 @@ export class WorkerMatcher {
         matching.bytesLeft -= contentBytes(task) + itemBytes
       }
     }
-    // Tasks past their start deadline stay in their wait list until MissedStarts expires them.
+    // Tasks past their start deadline stay in their wait list until MissedStarts expires them, and
+    // so do those that are kept for workers of another version.
     for (const { key, waitList } of missed) machine.holdReady(key, waitList)
     return { tasks, isCut }
   }
@@ -402,7 +417,9 @@ export class WorkerMatcher {
 
   private planTouch({ request, resolve, reject }: TouchCall, asOfMs: number): WorkPlan {
     for (const { id, ttlMs = 0 } of request.sessions) this.noteTtl(id, ttlMs)
-    const { commands, bytes, answer } = planTouch(request, this.options, asOfMs)
+    const { machine, random } = this.options
+    const parts = { machine, random, unreadable: this.unreadable }
+    const { commands, bytes, answer } = planTouch(request, parts, asOfMs)
     return {
       commands: commands.map(commandToFields),
       bytes,

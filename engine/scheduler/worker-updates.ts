@@ -23,6 +23,7 @@ import {
 } from '#machine'
 import { buildTimeoutReport } from './attempt-timeouts.ts'
 import { defaultRules, buildAttemptRules } from './retry-policy.ts'
+import type { UnreadableTasks } from './unreadable-tasks.ts'
 import {
   type HeldTask,
   isWorkerSession,
@@ -42,7 +43,11 @@ interface PlannedTouch {
 /** Builds the commands for the request's renewals, touches and results, in that order. */
 export function planTouch(
   { sessions, touches, results }: TouchWorkRequest,
-  of: { readonly machine: () => Machine; readonly random: () => number },
+  of: {
+    readonly machine: () => Machine
+    readonly random: () => number
+    readonly unreadable?: UnreadableTasks
+  },
   asOfMs: number,
 ): PlannedTouch {
   const machine = of.machine()
@@ -64,11 +69,14 @@ export function planTouch(
   let bytes = commands.length * itemBytes
   for (const { output } of touches) bytes += logBytes(output)
   const reportedAt = results.map((reported) => {
-    const { key, report } = reported
+    const { key, unreadable: versions } = reported
     const { sessionIds, task } = resolveReportedLease(machine, reported)
     const record = task === 0 ? undefined : machine.readTask(key)
     const isOver = record === undefined || record.state === 'CANCELLED'
     const late = isOver ? prepareLateSuccess(machine, reported) : undefined
+    const givenBack =
+      versions && !isOver && of.unreadable?.decide(record, reported.report, versions, asOfMs)
+    const report = givenBack || reported.report
     const result = late ?? (record && buildWorkerResult(record, report, of.random(), asOfMs))
     const sent = result === undefined ? [] : [result]
     for (const { error, response } of sent) bytes += itemBytes + error.length + response.length
@@ -95,8 +103,8 @@ export function planTouch(
       })),
       touches: touches.map((_, at) => wasAccepted(touchedAt[at])),
       results: results.map(
-        ({ key, token, report }, at) =>
-          wasAccepted(reportedAt[at]) || wasRecorded(now.readTask(key), token, report),
+        (reported, at) =>
+          wasAccepted(reportedAt[at]) || wasRecorded(now.readTask(reported.key), reported),
       ),
       clockMs: now.clockMs,
     }
@@ -211,8 +219,10 @@ function applyRetryRules(task: TaskRecord, report: AttemptReport): AttemptReport
  * Returns whether the attempt already has this outcome, because the response to an earlier report
  * was lost. A task remembers only the last of its snoozed or released attempts.
  */
-function wasRecorded(task: TaskRecord | undefined, token: number, report: AttemptReport): boolean {
+function wasRecorded(task: TaskRecord | undefined, reported: ReportedTask): boolean {
+  const { token, report, unreadable } = reported
   const released = task?.extra?.released
+  if (released?.token === token && unreadable !== undefined) return released.outcome === 'SNOOZED'
   if (released?.token === token) return released.outcome === report.outcome
   const attempt = task?.attempts.find((one) => one.token === token)
   if (task === undefined || attempt === undefined) return false

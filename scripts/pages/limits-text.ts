@@ -93,6 +93,10 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | timeout | {attemptTimeoutMsMin} to {attemptTimeoutWorkerMsMax} | {attemptTimeoutMsDefault} |
 | wait for a handler that outlasts its timeout | {machine/limits#overrunMsMax} | |
 | queues of a worker | {workerQueueCountMax} | |
+| handlers of a worker | {workerHandlerCountMax} | |
+| jobs of an application | {applicationJobCountMax} | |
+| JSON Schema of a job | {jobSchemaBytesMax}; a larger one is left out | |
+| JSON Schemas of an application | {applicationSchemaBytesMax}; the rest is left out | |
 | concurrent attempts of a worker | {workerCapacityMax} | |
 | lease on a stream | {workerLeaseMsMin} to {workerLeaseMsMax} | {workerLeaseMsDefault} |
 | lease of a poll | {leaseTasksTtlMsMin} to {leaseTasksTtlMsMax} | {leaseTasksTtlMsDefault} |
@@ -180,6 +184,9 @@ These limits apply to all namespaces together. Creating more fails with \`OVERLO
 |---|---|
 | namespaces | {catalog/resource-table#namespacesMax} |
 | queues | {catalog/resource-table#queuesMax} |
+| jobs | {catalog/resource-table#jobsMax} |
+| declarations that wait for old workers | {catalog/resource-table#declarationsMax} |
+| those of one application | {api/config/waiting-declarations#perApplicationMax} |
 | keys with their own limit, weight or pause | {catalog/resource-table#keysMax} |
 | calendars | {catalog/resource-table#calendarsMax} |
 | acknowledged problems | {catalog/resource-table#acknowledgementsMax} |

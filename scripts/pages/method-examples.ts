@@ -120,6 +120,7 @@ const requests: Readonly<Record<string, object | string>> = {
     revision: '3f9a',
     resources: [{ queue: { queueId: 'mail' } }],
   },
+  GetJob: { jobId: 'send-receipt' },
   ApplyResources: { resources: [{ queue: { queueId: 'mail' } }], dryRun: true },
 
   CreateConnection: {

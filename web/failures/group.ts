@@ -76,9 +76,11 @@ function retryingHref(route: Route, group: Group): string {
 const keepSearchFilters = ({ query }: Route) => ({ ...query, ...firstPage, range: '', view: '' })
 
 function RetryGroup({ route, group, after }: GroupProps): ComponentChildren {
-  const { deadLetterFilter: filter, deadLetterCount } = group
-  if (filter === undefined) return null
-  const label = `Retry ${count(deadLetterCount)}`
+  const { deadLetterFilter: filter, deadLetterCount, dependentCount = 0 } = group
+  // A bulk retry leaves out the tasks that failed only because of others.
+  const retriedCount = Number(deadLetterCount) - Number(dependentCount)
+  if (filter === undefined || retriedCount === 0) return null
+  const label = `Retry ${count(retriedCount)}`
   const subject = groupSubject(group)
   const name = `${label}: ${groupTitle(group)}`
   return h(BulkButton, { label, name, subject, route, kind: retry, filter, after })

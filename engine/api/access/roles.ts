@@ -46,6 +46,7 @@ const services: Readonly<Record<string, ServiceRule>> = {
   TaskService: taskServiceRule,
   ScheduleService: taskServiceRule,
   OperationService: taskServiceRule,
+  JobService: taskServiceRule,
   QueueService: resourceServiceRule,
   CalendarService: resourceServiceRule,
   TargetService: resourceServiceRule,

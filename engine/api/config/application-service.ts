@@ -1,28 +1,33 @@
-// Implements ConfigService.DeclareApplication, which keeps an application's queues and schedules as
-// its code declares them. A revision is one deployed version of that code. The only stored state is
-// two labels on each resource, so any node can serve the call.
+// Implements ConfigService.DeclareApplication, which keeps an application's jobs, queues and
+// schedules as its code declares them. A revision is one deployed version of that code. Two labels
+// on each queue and schedule say who has declared it and how, so any node can serve the call.
 //   RESOURCE-8. While workers of two revisions of an application are connected, resources are only
 //       created, and are not updated or deleted. Revisions therefore need no order, and a rollback
 //       is a deploy like any other. If a wrong change is made because a node did not report its
 //       workers, the next call corrects it.
 
-import { compareText } from '#base/order'
+import {
+  type DeclarationFacts,
+  type DeclareRequest,
+  revisionLabel,
+} from '#engine/catalog/declaration-record'
+import { applicationLabel, type JobMessage } from '#engine/catalog/job-record'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
-import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { formatEtag } from '#engine/shard/task-output'
 import { idOf } from '#machine'
 import { type MessageOutputs, toJson } from '#proto'
 import { callerHasRole } from '../access/guard.ts'
-import { isMessage } from '../access/request-scope.ts'
 import type { QueueContext } from '../queues/queue-stats-reader.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
+import type { Warning } from '../request/warnings.ts'
+import { isServing, type ServingWorker } from '../workers/worker-versions.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
 import {
@@ -31,14 +36,32 @@ import {
   type Deletion,
   labelsOf,
   getStringField,
+  hashDeclared,
 } from './config-kinds.ts'
+import type { Plan } from './config-plan.ts'
 import { describePlan, describeDeletion, parseGivenResources } from './config-service.ts'
+import {
+  type Application,
+  compareJobs,
+  describeJobChange,
+  findHandler,
+  isFinalError,
+  type JobDifferences,
+  parseJobs,
+  removeJobs,
+  storeJobs,
+  withDeclaredPolicy,
+} from './declared-jobs.ts'
+import {
+  dropObsoleteDeclarations,
+  isDeclarationStored,
+  mayBeRetried,
+  storeDeclaration,
+} from './waiting-declarations.ts'
 
 type Change = MessageOutputs['ResourceChange']
 type Context = QueueContext & { readonly applier: ConfigApply }
 
-const applicationLabel = 'schedd/application'
-const revisionLabel = 'schedd/revision'
 /** The label that holds a hash of the declaration from which the resource was last written. */
 const declaredLabel = 'schedd/declared'
 /** The value of `declaredLabel` for a queue that was declared with only an id and no settings. */
@@ -47,11 +70,6 @@ const namePattern = /^[A-Za-z0-9_.-]{1,63}$/
 const workersNamedMax = 10
 const schedulesPerRead = 32
 
-interface Application {
-  readonly namespace: string
-  readonly name: string
-}
-
 interface Write extends GivenResource {
   /** The resource's etag at the time of the comparison, or '' if the resource did not exist. */
   readonly seenEtag: string
@@ -59,6 +77,23 @@ interface Write extends GivenResource {
 
 interface Existing extends Deletion {
   readonly labels: Readonly<Record<string, string>>
+  /** The handler and the queue of a schedule's runs. */
+  readonly handler?: string | undefined
+  readonly queue?: string
+}
+
+/** What has to be done to make the cluster match a declaration. */
+interface Work {
+  readonly writes: Write[]
+  readonly deletions: readonly Deletion[]
+  readonly jobs: JobDifferences
+}
+
+interface Declaring {
+  readonly context: Context
+  readonly request: DeclareRequest
+  readonly facts: DeclarationFacts
+  readonly call: CallContext
 }
 
 export const applicationMethods: Methods<'ConfigService', Context> = {
@@ -66,42 +101,128 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     const application = { namespace, name: request.application }
-    const declared = parseDeclaration(v, request, application)
+    const resources = parseDeclaration(v, request, application)
     v.check()
     const [existing, workers] = await Promise.all([
       listExistingResources(context, application, call),
       context.workers(),
     ])
-    const here = workers.filter((worker) => worker.namespace === namespace)
-    const others = here.filter(
-      ({ labels }) =>
-        labels[applicationLabel] === application.name && labels[revisionLabel] !== request.revision,
-    )
+    const { jobs, warnings } = parseJobs(context, v, { application, jobs: request.jobs, resources })
+    v.check()
+    const knowsJobs = context.router.allows('jobs')
+    if (!knowsJobs && jobs.length > 0) warnings.push(jobsSkippedWarning)
+    const declared = resources.map((one) => withDeclaredPolicy(one, jobs))
     const { missing, changed, foreign, undeclared } = compare(declared, existing, application.name)
-    // Keep a queue that any worker still polls. Another application may use it without having
-    // created it.
-    const unused = undeclared.filter(
-      ({ kind, id }) => kind.field !== 'queue' || !here.some(({ queues }) => queues.includes(id)),
-    )
-    const work = { namespace, call, context }
+    const ofJobs = compareJobs(context, application, knowsJobs ? jobs : [])
+
+    const here = workers.filter((worker) => worker.namespace === namespace)
+    const own = here.filter(({ labels }) => labels[applicationLabel] === application.name)
+    const others = own.filter(({ labels }) => labels[revisionLabel] !== request.revision)
+    const facts = gatherFacts({ ...request, namespace }, own.length === others.length, call)
+    const declaring = { context, request, facts, call }
+    // A client that declares no jobs may be older than that kind of resource.
+    const isShown = ({ kind }: Change): boolean => jobs.length > 0 || kind !== 'RESOURCE_KIND_JOB'
     if (others.length === 0) {
-      const changes = await applyChanges([...missing, ...changed], unused, work)
-      return { changes: [...changes, ...foreign], deferred: [], otherWorkers: [] }
+      const deletions = planDeletions(declaring, undeclared, { workers: here, jobs, declared })
+      const work = { writes: [...missing, ...changed], deletions, jobs: ofJobs }
+      const made = await applyChanges(declaring, work)
+      if (!made.some(mayBeRetried)) await dropObsoleteDeclarations(context, facts, call)
+      const changes = [...made.filter(isShown), ...foreign]
+      return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
     }
-    const updates = changed.map((one) => describeChange(one, 'CHANGE_ACTION_UPDATE'))
-    const deferred = [...updates, ...undeclared.map(describeDeletion)]
+
+    const newJobs = { ...ofJobs, changed: [], undeclared: [] }
+    const made = await applyChanges(declaring, { writes: missing, deletions: [], jobs: newJobs })
+    const waiting = { writes: changed, deletions: undeclared, jobs: ofJobs }
+    // Keep the declaration even if nothing is deferred. The old instances remove what it has just
+    // created, if they declare again before its first worker has connected.
+    if (knowsJobs) warnings.push(...(await keepDeclaration(declaring, waiting)))
+    const deferred = describeDeferred(waiting).filter(isShown)
     const waitedFor = deferred.length === 0 ? [] : new Set(others.map(({ workerId }) => workerId))
-    return {
-      changes: [...(await applyChanges(missing, [], work)), ...foreign],
-      deferred,
-      otherWorkers: [...waitedFor].slice(0, workersNamedMax),
-    }
+    const otherWorkers = [...waitedFor].slice(0, workersNamedMax)
+    return { changes: [...made, ...foreign], deferred, otherWorkers, knowsJobs, warnings }
   },
+}
+
+const jobsSkippedWarning: Warning = {
+  code: 'UPGRADE_NOT_FINALIZED',
+  field: 'jobs',
+  message:
+    'are not stored yet, so a task has only the policy that its creator gives it: upgrade all ' +
+    'nodes, run "schedctl cluster finalize", and declare again',
+}
+
+function gatherFacts(
+  { namespace, application, revision }: DeclareRequest,
+  isAhead: boolean,
+  { caller }: CallContext,
+): DeclarationFacts {
+  const isAdmin = caller === undefined || callerHasRole(caller, 'ROLE_ADMIN', namespace)
+  return { namespace, application, revision, isAhead, isAdmin, actor: caller?.actor }
+}
+
+function describeDeferred({ writes, deletions, jobs }: Work): Change[] {
+  const removed = jobs.undeclared.filter((job) => !job.removed)
+  return [
+    ...jobs.changed.map((job) => describeJobChange(job, 'CHANGE_ACTION_UPDATE')),
+    ...writes.map((one) => describeChange(one, 'CHANGE_ACTION_UPDATE')),
+    ...deletions.map(describeDeletion),
+    ...removed.map((job) => describeJobChange(job, 'CHANGE_ACTION_DELETE')),
+  ]
+}
+
+/**
+ * Stores the declaration, so that the server applies it later. If that would fail, it warns now,
+ * while the deploy is still listening. It does not throw, since the workers can start regardless.
+ */
+async function keepDeclaration(declaring: Declaring, waiting: Work): Promise<Warning[]> {
+  const { context, request, facts, call } = declaring
+  if (isDeclarationStored(context, facts)) return []
+  try {
+    await validateWork(declaring, waiting)
+    await storeDeclaration(context, facts, request, call)
+    return []
+  } catch (error) {
+    if (!isFinalError(error)) throw error
+    const message = `has changes that the server will not apply by itself: ${error.message}`
+    return [{ code: 'DECLARATION_NOT_KEPT', field: 'application', message }]
+  }
+}
+
+/** Decides which of the resources that are no longer declared are deleted, and how. */
+function planDeletions(
+  { context, facts }: Declaring,
+  undeclared: readonly Existing[],
+  known: {
+    readonly workers: readonly ServingWorker[]
+    readonly jobs: readonly JobMessage[]
+    readonly declared: readonly GivenResource[]
+  },
+): Deletion[] {
+  const { namespace, application } = facts
+  const { workers, jobs, declared } = known
+  // An older client declares no jobs. Only its workers show which handlers its code still has.
+  const knowsCode =
+    jobs.length > 0 || workers.some(({ labels }) => labels[applicationLabel] === application)
+  const isOrphaned = ({ handler = '', queue = '' }: Existing): boolean =>
+    knowsCode &&
+    handler !== '' &&
+    !jobs.some(({ jobId }) => jobId === handler) &&
+    !declared.some((one) => findHandler(one) === handler) &&
+    context.view.jobsNamed(namespace, handler).every((job) => job.application === application) &&
+    !workers.some((worker) => isServing(worker, { namespace, queue, handler }))
+  // Keep a queue that any worker still polls. Another application may use it without having
+  // created it.
+  const unused = undeclared.filter(
+    ({ kind, id }) => kind.field !== 'queue' || !workers.some(({ queues }) => queues.includes(id)),
+  )
+  // The runs of a removed job's schedule would wait for ever, since no code can run them any more.
+  return unused.map((one) => ({ ...one, cancelsRuns: isOrphaned(one) }))
 }
 
 function parseDeclaration(
   v: Violations,
-  request: MessageOutputs['DeclareApplicationRequest'],
+  request: DeclareRequest,
   { namespace, name }: Application,
 ): GivenResource[] {
   for (const field of ['application', 'revision'] as const) {
@@ -142,11 +263,12 @@ async function listExistingResources(
     for (let afterId = prefix; ; ) {
       const list = { ...page, ...bounds, afterId }
       const { schedules, nextAfterId } = await context.router.call(shard, 'list', list, deadlineMs)
-      for (const { key, spec, version } of schedules) {
+      for (const { key, spec, version, template } of schedules) {
         const { labels } = decodeSchedule(spec).message
         const id = idOf(key)
-        if (id.startsWith(prefix))
-          found.push({ kind: kinds.schedule, id, etag: formatEtag(version), labels })
+        if (!id.startsWith(prefix)) continue
+        const runs = { handler: template.extra?.handler, queue: template.queue }
+        found.push({ kind: kinds.schedule, id, etag: formatEtag(version), labels, ...runs })
       }
       if (nextAfterId === undefined || !nextAfterId.startsWith(prefix)) return found
       afterId = nextAfterId
@@ -175,9 +297,7 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
     const json = toJson(given.kind.message, given.message) as object
     const isNamed = Object.keys(json).every((field) => ['queueId', 'namespace'].includes(field))
     const isBare = isNamed && given.keys.length === 0
-    const digest = isBare
-      ? idOnlyMarker
-      : hash53(JSON.stringify([json, given.keys], sortedKeys)).toString(36)
+    const digest = isBare ? idOnlyMarker : hashDeclared([json, given.keys])
     const labels = { ...labelsOf(given.message), [applicationLabel]: name, [declaredLabel]: digest }
     const stamped = { ...given, message: { ...given.message, labels }, seenEtag: found?.etag ?? '' }
     const owner = found?.labels[applicationLabel]
@@ -197,15 +317,6 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
   return { missing, changed, foreign, undeclared }
 }
 
-/**
- * A `JSON.stringify` replacer that sorts keys. Clients send map entries in any order, and the hash
- * must not depend on it.
- */
-function sortedKeys(_key: string, value: unknown): unknown {
-  if (!isMessage(value) || Array.isArray(value)) return value
-  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareText(a, b)))
-}
-
 function reportForeignResource(
   given: GivenResource,
   name: string,
@@ -221,34 +332,44 @@ function describeChange({ kind, id }: GivenResource, action: Change['action']): 
   return { kind: kind.name, resourceId: id, action, fields: [], error: null, warnings: [] }
 }
 
-async function applyChanges(
-  given: Write[],
-  deletions: readonly Deletion[],
-  { context, namespace, call }: { context: Context; namespace: string; call: CallContext },
-): Promise<Change[]> {
-  if (given.length + deletions.length === 0) return []
-  const queue = [...given, ...deletions].find(({ kind }) => kind.field === 'queue')
-  const { caller } = call
-  if (
-    queue !== undefined &&
-    caller !== undefined &&
-    !callerHasRole(caller, 'ROLE_ADMIN', namespace)
-  ) {
+/** Throws if the caller may not do the work, or if any of it is invalid. Returns the plans. */
+async function validateWork(
+  { context, facts, call }: Declaring,
+  { writes, deletions }: Work,
+): Promise<Plan[]> {
+  const { namespace, actor, isAdmin } = facts
+  const queue = [...writes, ...deletions].find(({ kind }) => kind.field === 'queue')
+  if (queue !== undefined && !isAdmin) {
     throw new SchedulerError(
       'PERMISSION_DENIED',
-      `${caller.actor} may not write the queue ${queue.id}: that needs the role admin in ` +
+      `${actor} may not write the queue ${queue.id}: that needs the role admin in ` +
         `${namespace}; declare the application with such a key, or create the queue beforehand`,
       { metadata: { role: 'admin', namespace } },
     )
   }
-  const { applier } = context
-  const seen = new Map(given.map(({ path, seenEtag }) => [path, seenEtag]))
+  if (writes.length === 0) return []
+  const seen = new Map(writes.map(({ path, seenEtag }) => [path, seenEtag]))
   // Skip resources that have changed since the comparison, because they may now belong to someone
   // else. The next call compares them again.
-  const plans = (await applier.planAll(given, namespace, call)).filter(
+  return (await context.applier.planAll(writes, namespace, call)).filter(
     ({ given: { path }, before }) => getStringField(before, 'etag') === seen.get(path),
   )
-  const errors = await applier.applyPlans({ plans, deletions, namespace, requestId: '' }, call)
-  const changes = [...plans.map(describePlan), ...deletions.map(describeDeletion)]
-  return changes.map((change, at) => ({ ...change, error: errors[at] ?? null }))
+}
+
+async function applyChanges(declaring: Declaring, work: Work): Promise<Change[]> {
+  const { context, call } = declaring
+  const { namespace } = declaring.facts
+  const plans = await validateWork(declaring, work)
+  // Jobs are written before the schedules, which would otherwise take from the old declaration what
+  // the new one no longer sets. They are removed last, when their runs have been cancelled.
+  const stored = await storeJobs(context, work.jobs, call)
+  const { deletions } = work
+  const what = { plans, deletions, namespace, requestId: '' }
+  const errors = await context.applier.applyPlans(what, call)
+  const applied = [...plans.map(describePlan), ...deletions.map(describeDeletion)].map(
+    (change, at): Change => ({ ...change, error: errors[at] ?? null }),
+  )
+  const isWhole = !applied.some(mayBeRetried)
+  const removed = isWhole ? await removeJobs(context, work.jobs.undeclared, call) : []
+  return [...stored, ...applied, ...removed]
 }

@@ -130,6 +130,7 @@ export class ConfigApply {
         namespace,
         [kind.idField]: id,
         etag,
+        cancelTasks: one.cancelsRuns === true,
         requestId: deriveRequestId(requestId, one),
       }
       const deletion = { method: `Delete${kind.message}`, request }

@@ -15,11 +15,13 @@ export function diffDefinitions(
   before: Message | undefined,
   after: Message,
 ): FieldChange[] {
+  const old = before === undefined ? {} : toDefinitionJson(kind, before)
+  return diffJson(old, toDefinitionJson(kind, after))
+}
+
+export function diffJson(before: JsonValue, after: JsonValue): FieldChange[] {
   const found: FieldChange[] = []
-  compare(found, '', [
-    before === undefined ? {} : toDefinitionJson(kind, before),
-    toDefinitionJson(kind, after),
-  ])
+  compare(found, '', [before, after])
   return found
 }
 

@@ -1,7 +1,10 @@
 // The kinds of resources that can be exported and applied, and their user-defined fields.
 
+import { compareText } from '#base/order'
 import { type Calendar, ownDays } from '#engine/catalog/calendar-record'
+import { hash53 } from '#engine/kernel/hash'
 import type { MessageOutputs } from '#proto'
+import { isMessage } from '../access/request-scope.ts'
 import { changeableFields } from '../request/field-mask.ts'
 
 export type KindName = MessageOutputs['ResourceChange']['kind']
@@ -28,6 +31,8 @@ export interface Deletion {
   readonly kind: ConfigKind
   readonly id: string
   readonly etag: string
+  /** If true, the unfinished runs of a schedule are cancelled with it. */
+  readonly cancelsRuns?: boolean
 }
 
 /** All kinds, in the order in which they are exported. */
@@ -84,4 +89,14 @@ export function extractDefinition(kind: ConfigKind, message: Message): Message {
 
 export function labelsOf(message: Message): Readonly<Record<string, string>> {
   return (message['labels'] ?? {}) as Readonly<Record<string, string>>
+}
+
+/** Hashes a definition's JSON. Clients send map entries in any order, so it sorts keys. */
+export function hashDeclared(json: unknown): string {
+  return hash53(JSON.stringify(json, sortKeys)).toString(36)
+}
+
+function sortKeys(_key: string, value: unknown): unknown {
+  if (!isMessage(value) || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareText(a, b)))
 }

@@ -4,6 +4,7 @@
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { buildTargetRemovals } from '#engine/catalog/disabled-targets'
 import { buildKeyRemovals } from '#engine/catalog/key-record'
+import { buildRemovals } from '#engine/catalog/resource-table'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { secretCount } from '#engine/catalog/secrets/secret-records'
 import { defaultNamespace } from '#engine/kernel/default-names'
@@ -65,7 +66,15 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
       table.list('rule', keyPrefix(id)).length + table.list('channel', keyPrefix(id)).length
     assertNone(id, notifying, 'notification rules or channels')
     const keys = buildKeyRemovals(table, { namespace: id })
-    return [...keys, ...buildTargetRemovals(table, id), ...planGrantRemovals(table, id)]
+    const declared = (['job', 'declaration'] as const).flatMap((kind) =>
+      buildRemovals(table.list(kind, keyPrefix(id))),
+    )
+    return [
+      ...keys,
+      ...declared,
+      ...buildTargetRemovals(table, id),
+      ...planGrantRemovals(table, id),
+    ]
   },
 }
 

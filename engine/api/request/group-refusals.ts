@@ -32,6 +32,7 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
       'it works on, or set if_exists to KEEP',
     'name',
   ],
+  OTHER_JOB: ['is that of a child of another job; put the name of the job into it', 'name'],
   LEFTOVER: ['is that of a child of an earlier task with this id', 'name'],
   NO_PREDECESSOR: ['names a sibling that does not exist yet; add that one first', 'after'],
   AFTER_DEADLINE: ["is not before the group's deadline; raise its timeout", 'task.schedule_time'],
@@ -39,12 +40,13 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
 
 /** Builds the error for a refused command, or returns undefined if it is not about groups. */
 export function toGroupError(
-  { fault, position, heldBy }: Extract<Outcome, { ok: false }>,
+  { fault, position, heldBy, otherHandler }: Extract<Outcome, { ok: false }>,
   key: string,
 ): SchedulerError | undefined {
   if (fault === undefined) return undefined
   const [sentence, name] = sentences[fault]
-  const description = fault === 'LEFTOVER' ? sentence + adviseOnLeftover(heldBy) : sentence
+  const named = otherHandler ? sentence.replace('another job', `the job ${otherHandler}`) : sentence
+  const description = fault === 'LEFTOVER' ? sentence + adviseOnLeftover(heldBy) : named
   const metadata = { task: key, rule: fault }
   if (name !== undefined) {
     const field = `children[${position}].${name}`

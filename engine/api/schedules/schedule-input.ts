@@ -35,6 +35,7 @@ import { refresh } from '../request/resource-calls.ts'
 import { capRetryAgeAtNextRun } from '../request/retry-input.ts'
 import type { Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
+import { withJobPolicy } from '../tasks/job-policy.ts'
 import { connectionsOf } from '../tasks/message-input.ts'
 import {
   checkReferences,
@@ -75,12 +76,11 @@ export async function checkSchedule(
   const { namespace, key, nowMs, before } = subject
   // Whatever an update leaves unchanged was accepted before, and stays valid.
   const known = before && toSubmittedSchedule(before)
-  const message = withDefaults(given)
-  const own = message.taskTemplate ?? {}
+  const { message, own } = resolveJob(context, namespace, withDefaults(given))
   const references = {
     namespace,
     queue: message.taskTemplate?.queue || defaultQueue,
-    connections: [own, message].flatMap(connectionsOf),
+    connections: [own, { callbacks: message.callbacks }].flatMap(connectionsOf),
     secrets: call.isApplied === true ? [] : addedSecrets(own, known?.taskTemplate),
   }
   await resolveReferences(context, [references], call)
@@ -96,7 +96,7 @@ export async function checkSchedule(
   checkPolicies(message, v)
   checkCalendars(context, v, namespace, message)
   checkReferences(context, references, { violations: v, path: templatePath })
-  const { jitter: inherited, ...task } = inherit(context, namespace, templateToTask(message))
+  const { jitter: inherited, ...task } = inherit(context, namespace, own)
   const template = parseTaskDefinition(task, { ...input, path: templatePath })
   const callbacks = parseScheduleCallbacks(message, input)
   const jitter = message.jitter ?? inherited
@@ -126,6 +126,22 @@ export async function checkSchedule(
     policy: buildSchedulePolicy(message, callbacks, times.evaluator.followsRuns),
     times,
   }
+}
+
+/**
+ * Builds the task that the schedule's runs start from, with the policy of their job. The stored
+ * message keeps what the client has set, and gains only the job's queue, by which it is listed.
+ */
+function resolveJob(
+  { view }: ScheduleContext,
+  namespace: string,
+  message: ScheduleMessage,
+): { readonly message: ScheduleMessage; readonly own: WireTask } {
+  const own = withJobPolicy(view, namespace, templateToTask(message))
+  const { taskTemplate } = message
+  const { queue = '' } = own
+  if (taskTemplate?.queue !== '' || queue === '' || queue === defaultQueue) return { message, own }
+  return { message: { ...message, taskTemplate: { ...taskTemplate, queue } }, own }
 }
 
 /**

@@ -9,6 +9,7 @@ import {
   type Link,
   splitKey,
   type Stage,
+  stageOf,
   stateAt,
   type TaskRecord,
   type VisibleTaskState,
@@ -35,6 +36,19 @@ export interface AwaitedPage {
   readonly tasks: readonly TaskRecord[]
   readonly clockMs: number
   readonly next: string | undefined
+}
+
+/**
+ * Returns the task that a callback reports on, and the wait that a failure handler wants to know
+ * about: the one that has failed, or else the one before the task ran. A callback that may not see
+ * the task's payload may not see those of its members either.
+ */
+export function findReportedWait({
+  extra,
+}: TaskRecord): Pick<AwaitedQuery, 'task' | 'stage'> | undefined {
+  const cause = extra?.cause
+  if (cause?.includesPayload !== true) return undefined
+  return { task: cause.task, stage: stageOf(cause.task) ?? 'before' }
 }
 
 export async function readAwaited(

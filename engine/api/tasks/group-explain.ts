@@ -17,10 +17,20 @@ import {
   type VisibleTaskState,
   waitDeadlineMs,
 } from '#machine'
-import type { CallContext, ShardContext } from '../request/context.ts'
+import type { CallContext, ServiceContext } from '../request/context.ts'
+import { readShard } from '../request/shard-calls.ts'
 import { type AwaitedPage, readAwaited } from './awaited-tasks.ts'
 import type { ReadTask } from './task-calls.ts'
-import { type Explanation, buildExplanation } from './task-explain.ts'
+import {
+  buildExplanation,
+  type Explanation,
+  explainCurrentState,
+  findPause,
+  type TaskCircumstances,
+  type WorkerInterests,
+} from './task-explain.ts'
+
+type ExplainContext = ServiceContext & { workers: () => Promise<readonly WorkerInterests[]> }
 
 /** The maximum number of tasks that one sentence lists. */
 const namedMax = 5
@@ -33,7 +43,7 @@ const hopsMax = 8
  * explained next, and so on down to the root cause.
  */
 export async function explainWait(
-  context: ShardContext,
+  context: ExplainContext,
   { task: first, shard }: ReadTask,
   call: CallContext,
 ): Promise<Explanation[]> {
@@ -48,9 +58,44 @@ export async function explainWait(
     for (const one of explainBarrier(task, open, lost)) {
       findings.push({ ...one, message: subject + one.message })
     }
+    findings.push(...(await explainHeldTasks(context, { ...open, shard }, call)))
     task = [...lost.tasks, ...open.tasks].find(isAtBarrier)
   }
   return findings
+}
+
+export async function readCircumstances(
+  context: ExplainContext,
+  { task, clockMs, hold }: Pick<ReadTask, 'task' | 'clockMs' | 'hold'>,
+): Promise<TaskCircumstances> {
+  const workers = hold?.reason === 'NO_WORKER' ? await context.workers() : []
+  return { clockMs, hold, workers, pause: findPause(context, task) }
+}
+
+/**
+ * Explains why awaited tasks that are due do not start, for example because their queue is paused.
+ * The members of a group tend to be alike, so each reason is given once.
+ */
+async function explainHeldTasks(
+  context: ExplainContext,
+  open: AwaitedPage & Pick<ReadTask, 'shard'>,
+  call: CallContext,
+): Promise<Explanation[]> {
+  const due = open.tasks.filter((one) => stateAt(one, open.clockMs) === 'READY')
+  if (due.length === 0) return []
+  const read = { tasks: due.map(({ key }) => key), explains: true }
+  const { tasks, clockMs, holds } = await readShard(context, open.shard, read, call)
+  const findings = new Map<string, Explanation>()
+  for (const [at, task] of tasks.entries()) {
+    if (task === undefined || stateAt(task, clockMs) !== 'READY') continue
+    const moment = await readCircumstances(context, { task, clockMs, hold: holds?.[at] })
+    const [finding] = explainCurrentState(task, moment)
+    const reason = `${finding?.code} ${task.definition.queue}`
+    if (finding === undefined || findings.has(reason)) continue
+    const message = `${nameOf(task)} (${idOf(task.key)}): ${finding.message}`
+    findings.set(reason, { ...finding, code: 'AWAITED_HELD', message })
+  }
+  return [...findings.values()]
 }
 
 const unsuccessful: readonly VisibleTaskState[] = ['FAILED', 'CANCELLED', 'EXPIRED']

@@ -10,13 +10,14 @@ import type { Located } from '../request/shard-calls.ts'
 import { checkSpan, type InputContext, required, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { keyOfChild } from './child-id.ts'
+import { withJobPolicy } from './job-policy.ts'
 import { collectReferences } from './new-task.ts'
 import type { TaskContext } from './task-calls.ts'
 import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
 import { parseTaskDefinition, readRequestTime } from './task-input.ts'
 import { taskWarnings } from './task-warnings.ts'
 
-type WireChild = MessageOutputs['Child']
+type WireChild = Omit<MessageOutputs['Child'], 'task'> & { readonly task: WireTask | null }
 
 export function parseWaitPolicy(
   v: Violations,
@@ -40,6 +41,17 @@ export function checkMember(v: Violations, path: string, task: WireTask): void {
   if (task.ifExists === 'IF_EXISTS_REPLACE') {
     v.add(`${path}if_exists`, 'can not be REPLACE in a group; use KEEP, or update the task')
   }
+}
+
+export function withJobPolicies(
+  { view }: TaskContext,
+  children: readonly WireChild[],
+  namespace: string,
+): WireChild[] {
+  return children.map((child) => {
+    const task = child.task && withJobPolicy(view, namespace, child.task)
+    return task === child.task ? child : { ...child, task }
+  })
 }
 
 /** Lists the resources that each child refers to. Throws if there are too many children. */
@@ -85,8 +97,9 @@ export function buildChildren(
     const input: InputContext = { ...rules, path: `${path}task.`, jitter }
     checkReferences(context, references[at] as TaskReferences, input)
     const definition = parseTaskDefinition(inherit(context, namespace, task), input)
-    if (!v.any) warnings.push(...taskWarnings(input.path, task, definition))
+    if (!v.any) warnings.push(...taskWarnings(input.path, task.asGiven ?? task, definition))
     const after = [...new Set(child.after)].map((one) => keyOfChild(parent.key, stage, one))
+    const keepsExisting = task.ifExists === 'IF_EXISTS_KEEP'
     return {
       key,
       name,
@@ -94,7 +107,8 @@ export function buildChildren(
       // The hash identifies a repeat of the same child. It omits the due time, because a retried
       // handler computes a different one.
       contentHash: hashContent(task.payload, task.target, after, group !== null),
-      keepsExisting: task.ifExists === 'IF_EXISTS_KEEP',
+      keepsExisting,
+      isJob: (keepsExisting && task.asGiven !== undefined) || undefined,
       after,
       runsIfFailed,
       group: group === null ? undefined : parseWaitPolicy(v, `${path}group`, group),

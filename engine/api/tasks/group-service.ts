@@ -17,7 +17,14 @@ import {
 } from '../request/shard-calls.ts'
 import { checkRequestId, required } from '../request/validate.ts'
 import { dedupeWarnings } from '../request/warnings.ts'
-import { checkMember, childReferences, buildChildren, parseWaitPolicy } from './group-input.ts'
+import {
+  checkMember,
+  childReferences,
+  buildChildren,
+  parseWaitPolicy,
+  withJobPolicies,
+} from './group-input.ts'
+import { assertSameJob, withJobPolicy } from './job-policy.ts'
 import { hashTaskContent, buildNewTask, collectReferences } from './new-task.ts'
 import {
   requireAccepted,
@@ -38,16 +45,17 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     assertFeatureEnabled(context, 'groups', 'CreateGroup')
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
-    const task = required(v, 'task', request.task)
+    const task = withJobPolicy(context.view, '', required(v, 'task', request.task))
     const own = collectReferences(task, '')
-    const references = childReferences(v, request.children, own.namespace)
+    const given = withJobPolicies(context, request.children, own.namespace)
+    const references = childReferences(v, given, own.namespace)
     const policy = parseWaitPolicy(v, 'policy', request.policy)
     checkMember(v, 'task.', task)
     await resolveReferences(context, [own, ...references], call)
     const origin = { position: 0, serial: 0, path: 'task.', requestId, references: own }
     const root = buildNewTask(context, task, { ...origin, ...readRequestTime(context) }, v)
     const { name: parent } = root
-    const siblings = { parent, stage: 'before', children: request.children, references } as const
+    const siblings = { parent, stage: 'before', children: given, references } as const
     const { children, warnings } = buildChildren(context, v, siblings)
     await admitGroup(context, parent, [own, ...references], call)
     const seals = !request.leaveOpen
@@ -65,6 +73,7 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
       seals,
     } as const
     const written = await writeTask(context, parent, command, call)
+    assertSameJob(context.view, root, written.outcome)
     const isKept = root.keepsExisting && isRefused(written.outcome, 'TASK_EXISTS')
     return {
       existing: isKept || requireAccepted(written.outcome, key).repeated,
@@ -85,10 +94,11 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     if (token === 0 && request.policy)
       v.add('policy', 'needs lease_token: the policy of a group is fixed')
     const policy = request.policy ? parseWaitPolicy(v, 'policy', request.policy) : undefined
-    const references = childReferences(v, request.children, parent.namespace)
+    const given = withJobPolicies(context, request.children, parent.namespace)
+    const references = childReferences(v, given, parent.namespace)
     await resolveReferences(context, references, call)
     const stage = token === 0 ? 'before' : 'started'
-    const siblings = { parent, stage, children: request.children, references } as const
+    const siblings = { parent, stage, children: given, references } as const
     const { children, warnings } = buildChildren(context, v, siblings)
     await admitChildren(context, parent, { children, references }, call)
     const command = {

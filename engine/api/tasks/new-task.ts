@@ -34,6 +34,8 @@ export interface NewTask {
   readonly command: Extract<Command, { type: 'CreateTask' | 'CollectEvent' }>
   /** If true, an existing task with the same id is returned instead of causing an error. */
   readonly keepsExisting: boolean
+  /** True if the task belongs to a declared job. */
+  readonly isJob: boolean
   readonly warnings: readonly Warning[]
 }
 
@@ -77,8 +79,11 @@ export function buildNewTask(
   } else if (ifExists === 'IF_EXISTS_REPLACE') {
     command = { ...plain, replaces: true, ...chooseRequestMemory('REPLACE', requestId) }
   }
-  const warnings = v.any ? [] : taskWarnings(path, task, definition)
-  return { origin, name, command, keepsExisting: ifExists === 'IF_EXISTS_KEEP', warnings }
+  const isJob = task.asGiven !== undefined
+  // Only a dedupe key or a replacement can change an existing task, which may be another job's.
+  if (isJob && command !== plain && command.type === 'CreateTask') command = { ...command, isJob }
+  const warnings = v.any ? [] : taskWarnings(path, task.asGiven ?? task, definition)
+  return { origin, name, command, keepsExisting: ifExists === 'IF_EXISTS_KEEP', isJob, warnings }
 }
 
 const noBytes = new Uint8Array(0)
@@ -118,10 +123,11 @@ export function collectReferences(task: WireTask, namespace: string): Required<T
 
 /**
  * Hashes the fields that must match for a request to count as a retry. Policies are left out,
- * because they may be inherited from the queue and change between attempts.
+ * because they may be inherited from the job or the queue and change between attempts.
  */
 export function hashTaskContent(task: WireTask): number {
-  const { payload, target, queue, priority, labels, metadata, scheduleTime, delay } = task
+  const given = task.asGiven ?? task
+  const { payload, target, queue, priority, labels, metadata, scheduleTime, delay } = given
   return hashContent(payload, target, queue, priority, labels, metadata, scheduleTime, delay)
 }
 

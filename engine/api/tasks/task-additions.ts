@@ -3,6 +3,8 @@
 // refused the whole request. A "holder" is the existing task that has the same dedupe key.
 
 import {
+  buildJobDedupeKey,
+  chooseDedupeKey,
   type DigestRoom,
   hasEnded,
   isWaiting,
@@ -47,15 +49,17 @@ export async function findAdditions(
 }
 
 async function lookUp(context: ShardContext, task: NewTask, call: CallContext) {
-  const { type, key, requestHash, reservation } = task.command
+  const { type, key, definition, requestHash, reservation } = task.command
   // A request that was merged into another task has no task of its own. Its retry is recognised by
   // the reservation that it left under its request hash.
   const scope = type === 'CollectEvent' ? key : (reservation?.key ?? key)
-  const dedupeKeys = [
-    buildRequestKey(scope, requestHash),
-    ...(reservation ? [reservation.key] : []),
-  ]
+  const handler = definition.extra?.handler ?? ''
+  const forms = reservation ? [reservation.key, buildJobDedupeKey(reservation.key, handler)] : []
+  const dedupeKeys = [buildRequestKey(scope, requestHash), ...forms]
   const answer = await readShard(context, task.name.shard, { tasks: [key], dedupeKeys }, call)
-  const [own, , holder] = answer.tasks
+  const [own, , ...holders] = answer.tasks
+  const findHolder = (form: string) => holders[forms.indexOf(form)]
+  const wanted = { definition, isJob: task.isJob && type === 'CreateTask' }
+  const holder = reservation && findHolder(chooseDedupeKey(wanted, reservation.key, findHolder))
   return { task, own, holder, isRepeated: answer.areReserved?.[0] === true }
 }

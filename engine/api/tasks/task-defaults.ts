@@ -192,7 +192,7 @@ function withDefaults(task: WireTask, queue: QueueMessage, tenant: NamespaceMess
  * Merges retry policies field by field. For example, a task that sets only its number of attempts
  * still gets the queue's backoff.
  */
-function mergeRetryPolicies(
+export function mergeRetryPolicies(
   own: WireRetryPolicy | null,
   queue: QueueMessage['retryPolicy'],
 ): WireRetryPolicy | null {

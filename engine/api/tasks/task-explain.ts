@@ -79,7 +79,7 @@ export interface WorkerInterests {
 }
 
 /** The current circumstances of a task, which are not part of its record. */
-interface TaskCircumstances {
+export interface TaskCircumstances {
   readonly clockMs: number
   readonly pause: Paused | undefined
   /** The reason why the task is held back, according to the shard's leader. */
@@ -152,7 +152,7 @@ function explainLateSuccess(task: TaskRecord): Explanation[] {
   return [buildExplanation('LATE_SUCCESS', fact + advice, attempt.lateSuccessAtMs ?? 0)]
 }
 
-function explainCurrentState(task: TaskRecord, moment: TaskCircumstances): Explanation[] {
+export function explainCurrentState(task: TaskRecord, moment: TaskCircumstances): Explanation[] {
   if (awaitsSlot(task) || isBufferedRun(task)) {
     const message = 'it waits for its turn among the runs of its schedule, by the overlap policy'
     return [buildExplanation('AWAITS_RUNS', message, 0), ...explainPause(moment.pause)]

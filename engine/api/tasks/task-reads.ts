@@ -17,7 +17,7 @@ import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
 import { parseTaskFilter } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
-import { explainWait } from './group-explain.ts'
+import { explainWait, readCircumstances } from './group-explain.ts'
 import {
   failedItem,
   foundToWire,
@@ -126,9 +126,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
 
   async ExplainTask(context, request, call) {
     const read = await readTask(context, request, call, { explains: true })
-    const workers = read.hold?.reason === 'NO_WORKER' ? await context.workers() : []
-    const pause = findPause(context, read.task)
-    const explanations = explain(read.task, { ...read, pause, workers })
+    const explanations = explain(read.task, await readCircumstances(context, read))
     explanations.push(...(await explainWait(context, read, call)))
     return { task: withBlockReason(context, read, false), explanations }
   },

@@ -23,6 +23,7 @@ import {
 } from '../request/shard-calls.ts'
 import { checkRequestId, required, tooMany } from '../request/validate.ts'
 import { dedupeWarnings } from '../request/warnings.ts'
+import { assertSameJob, withJobFallbacks, withJobPolicy } from './job-policy.ts'
 import { buildNewTask, type NewTask, collectReferences } from './new-task.ts'
 import { findAdditions } from './task-additions.ts'
 import {
@@ -69,7 +70,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
   async CreateTask(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
-    const task = required(v, 'task', request.task)
+    const task = withJobPolicy(context.view, '', required(v, 'task', request.task))
     const references = collectReferences(task, '')
     const moment = readRequestTime(context)
     await resolveReferences(context, [references], call)
@@ -88,7 +89,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
   async BatchCreateTasks(context, request, call) {
     const v = new Violations()
     const batchId = checkRequestId(v, request.requestId)
-    const { tasks, requestIds: ids, returnTasks } = request
+    const { requestIds: ids, returnTasks } = request
+    const tasks = request.tasks.map((task) => withJobPolicy(context.view, request.namespace, task))
     const { batchCountMax } = apiLimits
     if (tasks.length === 0) v.add('tasks', 'is required: give 1 to 1,000 tasks')
     if (tasks.length > batchCountMax) v.add('tasks', tooMany(tasks, batchCountMax))
@@ -113,7 +115,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       const path = `tasks[${position}].`
       const origin = { position, serial, path, requestId, references, nowMs, latestMs }
       const created = buildNewTask(context, task, origin, own)
-      if (own.any) results[position] = buildFailedResult(task.taskId, own.toError())
+      if (own.any) results[position] = buildFailedResult(task.taskId ?? '', own.toError())
       else valid.push(created)
     }
     await admit(context, valid, call)
@@ -163,7 +165,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
         changes,
         mask: request.updateMask?.paths ?? [],
         jitter: { stableKey: key, random: context.random },
-        inherit: (task) => inherit(context, namespace, task),
+        inherit: (task) =>
+          inherit(context, namespace, withJobFallbacks(context.view, namespace, task)),
         ...readRequestTime(context),
         ...inputRules(context, namespace, payloadBytes),
       })
@@ -223,6 +226,7 @@ async function create(
     const { name } = task
     try {
       const outcome = answer.outcomes[at]
+      if (outcome?.ok === false) assertSameJob(context.view, task, outcome)
       const isKept = task.keepsExisting && isRefused(outcome, 'TASK_EXISTS')
       const { existingTask: holder, repeated } = isKept ? kept : requireAccepted(outcome, name.key)
       const existing = repeated || holder !== undefined

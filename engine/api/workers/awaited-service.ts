@@ -11,7 +11,7 @@ import type { ShardContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging, decodeToken, encodeToken, fingerprint } from '../request/paging.ts'
 import { readShard } from '../request/shard-calls.ts'
-import { readAwaited } from '../tasks/awaited-tasks.ts'
+import { findReportedWait, readAwaited } from '../tasks/awaited-tasks.ts'
 import { parseTaskFilter } from '../tasks/filter-input.ts'
 import { notFound } from '../tasks/task-calls.ts'
 import type { WorkerGateway } from './gateway.ts'
@@ -43,7 +43,8 @@ export const awaitedMethods: Methods<'WorkerService', AwaitedContext> = {
     const isHeld =
       task.lease?.token === held.token && (byReceiver || task.lease.worker !== undefined)
     if (!isHeld) throw staleLeaseError(held, task)
-    const query = { task, shard, stage: 'before', states, limit, after } as const
+    const wait = findReportedWait(task) ?? ({ task, stage: 'before' } as const)
+    const query = { ...wait, shard, states, limit, after }
     const { tasks, clockMs, next } = await readAwaited(context, query, call)
     const view = { shard, clockMs, full: true }
     return {

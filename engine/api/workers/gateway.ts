@@ -21,17 +21,21 @@ import type {
   HeldTask,
   Interest,
   Stop,
+  WorkerVersions,
   WorkOrder,
 } from '#engine/scheduler/work-calls'
+import { progressToWire } from '#engine/shard/family-output'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import { countedAttempts, idOf, joinKey, limits, splitKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
+import { findReportedWait } from '../tasks/awaited-tasks.ts'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { PollingWorkers } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts'
 import { buildNotStartedReport, buildLostLeaseReport } from './worker-reports.ts'
+import { formatVersion } from './worker-versions.ts'
 
 /**
  * A grant that took longer than this fraction of the worker's TTL to arrive is released instead of
@@ -53,6 +57,8 @@ export interface GatewayOptions {
    * The metadata for warning workers about queues that do not exist. It is optional.
    */
   readonly view?: ResourceView
+  /** Finds who else could read a task. If this is absent, an unreadable task fails at once. */
+  readonly findVersions?: (held: HeldTask) => Promise<WorkerVersions>
 }
 
 type Order = { worker: ConnectedWorker; order: WorkOrder; names: string[] }
@@ -202,6 +208,7 @@ export class WorkerGateway {
         worker: workerId,
         interests,
         count,
+        version: formatVersion(worker.info.labels),
         ...(worker.info.reportsTimeouts && { mayOverrun: true }),
       }
       orders.push({ worker, order, names: interests.map(toInterestKey) })
@@ -262,13 +269,17 @@ export class WorkerGateway {
     worker: ConnectedWorker | undefined,
     held: HeldTask,
     report: AttemptReport,
+    isUnreadable = false,
   ): Promise<Touched> {
     const { key, token } = held
     const lease = worker?.leases.get(key)
     if (lease?.token === token) lease.isReporting = true
     try {
       const { byReceiver } = held
-      const result = { key, token, report, ...(byReceiver === true ? { byReceiver } : {}) }
+      const plain = { key, token, report, ...(byReceiver === true ? { byReceiver } : {}) }
+      const mayGiveBack = isUnreadable && byReceiver !== true
+      const unreadable = mayGiveBack ? await this.options.findVersions?.(held) : undefined
+      const result = unreadable === undefined ? plain : { ...plain, unreadable }
       const touched = await this.link(this.shardOf(key)).touch({ type: 'result', result })
       worker?.drop(key, token)
       if (worker === undefined) this.pollers.recordLeaseEnd(held)
@@ -422,7 +433,9 @@ export function buildAssignment(
   const { lease, definition, key } = task
   const { maxAttempts } = definition.retry
   const isOnce = definition.guarantee === 'AT_MOST_ONCE'
-  const wire = taskToWire(task, { shard, clockMs, full: true, isForReceiver: true })
+  const own = taskToWire(task, { shard, clockMs, full: true, isForReceiver: true })
+  const reported = findReportedWait(task)
+  const wire = reported ? { ...own, awaited: progressToWire(reported.task, reported.stage) } : own
   const traceContext = tracer?.headersOf(task)
   return {
     task: traceContext === undefined ? wire : { ...wire, traceContext },

@@ -26,6 +26,7 @@ import { sessionLifeMs } from './session-life.ts'
 import { linkLimits } from './shard-link.ts'
 import { checkInterests, checkWorkerId, deriveSessionId } from './worker-hello.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
+import { formatVersion } from './worker-versions.ts'
 
 type LeaseRequest = Partial<MessageOutputs['LeaseTasksRequest']>
 
@@ -161,6 +162,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Lea
   for (const raftGroup of [...shards.slice(first), ...shards.slice(0, first)]) {
     const { interests, deadlineMs, mayOverrun } = wanted
     const [worker, lifeMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
+    const version = formatVersion(wanted.worker.labels)
     const orders = left.slice(0, linkLimits.orderMax).map((sessionId) => ({
       sessionId,
       nodeId,
@@ -169,6 +171,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Lea
       interests,
       count: 1,
       mayOverrun,
+      version,
     }))
     if (orders.length === 0 || bytesMax <= 0 || wanted.hasHungUp()) break
     try {

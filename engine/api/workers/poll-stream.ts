@@ -201,7 +201,8 @@ export class PollStream {
     const report = parseOutcome(message, v, gateway.options.clock.wallMs())
     v.check()
     recordLastProgress(gateway, held, message.report?.lastProgress)
-    const { isGood, task } = await gateway.report(worker, held, report)
+    const isUnreadable = message.failed?.unreadable === true
+    const { isGood, task } = await gateway.report(worker, held, report, isUnreadable)
     if (!isGood) throw staleLeaseError(held, task)
   }
 }

@@ -49,7 +49,8 @@ export function buildFailureReport(
   v: Violations,
   nowMs: number,
 ): AttemptReport {
-  const { message = '', stack = '', permanent = false, retryAfter } = report
+  const { message = '', stack = '', retryAfter } = report
+  const permanent = report.permanent === true || report.unreadable === true
   const errorType = (report.errorType ?? '').slice(0, errorTypeCharsMax)
   const askedMs = durationMs(retryAfter) ?? 0
   if (!(askedMs >= 0)) v.add('failed.retry_after', 'must not be negative')

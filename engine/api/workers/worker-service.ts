@@ -83,7 +83,7 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
 
 async function endAttempt(
   context: WorkerContext,
-  request: ReportRequest,
+  request: ReportRequest & Partial<Pick<RequestOf<'FailTask'>, 'failed'>>,
   reportOf: (v: Violations, nowMs: number) => AttemptReport,
 ): Promise<Output<'CompleteTaskResponse'>> {
   const v = new Violations()
@@ -91,7 +91,8 @@ async function endAttempt(
   const report = reportOf(v, context.gateway.options.clock.wallMs())
   v.check()
   recordLastProgress(context.gateway, held, request.report?.lastProgress)
-  const touched = await context.gateway.report(undefined, held, report)
+  const isUnreadable = request.failed?.unreadable === true
+  const touched = await context.gateway.report(undefined, held, report, isUnreadable)
   if (touched.task === undefined) throw notFound(held.key)
   if (!touched.isGood) throw staleLeaseError(held, touched.task)
   const { task, clockMs } = touched

@@ -25,6 +25,7 @@ import {
   type Tally,
   sumTally,
 } from '../records/family-records.ts'
+import { describeFailedWait, withFirstError } from './failure-notes.ts'
 import { exclusiveKeyOf, findLiveReservation, reserve } from '../tasks/idempotency.ts'
 import { isRuleActive } from '../level.ts'
 import { computeDueMsAfterEdit, markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
@@ -43,7 +44,7 @@ import {
 export function countEnd(state: State, task: TaskRecord): void {
   const to = toTallyColumn(task.state)
   forEachWaiter(state, task, (waiter, stage) => {
-    recount(state, waiter, stage, ['unfinished', to])
+    recount(state, waiter, stage, { task, from: 'unfinished', to })
     endWaitIfComplete(state, waiter)
   })
 }
@@ -56,7 +57,7 @@ export function countRedrive(state: State, redriven: TaskRecord): void {
   const revived = [redriven]
   for (const task of revived) {
     forEachWaiter(state, task, (waiter, stage) => {
-      const barrier = recount(state, waiter, stage, ['failed', 'unfinished'])
+      const barrier = recount(state, waiter, stage, { task, from: 'failed', to: 'unfinished' })
       if (stage === 'before') waitAgain(state, waiter)
       // Revive the waiter only once its failures are tolerable again. Otherwise it would fail, and
       // alert, once for every child that is redriven.
@@ -105,11 +106,14 @@ function recount(
   state: State,
   waiter: TaskRecord,
   stage: Stage,
-  [from, to]: readonly [keyof Tally, keyof Tally],
+  { task, from, to }: { task: TaskRecord; from: keyof Tally; to: keyof Tally },
 ): Barrier {
-  const barrier = { ...barrierAt(waiter, stage) }
-  barrier[from] -= 1
-  barrier[to] += 1
+  const counted = { ...barrierAt(waiter, stage) }
+  counted[from] -= 1
+  counted[to] += 1
+  // Once every failed task has been redriven, the next failure is the first again.
+  const { firstError: _, ...withoutError } = counted
+  const barrier = counted.failed === 0 ? withoutError : withFirstError(state, counted, task)
   amendFamily(state, waiter, stage === 'before' ? { before: barrier } : { started: barrier })
   return barrier
 }
@@ -120,11 +124,7 @@ export function endWaitIfComplete(state: State, task: TaskRecord): void {
   if (!isBlocked(task) || barrier?.state !== 'SEALED' || barrier.unfinished > 0) return
   if (cancelIfAncestorCancelled(state, task)) return
   if (isTolerable(barrier)) passBarrier(state, task, 'PASSED')
-  else {
-    const count = `${barrier.failed + barrier.cancelled} of ${sumTally(barrier)}`
-    const note = `${count} awaited tasks did not succeed, and ${barrier.toleratedFailures} may fail`
-    failWaiter(state, task, 'DEPENDENCY_FAILED', note)
-  }
+  else failWaiter(state, task, 'DEPENDENCY_FAILED', describeFailedWait(state, task, barrier))
 }
 
 export function timeOutWait(state: State, task: TaskRecord): void {

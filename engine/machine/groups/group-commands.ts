@@ -20,6 +20,7 @@ import {
   sumTally,
   type WaitPolicy,
 } from '../records/family-records.ts'
+import { withFirstError } from './failure-notes.ts'
 import { wasCreated, withRequest } from '../tasks/idempotency.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
@@ -28,7 +29,8 @@ import { trackOpenGroups } from './open-groups.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { linkChild } from './siblings.ts'
 import { amendFamily, insertTask, nowMs, ok, removeTask, type State } from '../state.ts'
-import { findPreviousOutcome } from '../tasks/task-commands.ts'
+import { findOtherHandler } from '../tasks/job-keys.ts'
+import { findPreviousOutcome, refuseExisting } from '../tasks/task-commands.ts'
 import { dueAtMs, hasEnded, plainTask, waitDeadlineMs } from '../tasks/task-rules.ts'
 
 /** The parent and the barrier to which children are added. */
@@ -44,9 +46,7 @@ export function createGroup(state: State, command: CreateGroup): Outcome {
   const { key, definition, requestHash: hash, children } = command
   const existing = state.tasks.read(key)
   if (existing !== undefined) {
-    const { version } = existing
-    const exists = { ok: false, code: 'TASK_EXISTS', version, state: existing.state } as const
-    return findPreviousOutcome(existing, hash) ?? exists
+    return findPreviousOutcome(existing, hash) ?? refuseExisting(existing, definition)
   }
   if (wasCreated(state, key, hash)) return ok(0, true)
   const barrier = newBarrier(state, command.policy)
@@ -127,7 +127,9 @@ function selectNewChildren(
     if (fresh.has(child.key)) return buildGroupRefusal('NAME_TAKEN', at)
     const found = state.tasks.read(child.key)
     const link = found?.extra?.family?.link
-    if (link?.parentNumber === parentNumber) {
+    if (found !== undefined && link?.parentNumber === parentNumber) {
+      const otherHandler = child.isJob ? findOtherHandler(found, child.definition) : undefined
+      if (otherHandler !== undefined) return { ...buildGroupRefusal('OTHER_JOB', at), otherHandler }
       if (child.keepsExisting || link.contentHash === child.contentHash) continue
       return buildGroupRefusal('NAME_TAKEN', at)
     }
@@ -230,14 +232,15 @@ function linkPredecessors(
   const outlasts = isRuleActive(state, 'followersOutlastParents')
   const timeoutMs = parentMs + (outlasts ? limits.waitTimeoutMsDefault : 0)
   const policy = { toleratedFailures: child.runsIfFailed ? -1 : 0, timeoutMs }
-  const before = { ...newBarrier(state, policy), state: 'SEALED' as const }
+  let before: Barrier = { ...newBarrier(state, policy), state: 'SEALED' }
   const after = child.after.map((key) => {
     const predecessor = defined(state.tasks.read(key), 'GROUP-6: a predecessor came first')
     const link = defined(predecessor.extra?.family?.link, 'a predecessor is a child')
     amendFamily(state, predecessor, {
       link: { ...link, followers: [...link.followers, child.key] },
     })
-    before[toTallyColumn(predecessor.state)] += 1
+    const column = toTallyColumn(predecessor.state)
+    before = withFirstError(state, { ...before, [column]: before[column] + 1 }, predecessor)
     return link.name
   })
   return { before, after }

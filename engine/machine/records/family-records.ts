@@ -107,6 +107,8 @@ export interface Barrier extends WaitPolicy, Tally {
   readonly state: (typeof barrierStates)[number]
   /** The timeout counts from this time or from the task's due time, whichever is later. */
   readonly sinceMs: number
+  /** The handler and error of the first awaited task that failed. It is set from level 11 on. */
+  readonly firstError?: string | undefined
 }
 
 export interface Sweep {

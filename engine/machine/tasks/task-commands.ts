@@ -39,6 +39,7 @@ import {
   wasCreated,
   withRequest,
 } from './idempotency.ts'
+import { chooseDedupeKey, findOtherHandler } from './job-keys.ts'
 import { isRuleActive } from '../level.ts'
 import {
   computeDueMsAfterEdit,
@@ -80,9 +81,7 @@ export function createTask(state: State, command: CreateTask): Outcome {
     if (reused !== undefined) return reused
   }
   if (command.replaces === true) return replaceTask(state, existing, command)
-  if (existing !== undefined) {
-    return { ok: false, code: 'TASK_EXISTS', version: existing.version, state: existing.state }
-  }
+  if (existing !== undefined) return refuseExisting(existing, command.definition)
   if (wasCreated(state, key, requestHash)) return ok(0, true)
   if (reservation === undefined) return insertNew(state, command)
   // The holder that this request changed may have ended and freed the key since. A repetition must
@@ -92,9 +91,22 @@ export function createTask(state: State, command: CreateTask): Outcome {
     const version = state.tasks.read(before.task)?.version ?? 0
     return { ...ok(version, true), existingTask: before.task }
   }
-  const holder = findLiveReservation(state, reservation.key)
-  if (holder !== undefined) return resolveConflict(state, command, reservation, holder)
-  return insertNew(state, command)
+  const form = chooseDedupeKey(command, reservation.key, (one) => {
+    const held = findLiveReservation(state, one)
+    return held && (state.tasks.read(held.task) ?? null)
+  })
+  const isShared = form === reservation.key
+  const scoped = isShared ? command : { ...command, reservation: { ...reservation, key: form } }
+  const holder = findLiveReservation(state, form)
+  if (holder !== undefined) return resolveConflict(state, scoped, reservation, holder)
+  return insertNew(state, scoped)
+}
+
+export function refuseExisting(task: TaskRecord, wanted: TaskDefinition): Outcome {
+  const { version, state } = task
+  const refused = { ok: false, code: 'TASK_EXISTS', version, state } as const
+  const otherHandler = findOtherHandler(task, wanted)
+  return otherHandler === undefined ? refused : { ...refused, otherHandler }
 }
 
 /** Inserts the task, which takes over its dedupe key from any previous holder. */
@@ -116,6 +128,8 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   // record, so the request is remembered separately.
   if (findRememberedRequest(state, key, hash) !== undefined) return ok(task?.version ?? 0, true)
   if (task !== undefined) {
+    const isOfOtherJob = command.isJob === true && findOtherHandler(task, definition) !== undefined
+    if (isOfOtherJob) return refuseExisting(task, definition)
     const needed = refuseIfStillNeeded(state, task)
     if (needed !== undefined) return needed
     failIfInDoubt(state, task)
@@ -158,7 +172,10 @@ function mayHaveArrived({ attempts, endReason }: TaskRecord): boolean {
   return attempts.some(({ outcome }) => !refusedOutcomes.includes(outcome))
 }
 
-/** Applies the command's conflict policy when another task holds the dedupe key. */
+/**
+ * Applies the command's conflict policy when another task holds the dedupe key. `reservation` has
+ * the shared form of the key, under which requests are remembered.
+ */
 function resolveConflict(
   state: State,
   command: CreateTask,
@@ -170,7 +187,7 @@ function resolveConflict(
   const refused: Outcome = { ok: false, code: 'DEDUPE_KEY_HELD', version, heldBy: holder.task }
   // The holder's record may have been removed within the dedupe window, leaving no task to return.
   // A new task with the same id does not hold the key, and must not be changed.
-  const isLost = task?.extra?.reservation?.key !== reservation.key
+  const isLost = task?.extra?.reservation?.key !== holder.key
   if (isLost && createsTaskForLateEdit(reservation)) return insertNew(state, command)
   if (isLost) return refused
   const previous = findRequest(task, command.requestHash)

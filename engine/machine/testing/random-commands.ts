@@ -97,7 +97,8 @@ function randomWrite(prng: Prng, leader: Machine): Command {
   const request = prng.chance({ numerator: 1, denominator: 3 }) ? prng.range(1, 3) : 0
   if (kind < 4) {
     const definition = randomDefinition(prng, leader.clockMs)
-    const create = { type: 'CreateTask', key, definition, requestHash: request } as const
+    const plain = { type: 'CreateTask', key, definition, requestHash: request } as const
+    const create = definition.extra?.handler && kind < 2 ? { ...plain, isJob: true } : plain
     if (prng.range(0, 6) === 0) return { ...create, replaces: true, memoryMs: 5_000 }
     if (prng.range(0, 3) > 0) return create
     return {

@@ -6,7 +6,7 @@
 // twice. This file moves the tasks that it finds into that period (ARCHIVE-9).
 
 import { compareText } from '#base/order'
-import { type Command, dueAtMs, isBlocked, type Machine } from '#machine'
+import { chooseDedupeKey, type Command, dueAtMs, isBlocked, type Machine } from '#machine'
 
 export interface LostTimes {
   /** The restored point, at which the lost period begins. */
@@ -55,7 +55,11 @@ export class EarlyStarts {
         const { reservation, definition } = command
         if (command.replaces === true) return this.move(command.key, definition.fireAtMs)
         if (reservation?.onConflict !== 'REPLACE' && reservation?.onConflict !== 'DEBOUNCE') return
-        const holder = this.machine.readReservation(reservation.key)?.task
+        const findHolder = (key: string) => {
+          const held = this.machine.readReservation(key)
+          return held && this.machine.peekTask(held.task)
+        }
+        const holder = findHolder(chooseDedupeKey(command, reservation.key, findHolder))?.key
         if (holder !== undefined) this.move(holder, definition.fireAtMs)
         return
       }

@@ -45,7 +45,7 @@ test('fields that a newer build added at the end are ignored', () => {
       const whole = [...commandToFields(drawn)]
       // A field that was added in a later version is stored as the placeholder 0 when it is absent.
       const least: Partial<Record<Command['type'], number>> = {
-        CreateTask: 7,
+        CreateTask: 8,
         CancelTask: 5,
         GrantLeases: 6,
         RetryTask: 7,

@@ -91,6 +91,7 @@ const declared: Declarations = {
     reservation: optional(reservation, { since: 0, none: 0 }),
     memoryMs: optional(number, { since: 0, none: 0 }),
     replaces: optional(flag, { since: 10, none: 0 }),
+    isJob: optional(flag, { since: 11, isDroppable: true, none: 0 }),
   },
   UpdateTask: { code: 3, since: 0, ...target, definition, requestHash: number },
   CancelTask: {

@@ -28,7 +28,7 @@ import {
 const policyFields = { toleratedFailures: number, timeoutMs: number }
 export const waitPolicy = layout<WaitPolicy>(policyFields)
 
-const barrier = recordLayout<Barrier>(8, {
+const barrier = recordLayout<Barrier>(9, {
   ...policyFields,
   state: oneOf(barrierStates, 'barrier state'),
   sinceMs: number,
@@ -36,6 +36,7 @@ const barrier = recordLayout<Barrier>(8, {
   completed: number,
   failed: number,
   cancelled: number,
+  firstError: optional(text, { since: 11 }),
 })
 
 const link = recordLayout<Link>(10, {
@@ -74,4 +75,5 @@ export const newChild = layout<NewChild>({
   after: listOf(text),
   runsIfFailed: flag,
   group: orNone(waitPolicy),
+  isJob: optional(flag, { since: 11, isDroppable: true, none: 0 }),
 })

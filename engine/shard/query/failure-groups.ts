@@ -55,6 +55,8 @@ export interface FailureGroup extends Symptom {
   readonly retryingCount: number
   /** How many of the retrying tasks are due. Version 0.5.0 does not send this field. */
   readonly readyCount?: number
+  /** How many of the dead letters failed through other tasks. Versions before 0.7.0 omit this. */
+  readonly dependentCount?: number
   /** When the first task began to fail in this way. `lastMs` is the time of the newest failure. */
   readonly firstMs: number
   readonly lastMs: number
@@ -167,6 +169,7 @@ function buildSingleTaskGroup(task: TaskRecord, byCause: boolean): FailureGroup 
     cause: byCause ? classifyCause(task, spec, symptom) : undefined,
     deadCount: hasEnded ? 1 : 0,
     retryingCount: hasEnded ? 0 : 1,
+    dependentCount: task.endReason === 'DEPENDENCY_FAILED' ? 1 : 0,
     firstMs: last === undefined ? atMs : Math.min(atMs, failingSinceMs(task)),
     lastMs: atMs,
     lastDeadMs: hasEnded ? atMs : 0,
@@ -205,6 +208,7 @@ function mergeGroups(a: FailureGroup, b: FailureGroup): FailureGroup {
     deadCount: a.deadCount + b.deadCount,
     retryingCount: a.retryingCount + b.retryingCount,
     readyCount: (a.readyCount ?? 0) + (b.readyCount ?? 0),
+    dependentCount: (a.dependentCount ?? 0) + (b.dependentCount ?? 0),
     firstMs: Math.min(a.firstMs, b.firstMs),
     lastDeadMs: Math.max(a.lastDeadMs, b.lastDeadMs),
     url: a.url === b.url ? a.url : '',

@@ -25,6 +25,7 @@ const barrier = complete<Barrier>({
   completed: natural,
   failed: natural,
   cancelled: natural,
+  firstError: maybe(text),
 })
 
 const link = complete<Link>({
@@ -62,5 +63,6 @@ export function arbitraryChild(definition: fc.Arbitrary<TaskDefinition>): fc.Arb
     after: list(text),
     runsIfFailed: fc.boolean(),
     group: orUndefined(waitPolicy),
+    isJob: maybe(fc.constant(true)),
   })
 }

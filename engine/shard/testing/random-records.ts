@@ -169,6 +169,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     reservation: maybe(reservation),
     memoryMs: maybe(positive),
     replaces: maybe(yes),
+    isJob: maybe(yes),
   }),
   CreateGroup: complete({
     type: typed('CreateGroup'),

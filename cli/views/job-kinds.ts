@@ -1,0 +1,74 @@
+// Table columns and the detail view of declared jobs.
+
+import type { Message } from '#proto/fields'
+import { type CellFormatter, defineKind, type Details, type MessageKind } from '../output/output.ts'
+import { duration, enumName, formatTarget, map, text } from './task-kinds.ts'
+
+type Job = Message<'DeclaredJob'>
+type Counted = 'waitingCount' | 'runningCount' | 'failedCount'
+
+export const jobKind: MessageKind = defineKind('DeclaredJob', {
+  name: 'job',
+  plural: 'jobs',
+  idField: 'jobId',
+  columns: [
+    { header: 'JOB', cell: (job) => text(job.jobId) },
+    { header: 'QUEUE', cell: (job) => text(job.queue) },
+    { header: 'WAITING', cell: (job) => formatCount(job, 'waitingCount') },
+    { header: 'RUNNING', cell: (job) => formatCount(job, 'runningCount') },
+    { header: 'FAILED', cell: (job) => formatCount(job, 'failedCount') },
+    { header: 'FAILURE RATE', cell: formatFailureRate },
+    { header: 'DURATION', cell: (job) => duration(job.stats?.meanDuration) },
+    { header: 'NEXT RUN', cell: (job, show) => show.time(job.nextRunTime) },
+    { header: 'WORKERS', cell: formatWorkers },
+    { header: 'APPLICATION', wide: true, cell: (job) => text(job.application) },
+    { header: 'SCHEDULE', wide: true, cell: (job) => text(job.scheduleId) },
+    { header: 'CHANGED', wide: true, cell: (job, show) => show.time(job.updateTime) },
+  ],
+  details: jobDetails,
+})
+
+function formatCount({ stats }: Job, field: Counted): string {
+  return `${text(stats?.[field] ?? 0)}${stats?.lowerBound === true ? '+' : ''}`
+}
+
+function formatFailureRate({ stats }: Job): string {
+  if (!stats?.recentCount) return ''
+  const percent = 100 * Number(stats.failureRate ?? 0)
+  return `${percent > 0 && percent < 1 ? '<1' : Math.round(percent)}% of ${stats.recentCount}`
+}
+
+function formatWorkers({ workerCount, removed }: Job, show: CellFormatter): string {
+  const count = workerCount ? text(workerCount) : show.colour('red', 'none')
+  return removed === true ? `${count} (job removed)` : count
+}
+
+function jobDetails(job: Job, show: CellFormatter): Details {
+  const { taskTemplate: policy = {}, hasFailureHandler, inputSchema } = job.declaration ?? {}
+  const ofQueue = "the queue's"
+  return [
+    ['job', text(job.jobId)],
+    ['namespace', text(job.namespace)],
+    ['application', text(job.application)],
+    ['queue', text(job.queue)],
+    ['workers', formatWorkers(job, show)],
+    ['waiting', formatCount(job, 'waitingCount')],
+    ['running', formatCount(job, 'runningCount')],
+    ['failed', formatCount(job, 'failedCount')],
+    ['failure rate', formatFailureRate(job)],
+    ['mean duration', duration(job.stats?.meanDuration)],
+    ['schedule', text(job.scheduleId)],
+    ['next run', show.time(job.nextRunTime)],
+    ['retries', text(policy.retryPolicy) || ofQueue],
+    ['attempt timeout', duration(policy.attemptTimeout) || ofQueue],
+    ['start deadline', duration(policy.startDeadline)],
+    ['guarantee', enumName('DELIVERY_GUARANTEE_', policy.deliveryGuarantee)],
+    ['priority', text(policy.priority)],
+    ['concurrency key', text(policy.concurrencyKey)],
+    ['labels', map(policy.labels)],
+    ['callbacks', (policy.callbacks ?? []).map(formatTarget).join(', ')],
+    ['failure handler', hasFailureHandler === true ? `${text(job.jobId)}:failure` : ''],
+    ['input schema', text(inputSchema)],
+    ['changed', show.time(job.updateTime)],
+  ]
+}

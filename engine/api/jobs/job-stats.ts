@@ -1,0 +1,78 @@
+// Adds up what the shards have counted of each job's tasks.
+
+import type { JobMessage } from '#engine/catalog/job-record'
+import { toDuration } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
+import { emptyJobCounts, type JobCounts } from '#engine/shard/query/job-counts'
+import type { CallContext, ServiceContext } from '../request/context.ts'
+import { onEveryShard } from '../request/shard-calls.ts'
+
+/** All shards together read about this many entries of each index for one call. */
+const scanMax = 10_000
+const scanPerShardMin = 250
+
+export interface JobTotals extends JobCounts {
+  readonly lowerBound: boolean
+}
+
+const summed = [
+  'waiting',
+  'running',
+  'failed',
+  'recent',
+  'recentFailed',
+  'timed',
+  'durationSumMs',
+] as const
+
+/** Counts the tasks of some jobs of one namespace. The totals are in the order of the jobs. */
+export async function countJobTasks(
+  context: ServiceContext,
+  jobs: readonly JobMessage[],
+  call: CallContext,
+): Promise<JobTotals[]> {
+  const namespace = jobs[0]?.namespace
+  if (namespace === undefined) return []
+  const query = {
+    namespace,
+    queues: [...new Set(jobs.map(({ queue }) => queue))],
+    scanMax: Math.max(scanPerShardMin, Math.ceil(scanMax / context.shardCount())),
+    stale: false,
+  }
+  const answers = await onEveryShard(context, call, (shard, deadlineMs) =>
+    context.router.call(shard, 'jobs', query, deadlineMs),
+  )
+  const cutQueues = new Set(answers.flatMap((answer) => answer.cutQueues))
+  const byHandler = Map.groupBy(
+    answers.flatMap((answer) => answer.jobs),
+    ({ handler }) => handler,
+  )
+  return jobs.map((job) => {
+    const totals = { ...emptyJobCounts(job.jobId, job.queue), lowerBound: cutQueues.has(job.queue) }
+    const foreign = findForeignQueues(context, job)
+    for (const part of byHandler.get(job.jobId) ?? []) {
+      if (foreign.includes(part.queue)) continue
+      for (const field of summed) totals[field] += part[field]
+    }
+    return totals
+  })
+}
+
+/** Returns the queues in which the job's name means the job of another application. */
+export function findForeignQueues({ view }: ServiceContext, job: JobMessage): string[] {
+  const queues = view.jobsNamed(job.namespace, job.jobId).map(({ queue }) => queue)
+  return queues.filter((queue) => queue !== job.queue)
+}
+
+export function statsToWire(totals: JobTotals): Output<'JobStats'> {
+  const { recent, recentFailed, timed, durationSumMs } = totals
+  return {
+    waitingCount: String(totals.waiting),
+    runningCount: String(totals.running),
+    failedCount: String(totals.failed),
+    lowerBound: totals.lowerBound,
+    recentCount: recent,
+    failureRate: recent === 0 ? 0 : recentFailed / recent,
+    meanDuration: timed === 0 ? null : toDuration(Math.round(durationSumMs / timed)),
+  }
+}

@@ -1,0 +1,104 @@
+// Deploys an application to three real nodes, one of which dies. If this breaks, a deploy makes
+// dead letters, a failover or a restore forgets a declaration, or `schedctl job` is wrong.
+// Covers: engine/api/config/ engine/api/jobs/ engine/api/workers/ cli/commands/job
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import type { SchedulerClient } from '#sdk'
+import { backUp, schedctl } from '../backup/operator.ts'
+import { clientFor, clusterFor, eventually, startFixture } from '../rig/cluster-fixture.ts'
+import { RawWorker } from '../rig/raw-worker.ts'
+
+const shards = 2
+const unreadable = { failed: { unreadable: true, permanent: true, message: 'no such enum value' } }
+
+function declare(client: SchedulerClient, revision: string, seconds: number) {
+  const taskTemplate = { attemptTimeout: { seconds }, retryPolicy: { maxAttempts: 1 } }
+  const jobs = [{ jobId: 'mail', taskTemplate }]
+  return client.call('DeclareApplication', { application: 'shop', revision, jobs })
+}
+
+function awaitTimeout(client: SchedulerClient, seconds: number): Promise<unknown> {
+  return eventually(`the job has a timeout of ${seconds} s`, async () => {
+    const { job } = await client.call('GetJob', { jobId: 'mail' })
+    const found = Number(job?.declaration?.taskTemplate?.attemptTimeout?.seconds)
+    return found === seconds || `it has ${found}`
+  })
+}
+
+test('a rolling deploy, across a failover and a restore', { timeout: 170_000 }, async (t) => {
+  const { cluster, client } = await startFixture(t, { cluster: { shards } })
+  const ctl = (...args: string[]) => schedctl(t, '-e', cluster.endpoints.join(), 'job', ...args)
+  const leader = (await client.call('GetShard', { shardId: 0 })).shard?.leaderNodeId ?? 0
+  const [first = '', second = ''] = cluster.endpoints.filter((_, at) => at + 1 !== leader)
+  const startWorker = async (address: string, revision: string, reads: (id: string) => boolean) => {
+    const labels = { 'schedd/application': 'shop', 'schedd/revision': revision }
+    const hello = { workerId: `w-${revision}`, labels, leaseTtl: { seconds: '30' } }
+    const worker: RawWorker = new RawWorker(address, hello, {
+      credits: 10,
+      keepaliveMs: 2_000,
+      onSaid({ assignment }) {
+        if (!assignment) return
+        worker.report(assignment, reads(assignment.task.taskId) ? { completed: {} } : unreadable)
+        worker.write({ credit: { count: 1 } })
+      },
+    })
+    t.after(() => worker.vanish())
+    await eventually('the worker is connected', async () => worker.welcome ?? 'not yet')
+    return worker
+  }
+  await declare(client, '1', 100)
+  const old = await startWorker(first, '1', () => false)
+  assert.equal((await declare(client, '2', 200)).deferred.length, 1)
+
+  await t.test('new payloads wait for the new worker, and only a bad one fails', async () => {
+    const ids = ['bad', ...Array.from({ length: 20 }, (_, at) => `new-${at}`)]
+    await client.batchCreateTasks(ids.map((taskId) => ({ taskId, worker: { handler: 'mail' } })))
+    await eventually('the old worker has had them', async () => old.assigned.length >= 21 || 'no')
+    await startWorker(second, '2', (id) => id !== 'bad')
+    for (const taskId of ids) {
+      const { task } = await client.call('WaitTask', { taskId })
+      const state = taskId === 'bad' ? 'TASK_STATE_FAILED' : 'TASK_STATE_COMPLETED'
+      assert.deepEqual([task?.state, task?.attemptCount], [state, 1], taskId)
+    }
+    assert.ok(old.assigned.length < 5 * ids.length, `it was offered ${old.assigned.length} times`)
+  })
+
+  await t.test('schedctl lists, shows and runs the job', async () => {
+    assert.match((await ctl('list')).text, /\nmail +default +0 +0 +1 +5% of 21 .* 2\n/)
+    assert.match((await ctl('get', 'mail')).text, /1m40s[^]*recent failures: +bad, .*no such enum/)
+    assert.match((await ctl('run', 'mail', '--data', 'oops')).text, /--data is not JSON/)
+    assert.match((await ctl('run', 'nobody')).text, /there is no job default\/nobody/)
+    const ran = await ctl('run', 'mail', '--data', '{}', '--id', 'by-hand', '--in', '1h')
+    assert.match(ran.text, /task\/by-hand created/)
+    assert.equal((await client.getTask('by-hand')).attemptTimeoutMs, 100_000)
+  })
+
+  const location = temporaryDirectory(t)
+  const backupId = await backUp(client, location)
+
+  await t.test('a new leader applies the declaration when the old worker has gone', async () => {
+    await cluster.process(leader).kill()
+    old.vanish()
+    await awaitTimeout(client, 200)
+    await eventually('the change is in the audit log', async () => {
+      const { auditEvents } = await client.call('ListAuditEvents', {})
+      return JSON.stringify(auditEvents).includes('attempt_timeout') || JSON.stringify(auditEvents)
+    })
+  })
+
+  await t.test('a restored cluster has the job and the waiting declaration', async () => {
+    await cluster.killAll()
+    const restored = await clusterFor(t, { name: 'restored', nodes: 1, shards })
+    const { configPath } = restored.process(1)
+    const args = ['backup', 'restore', backupId, '-d', location, '-c', configPath]
+    const { code, text } = await schedctl(t, ...args)
+    assert.equal(code, 0, text)
+    await restored.start()
+    const reader = clientFor(t, restored)
+    await awaitTimeout(reader, 100)
+    await startWorker(restored.endpoints[0] ?? '', '2', () => true)
+    await awaitTimeout(reader, 200)
+  })
+})
