@@ -1,8 +1,17 @@
 // The command line of the benchmarks.
 
+import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Release, recordedVersions } from '../test-cluster/released/released-program.ts'
+
+/** A folder with schedd's sources and installed packages. It serves to measure one change. */
+export interface Checkout {
+  /** The name under which the report lists it. */
+  readonly version: string
+  readonly folder: string
+}
 
 export interface BenchArguments {
   readonly names: readonly string[]
@@ -26,8 +35,8 @@ export interface BenchArguments {
   readonly peers: readonly string[]
   readonly cold: boolean
   readonly kill: boolean
-  /** An earlier release of schedd to run at the same time, for comparison. */
-  readonly against: Release | undefined
+  /** Another version of schedd to run at the same time, for comparison. */
+  readonly against: Release | Checkout | undefined
   /** Extra Node.js command-line arguments for the cluster's nodes. */
   readonly nodeArguments: readonly string[]
 }
@@ -51,8 +60,8 @@ export const usage = `npm run bench -- [name…] [options]
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
   --peers            beside BullMQ, Graphile Worker and pg-boss, in the scenarios that they can run
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
-  --against VERSION  runs this earlier version at the same time, and prints the ratios; for
-                     ${comparableWithVersions.join(', ')}
+  --against VERSION  runs this earlier version, or the checkout in this folder, at the same time,
+                     and prints the ratios; for ${comparableWithVersions.join(', ')}
   --cold             midnight: the nodes have delivered nothing since they started
   --kill             midnight: kills a node for good when half of the tasks have arrived
   --no-batch         single: every createTask travels alone
@@ -96,7 +105,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     peers,
     cold: values.cold,
     kill: values.kill,
-    against: values.against === undefined ? undefined : findRelease(values.against, names),
+    against: values.against === undefined ? undefined : findVersion(values.against, names),
     names,
     nodes,
     tasks: values.tasks === undefined ? undefined : parsePositiveInteger('--tasks', values.tasks),
@@ -142,14 +151,17 @@ function parseOptions(args: readonly string[]) {
   }
 }
 
-function findRelease(version: string, names: readonly string[]): Release {
+function findVersion(version: string, names: readonly string[]): Release | Checkout {
   if (names.length === 0 || names.some((name) => !comparableWithVersions.includes(name))) {
     throw new UsageError(`--against: name one or more of ${comparableWithVersions.join(', ')}`)
   }
   const release = recordedVersions.find((each) => each.version === version)
   if (release !== undefined) return release
+  if (existsSync(join(version, 'cli', 'main.ts'))) return { version, folder: resolve(version) }
   const known = recordedVersions.map((each) => each.version).join(', ')
-  throw new UsageError(`--against: there is no recorded version ${version}; there are ${known}`)
+  throw new UsageError(
+    `--against: there is no recorded version ${version}; there are ${known}, or name a checkout`,
+  )
 }
 
 function parsePositiveInteger(name: string, text: string): number {

@@ -169,8 +169,10 @@ async function runRepetition(
   const sides: LabOptions[] = [
     { nodes, directory, profileDirectory, nodeArguments, batch, archive },
   ]
-  if (options.against !== undefined) {
-    sides.push({ nodes, directory, batch, program: await unpackReleased(options.against) })
+  const { against } = options
+  if (against !== undefined) {
+    const program = 'folder' in against ? against.folder : await unpackReleased(against)
+    sides.push({ nodes, directory, batch, program })
   }
   const opening = sides.map((side) => Lab.open(side))
   let outcomes: Outcome[]
