@@ -56,13 +56,13 @@ export function checkLockFile(): StepResult {
   return { ok: false, output: `package-lock.json\n  ${problems.join('\n  ')}\n${remedy}` }
 }
 
-/**
- * Whether a package is installed on Linux x64 with glibc, the platform of CI and the pinned Node.
- */
+/** Whether a package is installed on a platform for which a Node.js is pinned. */
 function isForUs(entry: LockEntry): boolean {
   const has = (list: readonly string[] | undefined, value: string): boolean =>
     list === undefined || list.includes(value)
-  return has(entry.os, 'linux') && has(entry.cpu, 'x64') && has(entry.libc, 'glibc')
+  const isForSystem =
+    has(entry.os, 'darwin') || (has(entry.os, 'linux') && has(entry.libc, 'glibc'))
+  return isForSystem && (has(entry.cpu, 'x64') || has(entry.cpu, 'arm64'))
 }
 
 const systems = ['android', 'darwin', 'freebsd', 'linux', 'openharmony', 'win32', 'aix', 'sunos']

@@ -30,16 +30,10 @@ export interface Locked {
 /** The packages of the lock file, keyed by their path in `node_modules`. */
 export type Lock = Readonly<Record<string, Locked>>
 
-/**
- * Node.js for arm64 is pinned here and not in the lock file, because npm refuses to install a
- * second package with a `node` command.
- */
-export const arm64Node: Locked = {
-  version: '24.21.0',
-  integrity:
-    'sha512-FpJRPEz2OvvTLfjIOlNGFY9JLPMKgl5m+d4oGYBLg24k' +
-    'J1mmvN1Zl/HPJgF4HDaJ51ISev1l1cRZ/DM+keXW5g==',
-}
+/** The lock file holds only the Node.js for x64. setup.mjs explains why. */
+export const arm64Node: Locked = (
+  readJson(join(root, 'scripts', 'node-pins.json')) as { readonly 'linux-arm64': Locked }
+)['linux-arm64']
 
 export function readLock(): Lock {
   return (readJson(join(root, 'package-lock.json')) as { readonly packages: Lock }).packages

@@ -9,9 +9,18 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { constants } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { delimiter, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const nodeMajorMin = 24
@@ -24,9 +33,11 @@ const modules = join(root, 'node_modules')
 const pinnedNode = join(modules, '.bin', 'node')
 const stampFile = join(modules, '.schedd-lock-hash')
 
-// The pinned Node.js is an npm package with a binary for Linux x64 only. On other platforms the
-// user has to install a recent Node.js.
-const hasPinnedNode = process.platform === 'linux' && process.arch === 'x64'
+const platform = `${process.platform}-${process.arch}`
+// Each platform's Node.js is an npm package. The lock file can hold only one of them, because npm
+// refuses a second package with a `node` command. The others are pinned in node-pins.json.
+const isNodeLocked = platform === 'linux-x64'
+const nodePin = JSON.parse(readFileSync(join(root, 'scripts', 'node-pins.json'), 'utf8'))[platform]
 
 class SetupFailure extends Error {}
 
@@ -83,7 +94,7 @@ async function main() {
       writeStamp(omitsDev ? partial : whole)
     }
   }
-  const problem = pinnedNodeProblem()
+  const problem = (await fetchPinnedNode()) ?? pinnedNodeProblem()
   if (problem !== undefined) fallBackToOwnNode(problem)
   const node = problem === undefined ? pinnedNode : process.execPath
   generate(node)
@@ -107,7 +118,7 @@ function lockHash() {
     )
   }
   const digest = createHash('sha256').update(readFileSync(lockFile)).digest('hex')
-  return `${digest} ${process.platform}-${process.arch}`
+  return `${digest} ${platform}`
 }
 
 function readStamp() {
@@ -157,9 +168,9 @@ async function install({ omitsDev, extendsPartial }) {
     omitsDev ? omitDev : '--include=dev',
     ...['--include=optional', '--no-audit', '--no-fund', '--loglevel=error', '--prefer-offline'],
   ]
-  // On other platforms npm refuses the pinned Node.js with EBADPLATFORM. Force the installation,
-  // and let `fallBackToOwnNode` remove the unusable command.
-  if (!hasPinnedNode) args.push('--force')
+  // On other platforms npm refuses the locked Node.js with EBADPLATFORM. Force the installation.
+  // The unusable command is replaced or removed afterwards.
+  if (!isNodeLocked) args.push('--force')
   const startedMs = Date.now()
   let progress
   const say = () => {
@@ -174,12 +185,51 @@ async function install({ omitsDev, extendsPartial }) {
   if (ran.status !== 0) throw explainNpm(ran)
 }
 
-function runNpm(args) {
+/**
+ * Makes node_modules/.bin/node the Node.js that node-pins.json names for this platform, and
+ * downloads it if necessary. Returns the reason if that is not possible.
+ */
+async function fetchPinnedNode() {
+  if (nodePin === undefined) return undefined
+  const release = `${nodePin.name}@${nodePin.version}`
+  const folder = join(modules, '.pinned-node', release)
+  const binary = join(folder, 'package', 'bin', 'node')
+  // The stamp is written last, so that an interrupted download is begun again.
+  const stamp = join(folder, 'complete')
+  if (!existsSync(stamp)) {
+    console.error(`setup: installing Node ${nodePin.version} for ${platform} into node_modules/`)
+    rmSync(dirname(folder), { recursive: true, force: true })
+    mkdirSync(folder, { recursive: true })
+    const options = ['--prefer-offline', '--loglevel=error', '--pack-destination', folder]
+    const ran = await runNpm(['pack', release, ...options], 'ignore')
+    if (ran.status !== 0) return explainNpm(ran, `npm pack ${release}`).message
+    const archive = join(folder, readdirSync(folder)[0])
+    const hash = createHash('sha512').update(readFileSync(archive)).digest('base64')
+    if (`sha512-${hash}` !== nodePin.integrity) {
+      throw new SetupFailure(
+        `${release} does not have the hash that scripts/node-pins.json names. What to do: ` +
+          'run "npm cache verify"; if it stays, do not trust the source you download from',
+      )
+    }
+    const unpacked = spawnSync('tar', ['-xzf', archive, '-C', folder, 'package/bin/node'])
+    if (unpacked.status !== 0)
+      return `tar could not unpack ${release}: ${unpacked.error?.message ?? unpacked.stderr}`
+    rmSync(archive)
+    writeFileSync(stamp, '')
+  }
+  if (!existsSync(pinnedNode) || realpathSync(pinnedNode) !== realpathSync(binary)) {
+    rmSync(pinnedNode, { force: true })
+    symlinkSync(relative(dirname(pinnedNode), binary), pinnedNode)
+  }
+  return undefined
+}
+
+function runNpm(args, output = 'inherit') {
   return new Promise((resolve, reject) => {
     const npm = spawn('npm', args, {
       cwd: root,
       env: { ...process.env, PATH: pathWithoutOwnBinaries() },
-      stdio: ['ignore', 'inherit', 'pipe'],
+      stdio: ['ignore', output, 'pipe'],
     })
     let stderr = ''
     npm.stderr.setEncoding('utf8').on('data', (text) => {
@@ -205,27 +255,27 @@ function pathWithoutOwnBinaries() {
     .join(delimiter)
 }
 
-function explainNpm(ran) {
+function explainNpm(ran, command = 'npm ci') {
   process.stderr.write(ran.stderr)
   const outcome =
     ran.status === null ? `was ended by ${ran.signal}` : `failed with exit code ${ran.status}`
   const known = npmFailures.find((failure) => failure.pattern.test(ran.stderr))
   if (known === undefined) {
     return new SetupFailure(
-      `npm ci ${outcome}; its own message is above. Fix that and run the command again`,
+      `${command} ${outcome}; its own message is above. Fix that and run the command again`,
     )
   }
-  return new SetupFailure(`npm ci ${outcome}: ${known.why}. What to do: ${known.remedy}`)
+  return new SetupFailure(`${command} ${outcome}: ${known.why}. What to do: ${known.remedy}`)
 }
 
 /** Why the pinned Node cannot be used here; undefined if it can. */
 function pinnedNodeProblem() {
-  if (!hasPinnedNode) return `no Node is pinned for ${process.platform}-${process.arch}`
+  if (!isNodeLocked && nodePin === undefined) return `no Node is pinned for ${platform}`
   if (!existsSync(pinnedNode)) return 'npm ci left no node_modules/.bin/node'
   const ran = spawnSync(pinnedNode, ['--version'], { encoding: 'utf8' })
   if (ran.error !== undefined || ran.status !== 0) {
     const why = ran.error?.message ?? ran.stderr.trim()
-    return `node_modules/.bin/node does not run here (it needs glibc 2.28 or later): ${why}`
+    return `node_modules/.bin/node does not run here (it needs glibc 2.28 or macOS 13.5): ${why}`
   }
   const version = ran.stdout.trim()
   if (parseMajor(version) >= nodeMajorMin) return undefined

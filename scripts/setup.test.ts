@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import {
   copyFileSync,
   existsSync,
@@ -36,7 +37,7 @@ const lockText = (version: string): string =>
   JSON.stringify({ packages: { '': {}, 'node_modules/a': { version, integrity: version } } })
 
 /** A project of its own, with an `npm` in the PATH that counts its calls and then runs `script`. */
-function createProject(script: string): Project {
+function createProject(script: string, pins = {}): Project {
   projects += 1
   const root = join(folder, `p${projects}`)
   const binaries = join(root, 'path')
@@ -46,6 +47,7 @@ function createProject(script: string): Project {
   writeFileSync(join(root, 'proto', 'generate.ts'), '')
   copyFileSync(join(import.meta.dirname, 'setup.mjs'), join(root, 'scripts', 'setup.mjs'))
   writeFileSync(join(root, 'package-lock.json'), lockText('1'))
+  writeFileSync(join(root, 'scripts', 'node-pins.json'), JSON.stringify(pins))
   const log = join(root, 'installs')
   writeFileSync(join(binaries, 'npm'), `#!/bin/sh\necho "$@" >> ${log}\n${script}\n`, {
     mode: 0o755,
@@ -56,7 +58,7 @@ function createProject(script: string): Project {
     run: (environment = {}, ...args) => {
       const ran = spawnSync(process.execPath, [join(root, 'scripts', 'setup.mjs'), ...args], {
         encoding: 'utf8',
-        env: { PATH: `${binaries}:/usr/bin:/bin`, ...environment },
+        env: { PATH: `${binaries}:/usr/bin:/bin`, ...pretend({}), ...environment },
       })
       return { code: ran.status, said: ran.stderr + ran.stdout }
     },
@@ -67,11 +69,34 @@ function createProject(script: string): Project {
 const installWell = `mkdir -p node_modules/.bin node_modules/a
   ln -sf ${process.execPath} node_modules/.bin/node`
 
-/** A module that, loaded first, makes Node believe in another platform or version. */
-function pretend(property: 'platform' | 'version', value: string): Record<string, string> {
-  const text = `Object.defineProperty(process, '${property}', { value: '${value}' })`
+/** A module that, loaded first, makes Node believe in a platform (Linux x64) and a version. */
+function pretend(properties: Record<string, string>): Record<string, string> {
+  const text = Object.entries({ platform: 'linux', arch: 'x64', ...properties })
+    .map(([name, value]) => `Object.defineProperty(process, '${name}', { value: '${value}' })`)
+    .join(';')
   return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(text)}` }
 }
+
+/**
+ * Creates a project that pins a Node for macOS. That Node reports its use and then runs the real
+ * one. `onPack` is what `npm pack` does before it delivers the package.
+ */
+function createMacProject({ isGenuine = true, onPack = '' } = {}): Project {
+  const source = mkdtempSync(join(folder, 'node-'))
+  mkdirSync(join(source, 'package', 'bin'), { recursive: true })
+  const node = `#!/bin/sh\necho on the pinned Node >&2\nexec ${process.execPath} "$@"\n`
+  writeFileSync(join(source, 'package', 'bin', 'node'), node, { mode: 0o755 })
+  const archive = join(source, 'node.tgz')
+  assert.equal(spawnSync('tar', ['-czf', archive, '-C', source, 'package']).status, 0)
+  const hash = createHash('sha512').update(isGenuine ? readFileSync(archive) : 'another file')
+  const pin = { name: 'mac-node', version: '24.0.0', integrity: `sha512-${hash.digest('base64')}` }
+  const npm = `if [ "$1" != pack ]; then ${installWell}; exit; fi
+    ${onPack}
+    for last; do :; done; cp ${archive} "$last"`
+  return createProject(npm, { 'darwin-arm64': pin })
+}
+
+const oldNodeOnMac = pretend({ platform: 'darwin', arch: 'arm64', version: 'v20.1.0' })
 
 describe('setup', () => {
   test('installs once, and again only when the lock file changes', () => {
@@ -169,15 +194,41 @@ describe('setup', () => {
 
   test('uses the Node that runs it where none is pinned, and takes the foreign one away', () => {
     const project = createProject(installWell)
-    const result = project.run(pretend('platform', 'darwin'))
+    const result = project.run(pretend({ platform: 'freebsd' }))
     assert.equal(result.code, 0)
-    assert.match(result.said, /no Node is pinned for darwin-.*using yours, v/)
+    assert.match(result.said, /no Node is pinned for freebsd-.*using yours, v/)
     assert.equal(existsSync(join(project.root, 'node_modules', '.bin', 'node')), false)
+  })
+
+  test("downloads another platform's Node once, and uses it also after npm has relinked", () => {
+    const project = createMacProject()
+    const run = () => project.run(oldNodeOnMac, '--print', '6 * 7')
+    assert.match(run().said, /installing Node 24\.0\.0 for darwin-arm64.*on the pinned Node.*42/s)
+    assert.doesNotMatch(run().said, /installing/)
+    writeFileSync(join(project.root, 'package-lock.json'), lockText('2'))
+    assert.match(run().said, /on the pinned Node.*42/s)
+    const calls = readFileSync(join(project.root, 'installs'), 'utf8')
+    assert.match(calls, /^ci .*--force\npack mac-node@24\.0\.0 .*\nci .*\n$/)
+  })
+
+  test('never runs a downloaded Node that has another hash', () => {
+    const result = createMacProject({ isGenuine: false }).run(oldNodeOnMac)
+    assert.equal(result.code, 1)
+    assert.match(result.said, /mac-node@24\.0\.0 does not have the hash/)
+    assert.doesNotMatch(result.said, /on the pinned Node/)
+  })
+
+  test('uses a recent Node of the user if the pinned one cannot be downloaded', () => {
+    const project = createMacProject({ onPack: 'echo npm error code E404 >&2; exit 1' })
+    const recent = project.run(pretend({ platform: 'darwin', arch: 'arm64' }))
+    assert.equal(recent.code, 0)
+    assert.match(recent.said, /npm pack mac-node@24\.0\.0 failed.*using yours/)
+    assert.match(project.run(oldNodeOnMac).said, /lacks a package.*yours is v20\.1\.0/)
   })
 
   test('refuses an old Node where none is pinned', () => {
     const project = createProject('mkdir -p node_modules')
-    const result = project.run(pretend('version', 'v20.1.0'))
+    const result = project.run(pretend({ version: 'v20.1.0' }))
     assert.equal(result.code, 1)
     assert.match(
       result.said,
@@ -189,10 +240,10 @@ describe('setup', () => {
     const binary = (text: string): string =>
       `mkdir -p node_modules/.bin; printf '#!/bin/sh\\n${text}\\n' > node_modules/.bin/node
        chmod +x node_modules/.bin/node`
-    const old = createProject(binary('echo v22.0.0')).run(pretend('version', 'v20.1.0'))
+    const old = createProject(binary('echo v22.0.0')).run(pretend({ version: 'v20.1.0' }))
     assert.match(old.said, /is v22\.0\.0, not 24 or later/)
     const broken = createProject(binary('echo no glibc >&2; exit 1')).run(
-      pretend('version', 'v20.1.0'),
+      pretend({ version: 'v20.1.0' }),
     )
     assert.match(broken.said, /does not run here.*no glibc/)
   })

@@ -183,12 +183,13 @@ test('no answer leads anywhere else', async (t) => {
       response.writeHead(status, headers).end()
     })
   })
-  const { port } = await listen(t, receiver, { host: '127.0.0.2' })
-  const executor = testExecutor(t, { allowNetworks: ['127.0.0.2/32'] })
+  // The other server's address is allowed too, so the guard would not hide an answer that is obeyed.
+  const { port } = await listen(t, receiver)
+  const executor = testExecutor(t, { allowNetworks: ['127.0.0.1/32'] })
   for (; at < answers.length; at += 1) {
-    const got = await report(executor, buildAttempt(`http://127.0.0.2:${port}/`))
+    const got = await report(executor, buildAttempt(`http://127.0.0.1:${port}/`))
     assert.equal(got.status, answers[at]?.[0])
-    const next = await report(executor, buildAttempt(`http://127.0.0.2:${port}/`))
+    const next = await report(executor, buildAttempt(`http://127.0.0.1:${port}/`))
     assert.equal(next.status, answers[at]?.[0], 'nor does the request after it')
   }
   assert.equal(secret.accepted(), 0)

@@ -43,13 +43,14 @@ function connect(options: {
 // If this broke, a name that first has a good address and then a private one would be a way in
 // (EGRESS-1).
 test('each connection goes to a checked address of its own answer', async (t) => {
-  const server = await listen(t, createServer(), { host: '0.0.0.0' })
-  const guard = createAddressGuard(['127.0.0.2/32'])
-  const { resolve } = answers(['127.0.0.2'], ['127.0.0.1'], ['127.0.0.1', '127.0.0.2'])
+  const server = await listen(t, createServer(), { host: '127.0.0.1' })
+  // Only the allowed address has to exist, since macOS has no 127.0.0.2.
+  const guard = createAddressGuard(['127.0.0.1/32'])
+  const { resolve } = answers(['127.0.0.1'], ['127.0.0.2'], ['127.0.0.2', '127.0.0.1'])
   const target = { guard, resolve, hostname: 'rebinding.example', port: server.port }
-  assert.equal(await connect(target), 'connected to 127.0.0.2')
-  assert.match(await connect(target), /rebinding\.example is 127\.0\.0\.1: not a public address/)
-  assert.equal(await connect(target), 'connected to 127.0.0.2', 'the bad one of two is left out')
+  assert.equal(await connect(target), 'connected to 127.0.0.1')
+  assert.match(await connect(target), /rebinding\.example is 127\.0\.0\.2: not a public address/)
+  assert.equal(await connect(target), 'connected to 127.0.0.1', 'the bad one of two is left out')
   assert.equal(server.accepted(), 2)
 })
 
