@@ -72,6 +72,8 @@ export const rulesSince = {
   abandonedGroupsFail: 11,
   /** A full digest loses its jitter, and is not overtaken by the next one (COLLECT-3). */
   fullDigestsAreDue: 11,
+  /** The jitters of debounced edits do not add up beyond the maximum wait. */
+  debouncesJitterOnce: 11,
   /** A redriven run counts for its schedule's overlap policy (SCHEDULE-13). */
   redrivesTakeSlots: 11,
   /** A cancel or a delete finds an occurrence in its schedule's buffer (SCHEDULE-14). */

@@ -227,7 +227,7 @@ function resolveConflict(
       }
       if (!isEditable || (task.attemptCount > 0 && !createsTaskForLateEdit(reservation)))
         return refused
-      const definition = capDebounceDelay(command, task)
+      const definition = capDebounceDelay(state, command, task)
       redefine(state, task, { definition, hash, resetsRetries: task.attemptCount > 0 })
       rememberRequest(state, answered)
       // Renew with the holder's own window: a duplicate does not change the reservation's terms.
@@ -251,11 +251,17 @@ function createsTaskForLateEdit({ onConflict, maxWaitMs }: Reservation): boolean
  * The cap never shortens the backoff of a retry.
  */
 function capDebounceDelay(
+  state: State,
   { definition, reservation }: CreateTask,
   { createdAtMs, nextAttemptAtMs }: TaskRecord,
 ): TaskDefinition {
   const { maxWaitMs = 0 } = reservation ?? {}
-  const latestMs = Math.max(createdAtMs + maxWaitMs, nextAttemptAtMs)
+  // The task's current due time already includes a jitter. If the edit's jitter came on top of it,
+  // each edit would postpone the task further.
+  const jitterMs = isRuleActive(state, 'debouncesJitterOnce')
+    ? (definition.extra?.jitterMs ?? 0)
+    : 0
+  const latestMs = Math.max(createdAtMs + maxWaitMs, nextAttemptAtMs - jitterMs)
   if (maxWaitMs === 0 || definition.fireAtMs <= latestMs) return definition
   return { ...definition, fireAtMs: latestMs }
 }
