@@ -183,7 +183,7 @@ test('no answer leads anywhere else', async (t) => {
       response.writeHead(status, headers).end()
     })
   })
-  // The other server's address is allowed too, so the guard would not hide an answer that is obeyed.
+  // The other server's address is allowed too, so that only the executor can keep away from it.
   const { port } = await listen(t, receiver)
   const executor = testExecutor(t, { allowNetworks: ['127.0.0.1/32'] })
   for (; at < answers.length; at += 1) {
