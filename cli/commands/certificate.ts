@@ -6,6 +6,8 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 import { Output } from '../output/output.ts'
 
 const daysMax = 36_500
+/** Apple's systems refuse a server certificate that is valid for longer, whoever has signed it. */
+const browserDaysMax = 825
 const nodeIdMax = 8_191
 
 const clusterOption = { '--cluster <name>': required("cluster.name in the nodes' configuration") }
@@ -45,6 +47,9 @@ export const certificateCommands = [
       }
       const { makeNodeCertificate } = await import('#engine')
       issue(out, () => makeNodeCertificate(directory, subject))
+      if (subject.days > browserDaysMax) {
+        out.note(`macOS and iOS refuse a certificate of more than ${browserDaysMax} days`)
+      }
       if (hosts.length > 0) return
       out.note('without --host only other nodes accept it: clients verify the host name')
     },

@@ -15,7 +15,7 @@ import { parseConfig } from '#engine/kernel/config'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { type TlsMaterial, NodeCertificate, parseCertificateNode } from './node-certificate.ts'
 import { lifeMs, openIssuer, renewAfterMs } from './own-issuer.ts'
-import { newKey, toPem, signAuthority } from './x509.ts'
+import { dayMs, newKey, toPem, signAuthority } from './x509.ts'
 
 class HandClock extends FrozenClock {
   fire: () => void = () => {}
@@ -80,6 +80,14 @@ test('it is renewed after a third of its life, and the ports are told (TLS-3)', 
   assert.notDeepEqual(renewed.privateKey, issuer.first.privateKey)
   // A clock that is ahead must not make a certificate that the others take for not yet valid.
   assert.equal(parse(renewed).validFrom, parse(issuer.first).validFrom)
+})
+
+test('under an old CA, a certificate stays short enough for browsers', async (t) => {
+  const { issuer, clock } = await open(t)
+  clock.wall += 740 * dayMs
+  const { validFromDate: from, validToDate: to } = parse(await issuer.renewed(issuer.first))
+  assert.ok(to.getTime() - from.getTime() <= 398 * dayMs)
+  assert.ok(from.getTime() < clock.wall - 100 * dayMs, 'it allows for a clock that is ahead')
 })
 
 test('a new CA signs as soon as its key is there; a key of none is refused', async (t) => {

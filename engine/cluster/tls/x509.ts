@@ -5,6 +5,12 @@ import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypt
 import { isIP } from 'node:net'
 
 export const dayMs = 86_400_000
+/**
+ * How long before its end a node's certificate may begin. Apple's systems refuse a certificate that
+ * is valid for more than 825 days, even from a private CA. This also meets the 398 days that
+ * browsers allow public CAs.
+ */
+const validityMsMax = 397 * dayMs
 /** X.520's limit for a common name. Those of CAs and nodes are only labels, so they can be cut. */
 const subjectCharsMax = 64
 const curveNames: Readonly<Record<string, string>> = {
@@ -58,8 +64,8 @@ export async function signAuthority(
 }
 
 /**
- * Signs a node's certificate. It is valid from the same time as the CA, so other nodes accept it
- * even if the signer's clock is ahead.
+ * Signs a node's certificate. It begins as early as the CA and browsers allow, so that other nodes
+ * accept it even if the signer's clock is ahead.
  */
 export async function signNode(
   authority: Authority,
@@ -86,7 +92,7 @@ export async function signNode(
     subject: toDistinguishedName(`node ${node} of ${cluster}`),
     issuer: issuer.subjectName,
     publicKey: exportPublicKey(key),
-    notBefore: issuer.notBefore,
+    notBefore: new Date(Math.max(issuer.notBefore.getTime(), untilMs - validityMsMax)),
     notAfter: new Date(untilMs),
     extensions: [...extensions, ...identifiers, names],
   })
