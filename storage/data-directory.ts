@@ -12,6 +12,7 @@
 //   <dir>/state/       LevelDB with the state of all Raft groups
 //   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts)
 //   <dir>/history      counts of the last week, which may be lost (engine/shard/history/)
+//   <dir>/members      the nodes' client addresses, for schedctl (engine/node/member-file.ts)
 //   <dir>/state.*      quarantined and salvaged states (state-quarantine.ts)
 
 import * as fs from 'node:fs'
@@ -45,6 +46,8 @@ export interface DataDirectory extends DataIdentity {
   /** The backup copy of the node metadata. */
   readonly metadataCopyFile: string
   readonly createdMs: number
+  /** True if the directory was created with `awaitsCluster`. */
+  readonly awaitsCluster?: boolean
   /** True if this call created the directory. */
   readonly isNew: boolean
   /** Unlocks the directory. Call this after the log and the state are closed. */
@@ -92,6 +95,11 @@ export interface DataDirectoryRequest extends DataIdentity {
    * marker from an interrupted restore is emptied first.
    */
   readonly isForRestore?: boolean
+  /**
+   * True if a new directory must never found a cluster. This is stored in node.json, so that no
+   * crash can leave the directory without it.
+   */
+  readonly awaitsCluster?: boolean
 }
 
 /** Opens or creates the directory. Throws DataDirectoryError, or DiskFailure for a full disk. */
@@ -203,14 +211,16 @@ function discardRestore(path: string, { isForRestore }: DataDirectoryRequest): v
 
 interface StoredIdentity extends DataIdentity {
   readonly createdMs: number
+  readonly awaitsCluster?: boolean
 }
 
 function createNodeFile(path: string, request: DataDirectoryRequest): StoredIdentity {
-  const { clusterId, nodeId, nowMs } = request
-  const fields = { format: dataFormat, clusterId, nodeId, createdMs: nowMs }
+  const { clusterId, nodeId, nowMs, awaitsCluster } = request
+  const identity = { clusterId, nodeId, createdMs: nowMs, ...(awaitsCluster && { awaitsCluster }) }
+  const fields = { format: dataFormat, ...identity }
   const text = JSON.stringify({ ...fields, crc: crc32(JSON.stringify(fields)) })
   writeDurably(path, names.node, `${text}\n`)
-  return { clusterId, nodeId, createdMs: nowMs }
+  return identity
 }
 
 /** Reads node.json; undefined if the directory has none yet. */
@@ -219,7 +229,7 @@ export function readDataIdentity(path: string): StoredIdentity | undefined {
   const text = readIfPresent(file)
   if (text === undefined) return undefined
   const { crc, ...fields } = parseObject(text, file)
-  const { format, clusterId, nodeId, createdMs } = fields
+  const { format, clusterId, nodeId, createdMs, awaitsCluster } = fields
   // Check the format before the CRC, which a newer format may compute differently.
   if (typeof format === 'number' && format > dataFormat) {
     throw new DataDirectoryError(
@@ -231,7 +241,7 @@ export function readDataIdentity(path: string): StoredIdentity | undefined {
   if (crc !== crc32(JSON.stringify(fields))) throw damagedNodeFile(file)
   if (typeof clusterId !== 'string' || typeof nodeId !== 'number') throw damagedNodeFile(file)
   if (format !== dataFormat || typeof createdMs !== 'number') throw damagedNodeFile(file)
-  return { clusterId, nodeId, createdMs }
+  return { clusterId, nodeId, createdMs, ...(awaitsCluster === true && { awaitsCluster }) }
 }
 
 function parseObject(text: string, file: string): Record<string, unknown> {

@@ -20,6 +20,7 @@ import {
   type MessageKind,
   Output,
 } from '../output/output.ts'
+import { connectToAnyMember, learnMembers } from '../settings/known-members.ts'
 import { type Settings, resolveSettings, type Sourced } from '../settings/settings.ts'
 import { createStopListener } from '../process/stop-requests.ts'
 import { parseOptionalInteger, readFileBytes, withoutUndefined } from '../input/values.ts'
@@ -45,6 +46,7 @@ export class Session {
   readonly out: Output
   /** Aborted by Ctrl-C. */
   readonly signal: AbortSignal
+  private opening: Promise<SchedulerClient> | undefined
   private client: SchedulerClient | undefined
 
   constructor(parsed: Command, settings: Settings, signal: AbortSignal) {
@@ -58,7 +60,7 @@ export class Session {
 
   /** Returns the client. The SDK is loaded on first use. */
   readonly connect = async (): Promise<SchedulerClient> =>
-    (this.client ??= await openClient(this.settings))
+    (this.client = await (this.opening ??= openClient(this.settings)))
 
   /** Calls an API method within --timeout. */
   readonly call = async <M extends MethodName>(
@@ -140,6 +142,12 @@ export class Session {
   readonly interrupted = (afterMs: number): Promise<boolean> =>
     sleep(afterMs, false, { signal: this.signal }).catch(() => true)
 
+  /** Updates what the context remembers of its cluster, if the command has talked to one. */
+  async learnMembers(): Promise<void> {
+    if (this.client === undefined || this.signal.aborted) return
+    await learnMembers(this.settings, this.client)
+  }
+
   close(): void {
     this.client?.close()
   }
@@ -170,6 +178,7 @@ export async function runCommand(
   try {
     session = new Session(command, await resolveSettings(command), interrupt.signal)
     await action(session)
+    await session.learnMembers()
   } catch (error) {
     reportFailure(explainFailure(error, session?.settings.endpoints ?? []))
     const isVerbose = command.optsWithGlobals<{ verbose?: boolean }>().verbose === true
@@ -187,15 +196,10 @@ export function reportFailure({ what, why, remedy, exitCode }: Failure): void {
 
 export async function openClient(settings: Settings): Promise<SchedulerClient> {
   const { SchedulerClient: Client } = await import('#sdk')
-  const { endpoints, namespace, timeoutMs: deadlineMs } = settings
+  const { namespace, timeoutMs: deadlineMs } = settings
   const onWarning = createWarningPrinter()
-  return new Client({
-    endpoints,
-    namespace,
-    deadlineMs,
-    onWarning,
-    ...readClientSecurity(settings),
-  })
+  const options = { namespace, deadlineMs, onWarning, ...readClientSecurity(settings) }
+  return await connectToAnyMember(settings, (endpoints) => new Client({ endpoints, ...options }))
 }
 
 const warningsRememberedMax = 1_000

@@ -44,8 +44,9 @@ const node = z.strictObject({
     .default(true)
     .describe(
       'Whether this node may create a new cluster on its own. If false, a node with an empty ' +
-        'data directory starts only if `cluster.nodes` lists another node. `schedd init` sets ' +
-        'it to false, so that a node that loses its disk does not create a second cluster.',
+        'data directory and no other node in `cluster.nodes` waits until its cluster calls it. ' +
+        '`schedd init` sets it to false, so that a node that loses its disk does not create a ' +
+        'second cluster.',
     ),
 })
 

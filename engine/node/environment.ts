@@ -34,6 +34,7 @@ import {
   recordFile,
   type StateStore,
 } from '#storage'
+import { memberFilePath } from './member-file.ts'
 
 export interface NodeSecrets extends SecretSource {
   readonly reportTokens: ReportTokens
@@ -70,6 +71,8 @@ export interface NodeEnvironment {
    * only in memory.
    */
   historyFile?(directory: DataDirectory): RecordFile
+  /** Returns the path at which the members are listed for schedctl, if they are to be listed. */
+  memberFile?(directory: DataDirectory): string
   measure(directory: DataDirectory): Promise<DiskReport>
   connectPeers(options: PeerTransportOptions): PeerNetwork
   /** Reads a key or certificate file that the configuration names, such as secrets.keyFile. */
@@ -94,6 +97,7 @@ export const realEnvironment: NodeEnvironment = {
     openStateStore(state, { metadataCopyFile, node: nodeId }),
   openLog: (directory) => openWal({ directory: directory.wal }),
   historyFile: ({ path }) => recordFile(join(path, 'history')),
+  memberFile: ({ path }) => memberFilePath(path),
   measure: (directory) => measureDisk(directory.path),
   connectPeers: (options) => new PeerTransport(options),
   readKeyFile: (path) => readFileSync(path, 'utf8'),

@@ -46,6 +46,7 @@ import { ClockHealth } from './clock-health.ts'
 import type { NodeEnvironment } from './environment.ts'
 import { shutDownGracefully } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
+import { MemberFile } from './member-file.ts'
 import { createLeaderWork, type LeaderWork, startMetadataGroup } from './metadata-wiring.ts'
 import { addressesInUse, toPeerAddresses } from './node-addresses.ts'
 import { nodeCallHandlers } from './node-call-handlers.ts'
@@ -95,6 +96,9 @@ export class SchedNode implements NodeParts {
   private readonly recovered = new Map<RaftGroupId, RecoveredRaftGroup>()
   private readonly records: MemberRecords
   private readonly incarnations: PeerIncarnations
+  /** The members that have called this node without being known to it (NODE-9). */
+  private readonly callers = new Set<NodeId>()
+  private readonly memberFile: MemberFile
   readonly replicas: ReplicaManager
   private readonly checkIn: SendCheckIn
   startedMetadata: MetadataGroup | undefined
@@ -154,7 +158,9 @@ export class SchedNode implements NodeParts {
     this.executor = this.createExecutor(secrets)
     this.records = new MemberRecords(store)
     this.incarnations = new PeerIncarnations(store, onFatal)
-    const transport = connectPeers(this, incarnation, this.incarnations)
+    this.memberFile = new MemberFile(environment.memberFile?.(this.files))
+    const onCaller = (peer: NodeId): void => void this.callers.add(peer)
+    const transport = connectPeers(this, incarnation, this.incarnations, onCaller)
     this.transport = transport
     this.checkIn = createCheckInSender({
       transport,
@@ -319,7 +325,8 @@ export class SchedNode implements NodeParts {
     const unlisted = this.wasBootstrapped
       ? []
       : readUnlistedPeers(this.store).map(({ node }) => node)
-    return [...new Set([...this.nodeIds(), ...unlisted])].filter((id) => id !== this.self)
+    const all = new Set([...this.nodeIds(), ...unlisted, ...this.callers])
+    return [...all].filter((id) => id !== this.self)
   }
 
   async start(): Promise<void> {
@@ -337,11 +344,12 @@ export class SchedNode implements NodeParts {
         records: this.records,
         self: this.self,
         peers: this.peerIds(),
+        callers: () => this.callers,
         introduce: (peer) => introduceIfSameRestore(this, peer),
         readmit: this.isReplicated
           ? (replaces) => this.checkIn({ isNew: true, replaces, ...invited, lost: [] })
           : undefined,
-        joins: joinToken !== undefined,
+        joins: joinToken !== undefined || this.files.awaitsCluster === true,
         say: (message) => this.warn(message, { errors: this.peers.listFailureReasons() }),
       })
       const { voters, learners } = chooseMetadataMembers(this.config.cluster.nodes)
@@ -402,6 +410,8 @@ export class SchedNode implements NodeParts {
     if (state.clusterName === '') return
     this.wasBootstrapped = true
     this.transport.setPeers(addressesInUse(this.config.cluster, toPeerAddresses(state.nodes)))
+    this.callers.clear()
+    this.memberFile.save(state.nodes.map(({ client }) => client))
     await this.incarnations.adopt(state.admissions ?? [], this.self)
     const listed = toPeerAddresses(this.config.cluster.nodes)
     await rememberUnlistedPeers(this.store, { all: toPeerAddresses(state.nodes), listed })
@@ -453,6 +463,7 @@ export class SchedNode implements NodeParts {
     await this.transport.close()
     await this.log.close()
     await this.store.close()
+    await this.memberFile.close()
     this.files.release()
   }
 }

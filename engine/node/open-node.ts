@@ -5,9 +5,9 @@ import { assertRestored, getOrCreateIncarnation } from '#engine/cluster/membersh
 import { assertNotGone } from '#engine/cluster/membership/removal-tombstone'
 import { forceRecovery } from '#engine/cluster/recovery/force-recovery'
 import { readRecoveryOrder } from '#engine/cluster/recovery/recovery-order'
-import { ConfigError, type NodeConfig } from '#engine/kernel/config'
+import type { NodeConfig } from '#engine/kernel/config'
 import type { LogStore } from '#raft/host/ports'
-import { discardStaged, readDataIdentity, recoverInstalls, type StateStore } from '#storage'
+import { discardStaged, recoverInstalls, type StateStore } from '#storage'
 import { type NodeEnvironment, realEnvironment } from './environment.ts'
 import type { NodeEvent } from './node-events.ts'
 import { SchedNode } from './node.ts'
@@ -25,12 +25,14 @@ export interface NodeOptions {
  */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
   const { config, environment = realEnvironment } = options
-  assertMayStart(config)
   const directory = environment.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,
     nodeId: config.node.id,
     nowMs: environment.clock.wallMs(),
+    // The first node of `schedd init` lists no peer that could refuse its empty disk. `init` has
+    // created its directory, so if there is none, the data is lost and the cluster may still run.
+    awaitsCluster: !config.node.mayFoundCluster && config.cluster.nodes.length === 1,
   })
   let store: StateStore | undefined
   let log: LogStore | undefined
@@ -60,18 +62,4 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
     directory.release()
     throw error
   }
-}
-
-/**
- * Refuses to start a node that has no data and no configured peers, unless it may create a cluster.
- * It could not learn that its cluster already exists, and would create a second one.
- */
-function assertMayStart({ node, cluster }: NodeConfig): void {
-  if (node.mayFoundCluster || cluster.nodes.length > 1) return
-  if (readDataIdentity(node.dataDirectory) !== undefined) return
-  throw new ConfigError('node.dataDirectory', [
-    `${node.dataDirectory} is empty, and this node would found a second cluster. ` +
-      'Mount its disk, or restore a backup. If the data is lost and the cluster runs on, add two ' +
-      'of its other nodes to cluster.nodes: this one is then rebuilt from them',
-  ])
 }

@@ -1,5 +1,6 @@
 // Connects the peer transport to the node's parts.
 
+import type { NodeId } from '#base/brand'
 import type { PeerIncarnations } from '#engine/cluster/membership/admission'
 import { acceptTombstone, findTombstone } from '#engine/cluster/membership/removal-tombstone'
 import { readUnlistedPeers } from '#engine/cluster/membership/unlisted-peers'
@@ -16,6 +17,7 @@ export function connectPeers(
   node: NodeParts,
   incarnation: number,
   incarnations: PeerIncarnations,
+  onCaller: (peer: NodeId) => void,
 ): PeerNetwork {
   const { self, config, clock, sessionId, store, warn, onFatal } = node
   const stored = readStoredTopology(store)
@@ -41,6 +43,8 @@ export function connectPeers(
       ...toPeerAddresses(listed.filter(({ id }) => id !== self)),
       ...readUnlistedPeers(store).filter((peer) => !listed.some(({ id }) => id === peer.node)),
     ],
+    isMember: () => node.startedMetadata?.state.nodes.some(({ id }) => id === self) === true,
+    onCaller,
     isDraining: () => node.stopping || node.leaderships.isGivingWay,
     admit: async (peer, theirs) => {
       if (!incarnations.knows(peer)) await assertSameRestore(node, peer)

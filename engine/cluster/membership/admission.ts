@@ -81,13 +81,15 @@ export interface AdmissionOptions {
   readonly records: MemberRecords
   readonly self: NodeId
   readonly peers: readonly NodeId[]
+  /** Returns the members that have called this node although `peers` lacks them (NODE-9). */
+  readonly callers?: () => Iterable<NodeId>
   readonly introduce: (peer: NodeId) => Promise<Introduction>
   /**
    * Requests readmission in place of the incarnation `replaces`, and resolves to undefined if no
    * peer answers. The option is undefined if no other node has a copy of this node's data.
    */
   readonly readmit: ((replaces: number) => Promise<AdmissionOutcome | undefined>) | undefined
-  /** True if the node was added to an existing cluster, so it is not a founding member. */
+  /** True if the cluster existed before this data directory, which must not found another one. */
   readonly joins?: boolean
   readonly say: (message: string) => void
 }
@@ -115,10 +117,13 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
   for (let asked = 0; ; asked += 1) {
     const logsNow = asked % (logEveryMs / askEveryMs) === 8
     if (refusal === undefined) {
-      const answers = await Promise.all(missing.map(introduce))
+      // Ask the callers too. If all configured peers have been replaced, only a caller can tell
+      // this node that it has lost its data.
+      const askedPeers = [...missing, ...(options.callers?.() ?? [])]
+      const answers = await Promise.all(askedPeers.map(introduce))
       const tombstone = answers.map(tombstoneIn).find((each) => each !== undefined)
       if (tombstone !== undefined) throw await acceptTombstone(store, self, tombstone)
-      refusal = findRefusal(answers, { asked: missing, self })
+      refusal = findRefusal(answers, { asked: askedPeers, self })
       missing = missing.filter((_, i) => answers[i] === undefined)
       // Store the refusal before requesting readmission. The peers accept this disk afterwards, so
       // a node that crashed in between would otherwise start under its old member ids.
@@ -133,9 +138,7 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
       if (logsNow && outcome !== undefined) say(describeAdmission(self, outcome.admission))
       if (await handleReadmission(options, outcome)) return
       replaces = outcome?.current ?? replaces
-      if (logsNow && outcome === undefined) {
-        say('waiting for a majority of the metadata group to readmit this node')
-      }
+      if (logsNow && outcome === undefined) say(describeSilence(options))
     } else if (missing.length === 0) break
     await pause(clock, askEveryMs)
   }
@@ -164,6 +167,17 @@ function describeAdmission(self: NodeId, admission: AdmissionOutcome['admission'
     )
   }
   return `the metadata group is admitting node ${self} (${admission})`
+}
+
+function describeSilence({ peers, callers }: AdmissionOptions): string {
+  if ([...peers, ...(callers?.() ?? [])].length > 0) {
+    return 'waiting for a majority of the metadata group to readmit this node'
+  }
+  return (
+    'the data directory was empty, and this node waits for a call from its cluster instead of ' +
+    'founding a second one. If it was the only node, stop it, and mount its disk or restore a ' +
+    'backup (docs/operate/recovery.md, "A node that lost its data")'
+  )
 }
 
 function describeMissingPeers(missing: readonly NodeId[]): string {

@@ -5,6 +5,9 @@
 // A peer is identified by its node id and its "incarnation", the random id of its data directory. A
 // "tombstone" records that a node was removed or its directory replaced, and such a peer is refused
 // for ever.
+//   NODE-9. A node finds its cluster even if it knows none of the current members. Members ping
+//       every node of the topology and name their own address, and the receiver links to a caller
+//       that it does not know. The topology replaces such links as soon as the node has learned it.
 
 import type { Server as SocketServer, Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
@@ -20,7 +23,7 @@ import {
 } from '@grpc/grpc-js'
 import { type RaftGroupId, memberId, type NodeId, nodeOf, type Term } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { hostAndPort } from '#engine/kernel/addresses'
+import { hostAndPort, isAddress } from '#engine/kernel/addresses'
 import type { PeerMessage } from '#raft/core'
 import type {
   NodeBeat,
@@ -61,6 +64,10 @@ export const pingIntervalMs = 500
 const pingTimeoutMs = 2_000
 /** How long running calls from peers may take to finish when the node stops. */
 const shutdownGraceMs = 500
+/** Callers get a link only while there are fewer links than this. A cluster has at most 101 nodes. */
+const linksMax = 256
+/** A peer whose frames are refused reconnects many times a second, so it is logged only this often. */
+const logRefusalEveryMs = 60_000
 
 export type RemovalTombstone = 'removed' | 'replaced'
 
@@ -108,6 +115,10 @@ export interface PeerTransportOptions {
   readonly onTombstone: (tombstone: RemovalTombstone) => void
   /** Returns the reason if a peer of this version must not take part. */
   readonly versionRefusal?: (peer: NodeId, version: string) => string | undefined
+  /** Returns whether this node is a member of a running cluster, and so invites calls (NODE-9). */
+  readonly isMember?: () => boolean
+  /** Called when a member that this node did not know has called it and got a link (NODE-9). */
+  readonly onCaller?: (peer: NodeId) => void
   readonly onPingFailed?: (peer: NodeId, failure: PeerFailure) => void
   readonly onPong: (
     peer: NodeId,
@@ -150,6 +161,8 @@ export class PeerTransport implements PeerNetwork {
   private readonly streams = new Set<Socket>()
   /** The peers whose version is too old, with the reason. Only pings are exchanged with them. */
   private readonly outdated = new Map<number, string>()
+  /** When a refused frame of each sender was last logged, by the monotonic clock. */
+  private readonly refusalLoggedMs = new Map<number, number>()
   private handler: TransportHandler | undefined
   private pingTimer: NodeJS.Timeout | undefined
   private closed = false
@@ -185,13 +198,27 @@ export class PeerTransport implements PeerNetwork {
       this.links.delete(node)
       link.close()
     }
-    for (const { node, address } of peers) {
-      if (node === this.options.self || this.links.has(node)) continue
-      const onLost = (isRefused: boolean): void => this.handler?.onUnreachable(node, isRefused)
-      const link = new PeerLink({ ...this.options, security: this.security, node, address, onLost })
-      this.links.set(node, link)
-      if (this.handler !== undefined) link.open()
-    }
+    for (const peer of peers) this.addLink(peer)
+  }
+
+  private addLink({ node, address }: PeerAddress): void {
+    if (node === this.options.self || this.links.has(node)) return
+    const onLost = (isRefused: boolean): void => this.handler?.onUnreachable(node, isRefused)
+    const link = new PeerLink({ ...this.options, security: this.security, node, address, onLost })
+    this.links.set(node, link)
+    if (this.handler !== undefined) link.open()
+  }
+
+  /**
+   * Links to a member that has joined since this node's list of peers was made (NODE-9). Without
+   * the link, this node would refuse the very frames that bring its topology up to date.
+   */
+  private linkToCaller({ from, address }: WirePing): void {
+    const node = from as NodeId
+    if (this.closed || node === this.options.self || this.links.has(node)) return
+    if (!isAddress(address) || this.links.size >= linksMax) return
+    this.addLink({ node, address })
+    this.options.onCaller?.(node)
   }
 
   listen(): Promise<void> {
@@ -318,7 +345,7 @@ export class PeerTransport implements PeerNetwork {
   }
 
   private pingRequest(): WirePing {
-    const { clock, self, clusterId, version, sessionId, incarnation } = this.options
+    const { clock, self, clusterId, version, sessionId, incarnation, listen } = this.options
     return {
       from: self,
       wallMs: clock.wallMs(),
@@ -326,6 +353,7 @@ export class PeerTransport implements PeerNetwork {
       version,
       sessionId,
       incarnation,
+      address: this.options.isMember?.() === true ? listen : '',
       monotonicUs: 0,
       clockErrorMs: 0,
     }
@@ -355,7 +383,7 @@ export class PeerTransport implements PeerNetwork {
   private handleFrame(frame: WireFrame, sender: number, refuse: () => void): void {
     const from = frame.from as NodeId
     if (frame.to !== this.options.self || from !== sender || !this.links.has(from)) {
-      this.options.warn('a Raft frame for someone else was refused', { from, to: frame.to })
+      this.logRefusedFrame(frame, sender)
       refuse()
       return
     }
@@ -367,6 +395,16 @@ export class PeerTransport implements PeerNetwork {
     } catch (error) {
       this.options.warn('a Raft frame was dropped', { from, error: String(error) })
     }
+  }
+
+  private logRefusedFrame({ from, to }: WireFrame, sender: number): void {
+    const { clock, self, warn } = this.options
+    const nowMs = clock.monotonicMs()
+    if (nowMs - (this.refusalLoggedMs.get(sender) ?? -Infinity) < logRefusalEveryMs) return
+    if (this.refusalLoggedMs.size >= linksMax) this.refusalLoggedMs.clear()
+    this.refusalLoggedMs.set(sender, nowMs)
+    const whose = to === self && from === sender ? 'from an unknown node' : 'for someone else'
+    warn(`a Raft frame ${whose} was refused`, { from, to })
   }
 
   /**
@@ -453,6 +491,7 @@ export class PeerTransport implements PeerNetwork {
     this.checkNotGone(ping.from, ping.incarnation)
     refuseIf(this.noteVersion(ping.from as NodeId, ping.version))
     refuseIf(await this.options.admit(ping.from as NodeId, ping.incarnation))
+    this.linkToCaller(ping)
     return {
       node: this.options.self,
       wallMs: this.options.clock.wallMs(),

@@ -76,6 +76,7 @@ export interface WirePing {
   clockErrorMs: number
   sessionId: number
   incarnation: number
+  address: string
 }
 
 export interface WirePong {
