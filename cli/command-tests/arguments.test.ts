@@ -17,7 +17,7 @@ const local: ReadonlySet<string> = new Set([
   ...['context use', 'context set', 'context delete', 'backup verify', 'backup restore'],
   ...['import crontab', 'import kubernetes', 'import eventbridge', 'import cloud-scheduler'],
   ...['import bullmq', 'import quartz', 'import celery', 'import vercel', 'import github-actions'],
-  'join',
+  ...['join', 'restore', 'recovery-file'],
 ])
 
 /** The options that a command needs before it sends a request. */

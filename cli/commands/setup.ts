@@ -1,8 +1,16 @@
-// Declares `schedd init`, `schedd join` and `schedd join-token`, which set up a cluster with one
-// command on each machine. They are implemented in cli/setup/.
+// Declares `schedd init`, `join`, `restore` and their helpers, which set up or bring back a cluster
+// with one command on each machine. They are implemented in cli/setup/.
 
+import { tmpdir } from 'node:os'
+import { exitOnInterrupt } from '../process/stop-requests.ts'
 import { command } from '../session/command.ts'
-import { directoryOption, initOptions, machineOptions } from '../setup/options.ts'
+import {
+  clusterRestoreOptions,
+  directoryOption,
+  initOptions,
+  machineOptions,
+} from '../setup/options.ts'
+import { withScratch } from './backup-offline.ts'
 
 const rerunNote =
   'It can be run again at any time: it finishes what is missing and replaces nothing.'
@@ -12,7 +20,7 @@ export const setupCommands = [
     usage: 'init',
     summary: 'create a cluster on this machine, with TLS, access control and a secrets key',
     options: initOptions,
-    examples: ['init --zone a --address 10.0.0.1'],
+    examples: ['init --zone a --address 10.0.0.1 --backup /mnt/backups/schedd'],
     notes: rerunNote,
     async run({ out }, options) {
       const { init } = await import('../setup/init.ts')
@@ -40,6 +48,40 @@ export const setupCommands = [
     async run({ out }, options) {
       const { printToken } = await import('../setup/tokens.ts')
       printToken(out, options)
+    },
+  }),
+  command({
+    usage: 'recovery-file [file]',
+    summary: 'on a machine of the cluster: write the file with all that a restore needs',
+    options: {
+      '-i, --identity <file>': 'age key or earlier recovery file that opens the encrypted backups',
+      '--without-identity': 'write the file even if it cannot open the encrypted backups',
+      ...directoryOption,
+    },
+    notes:
+      'Run it after each change of settings or keys. The default file is\n' +
+      'recovery.yaml in --directory.',
+    async run({ out }, options, file) {
+      const { rewriteRecoveryFile } = await import('../setup/recovery-file.ts')
+      await rewriteRecoveryFile(out, options, file)
+    },
+  }),
+  command({
+    usage: 'restore <recovery-file>',
+    summary: 'create a paused cluster on this machine from the backups of a lost one',
+    options: clusterRestoreOptions,
+    examples: ['restore recovery.yaml --zone a --stopped-at 2026-11-27T13:26:30Z'],
+    notes: 'Stop the old cluster first. Afterwards, run "schedd join" on the other machines.',
+    async run({ out, signal }, options, file) {
+      const { rehearseRestore, restoreCluster } = await import('../setup/restore.ts')
+      if (options.dryRun === true) {
+        const parent = options.scratch ?? tmpdir()
+        return await withScratch(parent, (scratch) =>
+          rehearseRestore(out, options, { file, scratch }),
+        )
+      }
+      exitOnInterrupt(signal)
+      await restoreCluster(out, options, file)
     },
   }),
 ]

@@ -1,6 +1,8 @@
 // Distinguishes a user's second Ctrl-C, which asks for an immediate exit, from a single Ctrl-C that
 // is delivered twice.
 
+import { exitCodes } from './exit-codes.ts'
+
 /**
  * Signals within this time of the first are duplicates. A terminal signals the whole process group,
  * and a wrapper such as `npm run` forwards the signal as well.
@@ -21,4 +23,9 @@ export function createStopListener(
       on.later()
     }
   }
+}
+
+/** Ends the process at the first Ctrl-C. Use it for long work that is safe to stop at any point. */
+export function exitOnInterrupt(signal: AbortSignal): void {
+  signal.addEventListener('abort', () => process.exit(exitCodes.interrupted))
 }

@@ -65,7 +65,8 @@ const usesContext = ({ origins, contextName }: Settings): boolean =>
 
 function findKnownMembers(settings: Settings): KnownMembers | undefined {
   const known = usesContext(settings) ? readCache()[settings.contextName] : undefined
-  const isValid = Array.isArray(known?.members) && String(known.endpoints) === String(settings.endpoints)
+  const isValid =
+    Array.isArray(known?.members) && String(known.endpoints) === String(settings.endpoints)
   return isValid ? known : undefined
 }
 

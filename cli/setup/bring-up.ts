@@ -1,6 +1,6 @@
-// The steps that `schedd init` and `schedd join` share once the machine's first node is configured:
-// adding further nodes, starting their services, and saving a context for schedctl. Each step
-// checks what already exists, so the commands can be run again.
+// The steps that `schedd init`, `join` and `restore` share once the machine's first node is
+// configured: adding further nodes, starting their services, and saving a context for schedctl.
+// Each step checks what already exists, so the commands can be run again.
 //
 // A node is "invited" if the cluster has registered it but it has not joined yet. Its "ordinal" is
 // its number on this machine, counted from 1.
@@ -11,6 +11,7 @@ import { parseDocument } from 'yaml'
 import { type NodeConfig, setupTools } from '#engine'
 import type { MachineOptions } from './options.ts'
 import { readConfiguration, writeConfiguration } from '../settings/config-file.ts'
+import { rememberMembers } from '../settings/known-members.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { assertNoData, type MachineFiles, suffixOf } from './machine-files.ts'
@@ -43,9 +44,9 @@ export async function bringUp(
 ): Promise<number> {
   const first = files.firstConfig()
   const starts = options.start !== false && hasServices(files)
-  const start = (ordinal: number, { node }: NodeConfig, hasChanged: boolean): void => {
-    if (starts) startService(ordinal, { dataDirectory: node.dataDirectory, hasChanged })
-    else out.line(`Start node ${node.id} with: schedd --config ${files.configFile(ordinal)}`)
+  const start = (ordinal: number, config: NodeConfig, hasChanged: boolean): void => {
+    if (starts) startService(ordinal, config, hasChanged)
+    else out.line(`Start node ${config.node.id} with: schedd --config ${files.configFile(ordinal)}`)
   }
   await storeContext(out, first, first.cluster.nodes)
   using registry = new Registry(
@@ -147,23 +148,29 @@ async function waitForNodes(registry: Registry, ids: readonly number[]): Promise
 
 /**
  * Saves a schedctl context that is named after the cluster. It does not overwrite a context of that
- * name for another cluster, and makes it the current one only if there is none yet.
+ * name for another cluster, and makes it the current one only if there is none yet, or if the
+ * current one is of this machine's earlier cluster, which a restore has replaced.
  */
 export async function storeContext(
   out: Output,
-  { cluster: { name }, tls, access }: NodeConfig,
+  { node, cluster: { name }, tls, access }: NodeConfig,
   nodes: readonly Member[],
   { isQuiet = false } = {},
 ): Promise<void> {
-  const { contexts, currentContext = name } = await readConfiguration()
+  const { contexts, currentContext: earlier = name } = await readConfiguration()
   const own = { authority: tls?.authorityFile ?? '', apiKeyFile: access?.rootKeyFile ?? '' }
   const note = (text: string): void => void (isQuiet || out.note(text))
   const before = contexts[name]
   if (before !== undefined && before.authority !== own.authority) {
     return note(`schedctl has another context named ${name} already, which was left as it is`)
   }
-  const context = { ...own, ...before, endpoints: nodes.map(({ client }) => client) }
+  const isReplaced = before === undefined && contexts[earlier]?.authority === own.authority
+  const currentContext = isReplaced ? name : earlier
+  const endpoints = nodes.map(({ client }) => client)
+  const context = { ...own, ...before, endpoints }
   await writeConfiguration({ currentContext, contexts: { ...contexts, [name]: context } })
+  const nodeFile = setupTools.memberFilePath(node.dataDirectory)
+  rememberMembers(name, { endpoints, cluster: name, members: endpoints, nodeFile })
   if (currentContext !== name)
     note(`"schedctl context use ${name}" makes schedctl use this cluster`)
 }

@@ -1,14 +1,16 @@
-// `schedd init` creates a new cluster's keys and the files of its first node. The configuration is
-// written last. Its presence thus proves that the other files are complete, and an interrupted run
-// can be repeated (SETUP-1).
+// `schedd init` creates a new cluster's keys, its recovery file and the files of its first node.
+// The configuration is written last. Its presence thus proves that the other files are complete,
+// and an interrupted run can be repeated (SETUP-1).
 
 import { createPrivateKey, randomBytes } from 'node:crypto'
-import { parseConfig, setupTools } from '#engine'
+import { backupTools, type NodeConfig, parseConfig, setupTools } from '#engine'
 import type { InitOptions } from './options.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
+import { findBackups, planBackups, prepareBackupDirectory } from './backup-location.ts'
 import { bringUp, storeContext } from './bring-up.ts'
 import { assertNoData, runWithUsageErrors, claimName, MachineFiles } from './machine-files.ts'
+import { attachFiles, storeFiles } from './named-files.ts'
 import {
   assertOptionsMatchConfig,
   assertCanListen,
@@ -17,18 +19,18 @@ import {
   parsePositiveInteger,
   findOnlyAddress,
 } from './own-node.ts'
-import { newToken } from './tokens.ts'
+import { buildRecovery, recoveryFileName, writeRecoveryFile } from './recovery-file.ts'
+import { printJoinCommands } from './tokens.ts'
 
 const { keyFileNames, newKey, openDataDirectory, toPem, readAuthority, signAuthority } = setupTools
 
 const authorityDays = 3_650
-const tokenMs = 3_600_000
 
 export async function init(out: Output, options: InitOptions): Promise<void> {
   const files = new MachineFiles(options.directory)
   files.prepare()
   const isNew = files.config(1) === undefined
-  if (isNew) await createCluster(files, options)
+  if (isNew) await createCluster(out, files, options)
   const config = files.firstConfig()
   assertOptionsMatchConfig(config, options, files.configFile(1))
   const { name } = config.cluster
@@ -38,18 +40,28 @@ export async function init(out: Output, options: InitOptions): Promise<void> {
     return
   }
   out.line(`This machine ${isNew ? 'has founded' : 'is already in'} the cluster ${name}.`)
+  prepareBackupDirectory(out, files, config.backup)
   const machines = await bringUp(out, files, options)
-  const keys = Object.values(keyFileNames).join(', ')
-  out.line(`\nKeep a copy of ${keys} from ${files.directory}\nelsewhere: a restore needs them.`)
-  if (machines >= setupTools.safeMachinesMin) return
-  out.line('\nWithin an hour, run one of these on each further machine, with its --zone:')
-  for (let count = machines; count < setupTools.safeMachinesMin; count += 1) {
-    out.line(`  schedd join ${newToken(config, tokenMs)}`)
-  }
-  out.line('"schedd join-token" makes more tokens.')
+  out.line(`\n${describeBackups(config, files)}`)
+  const copy = `${files.pathOf(recoveryFileName)} to a safe place: a restore needs it.`
+  out.line(isNew ? `Copy ${copy}` : `Run "schedd recovery-file", and copy ${copy}`)
+  printJoinCommands(out, config, machines)
 }
 
-async function createCluster(files: MachineFiles, options: InitOptions): Promise<void> {
+function describeBackups({ backup: { location, every } }: NodeConfig, files: MachineFiles): string {
+  if (every !== undefined) return `The cluster backs up to ${location} every ${every}.`
+  return (
+    'Warning: the cluster has no backups, so its tasks are lost if its machines are.\n' +
+    `Add a "backup" section to ${files.configFile(1)} on every machine\n` +
+    '(docs/operate/backup.md), and then run "schedd recovery-file".'
+  )
+}
+
+async function createCluster(
+  out: Output,
+  files: MachineFiles,
+  options: InitOptions,
+): Promise<void> {
   const { name = 'prod', shards = '16', allowNetwork: allowNetworks = [], forRestore } = options
   // An interrupted `schedd join` has left another cluster's keys here. If we reused its CA and root
   // key, the two clusters would accept each other's nodes.
@@ -62,7 +74,10 @@ async function createCluster(files: MachineFiles, options: InitOptions): Promise
   }
   const place = buildFirstLocation(options, options.address ?? findOnlyAddress())
   const dataDirectory = resolveDataDirectory(options)
-  const settings = () => ({
+  const plan = planBackups(options, process.env)
+  const backupKey = options.encryptBackups === true ? await makeBackupKey() : undefined
+  const backup = plan && { ...plan.backup, ...(backupKey && { encryptTo: [backupKey.recipient] }) }
+  const ownSettings = () => ({
     node: { id: 1, dataDirectory, mayFoundCluster: false },
     cluster: {
       name,
@@ -73,8 +88,12 @@ async function createCluster(files: MachineFiles, options: InitOptions): Promise
     },
     ...files.keySettings(options.tlsName),
     webhook: { allowNetworks },
+    ...(backup && { backup }),
   })
-  runWithUsageErrors(() => parseConfig(settings(), 'the options'))
+  // The settings name only the key files that exist, so they are built again once all do.
+  const settings = () => attachFiles(files, ownSettings(), plan?.files ?? {})
+  const parseSettings = () => runWithUsageErrors(() => parseConfig(settings(), 'the options'))
+  const planned = parseSettings()
   await assertCanListen(place)
   const missing = Object.values(keyFileNames).filter((file) => !files.has(file))
   if (forRestore === true && missing.length > 0) {
@@ -84,13 +103,43 @@ async function createCluster(files: MachineFiles, options: InitOptions): Promise
   // New keys could not decrypt existing data. If all keys are present, any data is from an earlier
   // run of this command and may stay.
   if (forRestore === true || missing.length > 0) assertNoData(dataDirectory)
+  if (plan !== undefined) {
+    storeFiles(files, plan.files)
+    await assertNewAtLocation(planned)
+  }
   await makeKeys(files, name)
   if (forRestore !== true) {
     const identity = { path: dataDirectory, clusterId: name, nodeId: 1, nowMs: Date.now() }
     runWithUsageErrors(() => openDataDirectory(identity)).release()
   }
   files.makeDataDirectory(dataDirectory)
-  files.writeConfig(1, settings())
+  const node = { written: settings(), config: parseSettings() }
+  const recovery = buildRecovery(files, node, backupKey ? [backupKey.identity] : [])
+  writeRecoveryFile(out, files.pathOf(recoveryFileName), recovery)
+  files.writeConfig(1, node.written)
+}
+
+/** Makes the key pair for encrypted backups. Only the recovery file holds its private half. */
+async function makeBackupKey(): Promise<Readonly<Record<'identity' | 'recipient', string>>> {
+  const { generateX25519Identity, identityToRecipient } = await import('age-encryption')
+  const identity = await generateX25519Identity()
+  return { identity, recipient: await identityToRecipient(identity) }
+}
+
+/**
+ * Refuses a location that cannot be read, or that has backups under this cluster's name. The new,
+ * empty cluster would write newer ones, and a restore would then choose those.
+ */
+async function assertNewAtLocation({ node, cluster, backup }: NodeConfig): Promise<void> {
+  const found = await findBackups(backup)
+  // Existing data is from an earlier run of this command, and the backups may be its own.
+  if (backupTools.holdsData(node.dataDirectory)) return
+  if (!found.some(({ clusterName }) => clusterName === cluster.name)) return
+  throw new UsageError(
+    `${backup.location} has backups of a cluster named ${cluster.name}`,
+    'those of a new cluster with that name would hide them',
+    'bring that cluster back with "schedd restore", or give another --name or --backup',
+  )
 }
 
 async function makeKeys(files: MachineFiles, cluster: string): Promise<void> {

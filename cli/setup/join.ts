@@ -9,18 +9,20 @@ import { setupTools } from '#engine'
 import type { MachineOptions } from './options.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
+import { isBucket, prepareBackupDirectory } from './backup-location.ts'
 import { bringUp } from './bring-up.ts'
 import { assertNoData, claimName, MachineFiles } from './machine-files.ts'
+import { attachFiles, storeFiles } from './named-files.ts'
 import {
   assertOptionsMatchConfig,
   assertCanListen,
   resolveDataDirectory,
   buildFirstLocation,
 } from './own-node.ts'
-import { findPinnedNode, findPinnedCertificate } from './redeem.ts'
+import { findPinnedNode, findPinnedCertificate, isOfOtherCluster } from './redeem.ts'
 import { Registry } from './registry.ts'
 
-const { decodeJoinToken, keyFileNames, oldSecretsKeyForm } = setupTools
+const { decodeJoinToken, keyFileNames } = setupTools
 
 export async function join(out: Output, options: MachineOptions, given: string): Promise<void> {
   const text = (given === '-' ? await readAll(process.stdin) : given).trim()
@@ -41,10 +43,12 @@ export async function join(out: Output, options: MachineOptions, given: string):
     )
   }
   if (isNew) await joinCluster(out, files, options, { ...token, text })
+  else await assertSameCluster(files, token)
   rmSync(files.pathOf(claimName), { force: true })
   const config = files.firstConfig()
   assertOptionsMatchConfig(config, options, files.configFile(1))
   out.line(`This machine is ${isNew ? 'now' : 'already'} in the cluster ${config.cluster.name}.`)
+  prepareBackupDirectory(out, files, config.backup)
   await bringUp(out, files, options, isNew ? [config.node.id] : [])
 }
 
@@ -61,34 +65,42 @@ async function joinCluster(
   await assertCanListen(place)
   const claim = files.writeIfMissing(claimName, randomBytes(32).toString('hex'))
   const bundle = await node.redeem(token.text, claim)
-  storeKeys(files, bundle)
+  storeFiles(files, bundle.files)
   const keys = files.keySettings(options.tlsName)
   using registry = new Registry(keys, bundle.endpoints)
   if (options.host === undefined) await registry.assertUniqueHost(place)
   const { id, joinToken, nodes } = await registry.invite(place)
   files.makeDataDirectory(dataDirectory)
-  files.writeConfig(1, {
+  const { backup } = bundle
+  const written = {
     node: { id, dataDirectory, joinToken },
     cluster: { ...bundle.cluster, nodes },
     ...keys,
     ...bundle.settings,
-  })
-  if (bundle.notCopied.length === 0) return
-  const settings = bundle.notCopied.join(', ')
+    ...(backup && { backup }),
+  }
+  const config = files.writeConfig(1, attachFiles(files, written, bundle.files))
+  const { location = '', s3 } = config.backup
+  if (isBucket(location) && (s3.endpoint === undefined || s3.accessKeyId === undefined)) {
+    out.note(`backups need the AWS_* variables of ${token.address}: set them here, and restart`)
+  }
+  const notCopied = bundle.notCopied.filter((path) => !(backup && path.startsWith('backup.')))
+  if (notCopied.length === 0) return
+  const settings = notCopied.join(', ')
   const where = `the file of each node in ${files.directory}`
   out.note(`${token.address} also sets ${settings}: add them to ${where}, and restart`)
 }
 
-function storeKeys(files: MachineFiles, bundle: setupTools.JoinBundle): void {
-  const known: readonly string[] = Object.values(keyFileNames)
-  for (const [name, text] of Object.entries(bundle.files)) {
-    if (!known.includes(name) && !oldSecretsKeyForm.test(name)) continue
-    if (files.writeIfMissing(name, text).trim() === text.trim()) continue
-    const why = "it differs from the cluster's, and a key is never replaced"
-    throw new UsageError(
-      `${files.pathOf(name)} is in the way`,
-      why,
-      'move it away and run this again',
-    )
-  }
+/**
+ * Refuses a token for a cluster that was restored from this machine's. Both have the same CA, and
+ * going on would start the old node, which would deliver the same tasks as the new cluster.
+ */
+async function assertSameCluster(files: MachineFiles, token: setupTools.JoinToken): Promise<void> {
+  const { name } = files.firstConfig().cluster
+  if (!(await isOfOtherCluster(token, name))) return
+  throw new UsageError(
+    `this machine belongs to the cluster ${name}, and the token is for another one`,
+    'the two have the same keys, as after a restore; nothing was changed',
+    `stop the node, move ${files.configFile(1)} and its data away, and run this again`,
+  )
 }

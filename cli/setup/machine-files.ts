@@ -5,7 +5,7 @@
 
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { Document, isMap, isSeq } from 'yaml'
 import { defined } from '#base/assert'
 import { loadConfig, type NodeConfig, parseConfig, setupTools } from '#engine'
@@ -71,7 +71,7 @@ export class MachineFiles {
    */
   writeIfMissing(name: string, text: string): string {
     if (this.has(name)) this.#protect(this.pathOf(name), name)
-    else this.#write(name, text)
+    else this.write(name, text)
     return this.read(name)
   }
 
@@ -101,6 +101,14 @@ export class MachineFiles {
     return defined(this.config(1), 'the first node is set up before all else')
   }
 
+  /** Works like `firstConfig`, for commands that do not set up the machine themselves. */
+  requireFirstConfig(): NodeConfig {
+    const config = this.config(1)
+    if (config !== undefined) return config
+    const why = `"schedd init" or "schedd join" has not written ${this.configFile(1)}`
+    throw new UsageError('this machine is in no cluster', why, 'run this on one that is')
+  }
+
   writeConfig(ordinal: number, settings: object): NodeConfig {
     const config = runWithUsageErrors(() => parseConfig(settings, this.configFile(ordinal)))
     const document = new Document(settings, { aliasDuplicateObjects: false })
@@ -112,7 +120,7 @@ export class MachineFiles {
   }
 
   rewriteConfig(ordinal: number, document: Document): void {
-    this.#write(`schedd${suffixOf(ordinal)}.yaml`, document.toString({ lineWidth: 0 }))
+    this.write(`schedd${suffixOf(ordinal)}.yaml`, document.toString({ lineWidth: 0 }))
   }
 
   /** Builds the sections of a configuration that refer to the key files. */
@@ -134,7 +142,7 @@ export class MachineFiles {
   }
 
   /**
-   * Creates a data directory, and makes the service's user the owner of it and its direct entries.
+   * Creates a data directory, and makes the service's user the owner of all that is in it.
    */
   makeDataDirectory(path: string): void {
     fs.mkdirSync(dirname(path), { recursive: true })
@@ -143,18 +151,19 @@ export class MachineFiles {
     if (this.user === undefined) return
     const { uid, gid } = this.user
     fs.chownSync(path, uid, gid)
-    for (const name of fs.readdirSync(path)) fs.lchownSync(join(path, name), uid, gid)
+    const giveEntries = (folder: string): void => {
+      for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
+        // Links are not followed, because they may lead out of the directory.
+        if (entry.isDirectory()) giveEntries(join(folder, entry.name))
+        fs.lchownSync(join(folder, entry.name), uid, gid)
+      }
+    }
+    giveEntries(path)
   }
 
-  #write(name: string, text: string): void {
-    const temporary = this.pathOf(`.${name}.new`)
-    fs.rmSync(temporary, { force: true })
-    fs.writeFileSync(temporary, text, { mode: 0o600, flag: 'wx', flush: true })
-    this.#protect(temporary, name)
-    fs.renameSync(temporary, this.pathOf(name))
-    const folder = fs.openSync(this.directory, 'r')
-    fs.fsyncSync(folder)
-    fs.closeSync(folder)
+  /** Writes or replaces a file that the service reads. */
+  write(name: string, text: string): void {
+    writeWholeFile(this.pathOf(name), text, (temporary) => this.#protect(temporary, name))
   }
 
   /** Sets a file's owner and mode so that the service can read it but not change it. */
@@ -162,6 +171,23 @@ export class MachineFiles {
     if (this.user !== undefined) fs.chownSync(path, 0, this.user.gid)
     const secretMode = this.user === undefined ? 0o600 : 0o640
     fs.chmodSync(path, name === keyFileNames.authority ? 0o644 : secretMode)
+  }
+}
+
+/** Writes a file atomically and durably. Only its owner can read it, unless `share` allows. */
+export function writeWholeFile(path: string, text: string, share?: (path: string) => void): void {
+  const temporary = join(dirname(path), `.${basename(path)}.new`)
+  try {
+    fs.rmSync(temporary, { force: true })
+    fs.writeFileSync(temporary, text, { mode: 0o600, flag: 'wx', flush: true })
+    share?.(temporary)
+    fs.renameSync(temporary, path)
+    const folder = fs.openSync(dirname(path), 'r')
+    fs.fsyncSync(folder)
+    fs.closeSync(folder)
+  } catch (error) {
+    const remedy = 'check the folder and its disk, and run this again'
+    throw new UsageError(`${path} can not be written`, errorMessage(error), remedy)
   }
 }
 
@@ -193,11 +219,13 @@ export function runWithUsageErrors<T>(read: () => T): T {
   }
 }
 
-function readProtectedFile(file: string): string {
+export function readProtectedFile(file: string): string {
   try {
     return fs.readFileSync(file, 'utf8')
   } catch (error) {
-    throw new UsageError(`${file} can not be read`, errorMessage(error), 'run this as root')
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
+    const remedy = isMissing ? 'correct the path' : 'run this as root'
+    throw new UsageError(`${file} can not be read`, errorMessage(error), remedy)
   }
 }
 

@@ -1,6 +1,7 @@
-// The command-line options of `schedd init` and `schedd join`.
+// The command-line options of `schedd init`, `schedd join` and `schedd restore`.
 
 import { type Options, repeatable } from '../session/command.ts'
+import { restoreOptions } from './restore-options.ts'
 
 export const directoryOption = {
   '--directory <path>': {
@@ -26,9 +27,27 @@ export const initOptions = {
   '--name <name>': 'name of the cluster (default: prod)',
   '--shards <count>': 'number of shards, fixed for the life of the cluster (default: 16)',
   '--allow-network <network>': repeatable('private network that webhooks and brokers may be in'),
+  '--backup <location>': 'shared directory or s3://BUCKET/PREFIX for continuous backups',
+  '--backup-every <duration>': 'time between full backups (default: 6h)',
+  '--encrypt-backups': 'encrypt the backups with a new key, which only the recovery file holds',
+  '--s3-endpoint <url>': 'URL of the S3 server (default: AWS_ENDPOINT_URL)',
+  '--s3-region <region>': 'region of the bucket (default: AWS_REGION, or else us-east-1)',
+  '--s3-access-key-id <id>': 'id of the access key (default: AWS_ACCESS_KEY_ID)',
+  '--s3-secret-file <file>': "file with the access key's secret (default: AWS_SECRET_ACCESS_KEY)",
+  '--s3-authority <file>': 'CA certificate of an S3 server with a private certificate',
   ...machineOptions,
   '--for-restore': 'use the keys in --directory, leave the data directory empty and start nothing',
 }
 
+export const clusterRestoreOptions = {
+  ...restoreOptions,
+  '--backup-id <id>': 'the backup to start from (default: the newest)',
+  '--name <name>': 'name of the new cluster (default: the old name with the next number)',
+  '--no-backups': 'let the new cluster write no backups, as in a drill',
+  '-y, --yes': 'do not ask for confirmation on a terminal',
+  ...machineOptions,
+}
+
+export type ClusterRestoreOptions = Options<typeof clusterRestoreOptions>
 export type MachineOptions = Options<typeof machineOptions>
 export type InitOptions = Options<typeof initOptions>

@@ -7,6 +7,7 @@ import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { defined } from '#base/assert'
 import { type NodeConfig, setupTools } from '#engine'
+import { resolveLocation } from './backup-location.ts'
 import type { InitOptions, MachineOptions } from './options.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
@@ -113,6 +114,12 @@ export function assertOptionsMatchConfig(
     name: [options.name, config.cluster.name],
     shards: [options.shards, String(config.cluster.shards)],
     'allow-network': [options.allowNetwork, config.webhook.allowNetworks],
+    backup: [options.backup && resolveLocation(options.backup), config.backup.location],
+    'backup-every': [options.backupEvery, config.backup.every],
+    'encrypt-backups': [options.encryptBackups, config.backup.encryptTo.length > 0],
+    's3-endpoint': [options.s3Endpoint, config.backup.s3.endpoint],
+    's3-region': [options.s3Region, config.backup.s3.region],
+    's3-access-key-id': [options.s3AccessKeyId, config.backup.s3.accessKeyId],
     address: [options.address, address],
     zone: [options.zone, own.zone],
     host: [options.host, own.host],
@@ -128,7 +135,7 @@ export function assertOptionsMatchConfig(
     throw new UsageError(
       `--${flag} differs from ${file}, which has ${JSON.stringify(there ?? null)}`,
       `this machine is node ${own.id} of the cluster ${config.cluster.name} already`,
-      'leave the option out',
+      'leave the option out; to change a setting, edit that file',
     )
   }
 }

@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { request, type RequestOptions } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { connect } from 'node:tls'
 import { setupTools } from '#engine'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
@@ -16,6 +17,8 @@ const { parseCertificates, claimHeader, hostAndPort, joinPath, computeCertificat
 const timeoutMs = 30_000
 /** Retry long enough for an election, or for a node that has just joined to report its version. */
 const retryForMs = 10_000
+/** How long a machine that has already joined waits for the node that its token names. */
+const lookMs = 5_000
 const retryEveryMs = 500
 const unauthorized = 401
 /**
@@ -60,6 +63,27 @@ export async function findPinnedNode(token: setupTools.JoinToken): Promise<Pinne
       const options = { method: 'POST', headers, ca, rejectUnauthorized: true }
       return (await requestWithRetries(address, options)).body as setupTools.JoinBundle
     },
+  }
+}
+
+/**
+ * Returns whether the node at the token's address has the certificate of another cluster than the
+ * named one. A node that does not answer gives false, since an old token may name a lost machine.
+ */
+export async function isOfOtherCluster(
+  { address }: setupTools.JoinToken,
+  cluster: string,
+): Promise<boolean> {
+  // Nothing is sent, and the answer can only stop the command, so it need not be verified.
+  const socket = connect({ ...hostAndPort(address), rejectUnauthorized: false })
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(lookMs) })
+    const { subjectaltname } = socket.getPeerCertificate()
+    return setupTools.parseCertificateNode(subjectaltname, cluster) === undefined
+  } catch {
+    return false
+  } finally {
+    socket.destroy()
   }
 }
 

@@ -2,7 +2,9 @@
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import type { NodeConfig } from '#engine'
 import { UsageError } from '../process/failure.ts'
+import { isBucket } from './backup-location.ts'
 import { type MachineFiles, suffixOf } from './machine-files.ts'
 
 export const formatUnitName = (ordinal: number): string =>
@@ -20,18 +22,28 @@ export function hasServices({ directory, user }: MachineFiles): boolean {
  */
 export function startService(
   ordinal: number,
-  { dataDirectory, hasChanged }: { readonly dataDirectory: string; readonly hasChanged: boolean },
+  { node: { dataDirectory }, backup: { location } }: NodeConfig,
+  hasChanged: boolean,
 ): void {
   const unit = formatUnitName(ordinal)
   if (dataDirectory !== `/var/lib/schedd${suffixOf(ordinal)}`) {
-    const folder = `/etc/systemd/system/${unit}.d`
-    const path = JSON.stringify(dataDirectory.replaceAll('%', '%%'))
-    mkdirSync(folder, { recursive: true })
-    writeFileSync(`${folder}/data-directory.conf`, `[Service]\nReadWritePaths=${path}\n`)
+    allowWrites(unit, 'data-directory.conf', dataDirectory)
+  }
+  // The leading "-" lets the node start while the share is not mounted.
+  if (location !== undefined && !isBucket(location)) {
+    allowWrites(unit, 'backup-location.conf', `-${location}`)
   }
   // `enable` also makes systemd reload the unit's files.
   systemctl('enable', unit)
   systemctl(hasChanged ? 'restart' : 'start', unit)
+}
+
+/** Writes a drop-in that lets a unit write to a path. All others are read-only for it. */
+function allowWrites(unit: string, dropIn: string, path: string): void {
+  const folder = `/etc/systemd/system/${unit}.d`
+  const quoted = JSON.stringify(path.replaceAll('%', '%%'))
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(`${folder}/${dropIn}`, `[Service]\nReadWritePaths=${quoted}\n`)
 }
 
 function systemctl(verb: string, unit: string): void {

@@ -13,6 +13,8 @@ import { ownMember } from './own-node.ts'
 const { encodeJoinToken, joinTokenMsMax, computeCertificatePin, readAuthority, readRootKey } =
   setupTools
 
+const printedTokenMs = 3_600_000
+
 export function printToken(
   out: Output,
   { directory, expiresIn }: Readonly<Record<'directory' | 'expiresIn', string>>,
@@ -22,16 +24,20 @@ export function printToken(
     const why = 'a token opens the whole cluster, so it lasts more than 0s and at most 24h'
     throw new UsageError(`--expires-in: ${expiresIn} is out of range`, why, 'correct it')
   }
-  const files = new MachineFiles(directory)
-  const config = files.config(1)
-  if (config === undefined) {
-    const why = `"schedd init" or "schedd join" has not written ${files.configFile(1)}`
-    throw new UsageError('this machine is in no cluster', why, 'run this on one that is')
-  }
-  out.line(newToken(config, lifeMs))
+  out.line(newToken(new MachineFiles(directory).requireFirstConfig(), lifeMs))
 }
 
-export function newToken(config: NodeConfig, lifeMs: number): string {
+/** Prints a `schedd join` command for each machine that the cluster still needs to be safe. */
+export function printJoinCommands(out: Output, config: NodeConfig, machines: number): void {
+  if (machines >= setupTools.safeMachinesMin) return
+  out.line('\nWithin an hour, run one of these on each further machine, with its --zone:')
+  for (let count = machines; count < setupTools.safeMachinesMin; count += 1) {
+    out.line(`  schedd join ${newToken(config, printedTokenMs)}`)
+  }
+  out.line('"schedd join-token" makes more tokens.')
+}
+
+function newToken(config: NodeConfig, lifeMs: number): string {
   const { certificate } = runWithUsageErrors(() =>
     readAuthority(defined(config.tls, 'it was set up')),
   )

@@ -43,6 +43,7 @@ import {
   type Row,
   type StateStore,
 } from '#storage'
+import { type LostTaskList, LostTasks } from './restore/lost-tasks.ts'
 import { openMetadataMachine } from './restore/offline-raft-group.ts'
 import { replayArchive } from './restore/replay-archive.ts'
 import {
@@ -116,6 +117,8 @@ export interface RestorePreview {
   readonly groups: readonly number[]
   /** The effect of the restore on the tasks of this node's shards. */
   readonly tasks: RestoredTaskCounts
+  /** The tasks of this node's shards that the archive shows as created after the restored point. */
+  readonly lostTasks: LostTaskList
   /** The ids of the keys that secrets are encrypted with, but that the configuration lacks. */
   readonly lackedKeys: readonly string[]
 }
@@ -230,12 +233,20 @@ async function restoreInto(restore: Restore, store: StateStore, log: LogStore): 
   await checkKeys()
   for (const shard of shards) rows += await copyPart(restore, shard, store)
   if (reader !== undefined) say(`replaying ${point.archive?.segments.length} segments`)
-  const entries = reader ? await replayArchive({ ...point, store, reader, groups: raftGroups }) : 0
+  const lostTasks = new LostTasks()
+  const replay = { ...point, store, groups: raftGroups, lostTasks }
+  const entries = reader ? await replayArchive({ ...replay, reader }) : 0
   const lackedKeys = await checkKeys()
   const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0 }
   const pass = { store, nowMs, lostUntilMs: restore.stoppedMs ?? nowMs, expireUntilMs, outlook }
   for (const shard of shards) await scanRestoredTasks(shard, pass)
-  const found = { point, groups: raftGroups, tasks: outlook, lackedKeys }
+  const found = {
+    point,
+    groups: raftGroups,
+    tasks: outlook,
+    lostTasks: lostTasks.list(pass.lostUntilMs),
+    lackedKeys,
+  }
   await restore.onOutlook?.(found)
   for (const raftGroup of raftGroups) await bootstrapRaftGroup(restore, raftGroup, { store, log })
   return { ...found, clusterName: config.cluster.name, rows, entries }
@@ -296,8 +307,8 @@ function assertConfigMatchesBackup({ node, cluster }: NodeConfig, manifest: Mani
   if (node.joinToken !== undefined) {
     throw new RestoreError(
       'node.joinToken is set, so this node would wait to join a cluster instead of starting from ' +
-        'the backup. After "schedd init" and "schedd join", restore on one machine and join the ' +
-        'others again (docs/operate/install.md, "Restore a backup"). Otherwise remove the ' +
+        'the backup. After "schedd init" and "schedd join", run "schedd restore" on one ' +
+        'machine and join the others again (docs/operate/restore.md). Otherwise remove the ' +
         'setting, and give every node the same cluster.nodes',
     )
   }

@@ -4,76 +4,16 @@
 // Covers: engine/api/cluster/auto-rebalance.ts engine/cluster/membership/unlisted-peers.ts
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { promisify } from 'node:util'
-import { NodeProcess } from '#cli/local-cluster'
 import { loadConfig, setupTools } from '#engine'
-import { freePorts } from '#engine/kernel/free-ports'
-import { compileCache } from '../../cli/testing/compile-cache.ts'
-import { eventually } from '../rig/cluster-fixture.ts'
+import { findJoinTokens, type Machine, machineFor, untilPlaced } from '../rig/machine.ts'
 
-const main = join(import.meta.dirname, '..', '..', 'cli', 'main.ts')
 const keyFiles = Object.values(setupTools.keyFileNames)
-/** A whole block of free ports, so that those of two nodes lie ten apart. */
-const portCount = 31
 
-/** A folder that stands for a machine, with its own /etc/schedd, data and schedctl context. */
-async function machineFor(t: TestContext, name: string) {
-  const root = fs.mkdtempSync(join(tmpdir(), `schedd-join-${name}-`))
-  const [etc, data] = [join(root, 'etc'), join(root, 'data')]
-  const [port = 0] = await freePorts(portCount)
-  const processes: NodeProcess[] = []
-  t.after(async () => {
-    await Promise.all(processes.map((each) => each.kill()))
-    fs.rmSync(root, { recursive: true })
-  })
-  const env = { PATH: process.env['PATH'], XDG_CONFIG_HOME: root, ...compileCache }
-  const run = async (line: string): Promise<string> =>
-    (await promisify(execFile)(process.execPath, [main, ...line.split(' ')], { env })).stdout
-  const own = `--host ${name} --port ${port} --directory ${etc} --data-directory ${data}`
-  return {
-    root,
-    etc,
-    data,
-    run,
-    processes,
-    setUp: (line: string) => run(`${line} ${own}`),
-    token: async (more = '1h') =>
-      (await run(`join-token --directory ${etc} --expires-in ${more}`)).trim(),
-    files: () =>
-      fs.readdirSync(etc).map((file) => [file, fs.readFileSync(join(etc, file), 'utf8')]),
-    start(file = 'schedd.yaml'): NodeProcess {
-      const config = setupTools.readConfigFile(join(etc, file)) as { node: { id: number } }
-      const node = new NodeProcess({
-        id: config.node.id,
-        directory: join(root, file),
-        config,
-        env: compileCache,
-      })
-      processes.push(node)
-      node.start()
-      return node
-    },
-  }
-}
-
-type Machine = Awaited<ReturnType<typeof machineFor>>
-
-async function untilPlaced(machine: Machine, replicaCounts: RegExp): Promise<void> {
-  await machine.run('cluster health --wait 3m')
-  const ask = async (): Promise<true | string> => {
-    const { nodes } = JSON.parse(await machine.run('cluster status -o json')) as {
-      nodes: { replicaCount?: number }[]
-    }
-    const counts = nodes.map(({ replicaCount = 0 }) => replicaCount).join()
-    return replicaCounts.test(counts) || counts
-  }
-  await eventually('the placement', ask, { timeoutMs: 120_000, everyMs: 1_000 })
-}
+/** Leaves out the recovery file, which only the first machine has, and which holds a time. */
+const filesOf = (machine: Machine) => machine.files().filter(([name]) => name !== 'recovery.yaml')
 
 async function founds(a: Machine): Promise<string[]> {
   // A dedicated disk has a lost+found folder.
@@ -83,7 +23,8 @@ async function founds(a: Machine): Promise<string[]> {
     assert.equal(fs.statSync(join(a.etc, file)).mode & 0o037, 0, file)
   }
   assert.equal(fs.statSync(a.data).mode & 0o777, 0o700)
-  const keys = a.files()
+  assert.match(printed, /the cluster has no backups/)
+  const keys = filesOf(a)
   // Simulate an interruption before the last step.
   fs.rmSync(join(a.etc, 'schedd.yaml'))
   await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
@@ -93,8 +34,8 @@ async function founds(a: Machine): Promise<string[]> {
   assert.match(await a.run('cluster health --wait 1m'), /not safe yet: it has 1 of the 3/)
   assert.match(await a.setUp('init'), /is already in the cluster prod/)
   await assert.rejects(a.setUp('init --name other'), /--name differs/)
-  assert.deepEqual(a.files(), keys)
-  return printed.match(/schedd-join-[\w-]{80,}/g) ?? []
+  assert.deepEqual(filesOf(a), keys)
+  return findJoinTokens(printed)
 }
 
 async function refusesTokens(a: Machine, c: Machine, used: string): Promise<void> {
@@ -137,7 +78,7 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
   await t.test('a machine gets keys and settings, and joining again is harmless', async () => {
     await b.setUp(`join ${first}`)
     assert.match(await b.setUp(`join ${first}`), /is already in the cluster/)
-    const keysOf = (machine: Machine) => machine.files().filter(([name]) => name !== 'schedd.yaml')
+    const keysOf = (machine: Machine) => filesOf(machine).filter(([name]) => name !== 'schedd.yaml')
     assert.deepEqual(keysOf(b), keysOf(a))
     const { webhook } = loadConfig(join(b.etc, 'schedd.yaml'), {})
     assert.deepEqual(webhook.allowNetworks, ['10.1.0.0/16'])
@@ -169,11 +110,7 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
     await untilPlaced(c, /^4,4,4$/)
   })
 
-  await t.test('with an empty disk it founds no second cluster', async () => {
-    await a.processes[1]?.kill()
-    fs.rmSync(a.data, { recursive: true })
-    assert.equal(await a.start().ended(), 78)
-  })
+  await a.kill()
 
   await t.test('without the first machine, another one joins with two nodes', async () => {
     await d.setUp(`join ${await b.token()} --nodes 2`)

@@ -22,6 +22,11 @@ export interface JoinBundle {
    * may refer to files on its machine.
    */
   readonly notCopied: readonly string[]
+  /**
+   * The `backup` section, without the names of its files, which are in `files`. Its settings are
+   * also in `notCopied`, because versions before 0.7.0 ignore this field.
+   */
+  readonly backup?: Section
 }
 
 export const keyFileNames = {
@@ -30,6 +35,8 @@ export const keyFileNames = {
   rootKey: 'root.key',
   secretsKey: 'secrets.key',
 } as const
+
+export const backupFileNames = { s3Secret: 's3.secret', s3Authority: 's3-authority.pem' } as const
 
 export const oldSecretsKeyForm = /^secrets-old-\d+\.key$/
 
@@ -54,10 +61,12 @@ export function buildJoinBundle({ config, topology, environment }: ApiNode): Joi
   // `addressesFrom` is not copied, because it is set only while a cluster moves to new addresses.
   const { addressesFrom: _, ...shared } = changed.get('cluster') ?? {}
   const { clusterName: name, shards, replicationFactor, nodes } = topology
+  const backup = detachBackupFiles(changed.get('backup'), config, environment)
   return {
+    ...(backup && { backup: backup.section }),
     cluster: { ...shared, name, shards, replicationFactor },
     endpoints: nodes.map(({ client }) => client),
-    files: Object.fromEntries(files),
+    files: { ...Object.fromEntries(files), ...backup?.files },
     settings: Object.fromEntries(
       [...changed].filter(([section]) => copiedSections.includes(section)),
     ),
@@ -65,6 +74,28 @@ export function buildJoinBundle({ config, topology, environment }: ApiNode): Joi
       .filter(([section]) => !copiedSections.includes(section))
       .flatMap(([section, values]) => Object.keys(values).map((key) => `${section}.${key}`))
       .filter((path) => !locallyWrittenSettings.test(path)),
+  }
+}
+
+/**
+ * Splits the `backup` section into settings and the contents of its files. Returns undefined if a
+ * file cannot be read, since a broken backup must not keep a machine from joining.
+ */
+function detachBackupFiles(
+  section: Section | undefined,
+  { backup }: NodeConfig,
+  environment: ApiNode['environment'],
+): { readonly section: Section; readonly files: JoinBundle['files'] } | undefined {
+  if (section === undefined) return undefined
+  const { secretAccessKeyFile, authorityFile, ...s3 } = backup.s3
+  const read = (name: string, path: string | undefined) =>
+    path === undefined ? {} : { [name]: environment.readKeyFile(path) }
+  try {
+    const { s3Secret, s3Authority } = backupFileNames
+    const files = { ...read(s3Secret, secretAccessKeyFile), ...read(s3Authority, authorityFile) }
+    return { section: 's3' in section ? { ...section, s3 } : section, files }
+  } catch {
+    return undefined
   }
 }
 

@@ -83,6 +83,26 @@ test('a new node takes part only after every peer has met it; an old one at once
   assert.deepEqual(asked, [2, 3], 'it was admitted before: only whether it is wanted is asked')
 })
 
+test('a caller tells a node that it has lost its data, if no listed peer is left (NODE-9)', async (t) => {
+  const store = await temporaryStore(t)
+  const callers: NodeId[] = []
+  await awaitAdmission({
+    clock,
+    store,
+    records: new MemberRecords(store),
+    self: node(1),
+    peers: [node(2)],
+    callers: () => callers,
+    async introduce(peer) {
+      callers.splice(0, 1, node(4))
+      return peer === node(4) ? { refusal: 'other data' } : undefined
+    },
+    readmit: async () => ({ admission: 'welcome', index: 7, numbers: [] }),
+    say: () => {},
+  })
+  assert.equal(readmittedAt(store), 7)
+})
+
 interface Refused {
   readonly readmit?: (replaces: number) => Promise<AdmissionOutcome | undefined>
 }

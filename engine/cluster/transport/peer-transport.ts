@@ -64,9 +64,9 @@ export const pingIntervalMs = 500
 const pingTimeoutMs = 2_000
 /** How long running calls from peers may take to finish when the node stops. */
 const shutdownGraceMs = 500
-/** Callers get a link only while there are fewer links than this. A cluster has at most 101 nodes. */
+/** Callers get a link only while there are fewer than this. A cluster has at most 101 nodes. */
 const linksMax = 256
-/** A peer whose frames are refused reconnects many times a second, so it is logged only this often. */
+/** A refused peer reconnects many times a second, so its frames are logged only this often. */
 const logRefusalEveryMs = 60_000
 
 export type RemovalTombstone = 'removed' | 'replaced'

@@ -11,6 +11,7 @@ import { PeerTransport } from './peer-transport.ts'
 
 interface Pair {
   readonly from: PeerTransport
+  readonly to: PeerTransport
   readonly heard: string[]
   readonly called: string[]
   /** The tombstones that the first node received about itself. */
@@ -21,6 +22,7 @@ async function pair(
   t: TestContext,
   clusters: readonly [string, string],
   gone?: RemovalTombstone,
+  isMember = () => false,
 ): Promise<Pair> {
   const ports = await freePorts(2)
   const heard: string[] = []
@@ -32,6 +34,7 @@ async function pair(
         self: (i + 1) as NodeId,
         clusterId,
         version: 'test',
+        isMember,
         isDraining: () => false,
         backlogged: () => [],
         sessionId: i,
@@ -65,7 +68,7 @@ async function pair(
     t.after(() => transport.close())
   }
   for (const transport of made) transport.start(handler)
-  return { from: made[0] as PeerTransport, heard, called, told }
+  return { from: made[0] as PeerTransport, to: made[1] as PeerTransport, heard, called, told }
 }
 
 const call = { kind: 'write', shard: 1, body: Buffer.from(''), deadlineMs: 5_000, from: 1, hops: 1 }
@@ -131,4 +134,15 @@ test('NODE-5: a removed node receives its tombstone and all its traffic is refus
     assert.deepEqual(hello, { refusal: `node 1 was ${tombstone}`, tombstone })
     assert.ok(two.told.every((each) => each === tombstone) && two.told.length > 0)
   }
+})
+
+test('NODE-9: a node links to an unknown caller only if that is a member', async (t) => {
+  let isMember = false
+  const two = await pair(t, ['one', 'one'], undefined, () => isMember)
+  two.to.setPeers([])
+  assert.equal(await two.from.introduce(2 as NodeId), 'known')
+  assert.equal(await two.to.introduce(1 as NodeId), undefined)
+  isMember = true
+  await two.from.introduce(2 as NodeId)
+  assert.equal(await two.to.introduce(1 as NodeId), 'known')
 })

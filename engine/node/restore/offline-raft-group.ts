@@ -25,6 +25,7 @@ import type { Entry, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import { EarlyStarts, type LostTimes } from './early-starts.ts'
+import type { LostTasks } from './lost-tasks.ts'
 
 export interface OfflineRaftGroup {
   appliedIndex(): LogIndex
@@ -33,7 +34,7 @@ export interface OfflineRaftGroup {
   timeOf(entry: Entry): number
   stateHashAt(index: number): IndexedStateHash | undefined
   /** Inspects an entry after the restored point for changes that must not be undone. */
-  inspectLaterEntry(entry: Entry): void
+  inspectLaterEntry(entry: Entry, lostTasks?: LostTasks): void
   /** Applies what `inspectLaterEntry` has found (ARCHIVE-9). */
   keepIrreversible(lost: LostTimes): Promise<void>
   /** Flushes the state to the store. */
@@ -123,8 +124,10 @@ async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<Off
     apply,
     timeOf: (entry) => coder.decode(entry).atMs,
     stateHashAt: (index) => replica.stateHashes.at(index),
-    inspectLaterEntry(entry) {
-      for (const command of coder.decode(entry).commands) early.inspect(command)
+    inspectLaterEntry(entry, lostTasks) {
+      const batch = coder.decode(entry)
+      for (const command of batch.commands) early.inspect(command)
+      lostTasks?.inspect(machine, batch)
     },
     async keepIrreversible(lost) {
       for (const command of early.commands(lost)) {

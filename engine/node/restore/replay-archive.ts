@@ -13,6 +13,7 @@ import { createDamageError } from '#engine/cluster/backup/part-file'
 import { archiveWaitMsMax } from '#engine/scheduler/limits/archive-wait'
 import type { Entry } from '#raft/core'
 import type { StateStore } from '#storage'
+import type { LostTasks } from './lost-tasks.ts'
 import { type OfflineRaftGroup, openOfflineRaftGroup } from './offline-raft-group.ts'
 
 export interface ReplayOptions {
@@ -22,6 +23,8 @@ export interface ReplayOptions {
   readonly toMs: number | undefined
   /** The time up to which the restore is complete. Later changes of the old cluster may be lost. */
   readonly completeMs: number
+  /** Collects the tasks that were created after the restored point. */
+  readonly lostTasks?: LostTasks
 }
 
 interface Replay {
@@ -34,7 +37,7 @@ interface Replay {
 
 /** Returns how many entries it applied. */
 export async function replayArchive(order: ReplayOptions): Promise<number> {
-  const { store, reader, groups, toMs, completeMs } = order
+  const { store, reader, groups, toMs, completeMs, lostTasks } = order
   const replays = new Map<number, Replay>()
   const replayOf = (id: number): Replay => defined(replays.get(id), 'only own groups are read')
   try {
@@ -55,7 +58,7 @@ export async function replayArchive(order: ReplayOptions): Promise<number> {
     const appliedOf = (id: number): number => replays.get(id)?.group.appliedIndex() ?? Infinity
     for await (const run of reader.readRunsWhere(({ group, last }) => last > appliedOf(group))) {
       const later = run.entries.filter(({ index }) => index > appliedOf(run.group))
-      for (const entry of later) replayOf(run.group).group.inspectLaterEntry(entry)
+      for (const entry of later) replayOf(run.group).group.inspectLaterEntry(entry, lostTasks)
     }
     const lost = { fromMs: completeMs, untilMs: reader.survey.endMs + archiveWaitMsMax }
     for (const { group } of replays.values()) await group.keepIrreversible(lost)

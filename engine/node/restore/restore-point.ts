@@ -19,6 +19,8 @@ export class RestoreError extends Error {
 export interface PointRequest {
   /** The backup to restore. If it is absent, the newest suitable backup is used. */
   readonly backupId?: string | undefined
+  /** The cluster whose backups count. It is needed if the location has those of several. */
+  readonly fromCluster?: string | undefined
   /** The time to restore to. If it is absent, the restore goes as far as the archive reaches. */
   readonly toMs?: number | undefined
   readonly ignoresArchive?: boolean | undefined
@@ -42,10 +44,15 @@ export interface RestorePoint {
 export const formatIsoTime = (ms: number): string => new Date(ms).toISOString()
 
 export async function choosePoint(source: BackupStore, asked: PointRequest): Promise<RestorePoint> {
-  const { backupId } = asked
-  if (backupId !== undefined)
-    return await resolvePoint(source, await readCompleteManifest(source, backupId), asked)
-  const candidates = await listCandidates(source, asked.toMs)
+  const { backupId, fromCluster } = asked
+  if (backupId !== undefined) {
+    const manifest = await readCompleteManifest(source, backupId)
+    const { clusterName } = manifest
+    if ((fromCluster ?? clusterName) === clusterName)
+      return await resolvePoint(source, manifest, asked)
+    throw new RestoreError(`backup ${backupId} is of cluster ${clusterName}, not of ${fromCluster}`)
+  }
+  const candidates = selectCluster(source, await listCandidates(source, asked), fromCluster)
   const [newest] = candidates
   if (newest === undefined) {
     const which = asked.toMs === undefined ? '' : ` from before ${formatIsoTime(asked.toMs)}`
@@ -82,22 +89,44 @@ export async function readCompleteManifest(
 }
 
 /** Returns the backups that were completed by `toMs`, newest first. */
-async function listCandidates(source: BackupStore, toMs = Infinity): Promise<Manifest[]> {
+async function listCandidates(
+  source: BackupStore,
+  { toMs = Infinity, fromCluster }: PointRequest,
+): Promise<Manifest[]> {
   const found: Manifest[] = []
   for (const id of await listBackups(source)) {
     if (parseBackupTime(id) > toMs) continue
     // Fail if the newest backup is unreadable. A person must decide whether to fall back to an
     // older one.
+    const isNewest = !found.some(({ clusterName }) => clusterName === (fromCluster ?? clusterName))
     const manifest = await readManifest(source, id).catch((error: unknown) =>
-      found.length === 0 ? Promise.reject(error) : undefined,
+      isNewest ? Promise.reject(error) : undefined,
     )
     if (manifest !== undefined && manifest.completedMs <= toMs) found.push(manifest)
   }
-  const names = [...new Set(found.map(({ clusterName }) => clusterName))]
-  if (names.length <= 1) return found
+  return found
+}
+
+/**
+ * Returns the backups of the chosen cluster. A location has those of several after every restore,
+ * since the new cluster backs up beside the old one, and only the operator knows which is meant.
+ */
+function selectCluster(
+  { location }: BackupStore,
+  found: readonly Manifest[],
+  fromCluster: string | undefined,
+): readonly Manifest[] {
+  const byCluster = Map.groupBy(found, ({ clusterName }) => clusterName)
+  const chosen = fromCluster === undefined ? undefined : byCluster.get(fromCluster)
+  if (chosen !== undefined) return chosen
+  if (byCluster.size <= (fromCluster === undefined ? 1 : 0)) return found
+  const clusters = [...byCluster].map(
+    ([name, [newest]]) => `${name} (newest from ${formatIsoTime(newest?.completedMs ?? 0)})`,
+  )
+  const lacking = fromCluster === undefined ? '' : `, but no suitable one of ${fromCluster}`
   throw new RestoreError(
-    `${source.location} has backups of the clusters ${names.join(' and ')}: give the id of one; ` +
-      '"schedctl backup list -o wide" shows whose they are',
+    `${location} has backups of the clusters ${clusters.join(' and ')}${lacking}: choose with ` +
+      '--from-cluster, or give the id of a backup',
   )
 }
 

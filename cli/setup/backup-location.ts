@@ -1,0 +1,137 @@
+// Turns the backup options of `schedd init` into settings, and checks a backup location before a
+// new cluster relies on it.
+
+import * as fs from 'node:fs'
+import { resolve } from 'node:path'
+import { backupTools, type NodeConfig, setupTools } from '#engine'
+import type { Output } from '../output/output.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { type MachineFiles, readProtectedFile } from './machine-files.ts'
+import type { FileTexts, Settings } from './named-files.ts'
+import type { InitOptions } from './options.ts'
+
+const { backupFileNames } = setupTools
+
+type Environment = Readonly<Record<string, string | undefined>>
+type BackupConfig = NodeConfig['backup']
+
+/** A `backup` section without its file names, and the contents of those files. */
+export interface BackupPlan {
+  readonly backup: Settings
+  readonly files: FileTexts
+}
+
+export const isBucket = (location: string): boolean => location.startsWith('s3:')
+
+export const resolveLocation = (given: string): string =>
+  /^[a-z\d]+:/i.test(given) ? given : resolve(given)
+
+/** Returns undefined if no backups were asked for. */
+export function planBackups(options: InitOptions, env: Environment): BackupPlan | undefined {
+  const { backupEvery, encryptBackups, s3Endpoint, s3Region, s3AccessKeyId } = options
+  const { s3SecretFile, s3Authority } = options
+  const hasS3Option =
+    (s3Endpoint ?? s3Region ?? s3AccessKeyId ?? s3SecretFile ?? s3Authority) !== undefined
+  if (hasS3Option && !isBucket(options.backup ?? '')) {
+    const remedy = 'give --backup s3://BUCKET/PREFIX, or leave them out'
+    throw new UsageError('the --s3 options have no effect', 'no bucket is named', remedy)
+  }
+  if (options.backup === undefined) {
+    if (backupEvery === undefined && encryptBackups === undefined) return undefined
+    const what = '--backup-every and --encrypt-backups have no effect'
+    throw new UsageError(what, 'no backup location is named', 'give --backup, or leave them out')
+  }
+  const location = resolveLocation(options.backup)
+  const backup = {
+    location,
+    every: backupEvery ?? '6h',
+    continuous: true,
+    keepLast: 8,
+    keepDays: 14,
+  }
+  if (!isBucket(location)) return { backup, files: {} }
+  const s3 = { endpoint: s3Endpoint, region: s3Region, accessKeyId: s3AccessKeyId }
+  const files = {
+    ...(s3SecretFile && { [backupFileNames.s3Secret]: readProtectedFile(s3SecretFile) }),
+    ...(s3Authority && { [backupFileNames.s3Authority]: readProtectedFile(s3Authority) }),
+  }
+  const plan = adoptS3Variables({ backup: { ...backup, s3 }, files }, env)
+  const { endpoint, accessKeyId } = plan.backup['s3'] as Settings
+  if (endpoint && accessKeyId && backupFileNames.s3Secret in plan.files) return plan
+  throw new UsageError(
+    `${location} needs a server and an access key`,
+    'the service sees neither the variables of this shell nor temporary credentials',
+    'give --s3-endpoint, --s3-access-key-id and --s3-secret-file',
+  )
+}
+
+/**
+ * Fills in the S3 settings that a node would take from its environment, so that they also hold on a
+ * machine without those variables. Temporary credentials are left out, because they expire.
+ */
+export function adoptS3Variables({ backup, files }: BackupPlan, env: Environment): BackupPlan {
+  const given = (backup['s3'] ?? {}) as Settings
+  const secret = env['AWS_SESSION_TOKEN'] ? '' : env['AWS_SECRET_ACCESS_KEY']
+  const takesKey = Boolean(secret) && !(backupFileNames.s3Secret in files)
+  const s3 = {
+    ...given,
+    endpoint: given['endpoint'] ?? (env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL']),
+    region: given['region'] ?? (env['AWS_REGION'] || env['AWS_DEFAULT_REGION']),
+    accessKeyId: given['accessKeyId'] ?? (takesKey ? env['AWS_ACCESS_KEY_ID'] : undefined),
+  }
+  return {
+    backup: { ...backup, s3: Object.fromEntries(Object.entries(s3).filter(([, value]) => value)) },
+    files: { ...files, ...(takesKey && { [backupFileNames.s3Secret]: `${secret}\n` }) },
+  }
+}
+
+export interface FoundBackup {
+  readonly clusterName: string
+  readonly completedMs: number
+}
+
+/** Lists the complete backups at the location, newest first. Throws if it cannot be read. */
+export async function findBackups({ location = '', s3 }: BackupConfig): Promise<FoundBackup[]> {
+  try {
+    const store = backupTools.openBackupStore(location, s3)
+    const found: FoundBackup[] = []
+    for (const id of await backupTools.listBackups(store)) {
+      // A restore reports a damaged manifest if it needs that backup.
+      const manifest = await backupTools.readManifest(store, id).catch(() => undefined)
+      if (manifest)
+        found.push({ clusterName: manifest.clusterName, completedMs: manifest.completedMs })
+    }
+    return found
+  } catch (error) {
+    const remedy = isBucket(location)
+      ? 'create the bucket, or correct the S3 settings'
+      : 'mount or create the directory, at the same path on every machine'
+    throw new UsageError(`${location} can not be read`, errorMessage(error), remedy)
+  }
+}
+
+/**
+ * Gives an empty backup directory to the service's user, and warns if that user cannot write to it.
+ * A missing directory is never created, because it may be a share that is not mounted.
+ */
+export function prepareBackupDirectory(
+  out: Output,
+  { user }: MachineFiles,
+  { location }: BackupConfig,
+): void {
+  if (location === undefined || isBucket(location)) return
+  try {
+    const { uid, gid, mode } = fs.statSync(location)
+    if (user === undefined) return fs.accessSync(location, fs.constants.W_OK)
+    if (uid === user.uid || (mode & 0o002) !== 0 || (gid === user.gid && (mode & 0o020) !== 0))
+      return
+    if (uid === 0 && fs.readdirSync(location).every((name) => name === 'lost+found')) {
+      return fs.chownSync(location, user.uid, user.gid)
+    }
+    throw new Error(`it belongs to uid ${uid}, and the user schedd has ${user.uid} here`)
+  } catch (error) {
+    out.note(
+      `warning: backups fail until this machine can write to ${location}: ${errorMessage(error)}`,
+    )
+  }
+}

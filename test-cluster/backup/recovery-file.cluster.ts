@@ -1,0 +1,150 @@
+// Tests bringing a cluster back with its recovery file alone, as docs/operate/restore.md describes.
+// A failure means that the file lacks something on the worst day, that a restore picks outdated
+// backups, or that work is repeated without a warning.
+// Covers: cli/setup/ cli/commands/setup.ts engine/api/cluster/join-bundle.ts
+// Covers: engine/node/restore/lost-tasks.ts engine/node/restore/restore-point.ts
+
+import assert from 'node:assert/strict'
+import * as fs from 'node:fs'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { loadConfig } from '#engine'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { startReceiver } from '../receiver/receiver.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
+import { findJoinTokens, type Machine, machineFor, untilPlaced } from '../rig/machine.ts'
+import { buildS3Config, minioBucket, startMinio } from '../servers/minio.ts'
+import { serverFor } from '../servers/server-for.ts'
+
+const here = '--address 127.0.0.1'
+const farTask = '--url https://example.com/ --in 100d'
+const configOf = ({ etc }: Machine) => loadConfig(join(etc, 'schedd.yaml'), {})
+
+/** Copies a machine's recovery file to a place that outlives the machine. */
+function saveRecoveryFile(t: TestContext, { etc }: Machine): string {
+  const saved = join(temporaryDirectory(t), 'recovery.yaml')
+  fs.copyFileSync(join(etc, 'recovery.yaml'), saved)
+  return saved
+}
+
+/** Waits until a dry run with the file finds everything that has been acknowledged so far. */
+async function untilRestorable(machine: Machine, file: string): Promise<void> {
+  const nowMs = Date.now()
+  const ask = async (): Promise<true | string> => {
+    const report = await machine.run(`restore ${file} --dry-run`).catch(String)
+    return Date.parse(/acknowledged before (\S+)/.exec(report)?.[1] ?? '') > nowMs || report
+  }
+  await eventually('the archive has caught up', ask, { timeoutMs: 120_000, everyMs: 3_000 })
+}
+
+/** Starts the first machine's node, and joins two more with the tokens that it has printed. */
+async function grow(t: TestContext, first: Machine, printed: string): Promise<Machine[]> {
+  await first.start().event('ready')
+  const machines = [first]
+  for (const [at, token] of findJoinTokens(printed).entries()) {
+    const machine = await machineFor(t, `m${at}`)
+    await machine.setUp(`join ${token}`)
+    await machine.start().event('ready')
+    machines.push(machine)
+  }
+  await untilPlaced(first, /^2,2,2$/)
+  return machines
+}
+
+test('three lost machines come back from an encrypted bucket', { timeout: 600_000 }, async (t) => {
+  const minio = await serverFor(t, startMinio)
+  if (minio === undefined) return
+  const { endpoint, accessKeyId, secretAccessKeyFile = '' } = buildS3Config(minio)
+  const key = `--s3-access-key-id ${accessKeyId} --s3-secret-file ${secretAccessKeyFile}`
+  const s3 = `--s3-endpoint ${endpoint} ${key} --encrypt-backups`
+  const init = `init ${here} --shards 2 --allow-network 10.1.0.0/16 ${s3} --backup`
+  const a = await machineFor(t, 'a')
+  await assert.rejects(a.setUp(`${init} s3://missing/prod`), /can not be read[^]*NoSuchBucket/)
+  const old = await grow(t, a, await a.setUp(`${init} s3://${minioBucket}/prod`))
+  const b = old[1] as Machine
+  assert.equal(fs.statSync(join(a.etc, 'recovery.yaml')).mode & 0o777, 0o600)
+  await a.run(`task create --id kept ${farTask}`)
+  await a.run('secret create signing')
+
+  const file = saveRecoveryFile(t, a)
+  await t.test(
+    'a machine that joined writes the file again, but not without the backup key',
+    async () => {
+      fs.appendFileSync(join(b.etc, 'schedd.yaml'), 'tasks: { payloadBytesMax: 1234 }\n')
+      const rewrite = `recovery-file --directory ${b.etc}`
+      await assert.rejects(b.run(rewrite), /their private key is not on this machine/)
+      await b.run(`${rewrite} --identity ${file}`)
+      fs.copyFileSync(join(b.etc, 'recovery.yaml'), file)
+    },
+  )
+
+  await untilRestorable(a, file)
+  await Promise.all(old.map((machine) => machine.kill()))
+  fs.rmSync(secretAccessKeyFile)
+  for (const { etc, data } of old.filter((machine) => machine !== b)) {
+    for (const folder of [etc, data]) fs.rmSync(folder, { recursive: true })
+  }
+
+  // The first machine is used again, so its schedctl still has the old cluster's context.
+  const printed = await a.setUp(`restore ${file} ${here}`)
+  const restored = await grow(t, a, printed)
+  for (const { cluster, tasks, webhook, backup } of restored.map(configOf)) {
+    assert.equal(cluster.name, 'prod2')
+    assert.equal(tasks.payloadBytesMax, 1234)
+    assert.deepEqual(webhook.allowNetworks, ['10.1.0.0/16'])
+    assert.deepEqual(backup.encryptTo, configOf(b).backup.encryptTo)
+  }
+  assert.match(await a.run('context list'), /\* +prod2/)
+  assert.match(await a.run('task explain kept'), /CLUSTER_PAUSED .* restored from backup/)
+  await a.run('cluster resume')
+
+  await t.test('a machine of the old cluster is neither joined nor overwritten', async () => {
+    await assert.rejects(b.setUp(`join ${await a.token()}`), /belongs to the cluster prod,/)
+    await assert.rejects(b.setUp(`restore ${file}`), /is node 2 of the cluster prod already/)
+  })
+
+  await t.test('the old file does not silently restore the old cluster again', async () => {
+    await untilRestorable(a, saveRecoveryFile(t, a))
+    const rehearse = `restore ${file} --dry-run`
+    await assert.rejects(a.run(rehearse), /newest backup is of the cluster prod2/)
+    assert.match(await a.run(`${rehearse} --from-cluster prod2`), /of cluster prod2, and/)
+    assert.match(await a.run(`${rehearse} --from-cluster prod`), /of cluster prod, and/)
+    const byHand = `backup restore --dry-run -c ${join(b.etc, 'schedd.yaml')}`
+    await assert.rejects(a.run(byHand), /clusters prod2 .* and prod .* --from-cluster/)
+  })
+})
+
+test('a restore to a time lists the later tasks, and which had run', {
+  timeout: 300_000,
+}, async (t) => {
+  const [a, b] = [await machineFor(t, 'a'), await machineFor(t, 'b')]
+  const receiver = await startReceiver()
+  t.after(() => receiver.close())
+  const location = temporaryDirectory(t)
+  const init = `init ${here} --shards 2 --allow-network 127.0.0.1/32 --backup ${location}`
+  await a.setUp(init)
+  await a.start().event('backupCompleted')
+  await a.run(`task create --id before ${farTask}`)
+  const to = new Date().toISOString()
+  await a.run(`task create --id paid --at-most-once --url ${receiver.url}`)
+  await a.run('task wait paid')
+  await a.run(`task create --id waiting ${farTask}`)
+  const file = saveRecoveryFile(t, a)
+  await untilRestorable(a, file)
+  await a.kill()
+
+  await assert.rejects(b.setUp(init), /has backups of a cluster named prod/)
+  const restore = `restore ${file} ${here} --stopped-at ${new Date().toISOString()} --to`
+  await assert.rejects(b.setUp(`${restore} 2001-01-01T00:00:00Z`), /no complete backup from before/)
+  assert.match(await b.setUp(`${restore} ${to}`), /default\/paid \(started, at most once\)/)
+  const lines = fs.readFileSync(join(b.etc, 'lost-tasks.jsonl'), 'utf8').trim().split('\n')
+  assert.deepEqual(
+    lines.map((line) => JSON.parse(line)).map(({ taskId, fate }) => [taskId, fate]),
+    [
+      ['paid', 'started'],
+      ['waiting', 'not started'],
+    ],
+  )
+  await b.start().event('ready')
+  assert.equal((await b.run('task list -o name')).trim(), 'task/before')
+})

@@ -1,0 +1,101 @@
+// Tests replacing every machine of a cluster that `schedd init` made, without editing any file. A
+// failure means that a node or a context cannot find the cluster once its first peers are gone
+// (NODE-9, CONTEXT-1), or that a node with an empty disk founds a second cluster.
+// Covers: cli/setup/bring-up.ts cli/settings/known-members.ts engine/node/member-file.ts
+// Covers: engine/cluster/membership/admission.ts engine/cluster/transport/peer-transport.ts
+// Covers: engine/node/open-node.ts engine/node/transport-wiring.ts
+
+import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { test, type TestContext } from 'node:test'
+import { type Machine, machineFor, untilPlaced } from '../rig/machine.ts'
+
+async function add(t: TestContext, name: string, through: Machine): Promise<Machine> {
+  const machine = await machineFor(t, name)
+  await machine.setUp(`join ${await through.token()}`)
+  await machine.start().event('ready')
+  return machine
+}
+
+async function emptyDisk(machine: Machine): Promise<void> {
+  await machine.kill()
+  rmSync(machine.data, { recursive: true })
+}
+
+test('every machine is replaced in turn', { timeout: 600_000 }, async (t) => {
+  const a = await machineFor(t, 'a')
+  await a.setUp('init --address 127.0.0.1 --shards 1')
+  await a.start().event('ready')
+  await a.run('task create --id kept --url https://example.com/ --in 100d')
+  const [b, c] = [await add(t, 'b', a), await add(t, 'c', a)]
+  const settle = (machine: Machine) => untilPlaced(machine, /^1,1,1$/)
+  await settle(c)
+
+  await t.test(
+    "the first machine's context finds members that joined after its last use",
+    async () => {
+      await a.kill()
+      assert.match(await a.run('task get kept'), /PENDING/)
+    },
+  )
+
+  await t.test(
+    'with an empty disk, the first node waits for a call, also after a crash',
+    async () => {
+      await emptyDisk(a)
+      for (const { processes } of [b, c]) processes[0]?.signal('SIGSTOP')
+      for (let starts = 0; starts < 2; starts += 1) {
+        await a.kill()
+        await a.start().event('warning', (line) => /waits for a call/.test(JSON.stringify(line)))
+      }
+      for (const { processes } of [b, c]) processes[0]?.signal('SIGCONT')
+      await a.processes.at(-1)?.event('ready')
+      await settle(c)
+    },
+  )
+
+  const replace = async (nodeId: number, name: string, through: Machine): Promise<Machine> => {
+    const machine = await add(t, name, through)
+    await machine.run(`node remove ${nodeId} --wait`)
+    await settle(machine)
+    // The first machine's context is used now and then, as on an operator's laptop.
+    await a.run('node list')
+    return machine
+  }
+  const d = await replace(1, 'd', b)
+  await replace(3, 'e', d)
+
+  await t.test('a node is rebuilt although its file lists only removed nodes', async () => {
+    await emptyDisk(b)
+    const node = b.start()
+    await node.event('ready')
+    await settle(d)
+    assert.ok(node.count('warning', (line) => /Raft frame/.test(JSON.stringify(line))) <= 2)
+  })
+
+  await t.test('when no first machine is left, a disk is rebuilt and a context works', async () => {
+    const f = await replace(2, 'f', d)
+    await emptyDisk(d)
+    await d.start().event('ready')
+    await settle(f)
+    assert.match(await a.run('task get kept'), /PENDING/)
+  })
+})
+
+test('a node catches up with members that joined while it was down', {
+  timeout: 600_000,
+}, async (t) => {
+  const a = await machineFor(t, 'a')
+  await a.setUp('init --address 127.0.0.1 --shards 1')
+  await a.start().event('ready')
+  const [, c] = [await add(t, 'b', a), await add(t, 'c', a)]
+  await untilPlaced(c, /^1,1,1$/)
+  await c.kill()
+  const d = await add(t, 'd', a)
+  for (const name of ['e', 'f']) await add(t, name, a)
+  for (const nodeId of [1, 2]) await d.run(`node remove ${nodeId} --wait`)
+  await d.run('task create --id later --url https://example.com/ --in 100d')
+  await c.start().event('ready')
+  await d.run('cluster health --wait 1m')
+  assert.match(await c.run('task get later'), /PENDING/)
+})

@@ -1,0 +1,77 @@
+// Machines for tests of `schedd init`, `join` and `restore`, which run those commands as an
+// operator would.
+
+import { execFile } from 'node:child_process'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { promisify } from 'node:util'
+import { NodeProcess } from '#cli/local-cluster'
+import { setupTools } from '#engine'
+import { freePorts } from '#engine/kernel/free-ports'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
+import { eventually } from './cluster-fixture.ts'
+
+const main = join(import.meta.dirname, '..', '..', 'cli', 'main.ts')
+/** A whole block of free ports, so that those of two nodes lie ten apart. */
+const portCount = 31
+
+/** A folder that stands for a machine, with its own /etc/schedd, data and schedctl context. */
+export async function machineFor(t: TestContext, name: string) {
+  const root = fs.mkdtempSync(join(tmpdir(), `schedd-join-${name}-`))
+  const [etc, data] = [join(root, 'etc'), join(root, 'data')]
+  const [port = 0] = await freePorts(portCount)
+  const processes: NodeProcess[] = []
+  t.after(async () => {
+    await Promise.all(processes.map((each) => each.kill()))
+    fs.rmSync(root, { recursive: true })
+  })
+  const env = { PATH: process.env['PATH'], XDG_CONFIG_HOME: root, ...compileCache }
+  const run = async (line: string): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [main, ...line.split(' ')], { env })).stdout
+  const own = `--host ${name} --port ${port} --directory ${etc} --data-directory ${data}`
+  return {
+    root,
+    etc,
+    data,
+    run,
+    processes,
+    kill: () => Promise.all(processes.map((each) => each.kill())),
+    setUp: (line: string) => run(`${line} ${own}`),
+    token: async (more = '1h') =>
+      (await run(`join-token --directory ${etc} --expires-in ${more}`)).trim(),
+    files: () =>
+      fs.readdirSync(etc).map((file) => [file, fs.readFileSync(join(etc, file), 'utf8')]),
+    start(file = 'schedd.yaml'): NodeProcess {
+      const config = setupTools.readConfigFile(join(etc, file)) as { node: { id: number } }
+      const node = new NodeProcess({
+        id: config.node.id,
+        directory: join(root, file),
+        config,
+        env: compileCache,
+      })
+      processes.push(node)
+      node.start()
+      return node
+    },
+  }
+}
+
+export type Machine = Awaited<ReturnType<typeof machineFor>>
+
+/** Waits until the cluster is healthy, and its nodes' numbers of replicas match. */
+export async function untilPlaced(machine: Machine, replicaCounts: RegExp): Promise<void> {
+  await machine.run('cluster health --wait 3m')
+  const ask = async (): Promise<true | string> => {
+    const { nodes } = JSON.parse(await machine.run('cluster status -o json')) as {
+      nodes: { replicaCount?: number }[]
+    }
+    const counts = nodes.map(({ replicaCount = 0 }) => replicaCount).join()
+    return replicaCounts.test(counts) || counts
+  }
+  await eventually('the placement', ask, { timeoutMs: 120_000, everyMs: 1_000 })
+}
+
+export const findJoinTokens = (printed: string): string[] =>
+  printed.match(/schedd-join-[\w-]{80,}/g) ?? []
