@@ -9,7 +9,7 @@ import { test } from 'node:test'
 import { describeBackup } from '#engine/cluster/backup/backup-listing'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { uploadPieceBytes } from '#engine/cluster/backup/s3-store'
-import { startScriptedS3 } from './scripted-s3.ts'
+import { noAnswer, startScriptedS3 } from './scripted-s3.ts'
 
 const id = '20261127T132600Z-1a2b3c4d'
 
@@ -45,4 +45,24 @@ test('a backup in cold storage does not fail the list', async (t) => {
   const cold = [403, '<Error><Code>InvalidObjectState</Code></Error>'] as const
   const { store } = await startScriptedS3(t, [cold, cold, cold])
   assert.equal(await describeBackup(store, id), undefined)
+})
+
+test('a small upload without a response is repeated within seconds', async (t) => {
+  const { store, paths } = await startScriptedS3(t, [
+    [noAnswer, ''],
+    [200, ''],
+  ])
+  const startedMs = performance.now()
+  await store.write(id, 'f', [Buffer.from('entries')])
+  assert.equal(paths.length, 2)
+  assert.ok(performance.now() - startedMs < 10_000, 'the archive promises ten seconds')
+})
+
+test('requests share connections, even through different stores', async (t) => {
+  const { s3, ports } = await startScriptedS3(
+    t,
+    Array.from({ length: 10 }, () => [200, '']),
+  )
+  for (let i = 0; i < 10; i += 1) await openBackupStore('s3://bkt', s3).write(id, 'f', [])
+  assert.ok(ports.size <= 2, `${ports.size} connections`)
 })

@@ -10,16 +10,22 @@ import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { S3Client } from '#engine/cluster/backup/s3-client'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 
+/** With this status, the server takes the request and never responds. */
+export const noAnswer = 0
+
 export async function startScriptedS3(
   t: TestContext,
   answers: readonly (readonly [number, string])[],
 ) {
   const paths: string[] = []
+  const ports = new Set<number | undefined>()
   const headers: IncomingHttpHeaders[] = []
   const server = createServer((request, response) => {
     const [status, body] = answers[paths.length] ?? [500, '']
     paths.push(request.url ?? '')
     headers.push(request.headers)
+    ports.add(request.socket.remotePort)
+    if (status === noAnswer) return
     request
       .resume()
       .on('end', () => response.writeHead(status, { location: '/elsewhere' }).end(body))
@@ -32,6 +38,7 @@ export async function startScriptedS3(
   const s3 = { endpoint, addressing: 'path', accessKeyId: 'id', secretAccessKeyFile } as const
   return {
     paths,
+    ports,
     headers,
     s3,
     client: new S3Client('bkt', s3, {}),

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { AwsV4Signer } from 'aws4fetch'
+import type { Dispatcher } from 'undici'
 import { nextTurn, pause, systemClock } from '#base/clock'
 import { endpointProblem, type S3Config } from '#engine/kernel/backup-config'
 import { readElementText } from './s3-xml.ts'
@@ -17,7 +18,12 @@ const retryDelayMsMax = 10_000
  * The timeouts for completing an upload. It may take minutes, while the server sends whitespace.
  */
 const completion = { timeoutMs: 30 * 60_000, silenceMs: 150_000 } as const
-/** The timeout of a request without data. Data extends it at the rate `bytesPerSecondMin`. */
+/**
+ * How long the first, second and later tries wait for a response to begin. The first wait is short,
+ * so that one lost request does not keep the archive from its ten seconds.
+ */
+const responseWaitsMs = [3_000, 10_000, 20_000] as const
+/** The timeout of a request without data. Data extends both limits at `bytesPerSecondMin`. */
 const requestTimeoutMs = 20_000
 const bytesPerSecondMin = 128 << 10
 /** The maximum size of one response, which is a range of a file or a page of a listing. */
@@ -28,6 +34,11 @@ const reasonCharsMax = 300
 /** Caches signing keys by secret and day. Deriving one takes four of a request's five HMACs. */
 const signingKeys = new Map<string, ArrayBuffer>()
 const signingKeysMax = 16
+/** The pools of connections, by proxy and CA. Their idle sockets do not keep a process alive. */
+const pools = new Map<string, Dispatcher>()
+const poolsMax = 4
+/** An idle connection is kept this long. That spans the archive's rounds, and S3 allows it. */
+const keepAliveMs = 15_000
 
 export interface S3Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
@@ -109,7 +120,7 @@ export class S3Client {
     const untilMs = systemClock.monotonicMs() + this.retryForMs
     for (let tries = 1; ; tries += 1) {
       const signed = await this.sign(request, headers)
-      const answer = await this.exchange(request, signed).catch((error: Error) => error)
+      const answer = await this.exchange(request, signed, tries).catch((error: Error) => error)
       if (!(answer instanceof Error) && !isRefusal(request, answer)) return answer
       const leftMs = untilMs - systemClock.monotonicMs()
       if ((tries >= triesMin && leftMs <= 0) || !isTransient(answer)) {
@@ -168,32 +179,46 @@ export class S3Client {
   private async exchange(
     { method, body, isCompletion, workBytes = body?.length ?? 0 }: S3Request,
     { url, headers, ca }: Awaited<ReturnType<S3Client['sign']>>,
+    tries: number,
   ): Promise<S3Answer> {
-    const { Agent, ProxyAgent, request } = await import('undici')
-    const timeoutMs = Math.ceil(requestTimeoutMs + (workBytes * 1_000) / bytesPerSecondMin)
-    // Requests are few and large, so a connection for each costs little and leaves nothing open.
-    const [tls, uri, maxResponseSize] = [ca ? { ca } : {}, this.config.proxy, answerBytesMax]
-    const dispatcher =
-      uri === undefined
-        ? new Agent({ connect: tls, maxResponseSize })
-        : new ProxyAgent({ uri, proxyTunnel: true, requestTls: tls, maxResponseSize })
-    try {
-      const signal = AbortSignal.timeout(isCompletion ? completion.timeoutMs : timeoutMs)
-      const silenceMs = isCompletion ? completion.silenceMs : timeoutMs
-      const limits = { signal, headersTimeout: silenceMs, bodyTimeout: silenceMs }
-      const answer = await request(url, {
-        method,
-        headers,
-        body: body ?? null,
-        dispatcher,
-        ...limits,
-      })
-      const bytes = Buffer.from(await answer.body.arrayBuffer())
-      return { status: answer.statusCode, headers: answer.headers, body: bytes }
-    } finally {
-      await dispatcher.destroy()
-    }
+    const { request } = await import('undici')
+    const transferMs = (bytes: number): number => Math.ceil((bytes * 1_000) / bytesPerSecondMin)
+    const timeoutMs = requestTimeoutMs + transferMs(workBytes)
+    const waitMs = (responseWaitsMs[tries - 1] ?? requestTimeoutMs) + transferMs(body?.length ?? 0)
+    const answer = await request(url, {
+      method,
+      headers,
+      body: body ?? null,
+      dispatcher: await findPool(this.config.proxy, ca),
+      signal: AbortSignal.timeout(isCompletion ? completion.timeoutMs : timeoutMs),
+      headersTimeout: isCompletion ? completion.silenceMs : waitMs,
+      bodyTimeout: isCompletion ? completion.silenceMs : timeoutMs,
+    })
+    const bytes = Buffer.from(await answer.body.arrayBuffer())
+    return { status: answer.statusCode, headers: answer.headers, body: bytes }
   }
+}
+
+/** Returns the pool for these settings. A replaced CA file or proxy gets a new one. */
+async function findPool(uri: string | undefined, ca: string | undefined): Promise<Dispatcher> {
+  const { Agent, ProxyAgent } = await import('undici')
+  const key = `${uri} ${ca}`
+  const known = pools.get(key)
+  if (known !== undefined) return known
+  // A forgotten pool finishes its requests, and its connections then time out.
+  if (pools.size >= poolsMax) pools.clear()
+  const tls = ca ? { ca } : {}
+  const limits = {
+    maxResponseSize: answerBytesMax,
+    keepAliveTimeout: keepAliveMs,
+    keepAliveMaxTimeout: keepAliveMs,
+  }
+  const pool =
+    uri === undefined
+      ? new Agent({ connect: tls, ...limits })
+      : new ProxyAgent({ uri, proxyTunnel: true, requestTls: tls, ...limits })
+  pools.set(key, pool)
+  return pool
 }
 
 /**
@@ -260,6 +285,8 @@ async function readSetting(name: keyof S3Config, path: string): Promise<string> 
     return (await readFile(path, 'utf8')).trim()
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    throw new Error(`the file of backup.s3.${name} can not be read (${code})`, { cause: error })
+    const remedy = code === 'EACCES' ? '; let the user of this process read it' : ''
+    const message = `the file of backup.s3.${name} can not be read (${code})${remedy}`
+    throw new Error(message, { cause: error })
   }
 }
