@@ -152,4 +152,5 @@ export const metadataSince = {
   newNodeId: 10,
   job: 11,
   declaration: 11,
+  archiveBundles: 11,
 } as const

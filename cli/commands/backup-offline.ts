@@ -94,12 +94,15 @@ export async function openSource(options: SourceOptions) {
 async function findNewestBackupId(opened: Awaited<ReturnType<typeof openSource>>): Promise<string> {
   const { tools, source, config } = opened
   const clusterName = config?.cluster.name
+  const others = new Set<string>()
   for (const id of await tools.listBackups(source)) {
     const manifest = await tools.readManifest(source, id)
     if (manifest && manifest.clusterName === (clusterName ?? manifest.clusterName)) return id
+    if (manifest) others.add(manifest.clusterName)
   }
   const whose = clusterName === undefined ? '' : ` of cluster ${clusterName}`
-  throw new Error(`there is no complete backup${whose} at ${source.location}`)
+  const hint = others.size > 0 ? `; give an id to verify one of ${[...others].join(' or ')}` : ''
+  throw new Error(`there is no complete backup${whose} at ${source.location}${hint}`)
 }
 
 /**

@@ -66,7 +66,29 @@ groups:
           summary: '{{ $labels.job }} refuses {{ $value | printf "%.0f" }} calls a second as {{ $labels.reason }}.'
           runbook: docs/operate/runbooks.md#scheddcallsrefused
 
-      # Every node reports the same values for backups, and none without a schedule.
+      # Only the leader of the metadata group checks the backups, and reports the result.
+      - alert: ScheddNotRestorable
+        expr: |
+          max by (job) (schedd_backup_restorable_timestamp_seconds) == 0
+            and on (job) schedd_backup_interval_seconds
+        # A new backup usually replaces a broken one within this time.
+        for: 30m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.job }} has no backup that passes its check.'
+          runbook: docs/operate/runbooks.md#scheddnotrestorable
+
+      - alert: ScheddNoBackups
+        expr: |
+          max by (job) (schedd_backup_restorable_timestamp_seconds) == 0
+            unless on (job) schedd_backup_interval_seconds
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.job }} has no scheduled backups.'
+          runbook: docs/operate/runbooks.md#scheddnobackups
+
+      # Every node reports the same values for these metrics, and none without a schedule.
       - alert: ScheddBackupOverdue
         expr: |
           time() - max by (job) (schedd_backup_last_success_timestamp_seconds)
@@ -84,7 +106,7 @@ groups:
         expr: delta((max by (job) (schedd_backup_failures_total))[1h:1m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: A scheduled backup of {{ $labels.job }} failed within the last hour.
+          summary: A scheduled backup of {{ $labels.job }} failed or was found broken within the last hour.
           runbook: docs/operate/runbooks.md#scheddbackupfailing
 
       - alert: ScheddArchiveBehind

@@ -2,6 +2,7 @@
 // group continue where the previous one stopped.
 
 import { Packr } from 'msgpackr'
+import { hash53 } from '#engine/kernel/hash'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'
 
@@ -12,7 +13,7 @@ export interface BackupSchedule {
   /** The latest scheduled time that has been handled and needs no further backup. */
   readonly doneDueMs: number
   /** The backup under way. */
-  readonly running?: { readonly backupId: string; readonly dueMs: number } | undefined
+  readonly running?: RunningBackup | undefined
   /** The last backup that has ended, successfully or not, or '' if none has. */
   readonly endedId: string
   readonly endedMs: number
@@ -21,8 +22,48 @@ export interface BackupSchedule {
   readonly succeededMs: number
   /** The number of failed backups since the last success. */
   readonly consecutiveFailures: number
-  /** The total number of failures, both of backups and of deleting old ones. */
+  /** The total number of failed backups, failed deletions of old ones, and broken chains. */
   readonly failureCount: number
+  // Version 0.6.0 does not set the remaining properties, but it keeps them when it writes.
+  /** Why the last backup failed, if it did. */
+  readonly lastError?: string | undefined
+  /** Where the last successful backup went, as `describeDestination` puts it. */
+  readonly destination?: string | undefined
+  /** True if an operator may have fixed a failure, so the next backup skips its backoff. */
+  readonly isRetryAsked?: boolean | undefined
+  /** The last time that a check found a backup or its archive unusable (BACKUP-21). */
+  readonly lastBreak?: ChainBreak | undefined
+}
+
+interface RunningBackup {
+  readonly backupId: string
+  readonly dueMs: number
+  readonly destination?: string
+}
+
+export interface ChainBreak {
+  /** The backup whose chain is broken. While it is the last successful one, a new one is owed. */
+  readonly backupId: string
+  readonly reason: string
+  readonly atMs: number
+  /** The newest moment that the broken chain can still restore, or 0 if there is none. */
+  readonly restorableMs: number
+  /** The number of chains that have broken in quick succession, including this one. */
+  readonly count: number
+}
+
+/**
+ * Identifies the settings under which a chain is written. When one of them changes, the last backup
+ * no longer gives what the configuration promises.
+ */
+export function describeDestination(settings: {
+  readonly location?: string | undefined
+  readonly encryptTo: readonly string[]
+  readonly continuous: boolean
+}): string {
+  const { location = '', encryptTo, continuous } = settings
+  const parts = [location.replace(/\/+$/, ''), continuous, ...new Set(encryptTo.toSorted())]
+  return hash53(parts.join('\n')).toString(36)
 }
 
 export interface BackupScheduleRecord extends BackupSchedule {

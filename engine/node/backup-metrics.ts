@@ -1,5 +1,6 @@
-// The metrics of scheduled backups. All but the archive's age come from the replicated record, so
-// every node reports the same values, also after a restart or a failover.
+// The metrics of scheduled backups. Most come from the replicated record, so every node reports
+// the same values, also after a restart or a failover. The archive's age is what this node knows,
+// and the restorable moment is what the metadata group's leader has checked.
 
 import { readBackupSchedule } from '#engine/catalog/backup-schedule'
 import { parseConfiguredMs } from '#engine/kernel/backup-config'
@@ -27,9 +28,15 @@ export function addBackupMetrics(page: MetricsPage, node: SchedNode): void {
       ? Math.max(0, clock.wallMs() - (archiver.completeMs || node.topology.createdMs)) / 1_000
       : [],
   )
+  const proof = node.leaderWork?.backups.proof
+  page.gauge(
+    'schedd_backup_restorable_timestamp_seconds',
+    'The newest moment that a check has found restorable, or 0; only the metadata leader has it',
+    proof === undefined ? [] : proof.restorableMs / 1_000,
+  )
   page.counter(
     'schedd_backup_failures_total',
-    'Scheduled backups of the whole cluster that failed, or whose retention did',
+    'Scheduled backups of the whole cluster that failed, were found broken, or could not be deleted',
     schedule?.failureCount ?? 0,
   )
 }

@@ -27,17 +27,24 @@ export function listRecipientWarnings({ encryptTo }: BackupConfig): string[] {
  * Checks that the backup directory and the S3 files are accessible. It is not called at startup,
  * because a hung mount would block the start.
  */
-export function listBackupFileWarnings({ location, s3 }: BackupConfig): string[] {
-  const warnings: string[] = []
-  const check = (setting: string, path: string | undefined, isFolder: boolean): void => {
-    if (path === undefined) return
-    const problem = findAccessProblem(path, isFolder)
-    if (problem !== undefined) warnings.push(`backups will fail: ${setting}, ${path}, ${problem}`)
-  }
-  if (parseBucketLocation(location ?? '') === undefined) check('backup.location', location, true)
-  check('backup.s3.secretAccessKeyFile', s3.secretAccessKeyFile, false)
-  check('backup.s3.authorityFile', s3.authorityFile, false)
-  return warnings
+export function listBackupFileWarnings(config: BackupConfig): string[] {
+  const { location } = config
+  const isBucket = parseBucketLocation(location ?? '') !== undefined
+  const ofDirectory = isBucket ? [] : checkAccess('backup.location', location, true)
+  return [...ofDirectory, ...listS3FileWarnings(config)]
+}
+
+/** Checks the files of the S3 settings. They are local, so a running node can do this too. */
+export function listS3FileWarnings({ s3 }: BackupConfig): string[] {
+  return [
+    ...checkAccess('backup.s3.secretAccessKeyFile', s3.secretAccessKeyFile, false),
+    ...checkAccess('backup.s3.authorityFile', s3.authorityFile, false),
+  ]
+}
+
+function checkAccess(setting: string, path: string | undefined, isFolder: boolean): string[] {
+  const problem = path === undefined ? undefined : findAccessProblem(path, isFolder)
+  return problem === undefined ? [] : [`backups will fail: ${setting}, ${path}, ${problem}`]
 }
 
 function findAccessProblem(path: string, isFolder: boolean): string | undefined {

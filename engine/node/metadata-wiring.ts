@@ -3,6 +3,8 @@
 import { defined } from '#base/assert'
 import type { NodeId } from '#base/brand'
 import { withAudit } from '#engine/api/audit/audit-trail'
+import { createBundlingJob } from '#engine/api/backup/archive-bundler'
+import { BackupChecker } from '#engine/api/backup/backup-checker'
 import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarRefresher } from '#engine/api/calendars/calendar-follower'
@@ -62,6 +64,7 @@ export function startMetadataGroup(
 export interface LeaderWork {
   readonly jobs: readonly BackgroundJob[]
   readonly forecast: ForecastWatch
+  readonly backups: BackupChecker
   /** Aborts the downloads and notifications that are in flight. */
   abortRequests(): void
 }
@@ -91,19 +94,23 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
       }),
     emit: (event: LoggedEvent) => raftGroup.journal.event(event),
   }
+  const ofBackups = { ...context, clock: node.quorumBoundedClock }
+  const backupConfig = () => node.config.backup
+  const backups = new BackupScheduler(ofBackups, backupConfig)
+  const checker = new BackupChecker(ofBackups, backupConfig)
+  const mayBundle = () => isKnown(raftGroup.levels, 'archiveBundles')
   const steps = operationSteps({
     ...context,
     clock: node.quorumBoundedClock,
-    onCompleted: (backupId, location) => node.emit({ type: 'backupCompleted', backupId, location }),
+    onCompleted: (backupId, location) => {
+      backups.noteCompleted(backupId, location)
+      node.emit({ type: 'backupCompleted', backupId, location })
+    },
     topology: () => raftGroup.state,
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
   const operations = new OperationRunner({ ...context, steps })
-  const backups = new BackupScheduler(
-    { ...context, clock: node.quorumBoundedClock },
-    () => node.config.backup,
-  )
   const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
   const forecast = new ForecastWatch({ ...context, mayEmit })
   const downloads = new IcalDownloads(context)
@@ -116,6 +123,8 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
   const jobs = [
     { name: 'start operations', run: () => operations.startOperations() },
     ...backups.backgroundJobs(),
+    ...checker.backgroundJobs(),
+    createBundlingJob({ ...ofBackups, mayBundle }, backupConfig),
     createRebalanceJob({
       ...context,
       isOn: () => node.config.cluster.autoRebalance,
@@ -138,7 +147,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     downloads.stop()
     dispatcher.stop()
   }
-  return { jobs, forecast, abortRequests }
+  return { jobs, forecast, backups: checker, abortRequests }
 }
 
 function createDeclarationApplier(

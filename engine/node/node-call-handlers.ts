@@ -3,6 +3,7 @@
 
 import { type RaftGroupId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
+import { describeDestination } from '#engine/catalog/backup-schedule'
 import { findMissingKeyIds } from '#engine/catalog/secrets/secret-records'
 import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
 import {
@@ -27,6 +28,7 @@ import { keyPrefix } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
 import { createStoreOpener } from './backup-wiring.ts'
+import type { LeaderWork } from './metadata-wiring.ts'
 import { pauseBarrier } from './pause-barrier.ts'
 import { restoredPointOf } from './restored-start.ts'
 import { scrubBytesPerSecondMax } from './scrub.ts'
@@ -45,7 +47,11 @@ interface DiskUsage {
   readonly stateBytes: ReadonlyMap<number, number>
 }
 
-export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
+interface Node extends NodeParts {
+  readonly leaderWork: LeaderWork | undefined
+}
+
+export function nodeCallHandlers(node: Node): NodeCallHandlers {
   const { self, clock, shards } = node
   const backups = new BackupWriter(self, clock, createStoreOpener(node))
   const scrubs = new ScrubJobs(
@@ -92,7 +98,7 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
   }
 }
 
-function buildNodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeReport {
+function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeReport {
   const { self, shards, leaderships } = node
   const raftGroups = [raftGroupReport(self, node.metadata.handle)]
   for (const shard of shards.locals.values())
@@ -113,6 +119,8 @@ function buildNodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): Node
     backup: {
       isScheduled: node.config.backup.every !== undefined,
       ...(node.config.backup.continuous && { archivedMs: node.archiver.completeMs }),
+      destination: describeDestination(node.config.backup),
+      proof: node.leaderWork?.backups.proof,
     },
     warnings,
     attempts: shards.executing.status(),

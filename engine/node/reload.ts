@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from 'pino'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
+import { listRecipientWarnings, listS3FileWarnings } from './backup-warnings.ts'
 import type { SchedNode } from './node.ts'
 
 /**
@@ -53,6 +54,9 @@ export function reload(
   const done = applied.length === 0 ? 'nothing to apply' : `applied ${applied.join(', ')}`
   if (needRestart.length === 0) always.info(fields, done)
   else always.warn(fields, `${done}; only a restart applies ${needRestart.join(', ')}`)
+  for (const list of [listRecipientWarnings, listS3FileWarnings]) {
+    for (const message of list(config.backup)) always.warn({ event: 'warning' }, message)
+  }
 }
 
 function changedPaths(before: unknown, after: unknown, path: readonly string[]): string[] {

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { crc32 } from 'node:zlib'
 import type { RaftGroupId } from '#base/brand'
 import { systemClock } from '#base/clock'
-import { surveyArchive } from '#engine/cluster/backup/archive-reader'
+import { surveyArchive } from '#engine/cluster/backup/archive-survey'
 import type { Manifest } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import {

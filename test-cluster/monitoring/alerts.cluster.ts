@@ -30,6 +30,8 @@ import {
   startFixture,
 } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { configure } from '../backup/operator.ts'
 import { writeRootKey } from '../released/node-at.ts'
 import { dashboardQueries } from './dashboards.ts'
 import { faultHooks, moveLeader, withClockAhead } from './faults.ts'
@@ -56,6 +58,11 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
     { name: neglectedJob, targets: admins(neglected.cluster), authorityFile },
   ])
 
+  await t.test('a cluster without backups', async () => {
+    await monitor.awaitAlert('ScheddNoBackups', { job })
+    configure(fixture.cluster, { location: temporaryDirectory(t), every: '360d' })
+    for (const node of fixture.cluster.processes) node.signal('SIGHUP')
+  })
   await t.test('a healthy cluster raises none', async () => {
     const { client, receiver } = fixture
     await monitor.awaitSeries(`count(schedd_ready{job="${job}"} == 1) == 3`)
@@ -177,6 +184,7 @@ async function alertsOfBackups(monitor: Monitor, { cluster }: NeglectedNode): Pr
   renameSync(join(cluster.directory, 'backups'), join(cluster.directory, 'gone'))
   await monitor.awaitAlert('ScheddBackupFailing', { job: neglectedJob })
   await monitor.awaitAlert('ScheddBackupOverdue', { job: neglectedJob })
+  await monitor.awaitAlert('ScheddNotRestorable', { job: neglectedJob })
 }
 
 /** Overloads a queue. Call this early, because the forecast is computed only twice a minute. */

@@ -46,7 +46,7 @@ export const archiveMutants: readonly Mutant[] = [
   {
     id: 'gap-replayed-over',
     rule: 'ARCHIVE-6',
-    file: 'engine/cluster/backup/archive-reader.ts',
+    file: 'engine/cluster/backup/archive-survey.ts',
     find: '    if (run.after > last) continue\n',
     replace: '',
     effect: 'a restore claims what lies beyond a gap',
@@ -66,6 +66,22 @@ export const archiveMutants: readonly Mutant[] = [
     find: 'Math.min(...kept.map(',
     replace: 'Math.max(...kept.map(',
     effect: 'only the newest backup keeps its archive',
+  },
+  {
+    id: 'bundle-not-read-back',
+    rule: 'ARCHIVE-12',
+    file: 'engine/cluster/backup/archive-bundle.ts',
+    find: '!bytes.equals(await buffer(store.read(folder, name)))',
+    replace: 'false as boolean',
+    effect: 'segments are deleted although their bundle is damaged',
+  },
+  {
+    id: 'backup-parts-not-read',
+    rule: 'BACKUP-20',
+    file: 'engine/cluster/backup/chain-check.ts',
+    find: '      await verifyPart(store, manifest, part)\n',
+    replace: '',
+    effect: 'a damaged backup counts as restorable',
   },
   {
     id: 'doubtful-task-started',

@@ -12,7 +12,7 @@ import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { backupSchema } from '#engine/kernel/backup-config'
 import { createTicker } from '#engine/testing/job-ticker'
 import { commitChanges } from '../request/resource-calls.ts'
-import { BackupScheduler, findDueBackupTime } from './backup-scheduler.ts'
+import { BackupScheduler, findDueBackupTime, isReplacementDue } from './backup-scheduler.ts'
 
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
@@ -36,6 +36,27 @@ test('a failed backup is tried again after a growing, bounded pause (BACKUP-16)'
     assert.equal(findDueBackupTime(failed, daily, endedMs + minutes * minuteMs - 1), undefined)
     assert.equal(findDueBackupTime(failed, daily, endedMs + minutes * minuteMs), 51 * hourMs)
   }
+})
+
+test('a reload ends the pause after a failed backup', () => {
+  const failed = { ...done, endedMs: 52 * hourMs, consecutiveFailures: 9, isRetryAsked: true }
+  assert.equal(findDueBackupTime(failed, daily, 52 * hourMs + 1_000), 51 * hourMs)
+})
+
+test('a broken backup is replaced at once, but not in a tight loop (BACKUP-21)', () => {
+  const lastBreak = { backupId: 'b', reason: '', atMs: hourMs, restorableMs: 0, count: 1 }
+  const broken = { succeededId: 'b', destination: 'here', lastBreak }
+  assert.ok(isReplacementDue(broken, 'here', hourMs))
+  assert.ok(!isReplacementDue({ ...broken, succeededId: 'c' }, 'here', hourMs))
+  const again = { ...broken, lastBreak: { ...lastBreak, count: 3 } }
+  assert.ok(!isReplacementDue(again, 'here', hourMs + minuteMs - 1))
+  assert.ok(isReplacementDue(again, 'here', hourMs + minuteMs))
+  assert.ok(isReplacementDue({ ...again, isRetryAsked: true }, 'here', hourMs))
+})
+
+test('a backup is replaced when the settings change, unless 0.6.0 made it', () => {
+  assert.ok(isReplacementDue({ succeededId: 'b', destination: 'here' }, 'there', 0))
+  assert.ok(!isReplacementDue({ succeededId: 'b' }, 'there', 0))
 })
 
 test('a backup under a clock that was years ahead does not suspend the schedule', () => {

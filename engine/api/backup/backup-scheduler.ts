@@ -4,10 +4,14 @@
 //   BACKUP-15. Each due time gets one successful backup. The new operation and the schedule's
 //       record are committed together, and only if the record's version is unchanged.
 //   BACKUP-16. If a due time was missed or its backup failed, one backup runs later to catch up.
+//
+// An extra backup is taken when the last one is no longer enough: its archive has a gap, a check
+// has found it broken (backup-checker.ts), or the location or the encryption keys have changed.
 
 import { drawHex } from '#base/prng'
 import {
   type BackupScheduleRecord,
+  describeDestination,
   readBackupSchedule,
   putBackupSchedule,
 } from '#engine/catalog/backup-schedule'
@@ -16,12 +20,13 @@ import { buildRemovals } from '#engine/catalog/resource-table'
 import { formatBackupId } from '#engine/cluster/backup/backup-folder'
 import type { OpenStore } from '#engine/cluster/backup/open-store'
 import { pruneBackups } from '#engine/cluster/backup/retention'
-import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import { type BackupConfig, parseConfiguredMs } from '#engine/kernel/backup-config'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ResourceContext } from '../request/context.ts'
 import { messageOf } from '../service/errors.ts'
 import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import { shortenReason } from './backup-jobs.ts'
 import type { BackupDetails } from './backup-steps.ts'
 
 const roundIntervalMs = 500
@@ -64,7 +69,10 @@ export interface BackupTimes {
  * counts, so one backup catches up for all missed ones (BACKUP-16).
  */
 export function findDueBackupTime(
-  schedule: Pick<BackupScheduleRecord, 'doneDueMs' | 'endedMs' | 'consecutiveFailures'>,
+  schedule: Pick<
+    BackupScheduleRecord,
+    'doneDueMs' | 'endedMs' | 'consecutiveFailures' | 'isRetryAsked'
+  >,
   { everyMs, offsetMs }: BackupTimes,
   nowMs: number,
 ): number | undefined {
@@ -74,12 +82,36 @@ export function findDueBackupTime(
   // schedule.
   if (endedMs > nowMs + everyMs) return dueMs
   if (dueMs <= doneDueMs) return undefined
-  const backoffMs = Math.min(retryDelayMsMin * 2 ** (consecutiveFailures - 1), retryDelayMsMax)
-  const waitMs = consecutiveFailures === 0 ? 0 : Math.min(backoffMs, everyMs)
+  const waitMs = schedule.isRetryAsked
+    ? 0
+    : Math.min(computeBackoffMs(consecutiveFailures), everyMs)
   // A backup's id contains its start time in whole seconds, so the next backup must start in a
   // later second.
   const nextSecondMs = (Math.floor(endedMs / 1_000) + 1) * 1_000
   return nowMs >= Math.max(endedMs + waitMs, nextSecondMs) ? dueMs : undefined
+}
+
+function computeBackoffMs(failures: number): number {
+  return failures === 0 ? 0 : Math.min(retryDelayMsMin * 2 ** (failures - 1), retryDelayMsMax)
+}
+
+/**
+ * Returns whether the last successful backup must be replaced now, because it is broken or was made
+ * with other settings. If every new backup breaks too, as under a lifecycle rule that moves files
+ * to cold storage at once, the replacements back off like failures.
+ */
+export function isReplacementDue(
+  schedule: Pick<
+    BackupScheduleRecord,
+    'succeededId' | 'destination' | 'lastBreak' | 'isRetryAsked'
+  >,
+  destination: string,
+  nowMs: number,
+): boolean {
+  const { succeededId, lastBreak, isRetryAsked } = schedule
+  if ((schedule.destination ?? destination) !== destination) return true
+  if (lastBreak?.backupId !== succeededId) return false
+  return isRetryAsked === true || nowMs >= lastBreak.atMs + computeBackoffMs(lastBreak.count - 1)
 }
 
 export class BackupScheduler {
@@ -92,10 +124,22 @@ export class BackupScheduler {
    */
   private prunedAfterId = ''
   private nextWarningMs = 0
+  /** Each reload replaces the configuration's object, even if no setting has changed. */
+  private seenConfig: BackupConfig
+  private hasSeenSuccess = false
 
   constructor(context: Context, configOf: () => BackupConfig) {
     this.context = context
     this.configOf = configOf
+    this.seenConfig = configOf()
+  }
+
+  /** Takes note of a completed backup. A manual one shows that its location works again. */
+  noteCompleted(backupId: string, location: string): void {
+    const running = readBackupSchedule(this.context.store.table)?.running
+    if (location === this.config.location && backupId !== running?.backupId) {
+      this.hasSeenSuccess = true
+    }
   }
 
   private get config(): BackupConfig {
@@ -118,7 +162,29 @@ export class BackupScheduler {
         isEnabled: () => this.config.every !== undefined,
         run: () => this.runRound(),
       }),
+      {
+        // This runs on every node, because a backup can fail for one follower's settings.
+        name: 'ask to retry the backup',
+        everyMs: roundIntervalMs,
+        isEnabled: () => this.hasSeenSuccess || this.config !== this.seenConfig,
+        run: () => this.askForRetry().catch(retryAtNextRun),
+      },
     ]
+  }
+
+  /** Ends the backoff after a reload or a manual backup, since the cause may have been fixed. */
+  private async askForRetry(): Promise<void> {
+    const { config } = this
+    const schedule = readBackupSchedule(this.context.store.table)
+    // A running backup may still fail for the old settings, and is then retried at once.
+    const mayWait =
+      schedule !== undefined &&
+      (schedule.consecutiveFailures > 0 ||
+        schedule.running !== undefined ||
+        schedule.lastBreak?.backupId === schedule.succeededId)
+    if (mayWait && !(await this.writeSchedule({ ...schedule, isRetryAsked: true }))) return
+    this.seenConfig = config
+    this.hasSeenSuccess = false
   }
 
   private async runRound(): Promise<void> {
@@ -130,8 +196,9 @@ export class BackupScheduler {
     if (schedule.endedId !== this.prunedAfterId) return await this.prune(schedule, location)
     const nowMs = clock.wallMs()
     const needsBase = this.context.isChainEnded() && nowMs >= schedule.endedMs + retryDelayMsMin
+    const isOwed = needsBase || isReplacementDue(schedule, describeDestination(this.config), nowMs)
     const dueMs = findDueBackupTime(
-      needsBase ? { ...schedule, doneDueMs: 0 } : schedule,
+      isOwed ? { ...schedule, doneDueMs: 0 } : schedule,
       this.times,
       nowMs,
     )
@@ -168,8 +235,9 @@ export class BackupScheduler {
       namesStandIns: true,
     } satisfies BackupDetails
     const what = `makes scheduled backup ${backupId} at ${location}`
+    const running = { backupId, dueMs, destination: describeDestination(this.config) }
     const alongside = () => [
-      putBackupSchedule({ ...schedule, running: { backupId, dueMs } }),
+      putBackupSchedule({ ...schedule, running, isRetryAsked: undefined }),
       ...buildRemovals(
         this.scheduledOperations()
           .filter(({ operation }) => hasEnded(operation))
@@ -183,7 +251,7 @@ export class BackupScheduler {
 
   private async recordEnd(
     schedule: BackupScheduleRecord,
-    { backupId, dueMs }: NonNullable<BackupScheduleRecord['running']>,
+    { backupId, dueMs, destination }: NonNullable<BackupScheduleRecord['running']>,
   ): Promise<void> {
     const found = this.scheduledOperations().find((one) => one.backupId === backupId)
     if (found !== undefined && !hasEnded(found.operation)) return
@@ -191,7 +259,14 @@ export class BackupScheduler {
     const ended = { ...schedule, running: undefined, endedId: backupId, endedMs }
     switch (found?.operation.state) {
       case 'OPERATION_STATE_SUCCEEDED': {
-        const success = { succeededId: backupId, succeededMs: endedMs, consecutiveFailures: 0 }
+        const success = {
+          succeededId: backupId,
+          succeededMs: endedMs,
+          destination,
+          consecutiveFailures: 0,
+          lastError: undefined,
+          isRetryAsked: undefined,
+        }
         return void (await this.writeSchedule({ ...ended, ...success, doneDueMs: dueMs }))
       }
       case 'OPERATION_STATE_CANCELLED':
@@ -199,8 +274,9 @@ export class BackupScheduler {
       default: {
         const consecutiveFailures = schedule.consecutiveFailures + 1
         const failureCount = schedule.failureCount + 1
-        if (!(await this.writeSchedule({ ...ended, consecutiveFailures, failureCount }))) return
         const error = found?.operation.error?.message ?? 'its operation is gone'
+        const failure = { consecutiveFailures, failureCount, lastError: shortenReason(error) }
+        if (!(await this.writeSchedule({ ...ended, ...failure }))) return
         this.context.warn('a scheduled backup failed', { backupId, error, consecutiveFailures })
       }
     }

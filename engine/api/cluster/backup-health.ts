@@ -9,36 +9,110 @@ import type { NodeReport } from '#engine/cluster/metadata/node-status'
  * threshold.
  */
 const archiveAgeMsMax = 60_000
+/**
+ * A broken chain is usually replaced within seconds. It is still reported for this long, because
+ * whatever broke it may have damaged the older backups too.
+ */
+const breakShownMs = 3_600_000
+
+export interface BackupWarning {
+  /** Identifies the warning while its numbers and reasons change. */
+  readonly id: string
+  readonly title: string
+  /** The reason, or what the operator should do. */
+  readonly detail: string
+  /** True if the newest changes cannot be restored at present. */
+  readonly isSevere?: boolean
+}
+
+/** Running without backups is a choice, so this is part of the health but is not a problem. */
+export const noBackupsWarning: BackupWarning = {
+  id: 'none',
+  title: 'no backups are scheduled',
+  detail: 'set backup.location and backup.every, or nothing survives the loss of all disks',
+}
+
+type Schedule = Pick<
+  BackupSchedule,
+  'consecutiveFailures' | 'succeededId' | 'succeededMs' | 'lastError' | 'lastBreak'
+>
+type NodeBackup = NonNullable<NodeReport['backup']> & { readonly id: number }
+
+export const formatBackupWarning = ({ title, detail }: BackupWarning): string =>
+  `${title}: ${detail}`
 
 export function listBackupWarnings(
   reports: ReadonlyMap<number, Pick<NodeReport, 'backup'>>,
-  schedule: Pick<BackupSchedule, 'consecutiveFailures' | 'succeededMs'> | undefined,
+  schedule: Schedule | undefined,
   nowMs: number,
-): string[] {
+): BackupWarning[] {
   const nodes = [...reports].flatMap(([id, { backup }]) => (backup ? [{ ...backup, id }] : []))
+  if (nodes.length === 0) return []
   // The schedule's record remains after scheduled backups are turned off, so check the nodes'
   // settings first.
-  if (!nodes.some(({ isScheduled }) => isScheduled)) return []
-  const { consecutiveFailures = 0, succeededMs = 0 } = schedule ?? {}
-  const warnings: string[] = []
-  if (consecutiveFailures > 0) {
-    const failed = `the last scheduled backup failed (${consecutiveFailures} in a row)`
-    warnings.push(`${failed}: find it with "schedctl op list -A", and "op get ID" says why`)
+  if (!nodes.some(({ isScheduled }) => isScheduled)) return [noBackupsWarning]
+  const warnings = listChainWarnings(schedule, nowMs)
+  const obstacle = nodes.find(({ proof }) => proof?.obstacle !== undefined)?.proof?.obstacle
+  if (obstacle !== undefined) {
+    const title = 'the backups can not be checked'
+    warnings.push({ id: 'unchecked', title, detail: obstacle, isSevere: true })
   }
   // Use the newest time that any node reports. A node that has just started or is partitioned
   // reports an outdated one.
   const archived = nodes.flatMap(({ archivedMs }) => archivedMs ?? [])
+  const succeededMs = schedule?.succeededMs ?? 0
   const ageMs = nowMs - Math.max(succeededMs, ...archived)
   if (archived.length > 0 && succeededMs > 0 && ageMs > archiveAgeMsMax) {
-    const behind = `the continuous backup is ${Math.floor(ageMs / 60_000)} min behind`
-    warnings.push(`${behind}: the logs of the nodes say why`)
+    const title = `the continuous backup is ${Math.floor(ageMs / 60_000)} min behind`
+    warnings.push({ id: 'behind', title, detail: 'the logs of the nodes say why' })
   }
-  // All nodes need the same settings. The schedule follows those of the metadata group's leader,
-  // and any node may become that leader.
-  for (const { id, isScheduled, archivedMs } of nodes) {
-    if (isScheduled && (archivedMs !== undefined || archived.length === 0)) continue
-    const lacks = `node ${id} lacks backup.${isScheduled ? 'continuous' : 'every'}`
-    warnings.push(`${lacks}: give all nodes the same backup section`)
+  return [...warnings, ...listSettingWarnings(nodes)]
+}
+
+function listChainWarnings(schedule: Schedule | undefined, nowMs: number): BackupWarning[] {
+  const { consecutiveFailures = 0, succeededId = '', lastError, lastBreak } = schedule ?? {}
+  const warnings: BackupWarning[] = []
+  if (succeededId === '') {
+    const detail = 'nothing can be restored until the first one is'
+    const isSevere = consecutiveFailures > 0
+    warnings.push({ id: 'first', title: 'no scheduled backup is complete yet', detail, isSevere })
+  }
+  if (consecutiveFailures > 0) {
+    const title = `the last scheduled backup failed (${consecutiveFailures} in a row)`
+    const detail = lastError ?? 'find it with "schedctl op list -A", and "op get ID" says why'
+    warnings.push({ id: 'failing', title, detail })
+  }
+  if (lastBreak?.backupId === succeededId) {
+    const title = 'the last backup or its archive is broken, and no new backup is complete yet'
+    warnings.push({ id: 'broken', title, detail: lastBreak.reason, isSevere: true })
+  } else if (lastBreak !== undefined && nowMs - lastBreak.atMs < breakShownMs) {
+    const time = new Date(lastBreak.atMs).toISOString()
+    const title = `a broken backup was found at ${time}, and a new one has replaced it`
+    warnings.push({ id: 'replaced', title, detail: lastBreak.reason })
   }
   return warnings
+}
+
+/**
+ * All nodes need the same settings. The schedule follows those of the metadata group's leader, and
+ * any node may become that leader.
+ */
+function listSettingWarnings(nodes: readonly NodeBackup[]): BackupWarning[] {
+  const isContinuous = nodes.some(({ archivedMs }) => archivedMs !== undefined)
+  const first = nodes.find(
+    (node) =>
+      node.isScheduled && node.destination && isContinuous === (node.archivedMs !== undefined),
+  )
+  const describe = ({ isScheduled, archivedMs, destination }: NodeBackup): string | undefined => {
+    if (!isScheduled) return 'lacks backup.every'
+    if (isContinuous && archivedMs === undefined) return 'lacks backup.continuous'
+    if (destination === undefined || destination === first?.destination) return undefined
+    return `has another backup.location or backup.encryptTo than node ${first?.id}`
+  }
+  return nodes.flatMap((node) => {
+    const difference = describe(node)
+    if (difference === undefined) return []
+    const detail = 'give all nodes the same backup section'
+    return [{ id: `node-${node.id}`, title: `node ${node.id} ${difference}`, detail }]
+  })
 }

@@ -29,7 +29,12 @@ import type { Output } from '#engine/kernel/wire-types'
 import type { Duration__Output } from '#proto'
 import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
-import { listBackupWarnings } from './backup-health.ts'
+import {
+  type BackupWarning,
+  formatBackupWarning,
+  listBackupWarnings,
+  noBackupsWarning,
+} from './backup-health.ts'
 import { placementWarnings } from './machine-rule.ts'
 
 /**
@@ -50,8 +55,9 @@ export interface ClusterView {
   readonly warnings: readonly string[]
   /** The subset of `warnings` about access control. */
   readonly accessWarnings: readonly string[]
-  /** The subset of `warnings` about backups. */
+  /** The warnings about backups. All but the one that none are scheduled are in `warnings`. */
   readonly backupWarnings: readonly string[]
+  readonly backupProblems: readonly BackupWarning[]
 }
 
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
@@ -72,10 +78,12 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
     ...ofAccess,
   ]
   const schedule = readBackupSchedule(node.resources.table)
-  const backupWarnings = listBackupWarnings(reports, schedule, node.quorumBoundedClock.wallMs())
-  warnings.push(...backupWarnings)
+  const ofBackups = listBackupWarnings(reports, schedule, node.quorumBoundedClock.wallMs())
+  const backupProblems = ofBackups.filter((warning) => warning !== noBackupsWarning)
+  warnings.push(...backupProblems.map(formatBackupWarning))
+  const backups = { backupWarnings: ofBackups.map(formatBackupWarning), backupProblems }
   const health = computeHealth(node, raftGroups)
-  return { nodes, groups: raftGroups, health, warnings, accessWarnings: ofAccess, backupWarnings }
+  return { nodes, groups: raftGroups, health, warnings, accessWarnings: ofAccess, ...backups }
 }
 
 export async function viewNode(node: ApiNode, id: number): Promise<NodeView | null> {

@@ -4,8 +4,10 @@
 //       the list is empty only if every shard has responded in full.
 
 import { hash53 } from '#engine/kernel/hash'
+import { formatBackupWarning } from '../cluster/backup-health.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { lateDefaultMs } from '../forecast/prediction.ts'
+import { findBackupProblems } from './backup-problems.ts'
 import {
   formatCount,
   formatNames,
@@ -76,6 +78,13 @@ export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean)
     })
   }
   return problems
+}
+
+/** Converts the cluster's health to problems. */
+export function findHealthProblems(view: ClusterView): Problem[] {
+  const ofBackups = new Set(view.backupProblems.map(formatBackupWarning))
+  const warnings = view.warnings.filter((warning) => !ofBackups.has(warning))
+  return [...findNodeProblems({ ...view, warnings }), ...findBackupProblems(view.backupProblems)]
 }
 
 /** Matches the health warnings that are only consequences of a node being down. */

@@ -13,7 +13,7 @@ import { isLowerBound } from '../forecast/forecast-notes.ts'
 import { predict } from '../forecast/forecast-service.ts'
 import type { LatePeriod } from '../forecast/prediction.ts'
 import type { ResourceContext } from '../request/context.ts'
-import { findNodeProblems, findIncompleteChecks } from './cluster-problems.ts'
+import { findHealthProblems, findIncompleteChecks } from './cluster-problems.ts'
 import { ProblemList } from './problem-list.ts'
 import { listCriteria } from './problem.ts'
 import { Survey, type SurveyContext, ignoreSchedulerError } from './survey.ts'
@@ -84,7 +84,7 @@ export class ProblemReader {
       forecast: Map.groupBy(forecast?.periods ?? [], ({ capacity }) => capacity.scope),
     }
     const gaps = findIncompleteChecks(survey, needsForecast && forecast === undefined)
-    const list = new ProblemList(scene, [...gaps, ...(cluster ? findNodeProblems(cluster) : [])])
+    const list = new ProblemList(scene, [...gaps, ...(cluster ? findHealthProblems(cluster) : [])])
     const isWhole = gaps.length === 0 && forecast?.isWhole !== false
     return { list, completeAtMs: isWhole ? (forecast?.atMs ?? scene.nowMs) : 0 }
   }

@@ -2,7 +2,8 @@
 
 import { once } from 'node:events'
 import { workerData } from 'node:worker_threads'
-import { Decrypter, Encrypter } from 'age-encryption'
+import { Encrypter } from 'age-encryption'
+import { createDecrypter } from './age-decrypter.ts'
 
 export type AgeKeys =
   | { readonly recipients: readonly string[] }
@@ -14,14 +15,7 @@ function transform(keys: AgeKeys, input: ReadableStream<Uint8Array>) {
     for (const recipient of keys.recipients) encrypter.addRecipient(recipient)
     return encrypter.encrypt(input)
   }
-  const decrypter = new Decrypter()
-  try {
-    for (const identity of keys.identities) decrypter.addIdentity(identity)
-  } catch {
-    // Replace the library's error, because its message contains the private key.
-    throw new Error('a key in the identity file is mistyped')
-  }
-  return decrypter.decrypt(input)
+  return createDecrypter(keys.identities).decrypt(input)
 }
 
 const input = ReadableStream.from<Uint8Array>(process.stdin)

@@ -8,7 +8,7 @@
 //   body  = the entries of all runs, in order; if encrypted: AES-256-GCM of them, then its tag
 //   entry = term f64, kind u8, length u32, payload
 
-import { createCipheriv, createDecipheriv } from 'node:crypto'
+import { createCipheriv, createDecipheriv, hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { defined } from '#base/assert'
@@ -48,14 +48,24 @@ export interface SegmentHeader {
   /** When the entries were taken from the log. */
   readonly cutMs: number
   readonly runs: readonly Run[]
-  /** The encrypted key and the nonce, both in base64. It is absent if the body is not encrypted. */
-  readonly encryption?: { readonly wrappedKey: string; readonly nonce: string }
+  /** It is absent if the body is not encrypted. */
+  readonly encryption?: SegmentEncryption
+}
+
+export interface SegmentEncryption {
+  /** The encrypted key, in base64. */
+  readonly wrappedKey: string
+  /** The nonce, in base64. */
+  readonly nonce: string
+  /** Identifies the public keys that the key is encrypted to. Version 0.6.0 did not write it. */
+  readonly recipientsHash?: string | undefined
 }
 
 export interface SegmentKey {
   readonly key: Uint8Array
   /** `key`, encrypted to the backup's recipients in the age format, in base64. */
   readonly wrappedKey: string
+  readonly recipientsHash: string
   /** The random source for nonces. */
   readonly random: RandomInt
 }
@@ -66,11 +76,25 @@ export async function newSegmentKey(
 ): Promise<SegmentKey> {
   const key = drawBytes(random, 32)
   const wrapped = await buffer(pipeThroughAge({ recipients }, toStream(key)))
-  return { key, wrappedKey: wrapped.toString('base64'), random }
+  const recipientsHash = hashRecipients(recipients)
+  return { key, wrappedKey: wrapped.toString('base64'), recipientsHash, random }
 }
 
-export function unwrapKey(wrappedKey: string, identities: readonly string[]): Promise<Buffer> {
-  return buffer(pipeThroughAge({ identities }, toStream(Buffer.from(wrappedKey, 'base64'))))
+/** Hashes a set of public keys, regardless of their order. */
+export function hashRecipients(recipients: readonly string[]): string {
+  return hash('sha256', [...new Set(recipients)].sort().join()).slice(0, 8)
+}
+
+/**
+ * Decrypts a segment's key. It uses no thread, because the key is tiny, and two weeks of an archive
+ * have a thousand keys.
+ */
+export async function unwrapKey(
+  wrappedKey: string,
+  identities: readonly string[],
+): Promise<Buffer> {
+  const { createDecrypter } = await import('./age-decrypter.ts')
+  return Buffer.from(await createDecrypter(identities).decrypt(Buffer.from(wrappedKey, 'base64')))
 }
 
 async function* toStream(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
@@ -84,6 +108,7 @@ export function encodeSegment(
   const encryption = key && {
     wrappedKey: key.wrappedKey,
     nonce: Buffer.from(drawBytes(key.random, 12)).toString('base64'),
+    recipientsHash: key.recipientsHash,
   }
   const runs = content.runs.map((run) => ({ ...run, entries: undefined }))
   const header = Buffer.from(JSON.stringify({ ...content, runs, encryption }))

@@ -69,9 +69,13 @@ export class ArchiveTarget {
 
 /** Throws unless this node can see one of these backups at the location (ARCHIVE-3). */
 async function assertBackupVisible(store: BackupStore, ids: readonly string[]): Promise<void> {
+  if (ids.length === 0) {
+    throw new Error('no scheduled backup has succeeded yet; "schedctl cluster health" says why')
+  }
   for (const id of ids)
     if ((await readStartMarker(store, id).catch(ignoreDamage)) !== undefined) return
+  const suspect = store.location.startsWith('s3:') ? 'backup.s3 settings' : 'mount'
   throw new Error(
-    `this node sees no current backup at ${store.location}; if the others do, check its mount`,
+    `this node sees no current backup at ${store.location}; if the others do, check its ${suspect}`,
   )
 }

@@ -140,6 +140,9 @@ export class Archiver {
   get completeMs(): number {
     const manifest = this.target.base?.manifest
     if (manifest === undefined) return 0
+    // The spans say what was written. They do not show that files have been lost since (BACKUP-21).
+    const lastBreak = this.options.schedule()?.lastBreak
+    if (lastBreak?.backupId === manifest.backupId) return lastBreak.restorableMs
     const times = manifest.parts.map((part) =>
       this.hasGapAfter(part) ? 0 : (this.progress.spanOf(part.group)?.completeMs ?? 0),
     )

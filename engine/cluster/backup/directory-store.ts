@@ -27,7 +27,7 @@ const readBytes = 1 << 20
 const callTimeoutMs = 120_000
 
 const temporaryName =
-  /^((shard-\d{5}\.|probe|\d{8}T\d{6}\.)[\w.-]+|(begun|manifest|verified)\.json(\.[\w-]+)?)\.tmp$/
+  /^((shard-\d{5}\.|probe|bundle-|\d{8}T\d{6}\.)[\w.-]+|(begun|manifest|verified)\.json(\.[\w-]+)?)\.tmp$/
 
 /** For each directory, a promise that resolves when its last queued call ends (BACKUP-10). */
 const lastCalls = new Map<string, Promise<unknown>>()

@@ -7,6 +7,7 @@
 //       with all its files, and that one is never deleted.
 //   ARCHIVE-10. The archived log is kept from the time of the oldest retained backup onwards.
 
+import { isBundleName } from './archive-bundle.ts'
 import {
   isArchiveFolder,
   isSegmentName,
@@ -24,10 +25,9 @@ import {
   removeStrayParts,
 } from './backup-folder.ts'
 import type { BackupStore } from './backup-store.ts'
+import { requestAll } from './read-ahead.ts'
 
 const dayMs = 86_400_000
-/** The number of archive files that are deleted concurrently. */
-const removalsMax = 8
 
 export interface Retention {
   readonly keepLast: number
@@ -71,10 +71,9 @@ async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: nu
   const needed = buildSegmentPath(scheduleId, oldestMs - namingSlackMs).folder
   for (const folder of (await store.folders()).sort()) {
     if (!isArchiveFolder(folder, scheduleId) || folder >= needed) continue
-    const names = (await store.files(folder)).map(({ name }) => name).filter(isSegmentName)
-    while (names.length > 0) {
-      await Promise.all(names.splice(0, removalsMax).map((name) => store.remove(folder, name)))
-    }
+    const files = await store.files(folder)
+    const own = files.filter(({ name }) => isSegmentName(name) || isBundleName(name))
+    await requestAll(own, ({ name }) => store.remove(folder, name))
     await store.discardUnfinished(folder)
   }
 }

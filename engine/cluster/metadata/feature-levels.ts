@@ -34,6 +34,7 @@ export type Known =
   | 'FORECAST_LATE'
   | 'auditedFields'
   | 'newNodeId'
+  | 'archiveBundles'
 
 /** A name in the table that is not `Known` would never be looked up, so the compiler refuses it. */
 type Misspelt = Record<Exclude<keyof typeof metadataSince, Known>, never>

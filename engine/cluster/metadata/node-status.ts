@@ -28,11 +28,8 @@ export interface NodeReport extends DiskReport {
   readonly rootKeyId?: string | undefined
   /** The insecure settings in the node's configuration. Older builds omit it. */
   readonly exposures?: readonly Exposure[]
-  /**
-   * Whether backups are scheduled. With continuous backup, every write before `archivedMs` is
-   * archived. Older builds omit it.
-   */
-  readonly backup?: { readonly isScheduled: boolean; readonly archivedMs?: number } | undefined
+  /** Older builds omit it. */
+  readonly backup?: BackupReport | undefined
   /** The 99th percentile latency of recent synced log writes. It is absent if there were none. */
   readonly writeP99Ms?: number | undefined
   /** When each peer last answered the node's ping, by the node's own clock. */
@@ -40,6 +37,24 @@ export interface NodeReport extends DiskReport {
   readonly warnings: readonly string[]
   /** One report for each Raft group of which the node has a replica. */
   readonly groups: readonly RaftGroupReport[]
+}
+
+interface BackupReport {
+  readonly isScheduled: boolean
+  /** With continuous backup, every write before this time is archived. */
+  readonly archivedMs?: number
+  /** Identifies the node's backup location and encryption keys. Version 0.6.0 omits it. */
+  readonly destination?: string
+  /** Only the leader of the metadata group reports this. */
+  readonly proof?: BackupProof | undefined
+}
+
+/** The result of the last check of the backups (BACKUP-20). */
+export interface BackupProof {
+  /** The newest moment that is known to be restorable, or 0 if there is none. */
+  readonly restorableMs: number
+  /** Why the location could not be checked, if it could not. */
+  readonly obstacle?: string
 }
 
 export interface ExecutorReport {

@@ -1,7 +1,7 @@
 // Chooses the point to restore to: a backup, the archive of log entries that continues it, and a
 // time. It only reads, so an error here leaves the data directory unchanged.
 
-import { type ArchiveSurvey, surveyArchive } from '#engine/cluster/backup/archive-reader'
+import { type ArchiveSurvey, surveyArchive } from '#engine/cluster/backup/archive-survey'
 import {
   listBackups,
   type Manifest,
