@@ -1,5 +1,5 @@
 // `schedctl backup …`. The parts that work without a running cluster are in backup-offline.ts and
-// backup-restore.ts.
+// backup-restore.ts, and `backup undelete` is in backup-undelete.ts.
 
 import { formatBytes } from '../views/cluster-kinds.ts'
 import { command } from '../session/command.ts'
@@ -10,6 +10,7 @@ import type { MessageKind } from '../output/output.ts'
 import { parseOptionalNumber } from '../input/values.ts'
 import { listOffline, verifyOffline } from './backup-offline.ts'
 import { registerRestore } from './backup-restore.ts'
+import { undeleteCommands } from './backup-undelete.ts'
 
 const locationHelp = 'directory or s3://BUCKET/PREFIX (default: backup.location)'
 const identityHelp = 'private age key that opens an encrypted backup'
@@ -102,4 +103,5 @@ export const backupCommands = [
     },
   }),
   registerRestore,
+  undeleteCommands,
 ]

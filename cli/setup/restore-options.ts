@@ -14,6 +14,7 @@ export const restoreOptions = {
     'write the tasks that were created after --to into this file, as JSON lines',
   '-i, --identity <file>': 'private age key that opens an encrypted backup',
   '--no-archive': 'restore only the backup, without replaying the log archive',
+  '--skip-unreadable': 'treat files of the archive that can not be read as a gap',
   '--expire-overdue <time>': 'expire tasks due between the backup and this time',
   '--without-secrets': 'restore although the key of the secrets is lost',
   '--dry-run': 'restore into a scratch node, and only report',
@@ -31,6 +32,7 @@ export function parseRestoreOptions(options: RestoreOptions) {
     expireUntilMs: parseAbsoluteTime('--expire-overdue', options.expireOverdue, options),
     fromCluster: options.fromCluster,
     ignoresArchive: options.archive === false,
+    skipsUnreadable: options.skipUnreadable,
     allowsLackedKeys: options.withoutSecrets,
     actor: identifyLocalUser(),
   }

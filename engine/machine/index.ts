@@ -1,6 +1,6 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
-export { ancestorsOf, findRemovalBlocker } from './groups/ancestors.ts'
+export { ancestorsOf, findRemovalBlocker, mayStillRun } from './groups/ancestors.ts'
 export { hasFailedWaiting } from './groups/barriers.ts'
 export {
   isBufferedRun,
@@ -21,7 +21,7 @@ export { limits } from './limits.ts'
 export { TallyRecount } from './groups/recount.ts'
 export { backoffMs } from './attempts/retry.ts'
 export { buildJobDedupeKey, chooseDedupeKey } from './tasks/job-keys.ts'
-export { buildRequestKey, requestSpan } from './tasks/idempotency.ts'
+export { buildRequestKey, exclusiveKeyOf, requestSpan } from './tasks/idempotency.ts'
 export * from './machine.ts'
 export { TimingWheel } from './timers/timing-wheel.ts'
 export type { MachineEvent, MachineEventType } from './effects/events.ts'

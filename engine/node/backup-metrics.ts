@@ -36,7 +36,7 @@ export function addBackupMetrics(page: MetricsPage, node: SchedNode): void {
   )
   page.counter(
     'schedd_backup_failures_total',
-    'Scheduled backups of the whole cluster that failed, were found broken, or could not be deleted',
+    'Scheduled backups of the whole cluster that failed, were found broken or were not deleted',
     schedule?.failureCount ?? 0,
   )
 }

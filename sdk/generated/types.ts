@@ -389,7 +389,8 @@ export interface TaskInput extends TaskChanges {
    * The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
    * characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
    * derives that from `requestId`, if given, so that a retry gets the same id. Only the server
-   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence.
+   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. A deleted
+   * task with a dedupe or ordering key may be created again with the id that it had.
    */
   readonly taskId?: string
   /**
@@ -1775,7 +1776,8 @@ export interface Task extends Target {
    * The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
    * characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
    * derives that from `requestId`, if given, so that a retry gets the same id. Only the server
-   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence.
+   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. A deleted
+   * task with a dedupe or ordering key may be created again with the id that it had.
    */
   readonly taskId: string
   /**

@@ -41,10 +41,12 @@ export interface NewTask {
 
 export function buildNewTask(
   context: TaskContext,
-  task: WireTask,
+  given: WireTask,
   origin: Origin,
   v: Violations,
 ): NewTask {
+  const formerId = given.taskId && keyedIdPattern.test(given.taskId) ? given.taskId : undefined
+  const task = formerId === undefined ? given : { ...given, taskId: '' }
   const { path, requestId, references, nowMs, latestMs } = origin
   const namespace = checkNamespace(v, `${path}namespace`, references.namespace)
   const reservation = parseDedupe(task, namespace, { violations: v, path, nowMs })
@@ -53,7 +55,8 @@ export function buildNewTask(
     v.add(`${path}task_id`, 'must be 1 to 200 of [A-Za-z0-9_.:~-]')
   }
   const id = task.taskId || newTaskId(context.random, task, origin, reservation)
-  const name = locate(context, namespace, id)
+  if (formerId !== undefined) checkFormerId(v, path, { formerId, id, reservation })
+  const name = locate(context, namespace, formerId ?? id)
   const jitter = { stableKey: name.key, random: context.random }
   const { connections, payloadBytesMax } = inputRules(context, namespace)
   const input = { violations: v, path, nowMs, latestMs, jitter, connections, payloadBytesMax }
@@ -87,6 +90,25 @@ export function buildNewTask(
 }
 
 const noBytes = new Uint8Array(0)
+
+/** Matches the ids that `newTaskId` gives to tasks with an ordering or dedupe key. */
+const keyedIdPattern = /^[od]-[0-9a-f]{26}@[0-9a-f]{32}$/
+
+/**
+ * Checks the id of a deleted task that is being created again. The task keeps that id, because
+ * applications have stored it and receivers use it as the idempotency key. It must still select the
+ * shard of the task's key, as the newly generated `id` does.
+ */
+function checkFormerId(
+  v: Violations,
+  path: string,
+  of: { formerId: string; id: string; reservation: Reservation | undefined },
+): void {
+  const [keyHash, unique] = of.id.split('@')
+  const fits = unique === undefined || of.formerId.startsWith(`${keyHash}@`)
+  if (fits && of.reservation?.onConflict !== 'COLLECT') return
+  v.add(`${path}task_id`, 'was not made for this queue and key; leave it empty')
+}
 
 /**
  * Builds the digest task that this event creates if it is the first with its dedupe key. A digest

@@ -1,5 +1,6 @@
 // Tests bundles and the reading of an archive. A failure means that bundling loses or reorders
-// entries, that a restore requests every small file, or that one cold file leaves no way to restore.
+// entries, that a restore requests every small file, or that one cold file leaves no way to
+// restore.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 // Reads the entries of the archived Raft log that follow a backup. It starts from a survey
-// (archive-survey.ts), which says which file has which "runs" of consecutive entries, and reads only
-// the files that the caller needs.
+// (archive-survey.ts), which says which file has which "runs" of consecutive entries, and reads
+// only the files that the caller needs.
 
 import { commandLevel } from '../metadata/feature-levels.ts'
 import {

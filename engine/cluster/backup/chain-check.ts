@@ -116,7 +116,8 @@ function judgeArchive(survey: ArchiveSurvey, { encryptTo }: ChainSettings): Chai
     keys.some(({ recipientsHash = wanted }) => recipientsHash !== wanted),
   )
   if (foreign !== undefined) {
-    const fault = `${foreign.folder}/${foreign.name} is not encrypted to the keys in backup.encryptTo`
+    const path = `${foreign.folder}/${foreign.name}`
+    const fault = `${path} is not encrypted to the keys in backup.encryptTo`
     return { restorableMs: manifest.createdMs, fault }
   }
   const restorableMs = Math.min(...groups.map(({ completeMs }) => completeMs))

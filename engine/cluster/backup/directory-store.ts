@@ -26,8 +26,10 @@ const readBytes = 1 << 20
 /** A directory that takes longer for one call counts as hung. */
 const callTimeoutMs = 120_000
 
-const temporaryName =
-  /^((shard-\d{5}\.|probe|bundle-|\d{8}T\d{6}\.)[\w.-]+|(begun|manifest|verified)\.json(\.[\w-]+)?)\.tmp$/
+const temporaryNames = [
+  /^(shard-\d{5}\.|probe|(bundle-)?\d{8}T\d{6}\.)[\w.-]+\.tmp$/,
+  /^(begun|manifest|verified)\.json(\.[\w-]+)?\.tmp$/,
+]
 
 /** For each directory, a promise that resolves when its last queued call ends (BACKUP-10). */
 const lastCalls = new Map<string, Promise<unknown>>()
@@ -127,7 +129,7 @@ export class DirectoryStore implements BackupStore {
 
   async discardUnfinished(backupId: string): Promise<void> {
     for (const { name } of await this.files(backupId)) {
-      if (temporaryName.test(name)) await this.remove(backupId, name)
+      if (temporaryNames.some((pattern) => pattern.test(name))) await this.remove(backupId, name)
     }
     const folder = join(this.location, backupId)
     await this.runSerially(() => rmdir(folder).catch(ignoreCodes('ENOENT', 'ENOTEMPTY', 'EEXIST')))

@@ -21,6 +21,8 @@ export interface ReplayOptions {
   readonly reader: ArchiveReader
   readonly groups: readonly RaftGroupId[]
   readonly toMs: number | undefined
+  /** If true, the state is left exactly as it was at `toMs`, without the changes of ARCHIVE-9. */
+  readonly isExact?: boolean
   /** The time up to which the restore is complete. Later changes of the old cluster may be lost. */
   readonly completeMs: number
   /** Collects the tasks that were created after the restored point. */
@@ -40,6 +42,8 @@ export async function replayArchive(order: ReplayOptions): Promise<number> {
   const { store, reader, groups, toMs, completeMs, lostTasks } = order
   const replays = new Map<number, Replay>()
   const replayOf = (id: number): Replay => defined(replays.get(id), 'only own groups are read')
+  const countApplied = (): number =>
+    [...replays.values()].reduce((sum, { checksums }) => sum + checksums.length, 0)
   try {
     for (const id of groups) {
       const raftGroup = await openOfflineRaftGroup(store, id)
@@ -55,6 +59,7 @@ export async function replayArchive(order: ReplayOptions): Promise<number> {
       await applyRun(replayOf(run.group), run, toMs)
       if ([...replays.values()].every(({ isCut }) => isCut)) break
     }
+    if (order.isExact === true) return countApplied()
     const appliedOf = (id: number): number => replays.get(id)?.group.appliedIndex() ?? Infinity
     for await (const run of reader.readRunsWhere(({ group, last }) => last > appliedOf(group))) {
       const later = run.entries.filter(({ index }) => index > appliedOf(run.group))
@@ -65,7 +70,7 @@ export async function replayArchive(order: ReplayOptions): Promise<number> {
   } finally {
     for (const { group } of replays.values()) await group.close()
   }
-  return [...replays.values()].reduce((sum, { checksums }) => sum + checksums.length, 0)
+  return countApplied()
 }
 
 async function applyRun(replay: Replay, run: ArchivedRun, toMs: number | undefined): Promise<void> {

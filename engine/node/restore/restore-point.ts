@@ -24,6 +24,8 @@ export interface PointRequest {
   /** The time to restore to. If it is absent, the restore goes as far as the archive reaches. */
   readonly toMs?: number | undefined
   readonly ignoresArchive?: boolean | undefined
+  /** If true, files of the archive that the location does not return count as a gap. */
+  readonly skipsUnreadable?: boolean | undefined
 }
 
 export interface RestorePoint {
@@ -133,10 +135,12 @@ function selectCluster(
 async function resolvePoint(
   source: BackupStore,
   manifest: Manifest,
-  { toMs, ignoresArchive }: PointRequest,
+  { toMs, ignoresArchive, skipsUnreadable }: PointRequest,
 ): Promise<RestorePoint> {
   const { backupId, createdMs, completedMs } = manifest
-  const archive = ignoresArchive ? undefined : await surveyArchive(source, manifest)
+  const archive = ignoresArchive
+    ? undefined
+    : await surveyArchive(source, manifest, { skipsUnreadable })
   const times = archive?.groups.map((raftGroup) => raftGroup.completeMs) ?? [createdMs]
   const completeMs = Math.min(...times)
   if (toMs === undefined) {

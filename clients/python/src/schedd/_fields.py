@@ -116,7 +116,8 @@ class TaskFields(TaskChanges, total=False):
     """The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
     characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
     derives that from `request_id`, if given, so that a retry gets the same id. Only the server
-    creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence."""
+    creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. A deleted
+    task with a dedupe or ordering key may be created again with the id that it had."""
     dedupe: Optional[models.Dedupe]
     """Prevents a second task with the same key. If unset, only `task_id` makes the task unique. The
     key stays in the queue in which the task was created, even if the task moves."""

@@ -1,0 +1,101 @@
+// Puts the missing schedules of a past moment back into the running cluster. A schedule keeps its
+// pause, and continues with the runs that its `max_runs` had left.
+
+import type { LaterHistory, ScheduleCandidate } from '#engine'
+import { msToSpan } from '../input/times.ts'
+import type { ScheduleFilter } from '../options/schedule-filter.ts'
+import { chooseQueueToValidate } from './task-validator.ts'
+import {
+  catchRefusal,
+  readPresent,
+  Refusal,
+  splitIntoBatches,
+  type UndeleteRun,
+  type Verdict,
+} from './undelete-run.ts'
+
+const concurrentCallsMax = 16
+
+export interface ScheduleChoices {
+  readonly filter: ScheduleFilter
+  /** If true, all schedules come back paused. */
+  readonly pauses: boolean
+}
+
+interface Circumstances extends ScheduleChoices {
+  readonly nowMs: number
+  /** It is read only if a missing schedule has `max_runs`. */
+  readonly history: LaterHistory | undefined
+}
+
+/** Yields the results in batches, as they become known. */
+export async function* undeleteSchedules(
+  run: UndeleteRun,
+  choices: ScheduleChoices,
+): AsyncGenerator<readonly Verdict[]> {
+  const { session, moment } = run
+  const { call, namespace } = session
+  const missing: ScheduleCandidate[] = []
+  const existing: Verdict[] = []
+  const candidates = await moment.schedules.select(namespace, choices.filter)
+  for (const batch of splitIntoBatches(candidates, concurrentCallsMax)) {
+    const answers = await Promise.all(
+      batch.map(({ id }) => catchRefusal(call('GetSchedule', { namespace, scheduleId: id }))),
+    )
+    for (const [at, candidate] of batch.entries()) {
+      if (answers[at] instanceof Refusal) missing.push(candidate)
+      else existing.push({ id: candidate.id, result: 'exists', detail: '' })
+    }
+  }
+  yield existing
+  const present = await readPresent(session)
+  const schedules = missing.filter(({ runsLeft }) => runsLeft !== undefined)
+  const history =
+    schedules.length > 0
+      ? await moment.readLaterHistory({ tasks: [], schedules }, present)
+      : undefined
+  const circumstances = { ...choices, nowMs: present.nowMs, history }
+  for (const batch of splitIntoBatches(missing, concurrentCallsMax)) {
+    yield await Promise.all(batch.map((one) => undeleteSchedule(run, one, circumstances)))
+  }
+}
+
+async function undeleteSchedule(
+  { session, moment, isDryRun, remarks }: UndeleteRun,
+  candidate: ScheduleCandidate,
+  { history, pauses, nowMs }: Circumstances,
+): Promise<Verdict> {
+  const { id, key, shard, runsLeft, hasEnded } = candidate
+  const skip = (detail: string): Verdict => ({ id, result: 'skipped', detail })
+  if (hasEnded) return skip('it had no runs left')
+  if (runsLeft !== undefined && history?.unknownShards.has(shard)) {
+    return skip('the archive is incomplete, so it may have used up its max_runs since')
+  }
+  const maxRuns = runsLeft === undefined ? 0 : runsLeft - (history?.runs.get(key)?.size ?? 0)
+  if (runsLeft !== undefined && maxRuns <= 0) return skip('it has used up its max_runs since')
+  const { untilMs = 0, reason = '' } = candidate.pause ?? {}
+  const wasPaused = candidate.pause !== undefined && (untilMs === 0 || untilMs > nowMs)
+  const initialPauseReason = wasPaused || pauses ? reason || 'undeleted' : ''
+  const built = moment.schedules.buildSchedule(candidate)
+  const own = built.taskTemplate?.queue ?? ''
+  const queue = isDryRun ? await chooseQueueToValidate(session, own) : own
+  const taskTemplate = { ...built.taskTemplate, queue }
+  const schedule = { ...built, taskTemplate, maxRuns: String(maxRuns), initialPauseReason }
+  const request = { schedule, validateOnly: isDryRun }
+  const answer = await catchRefusal(session.call('CreateSchedule', request))
+  if (answer instanceof Refusal) {
+    if (answer.code === 'SCHEDULE_EXISTS') return { id, result: 'exists', detail: '' }
+    if (answer.message.includes('has no time in the future')) return skip('its times have passed')
+    return { id, result: 'failed', detail: answer.message }
+  }
+  const endsPause = wasPaused && untilMs !== 0 && !pauses
+  if (endsPause && !isDryRun) {
+    const name = { namespace: session.namespace, scheduleId: id }
+    await session.call('PauseSchedule', { ...name, reason, until: msToSpan(untilMs) })
+  }
+  remarks.add('Runs that were missed meanwhile are not made up; "schedctl schedule backfill" can.')
+  const until = endsPause ? ` until ${new Date(untilMs).toISOString()}` : ''
+  const state = initialPauseReason === '' ? 'active' : `paused${until}`
+  const limit = maxRuns === 0 ? '' : `, with max_runs ${maxRuns} of originally ${built.maxRuns}`
+  return { id, result: 'undeleted', detail: state + limit }
+}

@@ -1,0 +1,88 @@
+// Selects schedules from the shards of a past moment, and converts them to the requests that create
+// them again. A new schedule runs only future times, so it repeats no run.
+
+import { defined } from '#base/assert'
+import type { RaftGroupId } from '#base/brand'
+import { asksForNextRun, buildRowFilter } from '#engine/api/schedules/schedule-filter'
+import { runsLeft, toSubmittedSchedule } from '#engine/api/schedules/schedule-output'
+import { Violations } from '#engine/kernel/violations'
+import { durationMs, toTimestamp } from '#engine/kernel/wire-time'
+import { decodeSchedule } from '#engine/shard/codec/record-codec'
+import {
+  decodeSchedule as decodeSpec,
+  type ScheduleMessage,
+} from '#engine/shard/codec/schedule-spec'
+import { buildScheduleRow, rowMatches } from '#engine/shard/query/schedule-rows'
+import { idOf, keyPrefix, lifeOf, type ScheduleRecord, splitKey } from '#machine'
+import { apiCodec, type Schedule, type ScheduleFilter } from '#proto'
+import { keys, type StateStore } from '#storage'
+import type { ScheduleCandidate } from './candidates.ts'
+
+const dayMs = 86_400_000
+
+export class PastSchedules {
+  private readonly store: StateStore
+  private readonly shards: readonly RaftGroupId[]
+
+  constructor(store: StateStore, shards: readonly RaftGroupId[]) {
+    this.store = store
+    this.shards = shards
+  }
+
+  async select(namespace: string, given: ScheduleFilter): Promise<ScheduleCandidate[]> {
+    const v = new Violations()
+    const codec = apiCodec('ScheduleFilter')
+    const wire = codec.decode(codec.encode(given))
+    if (asksForNextRun(wire)) v.add('filter', 'can not use the next run here; use other fields')
+    const filter = buildRowFilter(v, wire)
+    v.check()
+    const found: ScheduleCandidate[] = []
+    for (const shard of this.shards) {
+      const range = keys.scheduleRange(shard, { prefix: keyPrefix(namespace) })
+      for await (const page of this.store.scan(range)) {
+        const schedules = page.map(({ value }) => decodeSchedule(value))
+        const matching = schedules.filter((one) => rowMatches(filter, buildScheduleRow(one)))
+        found.push(...matching.map((schedule) => describe(shard, schedule)))
+      }
+    }
+    return found
+  }
+
+  /** Builds the schedule to create, as active and with its original `max_runs`. */
+  buildSchedule({ shard, key }: ScheduleCandidate): Schedule {
+    const stored = this.store.get(keys.scheduleKey(shard as RaftGroupId, key))
+    const record = decodeSchedule(defined(stored, 'a selected schedule is in the store'))
+    const { namespace, id: scheduleId } = splitKey(key)
+    const message = toSubmittedSchedule(record)
+    const { spec } = message
+    const schedule = { ...(message as Schedule), namespace, scheduleId, initialPauseReason: '' }
+    if (spec === null || !countsFromCreation(spec)) return schedule
+    // Otherwise "every two weeks" would count from today, and could change its weeks.
+    const startTime = toTimestamp(decodeSpec(record.spec).anchorMs)
+    return { ...schedule, spec: { ...schedule.spec, startTime } }
+  }
+}
+
+function describe(shard: number, schedule: ScheduleRecord): ScheduleCandidate {
+  const { key, paused } = schedule
+  const life = lifeOf(schedule)
+  const { reason = '', untilMs = 0 } = life.pause ?? {}
+  return {
+    key,
+    id: idOf(key),
+    shard,
+    hasEnded: life.isExhausted,
+    runsLeft: life.policy.runsMax === 0 ? undefined : runsLeft(life),
+    pause: paused ? { reason, untilMs } : undefined,
+  }
+}
+
+/** Returns whether the times depend on when the schedule was created. */
+function countsFromCreation(spec: NonNullable<ScheduleMessage['spec']>): boolean {
+  if (spec.startTime !== null) return false
+  // An interval of whole days keeps the local time of its first run.
+  const isAnchored = ({ anchor, every }: (typeof spec.intervals)[number]): boolean =>
+    anchor === 'INTERVAL_ANCHOR_START' ||
+    (anchor !== 'INTERVAL_ANCHOR_COMPLETION' && (durationMs(every) ?? 0) % dayMs === 0)
+  return spec.rrules.length > 0 || spec.intervals.some(isAnchored)
+}

@@ -1,0 +1,292 @@
+// Tests `schedctl backup undelete`. A failure means that a deleted task does not come back as it
+// was, that one which has run is run again, or that a second undelete creates something twice
+// (UNDELETE-1 to UNDELETE-3).
+// Covers: engine/node/undelete/ cli/undelete/ cli/commands/backup-undelete
+// Covers: engine/node/restore/replay-archive engine/api/tasks/new-task.ts
+
+import assert from 'node:assert/strict'
+import { readdirSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import type { RequestOf } from '#sdk'
+import { startReceiver } from '../receiver/receiver.ts'
+import { eventually, within } from '../rig/cluster-fixture.ts'
+import { createEncryptionKey, patiently, schedctl, startWith } from './operator.ts'
+
+const dayMs = 86_400_000
+type Task = NonNullable<RequestOf<'CreateTask'>['task']>
+
+async function startArchiving(t: TestContext) {
+  const location = temporaryDirectory(t)
+  const key = await createEncryptionKey(t)
+  const backup = { location, every: '360d', continuous: true, encryptTo: [key.recipient] }
+  const { cluster, client } = await startWith(t, { nodes: 1, shards: 2 }, backup)
+  await within(60_000, 'the first backup', cluster.process(1).event('backupCompleted'))
+  const receiver = await startReceiver()
+  t.after(() => receiver.close())
+  const target = { webhook: { url: receiver.url } }
+  const later = { target, scheduleTime: toTimestamp(Date.now() + dayMs) }
+  const run = (...args: string[]) => schedctl(t, '-e', cluster.endpoints.join(), ...args)
+  const read = async (taskId: string) => (await client.call('GetTask', { taskId })).task
+  return {
+    client,
+    location,
+    target,
+    later,
+    run,
+    read,
+    create: async (task: Task) =>
+      (await client.call('CreateTask', { task: { ...later, ...task } })).task?.taskId ?? '',
+    remove: (taskId: string) => client.call('DeleteTask', { taskId, force: true }),
+    runNow: async (taskId: string) => {
+      await client.call('RunTask', { taskId })
+      await client.call('WaitTask', { taskId })
+    },
+    /** Returns a time after all earlier writes, and before all later ones. */
+    markMoment: async (): Promise<string> => {
+      const atMs = Date.now() + 1
+      await eventually('the time has passed', async () => Date.now() > atMs || 'no', patiently)
+      return new Date(atMs).toISOString()
+    },
+    /** Returns `result: detail` by id. */
+    undelete: async (...args: string[]): Promise<Record<string, string>> => {
+      const { text } = await run('backup', 'undelete', ...args, ...key.flag, '-o', 'jsonl')
+      assert.match(text, /put back, \d+ exist/)
+      const lines = text.split('\n').filter((line) => line.startsWith('{'))
+      const rows = lines.map((line) => JSON.parse(line) as Record<string, string>)
+      return Object.fromEntries(
+        rows.map((row) => [row['id'], `${row['result']}: ${row['detail']}`]),
+      )
+    },
+  }
+}
+
+function assertResults(found: Record<string, string>, wanted: Record<string, RegExp>): void {
+  assert.deepEqual(Object.keys(found).sort(), Object.keys(wanted).sort(), JSON.stringify(found))
+  for (const [id, pattern] of Object.entries(wanted)) assert.match(found[id] ?? '', pattern, id)
+}
+
+/** Removes what the server sets anew for each creation. */
+function withoutHistory(message: object | null): object {
+  const times = { createTime: 0, updateTime: 0, nextAttemptTime: 0 }
+  return { ...message, ...times, etag: '', version: '', awaited: null }
+}
+
+test('tasks come back as they were, and none runs twice', { timeout: 400_000 }, async (t) => {
+  const { client, location, run, read, create, remove, runNow, markMoment, undelete } =
+    await startArchiving(t)
+  for (const queueId of ['mail', 'gone']) await client.call('CreateQueue', { queue: { queueId } })
+  const mail = { queue: 'mail' }
+  await create({
+    ...mail,
+    taskId: 'rich',
+    target: { webhook: { url: 'https://example.com/', headers: { authorization: 'secret' } } },
+    payload: Buffer.from([0, 255]),
+    labels: { a: 'b' },
+    metadata: { c: 'd' },
+    priority: 7,
+    concurrencyKey: 'k',
+    deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE',
+    callbacks: [{ events: ['CALLBACK_EVENT_SUCCESS'], target: { worker: {} } }],
+  })
+  const ordered = await create({ ...mail, orderingKey: 'o' })
+  const keyed = await create({
+    ...mail,
+    dedupe: { key: 'free', onConflict: 'DEDUPE_CONFLICT_REJECT' },
+  })
+  const taken = await create({
+    ...mail,
+    dedupe: { key: 'taken', onConflict: 'DEDUPE_CONFLICT_REPLACE' },
+  })
+  const redone = await create({ ...mail, dedupe: { key: 'redone' } })
+  const collect = { key: 'events', onConflict: 'DEDUPE_CONFLICT_COLLECT' } as const
+  const digest = await create({ ...mail, dedupe: collect, payload: Buffer.from('1') })
+  await create({ ...mail, dedupe: collect, payload: Buffer.from('2') })
+  for (const taskId of ['ran', 'done', 'stays']) await create({ ...mail, taskId })
+  await create({ ...mail, taskId: 'overdue', target: { worker: {} }, scheduleTime: null })
+  await create({ taskId: 'unmatched' })
+  await create({ taskId: 'homeless', queue: 'gone' })
+  await runNow('done')
+  const same = ['rich', ordered, keyed]
+  const before = await Promise.all(same.map(read))
+
+  const at = await markMoment()
+  await runNow('ran')
+  const others = [taken, redone, digest, 'ran', 'done', 'overdue', 'unmatched', 'homeless']
+  for (const taskId of [...same, ...others]) await remove(taskId)
+  await client.call('DeleteQueue', { queueId: 'gone' })
+  const holder = await create({ ...mail, dedupe: { key: 'taken' }, payload: Buffer.from('new') })
+  await runNow(await create({ ...mail, dedupe: { key: 'redone' } }))
+
+  const selection = ['tasks', '--at', at, '--queue', 'mail,gone']
+  const back = /^undeleted: due at/
+  const leftOut = {
+    ran: /^skipped: it has run since/,
+    [redone]: /^skipped: another task with its dedupe key has run/,
+    homeless: /^failed: .*there is no queue gone/,
+  }
+  const first = { ...leftOut, rich: back, [ordered]: back, [keyed]: back, [digest]: back }
+  const overdue = /^undeleted: overdue since/
+  assertResults(await undelete(...selection, '--dry-run'), { ...first, [taken]: back, overdue })
+  await assert.rejects(read('rich'), /there is no task/)
+
+  const held = { [taken]: /^skipped: another task holds the dedupe key/ }
+  assertResults(await undelete(...selection, '--skip-overdue'), {
+    ...first,
+    ...held,
+    overdue: /^skipped: it is overdue/,
+  })
+  const after = await Promise.all(same.map(read))
+  assert.deepEqual(after.map(withoutHistory), before.map(withoutHistory))
+  assert.equal(String((await read(digest))?.payload), '[1,2]')
+  assert.equal(String((await read(holder))?.payload), 'new')
+
+  // The copy runs and is gone again, as after its retention. It must not come back a second time.
+  await runNow(keyed)
+  await remove(keyed)
+  const second = { ...leftOut, ...held, overdue, [keyed]: leftOut.ran }
+  assertResults(await undelete(...selection), second)
+  assertResults(await undelete(...selection, '--prefix', 'ran', '--rerun'), {
+    ran: /^undeleted: .*runs again, although it has run since/,
+  })
+
+  const locked = await run('backup', 'undelete', ...selection)
+  assert.match(locked.text, /is encrypted: give --identity/)
+  assert.equal(locked.code, 1)
+
+  // Without the files that show the run of this task, it must still not come back.
+  await create({ taskId: 'unseen' })
+  const beforeGap = await markMoment()
+  await undelete('tasks', '--at', beforeGap, '--prefix', 'unseen')
+  const listSegments = (): string[] =>
+    readdirSync(location, { recursive: true, encoding: 'utf8' })
+      .map((name) => join(location, name))
+      .filter((path) => path.endsWith('.log') && statSync(path).isFile())
+  const known = listSegments()
+  await runNow('unseen')
+  await remove('unseen')
+  assertResults(await undelete('tasks', '--at', beforeGap, '--prefix', 'unseen'), {
+    unseen: leftOut.ran,
+  })
+  for (const path of listSegments()) if (!known.includes(path)) rmSync(path)
+  assertResults(await undelete('tasks', '--at', beforeGap, '--prefix', 'unseen'), {
+    unseen: /^skipped: the archive is incomplete/,
+  })
+})
+
+test('a group comes back whole, or not at all', { timeout: 400_000 }, async (t) => {
+  const { client, later, read, remove, runNow, markMoment, undelete } = await startArchiving(t)
+  const createGroup = async (taskId: string): Promise<string[]> => {
+    const policy = { toleratedFailures: 1 }
+    const children = [
+      { name: 'a', task: { ...later, payload: Buffer.from('a') } },
+      { name: 'b', task: later, after: ['a'], runIfFailed: true },
+      { name: 'inner', task: later, group: policy },
+    ]
+    const made = await client.call('CreateGroup', { task: { ...later, taskId }, policy, children })
+    const inner = { taskId: made.childIds[2] ?? '', children: [{ name: 'c', task: later }] }
+    const { childIds } = await client.call('AddChildren', { ...inner, seal: true })
+    return [taskId, ...made.childIds, ...childIds]
+  }
+  const removeGroup = async (ids: readonly string[]): Promise<void> => {
+    await client.call('CancelTask', { taskId: ids[0] ?? '' })
+    for (const taskId of ids) await client.call('WaitTask', { taskId })
+    const removeOnce = (id: string) => remove(id).then(() => true, String)
+    for (const id of ids) await eventually(`${id} is deleted`, () => removeOnce(id), patiently)
+  }
+  const [whole, partly] = [await createGroup('whole'), await createGroup('partly')]
+  const before = await Promise.all(whole.map(read))
+  const at = await markMoment()
+  await runNow(partly[1] ?? '')
+  for (const ids of [whole, partly]) await removeGroup(ids)
+
+  const skipped = { partly: /^skipped: part of the group has run since/ }
+  const selection = ['tasks', '--at', at, '--all']
+  assertResults(await undelete(...selection), { ...skipped, whole: /^undeleted: a group of 4/ })
+  const after = await Promise.all(whole.map(read))
+  assert.deepEqual(after.map(withoutHistory), before.map(withoutHistory))
+  const waits = (tasks: typeof after) =>
+    tasks.map((task) => ({ ...task?.awaited, deadlineTime: 0 }))
+  assert.deepEqual(waits(after), waits(before))
+  assertResults(await undelete(...selection), skipped)
+  const child = await undelete('tasks', '--at', at, '--prefix', partly[2] ?? '')
+  assertResults(child, { [partly[2] ?? '']: /^skipped: .*only with its whole group, partly/ })
+})
+
+test('a group that a refusal has left open is finished later', { timeout: 400_000 }, async (t) => {
+  const { client, later, read, remove, markMoment, undelete } = await startArchiving(t)
+  const children = ['a', 'b'].map((name) => ({ name, task: later }))
+  const { childIds } = await client.call('CreateGroup', {
+    task: { ...later, taskId: 'g' },
+    children,
+  })
+  const at = await markMoment()
+  await client.call('CancelTask', { taskId: 'g' })
+  for (const taskId of childIds) await client.call('WaitTask', { taskId })
+  for (const id of ['g', ...childIds]) {
+    await eventually(`${id} is deleted`, () => remove(id).then(() => true, String), patiently)
+  }
+  const setLimit = (count: number) =>
+    client.call('UpdateNamespace', {
+      namespace: { namespace: 'default', quotas: { maxLiveTasks: String(count) } },
+      updateMask: { paths: ['quotas'] },
+    })
+  await setLimit(2)
+  await assert.rejects(undelete('tasks', '--at', at, '--all', '--timeout', '3s'), /max_live_tasks/)
+  assert.equal((await read('g'))?.awaited?.sealed, false)
+  await setLimit(0)
+  assertResults(await undelete('tasks', '--at', at, '--all'), { g: /^undeleted: .*left it open/ })
+  assert.partialDeepStrictEqual((await read('g'))?.awaited, { sealed: true, totalCount: 2 })
+})
+
+test('schedules keep their times, pauses and limits', { timeout: 400_000 }, async (t) => {
+  const { client, target, markMoment, undelete } = await startArchiving(t)
+  const every = (seconds: number, anchor?: 'INTERVAL_ANCHOR_START') => ({
+    intervals: [{ every: { seconds: String(seconds) }, ...(anchor && { anchor }) }],
+  })
+  const daily = { spec: { cron: ['0 3 * * *'] } }
+  const schedules = {
+    anchored: { spec: every(7_000, 'INTERVAL_ANCHOR_START'), labels: { a: 'b' } },
+    paused: { ...daily, initialPauseReason: 'on hold' },
+    timed: daily,
+    limited: { ...daily, maxRuns: '5' },
+    spent: { spec: every(1), maxRuns: '2', initialPauseReason: 'not yet' },
+  }
+  for (const [scheduleId, fields] of Object.entries(schedules)) {
+    const taskTemplate = { target, payload: Buffer.from(scheduleId) }
+    await client.call('CreateSchedule', { schedule: { ...fields, scheduleId, taskTemplate } })
+  }
+  const until = toTimestamp(Date.now() + dayMs)
+  await client.call('PauseSchedule', { scheduleId: 'timed', reason: 'a day off', until })
+  const read = async (scheduleId: string) =>
+    (await client.call('GetSchedule', { scheduleId })).schedule
+  const describe = async (id: string) => {
+    const { nextTimes, taskTemplate, labels, state, pause, maxRuns } = (await read(id)) ?? {}
+    return [nextTimes, taskTemplate, labels, state, pause?.reason, pause?.until, maxRuns]
+  }
+  const kept = ['anchored', 'paused', 'timed', 'limited']
+  const before = await Promise.all(kept.map(describe))
+  const at = await markMoment()
+  await client.call('ResumeSchedule', { scheduleId: 'spent' })
+  const hasEnded = async () => (await read('spent'))?.state === 'SCHEDULE_STATE_COMPLETED' || 'no'
+  await eventually('the schedule has had its runs', hasEnded, patiently)
+  for (const scheduleId of Object.keys(schedules)) {
+    await client.call('DeleteSchedule', { scheduleId })
+  }
+
+  const spent = /^skipped: it has used up its max_runs/
+  const results = {
+    anchored: /^undeleted: active$/,
+    paused: /^undeleted: paused$/,
+    timed: /^undeleted: paused until/,
+    limited: /^undeleted: active, with max_runs 5/,
+    spent,
+  }
+  assertResults(await undelete('schedules', '--at', at, '--all', '--dry-run'), results)
+  await assert.rejects(read('paused'), /there is no schedule/)
+  assertResults(await undelete('schedules', '--at', at, '--all'), results)
+  assert.deepEqual(await Promise.all(kept.map(describe)), before)
+  assertResults(await undelete('schedules', '--at', at, '--all'), { spent })
+})
