@@ -361,10 +361,11 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
     { header: 'ATTEMPTS', cell: (letter) => text(letter.task?.attemptCount ?? 0) },
     {
       header: 'ERROR',
-      // Add the name of a group's child, because its id is only a hash.
+      // Add the job, and the name of a group's child, because the id is often only a hash.
       cell: ({ task, lateSuccessTime }) =>
         [
           lateSuccessTime && 'SUCCEEDED LATE',
+          text(task?.target?.worker?.handler),
           text(task?.parent?.name),
           formatAttemptError(task?.lastError ?? {}),
         ]

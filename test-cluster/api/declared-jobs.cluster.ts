@@ -75,6 +75,16 @@ test('a rolling deploy, across a failover and a restore', { timeout: 170_000 }, 
     assert.equal((await client.getTask('by-hand')).attemptTimeoutMs, 100_000)
   })
 
+  await t.test('a backlog that is too large to count is a lower bound', async () => {
+    const task = { worker: { handler: 'mail' }, delayMs: 3_600_000 }
+    const waiting = async () => (await client.call('GetJob', { jobId: 'mail' })).job?.stats
+    await client.batchCreateTasks(Array.from({ length: 999 }, () => task))
+    assert.partialDeepStrictEqual(await waiting(), { waitingCount: '1000', lowerBound: false })
+    await client.batchCreateTasks(Array.from({ length: 21_000 }, () => task))
+    const { waitingCount, lowerBound } = (await waiting()) ?? {}
+    assert.ok(lowerBound && Number(waitingCount) >= 10_000, `it has counted ${waitingCount}`)
+  })
+
   const location = temporaryDirectory(t)
   const backupId = await backUp(client, location)
 
