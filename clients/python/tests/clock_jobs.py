@@ -238,7 +238,7 @@ class JobsTest(unittest.TestCase):
             [[("INFO", "said a"), ("ERROR", 'own word=a more="a b"')], [("WARNING", "said b")]],
         )
 
-    def test_once_rolls_back_a_wrong_result(self) -> None:
+    def test_once_commits_work_whose_result_cannot_be_stored(self) -> None:
         path = str(self.folder / "shop.db")
         database = sqlite3.connect(path)
         self.addCleanup(database.close)
@@ -252,11 +252,9 @@ class JobsTest(unittest.TestCase):
 
         self.cluster.run(self.app)
         self.assertEqual(sell.enqueue(5).result(WAIT), UUID(int=5))
-        with self.assertRaises(JobFailed) as raised:
+        with self.assertRaisesRegex(SchedulerError, "INVALID_RESULT: .*left out: must be UUID"):
             sell.enqueue(0).result(WAIT)
-        how = (raised.exception.error_type, raised.exception.end_reason)
-        self.assertEqual(how, ("InvalidResult", "PERMANENT_ERROR"))
-        self.assertEqual(database.execute("select * from sales").fetchall(), [(5,)])
+        self.assertEqual(database.execute("select * from sales").fetchall(), [(5,), (0,)])
 
     def test_enqueue_many_says_which_were_refused(self) -> None:
         @self.app.declaration

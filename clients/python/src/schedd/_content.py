@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 RESULT_BYTES_MAX = 64 * 1024
 BINARY = "application/octet-stream"
 TEXT = "text/plain; charset=utf-8"
+OMITTED_PREFIX = "the result was left out: "
 
 
 class Content(NamedTuple):
@@ -37,11 +38,11 @@ def encode_result(value: object, bytes_max: int = RESULT_BYTES_MAX) -> Content:
     It never raises, because a return value must not turn finished work into a failure (CLIENT-13).
     """
     try:
-        data, content_type, _ = encode_content(value)
+        data, content_type, truncated = encode_content(value)
     except Exception as error:
         return omitted_result(str(error))
     if len(data) <= bytes_max:
-        return Content(data, content_type)
+        return Content(data, content_type, truncated)
     cut = data[:bytes_max]
     if content_type != BINARY:
         cut = cut.decode(errors="ignore").encode()
@@ -50,9 +51,7 @@ def encode_result(value: object, bytes_max: int = RESULT_BYTES_MAX) -> Content:
 
 def omitted_result(why: str) -> Content:
     """Returns a note that is stored in place of a result that cannot be stored."""
-    return Content(
-        truncate_text(f"the result was left out: {why}", 4096).encode(), TEXT, truncated=True
-    )
+    return Content(truncate_text(OMITTED_PREFIX + why, 4096).encode(), TEXT, truncated=True)
 
 
 def truncate_text(text: str, bytes_max: int) -> str:

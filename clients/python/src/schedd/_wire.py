@@ -11,7 +11,7 @@ import math
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
-from decimal import Decimal
+from decimal import Context, Decimal
 from typing import Annotated, Any, TypeVar, Union, cast, get_args, get_origin, get_type_hints
 
 from schedd._errors import SchedulerError, invalid_argument, parse_status
@@ -20,8 +20,8 @@ Json = dict[str, Any]
 T = TypeVar("T")
 
 _EXAMPLES = {
-    datetime: "a datetime with a time zone, such as datetime.now(timezone.utc)",
-    timedelta: "a timedelta, such as timedelta(seconds=30)",
+    "datetime": "a datetime with a time zone, such as datetime.now(timezone.utc)",
+    "timedelta": "a timedelta, such as timedelta(seconds=30)",
 }
 
 
@@ -88,10 +88,11 @@ def _encode_dataclass(shape: Any, value: object, name: str) -> Json:
 def _encode_plain(hint: type, value: Any, name: str) -> Any:
     accepted = (int, float) if hint is float else hint
     if not isinstance(value, accepted) or (isinstance(value, bool) and hint is not bool):
-        raise _wrong_type(name, _EXAMPLES.get(hint, hint.__name__), value)
+        wanted = unfreeze_type(hint).__name__
+        raise _wrong_type(name, _EXAMPLES.get(wanted, wanted), value)
     if isinstance(value, datetime):
         if value.utcoffset() is None:
-            raise invalid_argument(name, f"has no time zone: give {_EXAMPLES[datetime]}")
+            raise invalid_argument(name, f"has no time zone: give {_EXAMPLES['datetime']}")
         return value.astimezone(timezone.utc).isoformat().replace("+00:00", "Z")
     if isinstance(value, timedelta):
         microseconds = value // timedelta(microseconds=1)
@@ -127,10 +128,12 @@ def _decode(hint: Any, json: Any) -> Any:
         return dict(json)
     if hint is SchedulerError:
         return parse_status(json)
-    if hint is datetime:
+    if unfreeze_type(hint) is unfreeze_type(datetime):
         return parse_time(json)
     if hint is timedelta:
-        return timedelta(microseconds=int(Decimal(json.removesuffix("s")) * 10**6))
+        # The arithmetic of Decimal rounds to a precision that the application may have lowered.
+        seconds = Decimal(json.removesuffix("s"))
+        return timedelta(microseconds=int(seconds.scaleb(6, Context(prec=40, Emax=40))))
     if hint is bytes:
         return base64.b64decode(json)
     if isinstance(hint, type) and dataclasses.is_dataclass(hint):
@@ -183,6 +186,16 @@ def resolve_hints(shape: type) -> dict[str, Any]:
 @functools.cache
 def to_json_name(name: str) -> str:
     return re.sub(r"_(.?)", lambda found: found[1].upper(), name)
+
+
+def unfreeze_type(hint: Any) -> Any:
+    """Returns the real class for the stand-ins by which freezegun replaces `date` and `datetime`.
+
+    It replaces them in our modules too, but not in the annotations that were evaluated earlier.
+    """
+    if getattr(hint, "__module__", None) != "freezegun.api":
+        return hint
+    return next(base for base in hint.__mro__ if base.__module__ == "datetime")
 
 
 def _unwrap_union(hint: Any) -> Any:

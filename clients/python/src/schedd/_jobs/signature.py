@@ -1,19 +1,31 @@
-"""Uses a job's signature to convert its arguments to a payload and its return value to a result."""
+"""Uses a job's signature to convert its arguments to a payload and its return value to a result.
+
+An argument arrives equal or is refused before it is sent. A return value that would not arrive
+equal is left out, because it must not turn finished work into a failure (CLIENT-13).
+"""
 
 import contextlib
 import inspect
-import json
+import logging
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple, Optional, Union, get_args, get_type_hints
 
-from schedd._content import Content
+from schedd._content import OMITTED_PREFIX, RESULT_BYTES_MAX, Content, omitted_result
 from schedd._errors import invalid_argument
-from schedd._jobs.codecs import Codec, TypeMismatch, build_codec, build_record_codec
+from schedd._jobs.codecs import build_codec
 from schedd._outcomes import NonRetryableError
+from schedd._values.codec import Codec, TypeMismatch, add_tag, split_tag
+from schedd._values.containers import build_collection_codec, build_record_codec
+from schedd._values.json_text import check_json, parse_json, serialize_json
+from schedd._values.unions import build_union_codec
+from schedd._wire import Json
 from schedd.models import TaskResult
 
 JSON = "application/json"
+
+logger = logging.getLogger("schedd.worker")
 
 
 class InvalidPayload(NonRetryableError):
@@ -21,16 +33,21 @@ class InvalidPayload(NonRetryableError):
 
 
 class InvalidResult(NonRetryableError):
-    """A job has returned a value that does not match its return annotation."""
+    """A job needs the result of another job, and that result is missing or cannot be read."""
 
 
 class Codecs(NamedTuple):
     input: Codec
     result: Codec
+    build_input: Callable[[Optional[str]], Codec]
+    """Builds a codec like `input` that does not require the named parameter."""
 
 
 class Signature:
-    """Encodes arguments as a JSON object by name. A batch or digest item is encoded on its own."""
+    """Encodes arguments as a JSON object by name. A batch or digest item is encoded on its own.
+
+    `*args` is a list under its own name, and `**kwargs` are further members of the object.
+    """
 
     def __init__(
         self, name: str, function: Callable[..., Any], *, is_batch: bool, is_digest: bool = False
@@ -39,13 +56,15 @@ class Signature:
         self._function = function
         self._takes_list = is_batch or is_digest
         self._returns_list = is_batch
-        self._signature = inspect.signature(function)
+        self._signature = _read_signature(function)
         self._parameters = self._signature.parameters
-        for one in self._parameters.values():
-            if one.kind in (one.VAR_POSITIONAL, one.VAR_KEYWORD):
-                raise TypeError(f"job {name}: {one} has no names: take a list or a dict")
-        if self._takes_list and len(self._parameters) != 1:
+        kinds = {one.kind: key for key, one in self._parameters.items()}
+        self._var_positional = kinds.get(inspect.Parameter.VAR_POSITIONAL)
+        self._var_keyword = kinds.get(inspect.Parameter.VAR_KEYWORD)
+        is_variadic = self._var_positional or self._var_keyword
+        if self._takes_list and (len(self._parameters) != 1 or is_variadic):
             raise TypeError(f"job {name}: it needs one parameter, the list of its items")
+        self._has_warned = False
         # An annotation may name a class that is defined later in the module. It is then checked
         # when the job is first used.
         with contextlib.suppress(NameError):
@@ -65,53 +84,105 @@ class Signature:
         if self._takes_list:
             lists = [key for key in hints if key != "return" or self._returns_list]
             hints.update({key: _find_item_type(hints[key]) for key in lists})
-        codecs = {}
-        for key in (*self._parameters, "return"):
-            try:
-                codecs[key] = build_codec(hints.get(key, Any))
-            except TypeError as error:
-                raise TypeError(f"job {self._name}: {key}: {error}") from None
-        result = codecs.pop("return")
+        codecs = {key: self._build_codec(key, hints.get(key, Any)) for key in self._parameters}
+        result = self._build_codec("return", hints.get("return", Any))
         if self._takes_list:
-            return Codecs(next(iter(codecs.values())), result)
-        required = [key for key, one in self._parameters.items() if one.default is one.empty]
-        return Codecs(build_record_codec(codecs, required), result)
+            (item,) = codecs.values()
+            return Codecs(item, result, lambda _: item)
+        others = codecs.pop(self._var_keyword or "", None)
+        if self._var_positional:
+            rest = codecs[self._var_positional]
+            codecs[self._var_positional] = build_collection_codec(tuple, rest)
+        required = [key for key in codecs if key != self._var_positional and self._is_needed(key)]
+
+        def build_input(missing: Optional[str]) -> Codec:
+            return build_record_codec(codecs, [key for key in required if key != missing], others)
+
+        return Codecs(build_input(None), result, build_input)
+
+    def _is_needed(self, key: str) -> bool:
+        return self._parameters[key].default is inspect.Parameter.empty
+
+    def _build_codec(self, key: str, hint: Any) -> Codec:
+        try:
+            return build_codec(hint, is_result=key == "return")
+        except TypeError as error:
+            if key == "return" or self._is_needed(key):
+                raise TypeError(f"job {self._name}: {key}: {error}") from None
+            # A parameter such as a callback can still be used in direct calls of the function.
+            return _build_refusing_codec(str(error), self._parameters[key].default is None)
+
+    def build_input_schema(self) -> Optional[Json]:
+        """Returns the JSON Schema of a payload, or None if a type cannot be described."""
+        return _build_schema(self._codecs.input)
 
     def name_arguments(
         self, args: Sequence[object], kwargs: Mapping[str, object]
     ) -> dict[str, object]:
-        names = [key for key, one in self._parameters.items() if one.kind != one.KEYWORD_ONLY]
-        if len(args) > len(names):
-            why = f"the job {self._name} takes {len(names)} by position, not {len(args)}"
-            raise invalid_argument("arguments", why)
+        by_position = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
+        names = [key for key, one in self._parameters.items() if one.kind in by_position]
         named = dict(zip(names, args))
+        if len(args) > len(names):
+            if self._var_positional is None:
+                why = f"the job {self._name} takes {len(names)} by position, not {len(args)}"
+                raise invalid_argument("arguments", why)
+            named[self._var_positional] = args[len(names) :]
         for key in named.keys() & kwargs.keys():
             raise invalid_argument(key, "is given twice")
+        for key in kwargs.keys() & self._parameters.keys():
+            # Python would put such a keyword into `**kwargs`, but in a payload its name is taken.
+            is_nameless = self._parameters[key].kind == inspect.Parameter.POSITIONAL_ONLY
+            if key == self._var_positional or (is_nameless and self._var_keyword):
+                raise invalid_argument(key, "cannot be a keyword: give it by position")
         if self._takes_list and (kwargs or not args):
             raise invalid_argument("arguments", f"the job {self._name} takes one item, by position")
         return {**named, **kwargs}
 
-    def encode_payload(self, named: Mapping[str, object]) -> bytes:
-        """Encodes arguments, or raises INVALID_ARGUMENT. The worker fills in omitted defaults."""
+    def encode_payload(self, named: Mapping[str, object], missing: Optional[str] = None) -> bytes:
+        """Encodes arguments, or raises INVALID_ARGUMENT. The worker fills in omitted defaults.
+
+        `missing` names a parameter that need not be given, because a chain supplies it later.
+        """
+        codec = self._codecs.input if missing is None else self._codecs.build_input(missing)
         try:
-            value = next(iter(named.values())) if self._takes_list else named
-            data = self._codecs.input.dump(value, "")
+            _, payload = _dump(codec, next(iter(named.values())) if self._takes_list else named)
         except TypeMismatch as mismatch:
-            raise invalid_argument(mismatch.path or "item", mismatch.why) from None
-        return _serialize_json(data) if self._parameters else b""
+            whole = "item" if self._takes_list else "arguments"
+            raise invalid_argument(mismatch.path or whole, mismatch.why) from mismatch.__cause__
+        return payload if self._parameters else b""
 
     def decode_arguments(self, payload: bytes, what: str = "the payload") -> inspect.BoundArguments:
         """Decodes a payload to the job's arguments, or raises InvalidPayload."""
         try:
-            data = _parse_json(payload)
+            data = parse_json(payload)
             if self._takes_list:
                 named = dict.fromkeys(self._parameters, self._codecs.input.load(data, ""))
             else:
                 named = self._codecs.input.load({} if data is None else data, "")
-        except TypeMismatch as mismatch:
+        except (TypeMismatch, RecursionError) as mismatch:
             raise InvalidPayload(f"{what} does not fit the job {self._name}: {mismatch}") from None
+        return self._bind(named)
+
+    def decode_raw_arguments(self, payload: bytes) -> inspect.BoundArguments:
+        """Returns the JSON values of a payload that does not fit, and None for missing ones."""
+        data = None
+        with contextlib.suppress(TypeMismatch):
+            data = parse_json(payload)
+        if self._takes_list:
+            return self._bind(dict.fromkeys(self._parameters, data))
+        named = dict(data) if isinstance(data, dict) else {}
+        if self._var_positional and not isinstance(named.get(self._var_positional), list):
+            named[self._var_positional] = []
+        needed = (key for key in self._parameters if key != self._var_keyword)
+        return self._bind({**dict.fromkeys(filter(self._is_needed, needed)), **named})
+
+    def _bind(self, named: Mapping[str, Any]) -> inspect.BoundArguments:
+        own = self._parameters.keys() - {self._var_keyword}
         arguments = self._signature.bind_partial()
-        arguments.arguments.update(named)
+        arguments.arguments.update({key: one for key, one in named.items() if key in own})
+        if self._var_keyword:
+            rest = {key: one for key, one in named.items() if key not in own}
+            arguments.arguments[self._var_keyword] = rest
         arguments.apply_defaults()
         return arguments
 
@@ -123,32 +194,91 @@ class Signature:
         # A payload that is not a list was enqueued before the job became a digest.
         parts = [payload]
         with contextlib.suppress(TypeMismatch):
-            data = _parse_json(payload)
-            parts = list(map(_serialize_json, data)) if isinstance(data, list) else parts
+            data = parse_json(payload)
+            parts = list(map(serialize_json, data)) if isinstance(data, list) else parts
         events: list[object] = []
         for at, part in enumerate(parts, 1):
             events += self.decode_arguments(part, f"event {at} of {len(parts)}").arguments.values()
         return events
 
     def dump_result(self, value: object) -> object:
-        """Converts a return value to JSON data, or raises InvalidResult."""
+        """Converts a return value to JSON data. It never raises.
+
+        A value that cannot be stored becomes a marker for `to_content`. The marker is JSON as well,
+        so that the store of a job with `once` can keep it.
+        """
         try:
-            return self._codecs.result.dump(value, "")
-        except (TypeMismatch, RecursionError) as mismatch:
-            raise InvalidResult(
-                f"the result does not fit the job {self._name}: {mismatch}"
-            ) from None
+            data, text = _dump(self._codecs.result, value)
+        except TypeMismatch as mismatch:
+            self._warn_once(str(mismatch))
+            return add_tag("omitted", str(mismatch))
+        if len(text) > RESULT_BYTES_MAX:
+            self._warn_once(f"it has {len(text)} bytes, and at most {RESULT_BYTES_MAX} are stored")
+        return data
+
+    def _warn_once(self, why: str) -> None:
+        if not self._has_warned:
+            self._has_warned = True
+            text = "the job %s has completed, but nobody can read its result: %s"
+            logger.warning(text, self._name, why)
 
     def decode_result(self, result: Optional[TaskResult]) -> Any:
         """Decodes a stored result, or raises `TypeMismatch`."""
         if result is not None and result.truncated:
+            note = result.data.decode(errors="replace")
+            if note.startswith(OMITTED_PREFIX):
+                raise TypeMismatch("", f"its result was left out: {note[len(OMITTED_PREFIX) :]}")
             raise TypeMismatch("", "it was truncated at 64 KiB; store it elsewhere")
-        return self._codecs.result.load(_parse_json(result.data if result else b""), "")
+        return self._codecs.result.load(parse_json(result.data if result else b""), "")
 
 
 def to_content(data: object) -> Content:
     """Serializes the data that `dump_result` has returned."""
-    return Content(b"", "") if data is None else Content(_serialize_json(data), JSON)
+    tag, why = split_tag(data)
+    if tag == "omitted":
+        return omitted_result(str(why))
+    return Content(b"", "") if data is None else Content(serialize_json(data), JSON)
+
+
+def _dump(codec: Codec, value: object) -> tuple[object, bytes]:
+    """Returns a value's data and its JSON. Whatever goes wrong is raised as a `TypeMismatch`."""
+    try:
+        data = codec.dump(value, "")
+        return data, check_json(data)
+    except TypeMismatch:
+        raise
+    except RecursionError:
+        raise TypeMismatch("", "contains itself, or is nested too deeply") from None
+    except Exception as error:
+        # Reading a value runs the user's code: properties, validators and comparisons.
+        raise TypeMismatch("", f"reading it has raised {type(error).__name__}") from error
+
+
+def _read_signature(function: Callable[..., Any]) -> inspect.Signature:
+    if sys.version_info >= (3, 14):
+        from annotationlib import Format
+
+        # By default this would evaluate the annotations, which may name classes defined later.
+        return inspect.signature(function, annotation_format=Format.FORWARDREF)
+    return inspect.signature(function)
+
+
+def _build_refusing_codec(why: str, is_optional: bool) -> Codec:
+    def refuse(_: object, path: str) -> None:
+        raise TypeMismatch(path, why)
+
+    return build_union_codec([Codec(refuse, refuse, lambda _: {"not": {}})], is_optional)
+
+
+def _build_schema(codec: Codec) -> Optional[Json]:
+    defs: Json = {}
+    try:
+        schema = {**codec.describe(defs), **({"$defs": defs} if defs else {})}
+        check_json(schema)
+    except Exception:
+        # Pydantic cannot describe every type that it can validate. The job works without a schema.
+        return None
+    return schema
 
 
 def _find_item_type(hint: Any) -> Any:
@@ -157,16 +287,3 @@ def _find_item_type(hint: Any) -> Any:
     members = get_args(item)
     kept = [one for one in members if not (isinstance(one, type) and BaseException in one.__mro__)]
     return item if len(kept) == len(members) else Union[tuple(kept or [None])]
-
-
-def _serialize_json(data: object) -> bytes:
-    text = json.dumps(data, separators=(",", ":"), ensure_ascii=False)
-    # UTF-8 cannot encode a lone surrogate. backslashreplace writes it as a valid JSON escape.
-    return text.encode(errors="backslashreplace")
-
-
-def _parse_json(data: bytes) -> Any:
-    try:
-        return json.loads(data) if data else None
-    except (RecursionError, ValueError) as error:
-        raise TypeMismatch("", f"it is not JSON ({error})") from None
