@@ -12,6 +12,7 @@ import ssl
 import sys
 import threading
 import unittest
+import unittest.mock
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -20,6 +21,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
 from schedd import (
+    App,
     AsyncClient,
     AsyncWorker,
     Backoff,
@@ -446,10 +448,19 @@ class LiveTest(unittest.TestCase):
                 with self.fails_with("UNAUTHENTICATED"):
                     run()
         options: dict[str, Any] = {**self.options, "tls": True, "backoff": Backoff(max_tries=1)}
-        with self.fails_with("UNAVAILABLE: .*CERTIFICATE_VERIFY_FAILED"):
+        with self.fails_with("UNAVAILABLE: .*set SCHEDD_AUTHORITY .*CERTIFICATE_VERIFY_FAILED"):
             Client(ENDPOINT, **options).tasks.create(worker="w")
         with self.fails_with("UNAVAILABLE: .*CERTIFICATE_VERIFY_FAILED"):
             asyncio.run(AsyncClient(ENDPOINT, **options).tasks.create(worker="w"))
+
+    def test_a_variable_names_the_authority(self) -> None:
+        with self.fails_with("OUTCOME_UNKNOWN: .*If the node uses TLS"):
+            Client(ENDPOINT, backoff=Backoff(max_tries=1)).tasks.create(worker="w")
+        variables = {"SCHEDD_ENDPOINTS": ENDPOINT, "SCHEDD_AUTHORITY": os.environ["AUTHORITY"]}
+        with unittest.mock.patch.dict(os.environ, variables):
+            client = App("secure", api_key=self.options["api_key"]).client
+        with client:
+            client.tasks.count()
 
     def test_a_forked_process_has_connections_of_its_own(self) -> None:
         # Retries would hide a connection that both processes have used.

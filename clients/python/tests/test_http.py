@@ -119,7 +119,8 @@ def server_that_says(
 class ForeignServerTest(unittest.TestCase):
     def test_what_is_no_node_says_so(self) -> None:
         for answer, expected in {
-            b"\0\0\0\4\0\0\0\0\0": "OUTCOME_UNKNOWN: .*admin port",
+            b"\0\0\0\4\0\0\0\0\0": "OUTCOME_UNKNOWN: .*looks like a gRPC port.*:7402$",
+            b"": "OUTCOME_UNKNOWN: .*If the node uses TLS",
             b"HTTP/1.0 200 OK\r\n\r\n<html>": "OUTCOME_UNKNOWN: .*not as a node",
             b"HTTP/1.0 200 OK\r\n\r\n{}": "INTERNAL: the node's response is not",
             b"HTTP/1.0 301 Moved\r\nlocation: /\r\n\r\n": "UNKNOWN: .*HTTP 301",

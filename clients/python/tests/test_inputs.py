@@ -5,11 +5,12 @@ import pickle
 import random
 import traceback
 import unittest
+import unittest.mock
 from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
-from schedd import Client, SchedulerError, Worker
+from schedd import App, Client, SchedulerError, Worker
 from schedd._content import RESULT_BYTES_MAX, encode_result
 from schedd._wire import decode, encode
 from schedd.models import RetryPolicy, RetryRule, Task
@@ -51,7 +52,7 @@ class RefusalTest(unittest.TestCase):
             "every: must be a timedelta": lambda: client.schedules.create(every=60),
             "timeout: must be a timedelta": lambda: client.with_options(timeout=5),
             "path: give a percent-encoded": lambda: client.request("GET", "/a b"),
-            "endpoints: give host:port": lambda: Client("127.0.0.1"),
+            "endpoints: give the admin port": lambda: Client("127.0.0.1"),
             "endpoints: give at least one": lambda: Client([]),
             "endpoints: http:// contradicts tls": lambda: Client("http://127.0.0.1:1", tls=True),
             "handlers: give functions": lambda: Worker(client, {}),
@@ -64,6 +65,25 @@ class RefusalTest(unittest.TestCase):
                 self.assertRaisesRegex(SchedulerError, f"^INVALID_ARGUMENT: {expected}"),
             ):
                 mistake()
+
+    def test_the_environment_names_the_nodes_and_the_authority(self) -> None:
+        def connect(endpoints: str, authority: str = "", **options: Any) -> list[Any]:
+            variables = {"SCHEDD_ENDPOINTS": endpoints, "SCHEDD_AUTHORITY": authority}
+            with unittest.mock.patch.dict(os.environ, variables):
+                return App("test", **options).client._calls.settings.nodes._all
+
+        nodes = connect(" http://127.0.0.1:1/, https://[::1]:2\n127.0.0.1:3,")
+        self.assertEqual(
+            nodes, [("127.0.0.1", 1, False), ("::1", 2, True), ("127.0.0.1", 3, False)]
+        )
+        self.assertEqual(connect("127.0.0.1:1", "missing", tls=False), [("127.0.0.1", 1, False)])
+        for endpoints, authority, expected in [
+            ("127.0.0.1:1", "missing", "missing: No such file"),
+            ("127.0.0.1:1", __file__, ".*is not a PEM certificate"),
+            ("http://127.0.0.1:1", __file__, ".*write https://"),
+        ]:
+            with self.assertRaisesRegex(SchedulerError, f"SCHEDD_AUTHORITY: {expected}"):
+                connect(endpoints, authority)
 
     def test_no_message_shows_a_secret(self) -> None:
         secret = "hunter" + "2"

@@ -10,6 +10,7 @@ import time
 from collections.abc import AsyncIterable, Callable, Iterable, Iterator
 from typing import Optional, TypeVar, Union
 
+from schedd._clock import monotonic
 from schedd._http import (
     IDLE_SECONDS_MAX,
     READ_BYTES_MAX,
@@ -112,7 +113,7 @@ class Transport:
         with self._lock:
             while self._idle:
                 peer, since, connection = self._idle.pop()
-                is_fresh = time.monotonic() - since < IDLE_SECONDS_MAX
+                is_fresh = monotonic() - since < IDLE_SECONDS_MAX
                 if peer == endpoint and is_fresh and not _is_readable(connection):
                     return connection
                 connection.close()
@@ -121,13 +122,13 @@ class Transport:
     def _release(self, endpoint: Endpoint, connection: socket.socket, is_reusable: bool) -> None:
         with self._lock:
             if is_reusable and not self.is_closed and len(self._idle) < IDLE_CONNECTIONS_MAX:
-                self._idle.append((endpoint, time.monotonic(), connection))
+                self._idle.append((endpoint, monotonic(), connection))
             else:
                 connection.close()
 
 
 def _seconds_until(deadline: float) -> float:
-    seconds = deadline - time.monotonic()
+    seconds = deadline - monotonic()
     if seconds <= 0:
         raise TimeoutError("timed out")
     return seconds

@@ -5,6 +5,7 @@ time of a request.
 """
 
 import re
+import ssl
 from collections.abc import Generator, Mapping
 from typing import NamedTuple, Optional
 
@@ -15,6 +16,13 @@ READ_BYTES_MAX = 256 * 1024
 # A node closes a connection that has been idle for five seconds. A write that is sent at that
 # moment has an unknown outcome, so the client discards idle connections earlier.
 IDLE_SECONDS_MAX = 3.0
+
+ADMIN_PORT = 7402
+
+# These are OpenSSL's codes for an issuer that is missing, self-signed, or did not sign the chain.
+_UNKNOWN_CA_CODES = (2, 7, 18, 19, 20, 21)
+_NOT_TLS_REASONS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "PACKET_LENGTH_TOO_LONG")
+_HTTP2_FRAME_TYPES = (4, 7)  # A server begins with SETTINGS, or refuses with GOAWAY.
 
 
 class Endpoint(NamedTuple):
@@ -41,10 +49,39 @@ class NoAnswer(Exception):
         super().__init__(str(cause) or type(cause).__name__)
         self.was_sent = was_sent
         self.is_timeout = isinstance(cause, TimeoutError)
+        self._cause = cause
+
+    def explain(self, endpoint: Endpoint) -> str:
+        """Returns the failure's text, with advice if a wrong endpoint or CA would explain it."""
+        cause = self._cause
+        if isinstance(cause, GrpcResponse):
+            url = f"http{'s' * endpoint.is_tls}://{endpoint._replace(port=ADMIN_PORT)}"
+            return f"{endpoint} looks like a gRPC port: give the admin port's URL, such as {url}"
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            if cause.verify_code not in _UNKNOWN_CA_CODES:
+                return str(self)
+            return (
+                "the node's certificate is not signed by a CA that this client trusts: "
+                f"set SCHEDD_AUTHORITY to the cluster's CA file ({self})"
+            )
+        if isinstance(cause, ssl.SSLError) and cause.reason in _NOT_TLS_REASONS:
+            return f"the node does not use TLS: write http:// ({self})"
+        if self.was_sent and not endpoint.is_tls and isinstance(cause, (Silence, ConnectionError)):
+            fix = "write https:// and set SCHEDD_AUTHORITY to its CA file"
+            return f"{self}. If the node uses TLS, {fix}"
+        return str(self)
 
 
 class BadResponse(OSError):
     """The received bytes are not a complete HTTP response."""
+
+
+class GrpcResponse(BadResponse):
+    """The other end speaks HTTP/2, as a node's gRPC port does."""
+
+
+class Silence(BadResponse):
+    """The other end has not answered in HTTP at all, as a port that requires TLS does."""
 
 
 def format_request(verb: str, target: str, headers: Mapping[str, str], body: bytes) -> bytes:
@@ -59,20 +96,21 @@ class ResponseParser:
 
     def __init__(self) -> None:
         self._buffer = bytearray()
-        self._is_closed = False
+        self._is_closed = self._has_data = False
         self._steps = self._read_response()
 
     def feed(self, data: bytes) -> Optional[HttpResponse]:
         """Consumes received bytes, or b"" at the end. Returns the response once it is complete."""
         self._buffer += data
         self._is_closed = not data
+        self._has_data |= bool(data)
         try:
             next(self._steps)
         except StopIteration as end:
             response: HttpResponse = end.value
             return response
         if self._is_closed:
-            raise BadResponse("the connection was closed")
+            raise (BadResponse if self._has_data else Silence)("the connection was closed")
         return None
 
     def _read_response(self) -> Generator[None, None, HttpResponse]:
@@ -93,7 +131,8 @@ class ResponseParser:
         while len(self._buffer) < len(b"HTTP/"):
             yield
         if not self._buffer.startswith(b"HTTP/"):
-            raise BadResponse("it does not speak HTTP/1.1; is this the admin port (7402)?")
+            is_http2 = self._buffer[0] == 0 and self._buffer[3] in _HTTP2_FRAME_TYPES
+            raise (GrpcResponse if is_http2 else Silence)("it does not speak HTTP/1.1")
         first, *lines = (yield from self._read_until(b"\r\n\r\n")).split("\r\n")
         found = re.match(r"HTTP/1\.([01]) ([1-5][0-9][0-9])( |$)", first)
         if found is None:

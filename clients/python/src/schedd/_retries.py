@@ -7,12 +7,12 @@ It does no I/O. A write is retried only under its request id, so it cannot be ap
 import contextlib
 import json
 import random
-import time
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Optional
 from urllib.parse import quote, urlencode
 
+from schedd._clock import monotonic
 from schedd._errors import (
     SchedulerError,
     TryAgain,
@@ -66,15 +66,16 @@ class Call:
         raise error or self._build_proxy_error(response, endpoint)
 
     def convert_failure(self, failure: NoAnswer, endpoint: Endpoint) -> SchedulerError:
+        why = failure.explain(endpoint)
         if not failure.was_sent:
-            return SchedulerError("UNAVAILABLE", f"no connection to {endpoint}: {failure}", "yes")
+            return SchedulerError("UNAVAILABLE", f"no connection to {endpoint}: {why}", "yes")
         if failure.is_timeout:
             code = "OUTCOME_UNKNOWN" if self.is_write else "DEADLINE_EXCEEDED"
             return SchedulerError(
                 code, f"no answer from {endpoint} in time", self._try_again_if_lost
             )
         return SchedulerError(
-            "UNAVAILABLE", f"no answer from {endpoint}: {failure}", self._try_again_if_lost
+            "UNAVAILABLE", f"no answer from {endpoint}: {why}", self._try_again_if_lost
         )
 
     def build_cancellation(self) -> SchedulerError:
@@ -104,8 +105,8 @@ class Retries:
     def __init__(self, settings: Settings, wait: float = 0) -> None:
         self._settings = settings
         self._wait = wait
-        self._ends = time.monotonic() + settings.timeout.total_seconds() + wait
-        self._try_began = time.monotonic()
+        self._ends = monotonic() + settings.timeout.total_seconds() + wait
+        self._try_began = monotonic()
         self._failed_count = 0
         self._timeout_count = 0
         self.maybe_done: Optional[SchedulerError] = None
@@ -118,11 +119,11 @@ class Retries:
 
         The time limit doubles after each timeout, or a slow node might never get to answer.
         """
-        self._try_began = time.monotonic()
+        self._try_began = monotonic()
         if call.is_write and call.request_id is None:
             return self._ends
         seconds = self._settings.try_timeout.total_seconds() * (1 << min(self._timeout_count, 16))
-        return min(self._ends, time.monotonic() + seconds + self._wait)
+        return min(self._ends, monotonic() + seconds + self._wait)
 
     def plan_retry(self, call: Call, error: SchedulerError) -> float:
         """Returns the seconds to wait before the next try, or raises if the call should give up."""
@@ -134,9 +135,7 @@ class Retries:
             self.maybe_done = self.maybe_done or error
             # Wait out a lost long poll. Until it ends, its node may still lease a task under this
             # request id, and an earlier retry would miss that task.
-            at_least = max(
-                at_least, timedelta(seconds=self._try_began + call.wait - time.monotonic())
-            )
+            at_least = max(at_least, timedelta(seconds=self._try_began + call.wait - monotonic()))
         if error.try_again == "no" or error.code == "CLOSED":
             raise choose_final_error(error, self.maybe_done) from error.__cause__
         self.endpoint = self._settings.nodes.fail_over(self.endpoint)
@@ -153,7 +152,7 @@ class Retries:
         bound = min(backoff.longest.total_seconds(), backoff.first.total_seconds() * growth)
         seconds = max(at_least.total_seconds(), bound * random.random())
         self._failed_count += 1
-        is_in_time = time.monotonic() + seconds + TRY_SECONDS_MIN <= self._ends
+        is_in_time = monotonic() + seconds + TRY_SECONDS_MIN <= self._ends
         has_tries = backoff.max_tries is None or self._failed_count < backoff.max_tries
         return seconds if is_in_time and has_tries else None
 

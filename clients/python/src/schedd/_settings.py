@@ -1,11 +1,12 @@
 """Validates a client's options, and tracks which node the client is using."""
 
+import os
 import re
 import ssl
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
-from typing import Optional, Union
+from typing import Any, Optional, Union
 from urllib.parse import urlsplit
 
 from schedd._errors import SchedulerError, invalid_argument
@@ -45,7 +46,7 @@ class Nodes:
     def __init__(self, endpoints: Union[str, Sequence[str]], tls: Tls) -> None:
         if not isinstance(tls, (bool, ssl.SSLContext)):
             raise invalid_argument("tls", "give True, or ssl.create_default_context(cafile=...)")
-        texts = endpoints.split(",") if isinstance(endpoints, str) else endpoints
+        texts = re.findall(r"[^,\s]+", endpoints) if isinstance(endpoints, str) else endpoints
         self._all = list(dict.fromkeys(_parse_endpoint(text, tls is not False) for text in texts))
         if not self._all:
             raise invalid_argument("endpoints", "give at least one, such as 127.0.0.1:7402")
@@ -95,6 +96,28 @@ class Settings:
         return {"authorization": f"Bearer {key.strip()}"}
 
 
+def add_environment(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Fills in the connection options that an application leaves to the SCHEDD_ variables."""
+    filled = {
+        "endpoints": os.environ.get("SCHEDD_ENDPOINTS") or "127.0.0.1:7402",
+        "api_key": os.environ.get("SCHEDD_API_KEY") or None,
+        "namespace": os.environ.get("SCHEDD_NAMESPACE") or "default",
+        **options,
+    }
+    if "tls" not in options and (path := os.environ.get("SCHEDD_AUTHORITY")):
+        if "http://" in str(filled["endpoints"]).lower():
+            why = "turns on TLS, but an endpoint begins with http://: write https://"
+            raise invalid_argument("SCHEDD_AUTHORITY", why)
+        try:
+            filled["tls"] = ssl.create_default_context(cafile=path)
+        except OSError as error:
+            is_malformed = isinstance(error, ssl.SSLError)
+            cause = "is not a PEM certificate" if is_malformed else error.strerror
+            fix = "give the path of the cluster's CA file"
+            raise invalid_argument("SCHEDD_AUTHORITY", f"{path}: {cause}; {fix}") from None
+    return filled
+
+
 def check_duration(name: str, value: timedelta, least: timedelta, most: timedelta) -> float:
     """Checks that a duration is within bounds, and returns it in seconds."""
     if encode(timedelta, value, name) is None or not least <= value <= most:
@@ -105,7 +128,7 @@ def check_duration(name: str, value: timedelta, least: timedelta, most: timedelt
 
 def _parse_endpoint(text: str, is_tls: bool) -> Endpoint:
     # The message does not quote the endpoint, because a mistyped one may contain a password.
-    wrong = invalid_argument("endpoints", "give host:port of the admin port, as in 127.0.0.1:7402")
+    wrong = invalid_argument("endpoints", "give the admin port's URL, as in http://10.0.0.1:7402")
     try:
         text = text.strip()
         url = urlsplit(text if "://" in text else f"//{text}")

@@ -6,7 +6,6 @@ can share a store.
 
 import base64
 import json
-import time
 from collections.abc import Awaitable, Callable
 from datetime import timedelta
 from typing import Generic, Optional, TypeVar
@@ -14,6 +13,7 @@ from typing import Generic, Optional, TypeVar
 from schedd._async.receiver import POLL_SECONDS_MAX, POLL_SECONDS_MIN
 from schedd._async.runtime import resolve_result, sleep
 from schedd._async.stores import AsyncStore
+from schedd._clock import monotonic
 from schedd._content import omitted_result
 from schedd._outcomes import RetryAfter
 from schedd._receiver.claims import Busy, Done, Stale
@@ -66,7 +66,7 @@ class AsyncOnce(Generic[Context]):
     async def _run_once(
         self, task: WorkerTask, key: str, work: Callable[[Context], Awaitable[Done]]
     ) -> str:
-        ends, pause = time.monotonic() + self._wait_seconds, POLL_SECONDS_MIN
+        ends, pause = monotonic() + self._wait_seconds, POLL_SECONDS_MIN
         while True:
             task.raise_if_aborted()
             result = await self._store.once(key, task.fencing_token, work)
@@ -74,7 +74,7 @@ class AsyncOnce(Generic[Context]):
                 raise RuntimeError(f"a later attempt has come, with fencing token {result.token}")
             if not isinstance(result, Busy):
                 return result.answer
-            if time.monotonic() + pause > ends:
+            if monotonic() + pause > ends:
                 raise RetryAfter(timedelta(seconds=1), "another attempt is still at work")
             await sleep(pause)
             pause = min(2 * pause, POLL_SECONDS_MAX)

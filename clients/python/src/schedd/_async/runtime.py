@@ -3,10 +3,10 @@
 import asyncio
 import inspect
 import ssl
-import time
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable
 from typing import Any, NamedTuple, Optional, TypeVar, Union
 
+from schedd._clock import monotonic
 from schedd._http import (
     IDLE_SECONDS_MAX,
     READ_BYTES_MAX,
@@ -76,7 +76,7 @@ async def await_with_deadline(deadline: float, work: Awaitable[T]) -> T:
     """Replaces `asyncio.wait_for`, which can swallow a cancellation before Python 3.12."""
     task = asyncio.ensure_future(work)
     try:
-        await asyncio.wait([task], timeout=deadline - time.monotonic())
+        await asyncio.wait([task], timeout=deadline - monotonic())
         if not task.done():
             raise TimeoutError("timed out")
         return task.result()
@@ -101,7 +101,7 @@ class _Pool:
     def take_idle(self, endpoint: Endpoint) -> Optional[_Connection]:
         while self.idle:
             since, connection = self.idle.pop()
-            is_fresh = time.monotonic() - since < IDLE_SECONDS_MAX
+            is_fresh = monotonic() - since < IDLE_SECONDS_MAX
             is_open = not connection.reader.at_eof() and not connection.writer.is_closing()
             if connection.endpoint == endpoint and is_fresh and is_open:
                 return connection
@@ -170,6 +170,6 @@ class AsyncTransport:
             return response
         finally:
             if response is not None and response.is_reusable and not self.is_closed:
-                pool.idle.append((time.monotonic(), connection))
+                pool.idle.append((monotonic(), connection))
             else:
                 connection.writer.transport.abort()

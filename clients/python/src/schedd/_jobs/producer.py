@@ -4,7 +4,6 @@ Jobs and groups depend on this half only, so they need not import `App`, which i
 """
 
 import functools
-import os
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
@@ -17,7 +16,7 @@ from schedd._errors import invalid_argument
 from schedd._fields import TaskFields
 from schedd._jobs.calls import Submission
 from schedd._jobs.signature import Signature
-from schedd._settings import ApiKey, Tls
+from schedd._settings import ApiKey, Tls, add_environment
 from schedd._sync.client import Client
 from schedd._sync.handles import Handle, send
 
@@ -35,6 +34,7 @@ class Connection(TypedDict, total=False):
     namespace: str
     """The default is `SCHEDD_NAMESPACE`, or else `default`."""
     tls: Tls
+    """By default, TLS is used if `SCHEDD_AUTHORITY` names a CA file, and for `https://`."""
     timeout: timedelta
 
 
@@ -111,12 +111,7 @@ class Producer:
         self._client = self._async_client = None
 
     def _client_options(self) -> dict[str, Any]:
-        return {
-            "endpoints": os.environ.get("SCHEDD_ENDPOINTS") or "127.0.0.1:7402",
-            "api_key": os.environ.get("SCHEDD_API_KEY") or None,
-            "namespace": os.environ.get("SCHEDD_NAMESPACE") or "default",
-            **self._connection,
-        }
+        return add_environment(self._connection)
 
     # The application of the Django integration overrides the methods below.
 

@@ -7,7 +7,6 @@ can share a store.
 
 import base64
 import json
-import time
 from collections.abc import Callable
 from datetime import timedelta
 from typing import Generic, Optional, TypeVar
@@ -15,6 +14,7 @@ from typing import Generic, Optional, TypeVar
 from schedd._sync.receiver import POLL_SECONDS_MAX, POLL_SECONDS_MIN
 from schedd._blocking import resolve_result, sleep
 from schedd._sync.stores import Store
+from schedd._clock import monotonic
 from schedd._content import omitted_result
 from schedd._outcomes import RetryAfter
 from schedd._receiver.claims import Busy, Done, Stale
@@ -67,7 +67,7 @@ class Once(Generic[Context]):
     def _run_once(
         self, task: WorkerTask, key: str, work: Callable[[Context], Done]
     ) -> str:
-        ends, pause = time.monotonic() + self._wait_seconds, POLL_SECONDS_MIN
+        ends, pause = monotonic() + self._wait_seconds, POLL_SECONDS_MIN
         while True:
             task.raise_if_aborted()
             result = self._store.once(key, task.fencing_token, work)
@@ -75,7 +75,7 @@ class Once(Generic[Context]):
                 raise RuntimeError(f"a later attempt has come, with fencing token {result.token}")
             if not isinstance(result, Busy):
                 return result.answer
-            if time.monotonic() + pause > ends:
+            if monotonic() + pause > ends:
                 raise RetryAfter(timedelta(seconds=1), "another attempt is still at work")
             sleep(pause)
             pause = min(2 * pause, POLL_SECONDS_MAX)
