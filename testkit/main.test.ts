@@ -60,6 +60,22 @@ test('schedd-testing serves the API and the clock until it is stopped', async (t
   assert.deepEqual(await once(child, 'exit'), [0, null])
 })
 
+test('with --stdin, each line replaces the cluster, and the end of the input stops it', async (t) => {
+  const child = spawn(process.execPath, [main, '--stdin'], { stdio: ['pipe', 'pipe', 'inherit'] })
+  t.after(() => child.kill('SIGKILL'))
+  const lines = createInterface(child.stdout)
+  const open = async (startTime: string): Promise<Record<string, string>> => {
+    child.stdin.write(`${JSON.stringify({ startTime })}\n`)
+    return JSON.parse(String((await once(lines, 'line'))[0])) as Record<string, string>
+  }
+  const first = await open('2040-01-01T00:00:00Z')
+  assert.match((await open('soon'))['error'] ?? '', /^startTime: /)
+  assert.equal((await open('2030-01-01T00:00:00Z'))['time'], '2030-01-01T00:00:00.000Z')
+  await assert.rejects(fetch(`${first['url']}/livez`))
+  child.stdin.end()
+  assert.deepEqual(await once(child, 'exit'), [0, null])
+})
+
 test('schedd-testing names a wrong flag and exits with 2', () => {
   const { status, stderr } = spawnSync(process.execPath, [main, '--rest-port', 'x'])
   assert.match(String(stderr), /^schedd-testing: --rest-port: must be 1 to 65535/)

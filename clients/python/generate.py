@@ -145,7 +145,7 @@ WITHOUT_ASYNC = [
     (r"\basync (def|with|for)\b", r"\1"),
     (r"\bawait ", ""),
     (r"import Awaitable, ", "import "),
-    (r"AsyncIterator, Iterator", "Iterator"),
+    (r"AsyncIterator, ((?:Callable, )?Iterator)", r"\1"),
     (r"\bAwaitable\[(\w+)\]", r"\1"),
     (r"__a(enter|exit)__", r"__\1__"),
     (r"\basynccontextmanager\b", "contextmanager"),

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, test, type TestContext } from 'node:test'
@@ -14,18 +14,14 @@ import { freePorts } from '#engine/kernel/free-ports'
 import { createOutboxRelay } from '#sdk'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import { startPostgres } from '../servers/postgresql.ts'
-import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonEnv, pythonFor, writeTestServer } from '../servers/python.ts'
 import { serverFor } from '../servers/server-for.ts'
 
 const timeoutMs = 90_000
 const scratch = mkdtempSync(join(tmpdir(), 'schedd-python-jobs-'))
 after(() => rmSync(scratch, { recursive: true, force: true }))
 
-const testServer = join(scratch, 'schedd-testing')
-const testkit = join(import.meta.dirname, '../../testkit/main.ts')
-writeFileSync(testServer, `#!/bin/sh\nexec '${process.execPath}' '${testkit}' "$@"\n`, {
-  mode: 0o755,
-})
+const testServer = writeTestServer(scratch)
 
 interface Place {
   readonly cwd: string

@@ -1,6 +1,7 @@
 // Provides the Python environments for testing clients/python: the oldest supported version, and a
 // recent one with the tools and frameworks.
 
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { condaPackages } from './conda-packages.ts'
@@ -16,6 +17,7 @@ const packages = {
     ...['python=3.14', 'pip', 'flit-core=4', 'mypy=1.20', 'ruff=0.16'],
     ...['fastapi-core=0.135', 'uvicorn', 'django=6.0', 'psycopg=3.3', 'cryptography'],
     ...['opentelemetry-sdk', 'pytest=9', 'pytest-django', 'psycopg-pool'],
+    ...['hypothesis', 'freezegun', 'jsonschema'],
   ],
 }
 
@@ -32,4 +34,13 @@ export async function pythonFor(
 ): Promise<string | undefined> {
   const programs = await orSkip(t, condaPackages('python', packages[which]))
   return programs === undefined ? undefined : join(programs, 'python3')
+}
+
+/** Writes a program `schedd-testing` that runs this checkout's test kit, and returns its path. */
+export function writeTestServer(folder: string): string {
+  const program = join(folder, 'schedd-testing')
+  const testkit = join(import.meta.dirname, '../../testkit/main.ts')
+  const script = `#!/bin/sh\nexec '${process.execPath}' '${testkit}' "$@"\n`
+  writeFileSync(program, script, { mode: 0o755 })
+  return program
 }

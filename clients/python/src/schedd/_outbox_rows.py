@@ -13,11 +13,14 @@ from typing import Any, Optional
 
 from schedd import models
 from schedd._batch import encode_new_task
-from schedd._errors import invalid_argument
+from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskFields
+from schedd._sync.client import Client
 from schedd._wire import Json, to_json_name, to_milliseconds, without_unset
 
+PAYLOAD_BYTES_DEFAULT_MAX = 256 * 1024
 PAYLOAD_BYTES_MAX = 1024 * 1024
+PROBE_TIMEOUT = timedelta(seconds=2)
 PRIORITY_MAX = 9
 
 _DESTINATIONS = ("rabbitmq", "nats", "redisStream", "kafka", "sqs")
@@ -27,6 +30,32 @@ _NAMES = {
     "queue": ("A-Za-z0-9_.-", 100),
     "worker": ("A-Za-z0-9_.:~-", 128),
 }
+
+
+class PayloadLimit:
+    """Checks a payload against the cluster's limit, for a task that is to be created later."""
+
+    def __init__(self) -> None:
+        self._accepted_bytes = PAYLOAD_BYTES_DEFAULT_MAX
+
+    def check(self, client: Client, fields: TaskFields) -> None:
+        """Raises if a node says that the payload is too large. Only a large one costs a request."""
+        payload = fields.get("payload")
+        if not isinstance(payload, bytes) or len(payload) <= self._accepted_bytes:
+            return
+        # An operator may have raised the limit, and no call returns it. A task without a target is
+        # never created, but its refusal lists every invalid field.
+        calls = client.with_options(timeout=PROBE_TIMEOUT)._calls
+        probe = {"task": {"payload": base64.b64encode(payload).decode()}}
+        try:
+            calls.write(calls.path("tasks"), probe, None)
+        except SchedulerError as error:
+            for violation in error.violations:
+                if violation.field == "task.payload":
+                    raise invalid_argument("payload", violation.description) from None
+            # Any other error leaves the question open. An outage must not fail the transaction.
+            if error.violations and error.answered:
+                self._accepted_bytes = len(payload)
 
 
 def build_row(fields: TaskFields, namespace: Optional[str], prefix: str) -> Json:

@@ -2,15 +2,25 @@
 
 import sys
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
 from schedd._jobs.app import all_apps
-from schedd.testing import TestCluster
+from schedd.testing import TestCluster, TestServer
+
+# The cluster of the running test, by the test's id, unless the test allows every exception.
+_clusters: dict[str, TestCluster] = {}
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    text = "let a test pass although one of its jobs has raised an exception"
+    parser.addini("schedd_allow_errors", text, type="bool", default=False)
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "schedd(start_time, attempt_wait): test cluster options")
+    marker = "schedd(start_time, attempt_wait, allow_errors): test cluster options"
+    config.addinivalue_line("markers", marker)
 
 
 # This hook has to run before that of pytest-django, which sorts tests by the `django_db` marker.
@@ -24,17 +34,42 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker(pytest.mark.django_db(**options), append=False)
 
 
+# pytest calls this after the test's function, and only if that has not raised.
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Lets the jobs that are due finish, so that their exceptions fail this test."""
+    __tracebackhide__ = True
+    cluster = _clusters.get(item.nodeid)
+    if cluster is not None:
+        cluster.advance()
+
+
+@pytest.fixture(scope="session")
+def _schedd_server() -> Iterator[TestServer]:
+    with TestServer() as server:
+        yield server
+
+
 @pytest.fixture(name="schedd")
-def schedd_fixture(request: pytest.FixtureRequest) -> Iterator[TestCluster]:
-    """Starts a test cluster, connects every imported App to it, and starts their workers."""
+def schedd_fixture(
+    request: pytest.FixtureRequest, _schedd_server: TestServer
+) -> Iterator[TestCluster]:
+    """Opens an empty test cluster, connects every imported App to it, and starts their workers."""
     if _has_django_database(request.config):
         # Request this fixture first, so that the workers stop before it empties the database.
         request.getfixturevalue("transactional_db")
-    marker = request.node.get_closest_marker("schedd")
-    with TestCluster(**(marker.kwargs if marker else {})) as cluster:
+    allowed = BaseException if request.config.getini("schedd_allow_errors") else ()
+    options: dict[str, Any] = {"allow_errors": allowed}
+    # The marker of a test overrides that of its class or module, option by option.
+    for marker in reversed(list(request.node.iter_markers("schedd"))):
+        options.update(marker.kwargs)
+    with TestCluster(**options, server=_schedd_server) as cluster:
         for app in list(all_apps):
             cluster.run(app)
+        if options["allow_errors"] is not BaseException:
+            _clusters[request.node.nodeid] = cluster
         yield cluster
+        _clusters.pop(request.node.nodeid, None)
 
 
 def _has_django_database(config: pytest.Config) -> bool:

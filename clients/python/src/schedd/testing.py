@@ -1,23 +1,20 @@
 """A cluster for tests, whose clock moves only when the test advances it. Runs `schedd-testing`."""
 
 import contextlib
-import json
-import os
-import shutil
-import subprocess
-import sysconfig
 import uuid
-from datetime import datetime, timedelta
+from datetime import datetime, timedelta, timezone
 from typing import Optional, Union
 
 from schedd._durations import Duration, parse_duration
 from schedd._jobs.app import App
 from schedd._jobs.producer import Connection
 from schedd._sync.client import Client
+from schedd._testing.job_errors import ErrorTypes, JobErrors
+from schedd._testing.server import TestServer
 from schedd._wire import encode, parse_time, to_milliseconds
 from schedd._worker.blocking import Worker
 
-__all__ = ["TestCluster"]
+__all__ = ["TestCluster", "TestServer"]
 
 # A call of `advance` takes as long as the jobs that become due, so its timeout is generous.
 ADVANCE_TIMEOUT = timedelta(hours=1)
@@ -31,6 +28,9 @@ class TestCluster:
         start_time: The initial time of the cluster's clock. The default is now.
         attempt_wait: How long, in real time, the clock waits for a running attempt before it moves
             on. The default is 10 seconds.
+        allow_errors: The exceptions that jobs may raise. `advance` raises any other, with the job's
+            traceback. The default allows all, but the fixture `schedd` allows none.
+        server: The process to run in. By default the cluster starts one of its own.
     """
 
     __test__ = False
@@ -40,37 +40,37 @@ class TestCluster:
         *,
         start_time: Union[datetime, str, None] = None,
         attempt_wait: Optional[Duration] = None,
+        allow_errors: ErrorTypes = BaseException,
+        server: Optional[TestServer] = None,
     ) -> None:
-        command = [_find_program()]
-        if start_time is not None:
-            command += ["--start-time", _format_time(start_time, "start_time")]
+        # The default is this process's time, so that it follows a clock that the test has frozen.
+        start = datetime.now(timezone.utc) if start_time is None else start_time
+        options = {"startTime": _format_time(start, "start_time")}
         if attempt_wait is not None:
-            command += [
-                "--attempt-wait",
-                f"{to_milliseconds(parse_duration(attempt_wait, 'attempt_wait'))}ms",
-            ]
+            wait = parse_duration(attempt_wait, "attempt_wait")
+            options["attemptWait"] = f"{to_milliseconds(wait)}ms"
         self._workers: list[Worker] = []
         with contextlib.ExitStack() as stack:
-            server = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE))
-            stack.callback(server.terminate)
-            ready = server.stdout and server.stdout.readline()
-            if not ready:
-                raise RuntimeError(f"{command[0]} has not started: see its standard error")
-            self.url: str = json.loads(ready)["url"]
+            server = server or stack.enter_context(TestServer())
+            self.url: str = server._open_cluster(options)
+            stack.callback(server._release_cluster)
             self.client: Client = stack.enter_context(Client(self.url))
             patient = Client(self.url, timeout=ADVANCE_TIMEOUT, try_timeout=ADVANCE_TIMEOUT)
             self._clock = stack.enter_context(patient)
+            self._errors = JobErrors(allow_errors, self.client)
             self._stack = stack.pop_all()
 
     def run(self, app: App) -> None:
         """Connects `app` to this cluster, declares its resources and starts its worker."""
         self._stack.callback(app._connect, app._connection, app._test_id)
-        connection = Connection(endpoints=self.url, api_key=None, namespace="default")
+        connection = Connection(endpoints=self.url, api_key=None, namespace="default", tls=False)
         app._connect(connection, test_id=f"{uuid.uuid4()}/")
         self._stack.callback(app.client.close)
+        for client in (app.client, app.async_client):
+            client._calls.watch_result = self._errors.watch_result
         app.declare()
         if any(job._definition.run or job._definition.on_failure for job in app._jobs.values()):
-            self._workers.append(app.worker(declare=False))
+            self._workers.append(app.worker(declare=False, on_handler_error=self._errors.record))
             self._workers[-1].start()
 
     @property
@@ -83,16 +83,20 @@ class TestCluster:
 
         Without arguments it waits for the jobs that are due now.
         """
+        __tracebackhide__ = True
         span = parse_duration(duration, "duration") + timedelta(**units)
-        self._clock.request(
-            "POST", "/v1/testing/clock:advance", {"duration": f"{to_milliseconds(span)}ms"}
-        )
+        self._move_clock({"duration": f"{to_milliseconds(span)}ms"})
 
     def advance_to(self, time: Union[datetime, str]) -> None:
         """Works like `advance`, but moves the clock to the given time."""
-        self._clock.request(
-            "POST", "/v1/testing/clock:advance", {"time": _format_time(time, "time")}
-        )
+        __tracebackhide__ = True
+        self._move_clock({"time": _format_time(time, "time")})
+
+    def _move_clock(self, move: dict[str, str]) -> None:
+        # pytest leaves a frame with this variable out of the traceback that it shows.
+        __tracebackhide__ = True
+        self._clock.request("POST", "/v1/testing/clock:advance", move)
+        self._errors.raise_unseen()
 
     def close(self) -> None:
         with self._stack:
@@ -105,16 +109,6 @@ class TestCluster:
 
     def __exit__(self, *_: object) -> None:
         self.close()
-
-
-def _find_program() -> str:
-    # The scripts of a virtual environment are not in the path unless it is activated.
-    path = os.pathsep.join([sysconfig.get_path("scripts"), *os.get_exec_path()])
-    program = os.environ.get("SCHEDD_TESTING_BIN") or shutil.which("schedd-testing", path=path)
-    if program is None:
-        fix = "pip install the wheel schedd_server, or set SCHEDD_TESTING_BIN"
-        raise FileNotFoundError(f"the program schedd-testing is missing: {fix}")
-    return program
 
 
 def _format_time(time: Union[datetime, str], name: str) -> str:

@@ -26,6 +26,7 @@ def test_an_order_is_charged_now_and_reviewed_after_a_month(client, schedd):
     assert ask_for_review.handle(ids["review"]).result() is None
 
 
+@pytest.mark.schedd(allow_errors=RuntimeError)
 def test_a_declined_card_is_given_up_after_four_days(client, schedd):
     client.post("/orders?total=5000")
     schedd.advance(days=3)
@@ -68,6 +69,7 @@ def test_a_group_waits_for_the_commit(schedd):
     assert notes() == ["charged", "charged", "asked for a review"]
 
 
+@pytest.mark.schedd(allow_errors=Order.DoesNotExist)
 def test_a_task_of_django_has_its_result_or_its_error(schedd):
     order = Order.objects.create(total=5)
     found = print_receipt.enqueue(str(order.pk))

@@ -1,18 +1,19 @@
 """Sends API calls and retries them on other nodes until their deadline. Also pages and polls."""
 
-import time
 import uuid
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from datetime import timedelta
 from typing import Optional, TypeVar
 
 from schedd._async.runtime import AsyncTransport, Interruption, sleep
+from schedd._clock import monotonic
 from schedd._errors import SchedulerError
 from schedd._http import NoAnswer
 from schedd._retries import Call, Retries, escape_id
 from schedd._settings import Settings, check_duration
 from schedd._warnings import report_warnings
 from schedd._wire import Json, decode, encode
+from schedd.models import Task
 
 T = TypeVar("T")
 
@@ -25,6 +26,8 @@ class AsyncCalls:
     def __init__(self, settings: Settings, transport: AsyncTransport) -> None:
         self.settings = settings
         self.transport = transport
+        self.watch_result: Optional[Callable[[Optional[Task]], None]] = None
+        """A test cluster sets this, to raise a job's exception in a handle that waits for it."""
 
     def path(self, collection: str) -> str:
         return f"/v1/namespaces/{escape_id('namespace', self.settings.namespace)}/{collection}"
@@ -90,10 +93,10 @@ def new_request_id() -> str:
 
 def split_into_polls(timeout: timedelta) -> Iterator[float]:
     """Yields the length of each long poll in seconds until `timeout` is over, at least once."""
-    ends = time.monotonic() + check_duration("timeout", timeout, timedelta(), WAIT_MAX)
+    ends = monotonic() + check_duration("timeout", timeout, timedelta(), WAIT_MAX)
     while True:
-        yield min(max(ends - time.monotonic(), 0.001), POLL_SECONDS_MAX)
-        if time.monotonic() >= ends:
+        yield min(max(ends - monotonic(), 0.001), POLL_SECONDS_MAX)
+        if monotonic() >= ends:
             return
 
 

@@ -1,7 +1,6 @@
 """Creates the tasks of enqueued jobs, and provides the handles that follow those tasks."""
 
 import math
-import time
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
@@ -10,6 +9,7 @@ from typing import Generic, Optional, TypeVar
 from schedd._async.calls import WAIT_MAX, new_request_id
 from schedd._async.client import AsyncClient
 from schedd._async.runtime import sleep
+from schedd._clock import monotonic
 from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError
 from schedd._jobs.calls import Receipt, Submission, build_job_failure
@@ -31,6 +31,7 @@ async def send(client: AsyncClient, submission: Submission) -> None:
     if len(submission.tasks) == 1:
         task = await client.tasks.create(request_id=request_id, **submission.tasks[0])
         submission.receipts[0].task_id, submission.receipts[0].stage = task.task_id, "created"
+        submission.receipts[0].create_time = task.create_time
         return
     results = await client.tasks.create_many(submission.tasks, request_id=request_id)
     for receipt, result in zip(submission.receipts, results):
@@ -61,7 +62,7 @@ class AsyncHandle(Generic[R_co]):
         seconds = (
             math.inf if timeout is None else parse_duration(timeout, "timeout").total_seconds()
         )
-        ends = time.monotonic() + seconds
+        ends = monotonic() + seconds
         await self._wait_until_created(min(seconds, RELAY_SECONDS))
         task = await self._wait_until_ended(ends)
         if task.state != "COMPLETED":
@@ -110,13 +111,20 @@ class AsyncHandle(Generic[R_co]):
 
     async def _wait_until_ended(self, ends: float) -> Task:
         """Waits for the task to end, and keeps trying while the cluster is unavailable."""
+        watch = self._client._calls.watch_result
+        longest = WAIT_MAX.total_seconds() if watch is None else PAUSE_SECONDS
         while True:
-            left = max(0, min(ends - time.monotonic(), WAIT_MAX.total_seconds()))
+            left = max(0, min(ends - monotonic(), longest))
+            task = None
             try:
-                return await self._client.tasks.wait(self.id, timeout=timedelta(seconds=left))
+                task = await self._client.tasks.wait(self.id, timeout=timedelta(seconds=left))
             except SchedulerError as error:
-                if error.try_again == "no" or time.monotonic() >= ends:
+                if error.try_again == "no" or monotonic() >= ends:
                     raise
+            if watch is not None:
+                watch(task)
+            if task is not None:
+                return task
             await sleep(PAUSE_SECONDS)
 
     async def _wait_until_created(self, seconds: float) -> None:
@@ -126,7 +134,7 @@ class AsyncHandle(Generic[R_co]):
             why = "only the relay learns its id" if self._receipt.stage == "in outbox" else ""
             why = why or "its transaction has not been committed, or sending it has failed"
             raise SchedulerError("FAILED_PRECONDITION", f"the job has no task to follow: {why}")
-        ends = time.monotonic() + seconds
+        ends = monotonic() + seconds
         while self._receipt.stage != "created":
             try:
                 await self._client.tasks.get(self.id)
@@ -134,7 +142,7 @@ class AsyncHandle(Generic[R_co]):
             except SchedulerError as error:
                 if error.code != "TASK_NOT_FOUND":
                     raise
-                if time.monotonic() >= ends:
+                if monotonic() >= ends:
                     message = f"task {self.id} has not left the outbox: is the relay running?"
                     raise SchedulerError("DEADLINE_EXCEEDED", message, "yes") from None
                 await sleep(PAUSE_SECONDS)

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Any, Generic, Literal, Optional, TypeVar
 
 from schedd._fields import TaskFields
@@ -39,6 +40,7 @@ class Receipt:
 
     task_id: str = ""
     stage: Literal["uncommitted", "in outbox", "created"] = "created"
+    create_time: Optional[datetime] = None
 
 
 class Submission:

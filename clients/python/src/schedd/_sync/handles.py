@@ -2,7 +2,6 @@
 """Creates the tasks of enqueued jobs, and provides the handles that follow those tasks."""
 
 import math
-import time
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
@@ -11,6 +10,7 @@ from typing import Generic, Optional, TypeVar
 from schedd._sync.calls import WAIT_MAX, new_request_id
 from schedd._sync.client import Client
 from schedd._blocking import sleep
+from schedd._clock import monotonic
 from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError
 from schedd._jobs.calls import Receipt, Submission, build_job_failure
@@ -32,6 +32,7 @@ def send(client: Client, submission: Submission) -> None:
     if len(submission.tasks) == 1:
         task = client.tasks.create(request_id=request_id, **submission.tasks[0])
         submission.receipts[0].task_id, submission.receipts[0].stage = task.task_id, "created"
+        submission.receipts[0].create_time = task.create_time
         return
     results = client.tasks.create_many(submission.tasks, request_id=request_id)
     for receipt, result in zip(submission.receipts, results):
@@ -62,7 +63,7 @@ class Handle(Generic[R_co]):
         seconds = (
             math.inf if timeout is None else parse_duration(timeout, "timeout").total_seconds()
         )
-        ends = time.monotonic() + seconds
+        ends = monotonic() + seconds
         self._wait_until_created(min(seconds, RELAY_SECONDS))
         task = self._wait_until_ended(ends)
         if task.state != "COMPLETED":
@@ -111,13 +112,20 @@ class Handle(Generic[R_co]):
 
     def _wait_until_ended(self, ends: float) -> Task:
         """Waits for the task to end, and keeps trying while the cluster is unavailable."""
+        watch = self._client._calls.watch_result
+        longest = WAIT_MAX.total_seconds() if watch is None else PAUSE_SECONDS
         while True:
-            left = max(0, min(ends - time.monotonic(), WAIT_MAX.total_seconds()))
+            left = max(0, min(ends - monotonic(), longest))
+            task = None
             try:
-                return self._client.tasks.wait(self.id, timeout=timedelta(seconds=left))
+                task = self._client.tasks.wait(self.id, timeout=timedelta(seconds=left))
             except SchedulerError as error:
-                if error.try_again == "no" or time.monotonic() >= ends:
+                if error.try_again == "no" or monotonic() >= ends:
                     raise
+            if watch is not None:
+                watch(task)
+            if task is not None:
+                return task
             sleep(PAUSE_SECONDS)
 
     def _wait_until_created(self, seconds: float) -> None:
@@ -127,7 +135,7 @@ class Handle(Generic[R_co]):
             why = "only the relay learns its id" if self._receipt.stage == "in outbox" else ""
             why = why or "its transaction has not been committed, or sending it has failed"
             raise SchedulerError("FAILED_PRECONDITION", f"the job has no task to follow: {why}")
-        ends = time.monotonic() + seconds
+        ends = monotonic() + seconds
         while self._receipt.stage != "created":
             try:
                 self._client.tasks.get(self.id)
@@ -135,7 +143,7 @@ class Handle(Generic[R_co]):
             except SchedulerError as error:
                 if error.code != "TASK_NOT_FOUND":
                     raise
-                if time.monotonic() >= ends:
+                if monotonic() >= ends:
                     message = f"task {self.id} has not left the outbox: is the relay running?"
                     raise SchedulerError("DEADLINE_EXCEEDED", message, "yes") from None
                 sleep(PAUSE_SECONDS)

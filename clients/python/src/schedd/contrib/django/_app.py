@@ -10,18 +10,22 @@ import django
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
-from django.db import DEFAULT_DB_ALIAS, connections, transaction
+from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.module_loading import autodiscover_modules
 
 from schedd import App, QueueFields, SchedulerError
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import Submission
-from schedd._outbox_rows import build_row
+from schedd._outbox_rows import PayloadLimit, build_row
 from schedd._settings import ApiKey, Tls
 from schedd._wire import check_names
 from schedd._worker.task import running_tasks
 from schedd.contrib.django._receiver import DjangoStore
+from schedd.contrib.django._unsent import find_in_outbox, find_uncommitted, send_on_commit
+from schedd.models import Task
 from schedd.outbox import enqueue_tasks
+
+JOB_MODULES = ("jobs", "tasks")
 
 ONCE_WARNING = (
     "a job with once=True calls schedd after its commit. If that call fails, no retry repeats it: "
@@ -52,14 +56,16 @@ class DjangoApp(App):
         super().__init__(name, store=DjangoStore(database), **options)
         self._database = database
         self._has_outbox = outbox
+        self._payload_limit = PayloadLimit()
 
     def _discover(self) -> None:
-        autodiscover_modules("jobs", "tasks")
-        # Instantiate the backends of `django.tasks`, because each ScheddBackend registers a job.
+        autodiscover_modules(*JOB_MODULES)
         if django.VERSION >= (6,):
             from django.tasks import task_backends
 
-            task_backends.all()
+            for backend in task_backends.all():
+                # Only a ScheddBackend has this method.
+                getattr(backend, "_add_known_tasks", lambda: None)()
 
     def _join_transaction(
         self, write: Callable[[], object], submission: Optional[Submission] = None
@@ -71,6 +77,8 @@ class DjangoApp(App):
             raise invalid_argument("request_id", "cannot be kept in a transaction: give a task_id")
         if submission is not None and submission.is_group and self._has_outbox:
             raise invalid_argument("group", "cannot go by the outbox: enqueue a job that starts it")
+        for fields in submission.tasks if submission is not None else ():
+            self._payload_limit.check(self.client, fields)
         # Tests bypass the outbox, because no relay runs there to forward its rows.
         if submission is not None and self._has_outbox and self._test_id is None:
             namespace = self.client._calls.settings.namespace
@@ -89,8 +97,16 @@ class DjangoApp(App):
                 fields["task_id"] = receipt.task_id or None
         if self._test_id is None and any(task.transaction for task in running_tasks.get() or ()):
             warnings.warn(ONCE_WARNING, RuntimeWarning, stacklevel=1)
-        transaction.on_commit(write, using=self._database)
+        send_on_commit(connection, write, submission)
         return True
+
+    def _find_unsent(self, task_id: str) -> Optional[Task]:
+        """Finds a task that waits for this thread's commit, or for the outbox relay."""
+        connection = connections[self._database]
+        task = find_uncommitted(connection, task_id)
+        if task is None and self._has_outbox:
+            task = find_in_outbox(connection, task_id)
+        return task
 
     async def _ajoin_transaction(
         self, write: Callable[[], object], submission: Optional[Submission] = None

@@ -1,34 +1,45 @@
-"""A backend for Django 6's `django.tasks`. It runs all Django tasks through a single job."""
+"""A backend for Django 6's `django.tasks`.
 
+Each task that a worker is sure to import is a job of its own, such as `shop:shop.tasks.send_mail`.
+A worker only gets the jobs that it names at its start, so any other task goes through one shared
+job, which imports it on demand. Clients before 0.7.0 enqueue all tasks as that job.
+"""
+
+import contextlib
+import inspect
 import math
 import re
+import sys
 import threading
-import traceback
-from typing import Any
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from datetime import datetime
+from importlib import import_module
+from typing import Any, Optional
 
-from django.tasks import Task, TaskContext, TaskResult, TaskResultStatus
+from django.apps import apps
+from django.tasks import Task, TaskResult
 from django.tasks.backends.base import BaseTaskBackend
-from django.tasks.base import TaskError
 from django.tasks.exceptions import TaskResultDoesNotExist
-from django.tasks.signals import task_enqueued, task_finished, task_started
+from django.tasks.signals import task_enqueued
 from django.utils import timezone
 from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
-from schedd import (
-    InvalidPayload,
-    Job,
-    NonRetryableError,
-    Retry,
-    SchedulerError,
-    current_task,
-    models,
-)
-from schedd.contrib.django._app import configured_app
+from schedd import InvalidPayload, Job, Retry, SchedulerError, current_task, models
+from schedd._jobs.job import NAME_CHARACTERS_MAX
+from schedd._values.codec import TypeMismatch
+from schedd._values.json_text import parse_json
+from schedd._values.untyped import UNTYPED
+from schedd.contrib.django._app import JOB_MODULES, configured_app
+from schedd.contrib.django._task_results import Unreadable, build_result, set_fields
+from schedd.contrib.django._task_run import TaskRun
 
 __all__ = ["ScheddBackend"]
 
-# Django creates a backend for each thread, and only the first may register the job.
+_TASK_PATH = re.compile(r"\w+(\.\w+)+", re.ASCII)
+
+# Django creates a backend for each thread, and only one of them may register a job.
 _adding_job = threading.Lock()
 
 
@@ -43,13 +54,11 @@ class ScheddBackend(BaseTaskBackend):
     def __init__(self, alias: str, params: dict[str, Any]) -> None:
         super().__init__(alias, params)
         self._app = app = configured_app()
-        name = f"{app.name}:django-tasks:{alias}"
-        with _adding_job:
-            if name not in app._jobs:
-                app.job(**{"retry": Retry(attempts=1), **self.options, "name": name})(self._run)
-                for queue in self.queues - {"default"}:
-                    app._queues.setdefault(queue, {})
-        self._job: Job[..., Any] = app._jobs[name]
+        self._prefix = f"{app.name}:" if alias == "default" else f"{app.name}:{alias}:"
+        self._shared = self._add_job(f"{app.name}:django-tasks:{alias}", self._run_shared)
+        self._jobs_by_path: dict[str, Job[..., Any]] = {}
+        for queue in self.queues - {"default"}:
+            app._queues.setdefault(queue, {})
 
     def validate_task(self, task: Task) -> None:
         super().validate_task(task)
@@ -60,115 +69,151 @@ class ScheddBackend(BaseTaskBackend):
 
     def enqueue(self, task: Task, args: Any, kwargs: Any) -> TaskResult:
         self.validate_task(task)
-        job = self._job.using(queue=task.queue_name, priority=_convert_priority(task.priority))
+        args, kwargs = normalize_json(args), normalize_json(kwargs)
+        job = self._find_job(task)
+        call = {"task": task.module_path} if job is self._shared else {}
+        job = job.using(queue=task.queue_name, priority=_convert_priority(task.priority))
         if task.run_after is not None:
             # If USE_TZ is off, `run_after` is naive and means the process's time zone.
             job = job.using(at=task.run_after.astimezone())
-        args, kwargs = normalize_json(args), normalize_json(kwargs)
-        handle = job.enqueue(task.module_path, args, kwargs, task.priority)
-        record = models.Task(task_id=handle.id, create_time=timezone.now())
-        result = self._build_result(task, (args, kwargs), record, [])
+            call["run_after"] = task.run_after.isoformat()
+        handle = job.enqueue(**call, args=args, kwargs=kwargs, priority=task.priority)
+        created = handle._receipt.create_time or timezone.now()
+        result = build_result(task, (args, kwargs), models.Task(task_id=handle.id))
+        set_fields(result, enqueued_at=created, backend=self.alias)
         task_enqueued.send(type(self), task_result=result)
         return result
 
     def get_result(self, result_id: str) -> TaskResult:
-        tasks = self._app.client.tasks
-        try:
-            record = tasks.get(result_id)
-            attempts = list(tasks.attempts(result_id))[::-1]
-        except SchedulerError as error:
-            if error.code not in ("TASK_NOT_FOUND", "INVALID_ARGUMENT"):
-                raise
-            raise TaskResultDoesNotExist(result_id) from error
-        if record.target != models.Target(worker=models.WorkerTarget(self._job.name)):
+        record, attempts = self._read_task(result_id)
+        name = record.target.worker.handler if record.target and record.target.worker else ""
+        path = name.removeprefix(self._prefix)
+        is_own = name.startswith(self._prefix) and _TASK_PATH.fullmatch(path)
+        if not is_own and name != self._shared.name:
             raise TaskResultDoesNotExist(result_id)
-        call = record.decoded()
-        task = self._import_task(call["task"], call["priority"], record)
-        result = self._build_result(task, (call["args"], call["kwargs"]), record, attempts)
-        if record.result is not None:
-            _set_fields(result, _return_value=self._job.handle(result_id).result())
+        call = UNTYPED.load(parse_json(record.payload), "") or {}
+        task = self._import_task(
+            path if is_own else call["task"], record, call.get("priority"), call.get("run_after")
+        )
+        arguments = (call.get("args", []), call.get("kwargs") or {})
+        result = build_result(task, arguments, record, attempts)
+        try:
+            value = self._shared._definition.signature.decode_result(record.result)
+        except TypeMismatch as mismatch:
+            value = Unreadable(str(mismatch))
+        set_fields(result, _return_value=value)
         return result
 
-    def _run(self, task: str, args: list[Any], kwargs: dict[str, Any], priority: int) -> Any:
+    def _read_task(self, task_id: str) -> tuple[models.Task, list[models.Attempt]]:
+        tasks = self._app.client.tasks
+        # The relay may move the task between the look at the cluster and the look at the outbox.
+        for may_be_unsent in (True, False):
+            try:
+                record = tasks.get(task_id)
+                return record, list(tasks.attempts(task_id))[::-1]
+            except SchedulerError as error:
+                if error.code == "INVALID_ARGUMENT":
+                    break
+                if error.code != "TASK_NOT_FOUND":
+                    raise
+            if may_be_unsent and (unsent := self._app._find_unsent(task_id)):
+                return unsent, []
+        raise TaskResultDoesNotExist(task_id)
+
+    def _find_job(self, task: Task) -> Job[..., Any]:
+        path = task.module_path
+        if path not in self._jobs_by_path:
+            # The module `tasks` of the task's app may import it from elsewhere.
+            home = apps.get_containing_app_config(path) if apps.apps_ready else None
+            if home is not None:
+                with contextlib.suppress(ImportError):
+                    import_module(f"{home.name}.tasks")
+            self._add_known_tasks()
+        return self._jobs_by_path.setdefault(path, self._shared)
+
+    def _add_known_tasks(self) -> None:
+        for task in _list_known_tasks():
+            name = self._prefix + task.module_path
+            is_valid = _TASK_PATH.fullmatch(task.module_path) and len(name) <= NAME_CHARACTERS_MAX
+            if task.backend == self.alias and is_valid:
+                policy = {"queue": task.queue_name, "priority": _convert_priority(task.priority)}
+                job = self._add_job(name, self._build_function(task), **policy)
+                self._jobs_by_path[task.module_path] = job
+
+    def _add_job(self, name: str, function: Any, **own: Any) -> Job[..., Any]:
+        with _adding_job:
+            if name not in self._app._jobs:
+                options = {"retry": Retry(attempts=1), **self.options, **own, "name": name}
+                self._app.job(**options)(function)
+        return self._app._jobs[name]
+
+    def _build_function(self, task: Task) -> Any:
+        """Builds the function of a task's own job. Its defaults let an operator run it as `{}`."""
+
+        def run(
+            args: Sequence[Any] = (),
+            kwargs: Optional[dict[str, Any]] = None,
+            priority: Optional[int] = None,
+            run_after: Optional[str] = None,
+        ) -> Any:
+            return self._run_shared(task.module_path, args, kwargs or {}, priority, run_after)
+
+        async def run_coroutine(*args: Any, **kwargs: Any) -> Any:
+            return await run(*args, **kwargs)
+
+        vars(run_coroutine).update(__wrapped__=run)
+        run_coroutine.__annotations__ = run.__annotations__
+        return run_coroutine if self._is_awaited(task) else run
+
+    def _run_shared(
+        self,
+        task: str,
+        args: Sequence[Any],
+        kwargs: dict[str, Any],
+        priority: Optional[int],
+        run_after: Optional[str] = None,
+    ) -> Any:
         attempt = current_task()
-        own = self._import_task(task, priority, attempt.record)
-        result = self._build_result(own, (args, kwargs), attempt.record, [])
-        # Django derives the attempt number from `worker_ids`. The earlier workers are not known
-        # here, so they get placeholders.
-        result.worker_ids[:0] = [""] * (attempt.attempt_number - len(result.worker_ids))
-        _set_fields(result, status=TaskResultStatus.RUNNING)
-        task_started.send(type(self), task_result=result)
-        context = [TaskContext(task_result=result)] if own.takes_context else []
-        try:
-            value = normalize_json(own.call(*context, *args, **kwargs))
-        except BaseException as error:
-            path = f"{type(error).__module__}.{type(error).__qualname__}"
-            trace = "".join(traceback.format_exception(type(error), error, error.__traceback__))
-            result.errors.append(TaskError(exception_class_path=path, traceback=trace))
-            if attempt.last_attempt or isinstance(error, NonRetryableError):
-                self._finish(result, TaskResultStatus.FAILED, None)
-            raise
-        self._finish(result, TaskResultStatus.SUCCESSFUL, value)
-        return value
+        own = self._import_task(task, attempt.record, priority, run_after)
+        run = TaskRun(type(self), build_result(own, (args, kwargs), attempt.record), attempt)
+        return run.acall() if self._is_awaited(own) else run.call()
 
-    def _finish(self, result: TaskResult, status: str, value: object) -> None:
-        _set_fields(result, status=status, finished_at=timezone.now(), _return_value=value)
-        task_finished.send(type(self), task_result=result)
+    def _is_awaited(self, task: Task) -> bool:
+        # With `once`, even a coroutine has to run from the thread that holds the transaction.
+        return inspect.iscoroutinefunction(task.func) and not self.options.get("once")
 
-    def _import_task(self, path: str, priority: int, record: models.Task) -> Task:
+    def _import_task(
+        self, path: str, record: models.Task, priority: Optional[int], run_after: Optional[str]
+    ) -> Task:
         # An ImportError is an ordinary, retryable failure, because a deploy may bring the code
         # soon.
         task = import_string(path)
         if not isinstance(task, Task):
             raise InvalidPayload(f"{path} is not a task of django.tasks")
-        return task.using(priority=priority, queue_name=record.queue, backend=self.alias)
-
-    def _build_result(
-        self,
-        task: Task,
-        arguments: tuple[Any, Any],
-        record: models.Task,
-        ended: list[models.Attempt],
-    ) -> TaskResult:
-        in_flight = [record.in_flight_attempt] if record.in_flight_attempt else []
-        executors = [one.executor for one in ended] + [one.executor for one in in_flight]
-        return TaskResult(
-            task=task,
-            id=record.task_id,
-            status=_convert_status(record),
-            enqueued_at=record.create_time,
-            started_at=record.start_time,
-            last_attempted_at=record.last_start_time,
-            finished_at=record.end_time,
-            args=arguments[0],
-            kwargs=arguments[1],
+        return replace(
+            task,
             backend=self.alias,
-            errors=[_convert_error(one.error) for one in ended if one.error is not None],
-            worker_ids=[one.removeprefix("worker/") for one in executors],
+            queue_name=record.queue,
+            priority=task.priority if priority is None else priority,
+            run_after=datetime.fromisoformat(run_after) if run_after else None,
         )
+
+
+def _list_known_tasks() -> Iterator[Task]:
+    """Yields the tasks that a worker has once it has imported the apps' `jobs` and `tasks`."""
+    configs = apps.get_app_configs() if apps.apps_ready else ()
+    names = [f"{config.name}.{name}" for config in configs for name in JOB_MODULES]
+    for name in (*names, "__main__"):
+        # `isinstance` would evaluate the lazy objects among a module's variables.
+        values = list(vars(sys.modules[name]).values()) if name in sys.modules else []
+        for func in (one.func for one in values if issubclass(type(one), Task)):
+            # A copy made with `using` does not say what the task's own queue and priority are.
+            task = getattr(sys.modules.get(func.__module__), func.__qualname__, None)
+            # A worker has another script than its producers, unless the task is defined there.
+            if isinstance(task, Task) and (name != "__main__" or func.__module__ == name):
+                yield task
 
 
 def _convert_priority(priority: int) -> int:
     """Maps Django's priorities, -100 to 100, to 0 to 9. Only Django's default, 0, becomes 4."""
     return 4 + (math.ceil(priority / 20) if priority > 0 else math.floor(priority / 25))
-
-
-def _convert_status(record: models.Task) -> Any:
-    if record.end_time is None:
-        return TaskResultStatus.RUNNING if record.in_flight_attempt else TaskResultStatus.READY
-    return TaskResultStatus.SUCCESSFUL if record.state == "COMPLETED" else TaskResultStatus.FAILED
-
-
-def _convert_error(error: models.AttemptError) -> TaskError:
-    """Converts an error. Its class's module is read from the traceback, if there is one."""
-    name = re.escape(error.error_type)
-    paths = re.findall(rf"^((?:\w+\.)*{name})(?::|$)", error.stack, re.MULTILINE) if name else []
-    path = paths[-1] if paths else "Exception"
-    path = path if "." in path else f"builtins.{path}"
-    return TaskError(exception_class_path=path, traceback=error.stack or error.message)
-
-
-def _set_fields(result: TaskResult, **fields: object) -> None:
-    """Sets fields of a frozen TaskResult, as Django's own backends do."""
-    for name, value in fields.items():
-        object.__setattr__(result, name, value)

@@ -1,0 +1,1 @@
+"""The parts of `schedd.testing` that are not public."""

@@ -1,0 +1,103 @@
+"""Tracks the tasks that a transaction has enqueued and the cluster does not have yet."""
+
+import base64
+import json
+import logging
+import weakref
+from collections.abc import Callable
+from typing import Any, Optional
+
+from django.db import transaction
+
+from schedd import SchedulerError
+from schedd._jobs.calls import Submission
+from schedd.models import AttemptError, Target, Task, WorkerTarget
+from schedd.outbox import TABLE
+
+logger = logging.getLogger("schedd.app")
+
+
+class CommitHook:
+    """Sends one call after the commit.
+
+    Django skips all later hooks if one raises. A hook whose call the cluster refuses therefore
+    leaves its error to the last hook, so that the valid jobs behind it are still sent. In an outage
+    it raises at once, because each further hook would make the request wait for another timeout.
+    """
+
+    def __init__(
+        self,
+        write: Callable[[], object],
+        submission: Optional[Submission],
+        pending: "weakref.WeakSet[CommitHook]",
+    ) -> None:
+        self.submission = submission
+        self._write = write
+        self._pending = pending
+        self._refusal: Optional[SchedulerError] = None
+
+    def __call__(self) -> None:
+        self._pending.discard(self)
+        try:
+            self._write()
+        except SchedulerError as error:
+            if error.try_again != "no" or not (self._pending or self._refusal):
+                self._pending.clear()
+                raise
+            logger.error("a call was refused after its transaction had committed: %s", error)
+            if self._refusal is None:
+                for later in self._pending:
+                    later._refusal = later._refusal or error
+        if self._refusal is not None and not self._pending:
+            raise self._refusal
+
+
+# The hooks that have not run yet, by connection. Only Django holds on to a hook, so one that a
+# rollback has discarded disappears from here too.
+_pending_hooks: "weakref.WeakKeyDictionary[Any, weakref.WeakSet[CommitHook]]" = (
+    weakref.WeakKeyDictionary()
+)
+
+
+def send_on_commit(
+    connection: Any, write: Callable[[], object], submission: Optional[Submission]
+) -> None:
+    pending = _pending_hooks.setdefault(connection, weakref.WeakSet())
+    hook = CommitHook(write, submission, pending)
+    pending.add(hook)
+    transaction.on_commit(hook, using=connection.alias)
+
+
+def find_uncommitted(connection: Any, task_id: str) -> Optional[Task]:
+    submissions = (hook.submission for hook in _pending_hooks.get(connection, ()))
+    for fields in (fields for one in submissions if one for fields in one.tasks):
+        if fields.get("task_id") == task_id:
+            payload = fields.get("payload")
+            return Task(
+                task_id=task_id,
+                queue=fields.get("queue") or "default",
+                target=Target(worker=WorkerTarget(fields.get("worker") or "")),
+                payload=payload if isinstance(payload, bytes) else b"",
+            )
+    return None
+
+
+def find_in_outbox(connection: Any, task_id: str) -> Optional[Task]:
+    """Reads a row of the outbox. One that the cluster has refused is a task that has failed."""
+    with connection.cursor() as cursor:
+        query = f"select task::text, created_at, refused from {TABLE} where task->>'taskId' = %s"
+        cursor.execute(query, [task_id])
+        found = cursor.fetchone()
+    if found is None:
+        return None
+    text, created, refusal = found
+    row = json.loads(text)
+    return Task(
+        task_id=task_id,
+        queue=row.get("queue", "default"),
+        target=Target(worker=WorkerTarget(row.get("worker", {}).get("handler", ""))),
+        payload=base64.b64decode(row.get("payloadBase64", "")),
+        create_time=created,
+        end_time=created if refusal else None,
+        last_error=AttemptError(message=refusal) if refusal else None,
+    )

@@ -1,0 +1,109 @@
+"""Tests the fixture `schedd`, by running pytest on tests that have to pass or fail."""
+
+import os
+from pathlib import Path
+
+import pytest
+
+pytest_plugins = ["pytester"]
+
+JOBS = """
+import asyncio, time
+from datetime import date, datetime, timedelta, timezone
+import pytest
+from freezegun import freeze_time
+from schedd import App, JobFailed, NonRetryableError, Retry, RetryAfter, SchedulerError
+from schedd import current_task
+
+app = App("shop")
+
+@app.job
+def look_up(key: str) -> int:
+    return {"a": 1}[key]
+
+@app.job
+def refuse() -> None:
+    raise NonRetryableError("never")
+
+@app.job
+def wait() -> None:
+    raise RetryAfter(timedelta(hours=1))
+
+@app.job
+def stamp(at: datetime, day: date) -> "tuple[datetime, date, float]":
+    current_task().log.info("stamped")
+    return at, date.today(), time.time()
+
+@app.job(timeout="1s", retry=Retry(attempts=1))
+async def hang() -> None:
+    await asyncio.sleep(60)
+"""
+
+TESTS = """
+def test_fails_in_advance(schedd):
+    look_up.enqueue("b")
+    schedd.advance()
+    raise AssertionError("not reached")
+
+def test_fails_in_result(schedd):
+    look_up.enqueue("c").result()
+
+def test_fails_at_its_end(schedd):
+    look_up.enqueue("d")
+
+def test_sees_the_exception(schedd):
+    look_up.enqueue("e")
+    with pytest.raises(KeyError):
+        schedd.advance()
+
+def test_sees_the_failure(schedd):
+    with pytest.raises(JobFailed) as raised:
+        refuse.enqueue().result()
+    assert isinstance(raised.value.__cause__, NonRetryableError)
+
+@pytest.mark.schedd(allow_errors=[KeyError], start_time="2040-01-01T00:00:00Z")
+def test_allows_the_exception(schedd):
+    look_up.enqueue("f")
+    wait.enqueue()
+    schedd.advance(minutes=1)
+
+@pytest.mark.schedd(start_time="2030-01-01T00:00:00Z")
+def test_has_an_empty_cluster_and_its_own_clock(schedd):
+    assert (schedd.now.year, schedd.client.tasks.count().count) == (2030, 0)
+"""
+
+
+def test_tests_share_a_server_and_fail_with_their_jobs(
+    pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    starts = count_starts(pytester, monkeypatch, "")
+    pytester.makepyfile(JOBS + TESTS)
+    result = run(pytester)
+    result.assert_outcomes(passed=4, failed=3)
+    for name, key in [("in_advance", "b"), ("in_result", "c"), ("at_its_end", "d")]:
+        lines = [f"*_ test_fails_{name} _*", '>*return {"a": 1}*', f"E*KeyError: '{key}'"]
+        result.stdout.fnmatch_lines([*lines, "E*The job look_up has raised this*"])
+    assert starts.read_text() == "--stdin\n"
+
+
+def test_an_older_suite_with_an_older_server(
+    pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    starts = count_starts(pytester, monkeypatch, '[ "$1" = --stdin ] && exit 2')
+    pytester.makepyfile(JOBS + "def test_a(schedd): look_up.enqueue('b'); schedd.advance()")
+    run(pytester, "-o", "schedd_allow_errors=true").assert_outcomes(passed=1)
+    assert starts.read_text().startswith("--stdin\n--start-time=")
+
+
+def run(pytester: pytest.Pytester, *flags: str) -> pytest.RunResult:
+    return pytester.runpytest_subprocess("-p", "schedd.pytest_plugin", *flags, timeout=120)
+
+
+def count_starts(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch, check: str) -> Path:
+    """Wraps the server in a script that notes each start in the returned file."""
+    script, starts = pytester.path / "server", pytester.path / "starts"
+    real = os.environ["SCHEDD_TESTING_BIN"]
+    script.write_text(f'#!/bin/sh\necho "$1" >>{starts}\n{check}\nexec {real} "$@"\n')
+    script.chmod(0o755)
+    monkeypatch.setenv("SCHEDD_TESTING_BIN", str(script))
+    return starts
