@@ -210,7 +210,7 @@ test('a failed group shows its cause', async (t) => {
       ['report', '0', '0', '1', 1, false, 0],
     ])
     const { recentFailures } = await client.call('GetJob', { jobId: 'part' })
-    assert.deepEqual(recentFailures.map(({ parent }) => parent?.name).sort(), ['p1', 'p2'])
+    assert.deepEqual(recentFailures.map(({ parent }) => parent?.name ?? '').sort(), ['p1', 'p2'])
     const first = await client.call('ListJobs', { pageSize: 2 })
     const rest = await client.call('ListJobs', { pageToken: first.nextPageToken })
     assert.deepEqual(

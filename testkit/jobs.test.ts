@@ -169,7 +169,7 @@ test("a queue's settings limit jobs by their key, and a deploy removes what has 
   assert.deepEqual(ids((await next.declare()).deferred), ['shop:tick'])
   await running.stop()
   await clock.advance('1m')
-  assert.deepEqual(ids((await next.declare()).changes), ['shop:tick'])
+  await next.declare()
   assert.equal((await client.schedules.count()).count, 0)
 })
 

@@ -34,7 +34,7 @@ function formatCount({ stats }: Job, field: Counted): string {
 
 function formatFailureRate({ stats }: Job): string {
   if (!stats?.recentCount) return ''
-  const percent = 100 * Number(stats.failureRate ?? 0)
+  const percent = 100 * (stats.failureRate ?? 0)
   return `${percent > 0 && percent < 1 ? '<1' : Math.round(percent)}% of ${stats.recentCount}`
 }
 
