@@ -3,6 +3,7 @@
 
 import { Command, CommanderError } from 'commander'
 import { guardArguments } from './input/argument-guards.ts'
+import { guardOutput } from './output/terminal.ts'
 import { group, type Registration } from './session/command.ts'
 import { exitCodes } from './process/exit-codes.ts'
 import { explainFailure } from './process/failure.ts'
@@ -185,6 +186,7 @@ function suggestSubcommands(program: Command, error: string): string {
 
 /** Parses and runs; the exit code is in process.exitCode. */
 export async function runProgram(): Promise<void> {
+  guardOutput(process)
   try {
     await createProgram().parseAsync()
   } catch (error) {

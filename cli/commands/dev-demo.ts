@@ -3,8 +3,8 @@
 
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import { extname } from 'node:path'
-import { styleText } from 'node:util'
 import { SchedulerClient, type TaskInput, Worker } from '#sdk'
+import { paint } from '../output/terminal.ts'
 import { type DevBroker, startDevBroker } from './dev-broker.ts'
 
 /**
@@ -197,7 +197,7 @@ export function createDeliveryPrinter(
     if (rows % rowsPerHead === 0) {
       say('')
       say(`  dashboard: ${dashboard}`)
-      say(styleText('bold', formatRow(['arrived', 'at', 'task', 'attempt', 'late'])))
+      say(paint('bold', formatRow(['arrived', 'at', 'task', 'attempt', 'late'])))
     }
     rows += 1
     say(formatDelivery(delivered, { startedMs, nowMs: nowMs() }))
@@ -213,7 +213,7 @@ function formatDelivery(
   if (dueMs < startedMs) return formatRow([arrived, by, taskId, 'due while stopped'])
   const lateMs = nowMs - dueMs
   const colour = lateMs < 0 || lateMs > 1_000 ? 'red' : lateMs > 100 ? 'yellow' : 'green'
-  return formatRow([arrived, by, taskId, `${attempt}`, styleText(colour, `${lateMs} ms`)])
+  return formatRow([arrived, by, taskId, `${attempt}`, paint(colour, `${lateMs} ms`)])
 }
 
 function listen(port: number, onDelivery: (request: IncomingMessage) => void): Promise<Server> {

@@ -1,12 +1,12 @@
 // Output formats: data goes to stdout in the requested format, everything else to stderr.
 //   OUTPUT-1. The formats json, jsonl and yaml print the API's ProtoJSON with all its fields.
 
-import { styleText } from 'node:util'
 import type { MessageOutputs } from '#proto'
 import type { Message } from '#proto/fields'
 import { UsageError } from '../process/failure.ts'
 import type { OutputFormat, Settings } from '../settings/settings.ts'
 import { formatPairs, formatTable } from './table.ts'
+import { paint, type Style } from './terminal.ts'
 import { formatTime } from '../input/times.ts'
 
 export type Json = Readonly<Record<string, unknown>>
@@ -32,7 +32,7 @@ export async function toProtoJsonList(
 export interface CellFormatter {
   /** Takes an RFC 3339 string; empty if the value is unset. */
   time(value: unknown): string
-  colour(style: Parameters<typeof styleText>[0], text: string): string
+  colour(style: Style, text: string): string
 }
 
 export interface Column<Item = Json> {
@@ -97,7 +97,7 @@ export class Output {
     this.show = {
       time: (value) =>
         typeof value === 'string' ? formatTime(value, settings.timeFormat, Date.now()) : '',
-      colour: (style, text) => styleText(style, text, { stream: process.stdout }),
+      colour: paint,
     }
   }
 

@@ -3,8 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { stripVTControlCharacters, styleText } from 'node:util'
+import { stripVTControlCharacters } from 'node:util'
 import { formatPairs, formatTable } from './table.ts'
+import { eraseLine } from './terminal.ts'
 
 const free = { headers: true, columns: undefined }
 
@@ -21,17 +22,18 @@ test('columns are aligned, and the last one is not padded', () => {
   assert.deepEqual(lines, ['A     LONG', 'aaaa  b', 'c     dd'])
 })
 
-test('colours do not move columns', () => {
+test('our own escape sequences do not move columns', () => {
   // Escape sequences have no width.
-  const red = styleText('red', 'no', { validateStream: false })
+  const own = `${eraseLine}no`
   const { lines } = formatTable(
     ['A', 'B'],
     [
-      [red, 'x'],
+      [own, 'x'],
       ['yes', 'y'],
     ],
     free,
   )
+  assert.ok(lines[1]?.startsWith(own))
   assert.deepEqual(lines.map(stripVTControlCharacters), ['A    B', 'no   x', 'yes  y'])
 })
 
@@ -47,6 +49,7 @@ test('an escape sequence in data does not reach the terminal', () => {
   const { lines } = formatTable(['A'], [['\u001b[2Jgone\u0007']], free)
   assert.deepEqual(lines, ['A', '[2Jgone'])
   assert.deepEqual(formatPairs([['key', '\u001b]0;title\u0007x']]), ['key:  ]0;titlex'])
+  assert.deepEqual(formatPairs([['stack', '\u001b[8mhidden']]), ['stack:  hidden'])
 })
 
 test('a line fits the terminal, and nothing is cut elsewhere', () => {

@@ -2,6 +2,7 @@
 // are truncated only on a terminal.
 
 import { stripVTControlCharacters } from 'node:util'
+import { replaceControls } from './terminal.ts'
 
 /** The space between two columns. */
 const gap = '  '
@@ -47,19 +48,12 @@ export function formatTable(
   return { lines, widths }
 }
 
-// Matches colour codes, which we add ourselves, and other control characters, which come from data.
-// oxlint-disable-next-line no-control-regex
-const controls = /\u001b\[[\d;]*m|[\u0000-\u001f\u007f-\u009f]+/g
-
 /**
- * Removes control characters except colours, so that a line break or an escape sequence in a label
- * or an error cannot break the table.
+ * Removes control characters except our own colours, so that a line break or an escape sequence in
+ * a label or an error cannot break the table.
  */
 function sanitizeCell(cell: string): string {
-  return cell.replace(controls, (found) => {
-    if (found.startsWith('\u001b[') && found.endsWith('m')) return found
-    return /[\n\r\t]/.test(found) ? ' ' : ''
-  })
+  return replaceControls(cell.replaceAll(/[\n\r\t]+/g, ' '), () => '')
 }
 
 const visibleLength = (cell: string): number => stripVTControlCharacters(cell).length

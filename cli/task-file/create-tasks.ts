@@ -7,6 +7,7 @@ import type { SchedulerError } from '#sdk'
 import { exitCodes } from '../process/exit-codes.ts'
 import { errorMessage, type Failure, explainFailure, UsageError } from '../process/failure.ts'
 import { reportFailure, type Session } from '../session/session.ts'
+import { eraseLine } from '../output/terminal.ts'
 import { assertTarget } from '../options/task-options.ts'
 import { type ColumnOptions, Columns } from './columns.ts'
 import {
@@ -242,6 +243,6 @@ class Tally {
   }
 
   private replaceLine(text: string): void {
-    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}`)
+    if (process.stderr.isTTY) process.stderr.write(eraseLine + text)
   }
 }

@@ -16,3 +16,13 @@ test('a dead letter shows the stack of its last attempt', () => {
   const lines = formatPairs(deadLetterKind.details?.({ attempts }, show) ?? [])
   assert.match(lines.join('\n'), /\nstack: +Error: new\n +at charge$/)
 })
+
+test('a dead letter shows its reason once', () => {
+  const letter = {
+    reason: 'DEAD_LETTER_REASON_MAX_ATTEMPTS',
+    task: { endReason: 'END_REASON_MAX_ATTEMPTS' },
+  }
+  const show = new Proxy({}, { get: () => () => '' }) as CellFormatter
+  const reasons = deadLetterKind.details?.(letter, show).filter(([name]) => name === 'reason')
+  assert.deepEqual(reasons, [['reason', 'MAX_ATTEMPTS']])
+})

@@ -384,7 +384,8 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
         ? `${show.time(letter.lateSuccessTime)}; a redrive would repeat the work`
         : '',
     ],
-    ...taskDetails(letter.task ?? {}, show),
+    // The task's own reason would repeat the one above.
+    ...taskDetails(letter.task ?? {}, show).filter(([name]) => name !== 'reason'),
     ...(letter.attempts ?? []).map((attempt): [string, string] => [
       `attempt ${text(attempt.attemptNumber)}`,
       [
