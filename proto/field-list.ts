@@ -6,6 +6,11 @@ import { fieldRows } from './fields.ts'
 import { fieldTypes } from './gen/field-types.ts'
 import { rootMessageNames } from './resources.ts'
 
+export {
+  destinationKinds,
+  formatDestinationText,
+  parseDestinationText,
+} from './destination-syntax.ts'
 export type { FieldRow, Section, Syntax } from './field-row.ts'
 export type { Message } from './message-json.ts'
 export { type ResourceName, type ResourceNames, resources } from './resources.ts'

@@ -35,7 +35,7 @@ type GroupFor<Type> = Type extends { readonly isList: true }
 export interface Group<Name extends PropertyKey = string> {
   /** Overrides for the rows of the nested message, which apply only where it is used here. */
   readonly parts?: { readonly [F in Name]?: FieldRow }
-  /** If set, an update replaces the whole message, so its other options require its first one. */
+  /** If set, the message is nothing without its first option, so its other options require it. */
   readonly whole?: { readonly example: string }
 }
 
@@ -58,8 +58,8 @@ export type Syntax =
   | 'days'
   /** Names such as `sat`, for the numbers 1 to 7. */
   | 'weekdays'
-  /** A map that an update replaces, whereas it merges labels and headers. */
-  | 'wholeMap'
+  /** A map whose values may have several lines. */
+  | 'longMap'
   /** For these three, the option names a file that holds the value. */
   | 'ics'
   | 'pem'

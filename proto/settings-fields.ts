@@ -112,7 +112,7 @@ export const settingsRows = {
     },
     options: {
       flag: '--option <name=value>', help: 'broker option, for example vhost=/billing',
-      label: 'Options', hint: 'vhost=/billing', syntax: 'wholeMap', section: 'advanced',
+      label: 'Options', hint: 'vhost=/billing', syntax: 'longMap', section: 'advanced',
       note: 'One a line: vhost (RabbitMQ), domain (NATS), db (Redis), mechanism (Kafka), ca.',
     },
     description,

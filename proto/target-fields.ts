@@ -6,7 +6,6 @@ import type { FieldTable } from './field-row.ts'
 type TargetMessage = keyof FieldTable & `${string}${'Target' | 'Destination'}`
 
 const inMessage = { byHand: '--message' }
-const rare = { notOffered: 'the syntax of --message has no place for it' }
 
 // biome-ignore format: a row has a line for its option and one for its form
 export const targetRows: Pick<FieldTable, TargetMessage> = {
@@ -15,7 +14,7 @@ export const targetRows: Pick<FieldTable, TargetMessage> = {
     queue: {
       flag: '--message <destination>',
       help: 'publish to a broker: <connection>:rabbitmq:[exchange/]key, :nats:subject, ' +
-        ':redis:stream, :kafka:topic, :sqs:queue-url',
+        ':redis:stream[,max-length=N], :kafka:topic, :sqs:queue-url',
       label: 'Destination', hint: 'orders:kafka:new-orders',
     },
     worker: {
@@ -69,9 +68,9 @@ export const targetRows: Pick<FieldTable, TargetMessage> = {
     connection: inMessage, headers: { byHand: '--header' },
     rabbitmq: inMessage, nats: inMessage, redisStream: inMessage, kafka: inMessage, sqs: inMessage,
   },
-  RabbitmqDestination: { exchange: inMessage, routingKey: inMessage, transient: rare },
+  RabbitmqDestination: { exchange: inMessage, routingKey: inMessage, transient: inMessage },
   NatsDestination: { subject: inMessage },
-  RedisStreamDestination: { key: inMessage, maxLength: rare },
-  KafkaDestination: { topic: inMessage, key: rare },
-  SqsDestination: { queueUrl: inMessage, messageGroupId: rare },
+  RedisStreamDestination: { key: inMessage, maxLength: inMessage },
+  KafkaDestination: { topic: inMessage, key: inMessage },
+  SqsDestination: { queueUrl: inMessage, messageGroupId: inMessage },
 }

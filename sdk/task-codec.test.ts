@@ -179,7 +179,12 @@ test('a change of a target leaves the rest of it as it is', () => {
     ['url', 'signing_secret', 'unsigned'].map((n) => `target.webhook.${n}`),
   )
   const message = { connection: 'mq', redisStream: { key: 'k' } }
-  assert.deepEqual(pathsOf({ message }), ['target.queue.connection', 'target.queue.redis_stream'])
+  const inQueue = (...paths: string[]) => ['connection', ...paths].map((n) => `target.queue.${n}`)
+  assert.deepEqual(pathsOf({ message }), inQueue('redis_stream.key'))
+  assert.deepEqual(
+    pathsOf({ message: { connection: 'mq', rabbitmq: { routingKey: 'k', transient: false } } }),
+    inQueue('rabbitmq.exchange', 'rabbitmq.routing_key', 'rabbitmq.transient'),
+  )
   assert.deepEqual(pathsOf({ worker: {} }), ['target'])
   const retry = { maxAttempts: 3, minBackoffMs: 9, maxAgeMs: undefined as never }
   const parts = ['retry_policy.max_attempts', 'retry_policy.min_backoff']

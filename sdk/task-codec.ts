@@ -16,7 +16,7 @@ import {
 } from './generated/to-wire.ts'
 import type { TaskChanges, TaskInput, Webhook } from './generated/types.ts'
 import { idFromRequestId, newRequestId } from './task-id.ts'
-import { maskOf, noTexts } from './wire-values.ts'
+import { definedKeys, maskOf, noTexts } from './wire-values.ts'
 
 /**
  * Validates a new task and converts it to its API message. A missing id is derived from
@@ -66,11 +66,34 @@ export function withAnyTarget<Wire extends Pick<WireTask, 'target'>>(
 function expandMaskPath(path: string, { webhook, message, retry }: TaskChanges): string[] {
   const under = (inner: string[]): string[] => inner.map((one) => `${path}.${one}`)
   if (path === taskPaths.webhook) return under(webhookPaths(webhook ?? ''))
-  if (path === taskPaths.message) return under(maskOf(message ?? {}, queueTargetPaths))
+  if (path === taskPaths.message) return under(messagePaths(message ?? {}))
   if (path === taskPaths.worker) return ['target']
   const ofRetry = path === taskPaths.retry ? maskOf(retry ?? {}, retryPolicyPaths) : []
   // An empty retry policy replaces the whole field, which resets the task to its queue's policy.
   return ofRetry.length === 0 ? [path] : under(ofRetry)
+}
+
+/**
+ * The fields of each kind of destination. Those of the address always change together, or a new
+ * routing key would go to the old exchange. The setting changes only if it is given.
+ */
+const destinationFields: Readonly<
+  Record<string, { readonly address: readonly string[]; readonly setting: Record<string, string> }>
+> = {
+  rabbitmq: { address: ['exchange', 'routing_key'], setting: { transient: 'transient' } },
+  redisStream: { address: ['key'], setting: { maxLength: 'max_length' } },
+  kafka: { address: ['topic'], setting: { key: 'key' } },
+  sqs: { address: ['queue_url'], setting: { messageGroupId: 'message_group_id' } },
+}
+
+function messagePaths(message: object): string[] {
+  return Object.entries(message).flatMap(([name, part]: [string, unknown]) => {
+    const paths = maskOf({ [name]: part }, queueTargetPaths)
+    const fields = destinationFields[name]
+    if (fields === undefined || !part) return paths
+    const given = definedKeys(part).flatMap((key) => fields.setting[key] ?? [])
+    return [...fields.address, ...given].map((field) => `${paths[0]}.${field}`)
+  })
 }
 
 function webhookPaths(webhook: Webhook | string): string[] {

@@ -1,10 +1,12 @@
 // `schedctl schedule create|update|get|list|count`.
 
 import type { MessageOutputs } from '#proto'
+import type { SchedulerError } from '#sdk'
 import { clearOption, addClearedPaths } from '../options/clear-option.ts'
 import { command, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { assertChanges, flags } from '../options/request-options.ts'
+import { lacksContentType } from '../options/kept-settings.ts'
 import { chooseNewIds } from '../options/new-id.ts'
 import { Output } from '../output/output.ts'
 import { announceUpdatedTasks } from '../options/schedule-counts.ts'
@@ -18,6 +20,7 @@ import {
   rethrowWithOptionNames,
   pathsOfOptions,
   hasTimes,
+  keepStoredSettings,
   parseScheduleOptions,
   scheduleOptions,
 } from '../options/schedule-options.ts'
@@ -156,6 +159,9 @@ async function update(
   const { schedule: changes, paths: set } = await parseScheduleOptions(options)
   const paths = addClearedPaths(set, options.clear, { of: 'a schedule', paths: pathsOfOptions })
   assertChanges(paths, '--every 10m or --clear end')
+  if (paths.includes('callbacks') || lacksContentType(options)) {
+    keepStoredSettings(changes, await findSchedule(session, scheduleId), options)
+  }
   const request = {
     schedule: { ...changes, namespace, scheduleId, etag: options.etag ?? '' },
     updateMask: { paths },
@@ -174,6 +180,19 @@ async function update(
   const summary = `schedule/${scheduleId} changed: ${paths.join(', ')}${nextRun}`
   await done(scheduleKind, schedule, summary)
   noteInFlight(out, response, 'continues with the old definition')
+}
+
+async function findSchedule(
+  { call, namespace }: Session,
+  scheduleId: string,
+): Promise<MessageOutputs['Schedule'] | undefined> {
+  try {
+    return (await call('GetSchedule', { namespace, scheduleId })).schedule ?? undefined
+  } catch (error) {
+    // The update reports a missing schedule itself, or creates it with --allow-missing.
+    if ((error as Partial<SchedulerError>).code === 'SCHEDULE_NOT_FOUND') return undefined
+    throw error
+  }
 }
 
 export function describeNextRun(out: Output, schedule: MessageOutputs['Schedule'] | null): string {

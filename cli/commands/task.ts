@@ -6,6 +6,7 @@ import { UsageError } from '../process/failure.ts'
 import { missingOptionError } from '../options/field-options.ts'
 import { assertChanges, parseDue, parseDueTimestamp, flags } from '../options/request-options.ts'
 import { taskKind, describeWait } from '../views/task-kinds.ts'
+import { chooseContentType, lacksContentType, mergeCallbacks } from '../options/kept-settings.ts'
 import { chooseNewIds } from '../options/new-id.ts'
 import { toProtoJson, Output } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
@@ -85,9 +86,16 @@ export const taskCommands = [
     usage: 'update <id>',
     summary: 'change the given fields of a task',
     options: { ...definitionOptions, ...flags.etag },
-    async run({ write, done, out, namespace }, options, taskId) {
+    async run({ call, write, done, out, namespace }, options, taskId) {
       const { task: changes, paths } = await parseTaskOptions(options)
       assertChanges(paths, '--in 10m or --priority 9')
+      if (paths.includes('callbacks') || lacksContentType(options)) {
+        const { task: stored } = await call('GetTask', { namespace, taskId })
+        changes.callbacks = mergeCallbacks(stored?.callbacks ?? [], changes.callbacks ?? [])
+        if (lacksContentType(options)) {
+          changes.contentType = chooseContentType(stored?.contentType ?? '', changes)
+        }
+      }
       const { dryRun: validateOnly = false, etag = '' } = options
       const task = { ...changes, namespace, taskId, etag }
       const response = await write('UpdateTask', { task, updateMask: { paths }, validateOnly })

@@ -9,6 +9,12 @@ export const clearOption = (example: string) => ({
   '--clear <options>': `options to unset, for example ${example}`,
 })
 
+export const listClearedOptions = (text = ''): string[] =>
+  text
+    .split(',')
+    .map((name) => name.trim().replace(/^--/, ''))
+    .filter(Boolean)
+
 /**
  * Returns the update mask, which has the paths in `set` and the paths that `--clear a,b` unsets.
  */
@@ -17,11 +23,7 @@ export function addClearedPaths(
   text: string | undefined,
   { of, paths }: { readonly of: string; readonly paths: OptionPaths },
 ): string[] {
-  const names = (text ?? '')
-    .split(',')
-    .map((name) => name.trim().replace(/^--/, ''))
-    .filter(Boolean)
-  const cleared = names.map((name) => {
+  const cleared = listClearedOptions(text).map((name) => {
     const path = Object.hasOwn(paths, name) ? paths[name] : undefined
     if (path === undefined) {
       throw new UsageError(

@@ -15,8 +15,8 @@ export interface FieldOption extends OptionSpec {
   readonly path: string
   readonly read: Read
   /**
-   * Set if the field is part of a nested message that an update can only replace as a whole.
-   * `first` is that message's main option, without which its other options are refused.
+   * Set if the field is part of a nested message that is only cleared as a whole. `first` is that
+   * message's main option, without which its other options are refused.
    */
   readonly whole?: { readonly path: string; readonly first: string; readonly example: string }
 }
@@ -41,6 +41,7 @@ export function parseFieldOptions(
 ): { readonly message: object; readonly paths: string[] } {
   const message: Record<string, unknown> = {}
   const named: string[] = []
+  const begun = new Set<string>()
   for (const [flags, { path, read, whole }] of Object.entries(fields)) {
     const { option, key } = parseFlagsCached(flags)
     const given: unknown = options[key as never]
@@ -52,10 +53,10 @@ export function parseFieldOptions(
       // This call only validates: it refuses removals, since a new resource has nothing to remove.
       if (isNew) parsePairs(texts, name)
       for (const one of listPairNames(texts, name)) named.push(`${path}.${one}`)
-    } else if (whole === undefined) named.push(path)
-    else if (name === `--${whole.first}`) named.push(whole.path)
+    } else named.push(path)
+    if (whole !== undefined && name === `--${whole.first}`) begun.add(whole.path)
     setNestedValue(message, path.split('.').map(camelCase), read(given as never, name))
-    if (whole !== undefined && !named.includes(whole.path)) {
+    if (whole !== undefined && !begun.has(whole.path)) {
       throw missingOptionError(name, `--${whole.first}`, whole.example)
     }
   }

@@ -1,9 +1,9 @@
 // The options that define a schedule, and their conversion to a message and its update mask.
 
-import type { Schedule, ScheduleSpec } from '#proto'
+import type { Callback, MessageOutputs, Schedule, ScheduleSpec } from '#proto'
 import { offeredFields } from '#proto/fields'
 import type { SchedulerError } from '#sdk'
-import type { OptionPaths } from './clear-option.ts'
+import { listClearedOptions, type OptionPaths } from './clear-option.ts'
 import type { Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import {
@@ -12,9 +12,15 @@ import {
   mapOptionsToPaths,
   type Purpose,
 } from './field-options.ts'
+import {
+  chooseContentType,
+  lacksContentType,
+  mergeCallbacks,
+  withoutEvents,
+} from './kept-settings.ts'
 import { tableOptions } from './table-options.ts'
 import { buildCallback, parseTaskDefinition } from './task-options.ts'
-import { parseOptionalInteger } from '../input/values.ts'
+import { parseOptionalInteger, withoutUndefined } from '../input/values.ts'
 
 const fields = offeredFields('Schedule')
 const fieldOptions = tableOptions(fields)
@@ -50,7 +56,7 @@ export async function parseScheduleOptions(
   // SDK created as identical.
   schedule.jitter &&= { mode: 'JITTER_MODE_STABLE', ...schedule.jitter }
   schedule.taskTemplate = template.task
-  schedule.callbacks = parseCallbacks(options)
+  schedule.callbacks = withDefaultCount(parseCallbacks(options))
   if (schedule.callbacks.length > 0) paths.push('callbacks')
   return { schedule, paths: [...paths, ...template.paths.map((path) => `task_template.${path}`)] }
 }
@@ -59,11 +65,41 @@ function parseCallbacks({ onFailures, onFailuresCount, onRecovery }: ScheduleOpt
   if (onFailures === undefined && onFailuresCount !== undefined) {
     throw missingOptionError('--on-failures-count', '--on-failures', 'https://example.com/alarm')
   }
-  const consecutiveFailures = parseOptionalInteger(onFailuresCount, '--on-failures-count') ?? 2
+  const consecutiveFailures = parseOptionalInteger(onFailuresCount, '--on-failures-count')
   return [
     ...buildCallback(onFailures, ['CALLBACK_EVENT_CONSECUTIVE_FAILURES']),
     ...buildCallback(onRecovery, ['CALLBACK_EVENT_RECOVERY']),
-  ].map((callback) => ({ ...callback, consecutiveFailures }))
+  ].map((callback) => ({ ...callback, ...withoutUndefined({ consecutiveFailures }) }))
+}
+
+const withDefaultCount = (callbacks: readonly Callback[]): Callback[] =>
+  callbacks.map((callback) => ({ consecutiveFailures: 2, ...callback }))
+
+/** The event of each option that defines a callback. */
+const callbackEvents = {
+  'on-failures': 'CALLBACK_EVENT_CONSECUTIVE_FAILURES',
+  'on-recovery': 'CALLBACK_EVENT_RECOVERY',
+} as const
+
+/**
+ * Completes the changes of an update with the callbacks and the content type that they should keep
+ * (kept-settings.ts). `stored` is undefined if the update creates the schedule.
+ */
+export function keepStoredSettings(
+  changes: Schedule,
+  stored: MessageOutputs['Schedule'] | undefined,
+  options: ScheduleOptions & { readonly clear?: string },
+): void {
+  const cleared = listClearedOptions(options.clear)
+  const events = Object.entries(callbackEvents).flatMap(([name, event]) =>
+    cleared.includes(name) ? [event] : [],
+  )
+  const kept = withoutEvents(stored?.callbacks ?? [], events)
+  changes.callbacks = withDefaultCount(mergeCallbacks(kept, parseCallbacks(options)))
+  const template = changes.taskTemplate
+  if (template && lacksContentType(options)) {
+    template.contentType = chooseContentType(stored?.taskTemplate?.contentType ?? '', template)
+  }
 }
 
 /**
@@ -76,6 +112,7 @@ export const pathsOfOptions: OptionPaths = {
   jitter: 'jitter',
   retention: 'retention',
   'on-failures': 'callbacks',
+  'on-recovery': 'callbacks',
 }
 
 /** Rethrows a validation error in terms of options instead of request fields. */

@@ -2,13 +2,15 @@
 // of the API's resources. The type of a field decides how its option's value is parsed.
 
 import {
+  destinationKinds,
   fieldAt,
   type ListedField,
   type OfferedField,
+  parseDestinationText,
   type Syntax,
   weekdayNames,
 } from '#proto/fields'
-import { parsePairs, parseUpdatedPairs } from '../input/name-value-pairs.ts'
+import { parseUpdatedPairs } from '../input/name-value-pairs.ts'
 import { parseDuration, parseTime, type Span, msToSpan } from '../input/times.ts'
 import {
   parseOptionalInteger,
@@ -64,7 +66,7 @@ const syntaxReaders: Readonly<Record<Syntax, Read>> = {
   weekdays: (texts: readonly string[], option) => [
     ...new Set(texts.flatMap((text) => parseCommaList(text, option)).map(parseWeekday)),
   ],
-  wholeMap: parsePairs,
+  longMap: parseUpdatedPairs,
   pem: (path: string, option) => path && readFileBytes(path, option).toString(),
   // These two may come from stdin, so resource-options.ts has read them beforehand.
   ics: asGiven,
@@ -128,26 +130,14 @@ function parseEnum(
   return prefix + parseName(text, option, values)
 }
 
-const destinations: Readonly<Record<string, (rest: string) => object>> = {
-  rabbitmq(rest) {
-    const slash = rest.indexOf('/')
-    const exchange = rest.slice(0, Math.max(0, slash))
-    return { rabbitmq: { exchange, routingKey: rest.slice(slash + 1) } }
-  },
-  nats: (subject) => ({ nats: { subject } }),
-  redis: (key) => ({ redisStream: { key } }),
-  kafka: (topic) => ({ kafka: { topic } }),
-  sqs: (queueUrl) => ({ sqs: { queueUrl } }),
-}
-
 /** Parses a broker destination, such as `orders:kafka:new-orders`. */
 export function parseDestination(text: string): object {
-  const [, connection = '', kind = '', rest = ''] = /^([^:]+):([^:]+):(.+)$/s.exec(text) ?? []
-  if (Object.hasOwn(destinations, kind)) return { connection, ...destinations[kind]?.(rest) }
+  const destination = parseDestinationText(text)
+  if (destination !== undefined) return destination
   throw new UsageError(
     `--message: "${text}" is not <connection>:<kind>:<destination>`,
-    `the kinds are ${Object.keys(destinations).join(', ')}`,
-    'write for example --message orders:rabbitmq:new-orders',
+    `the kinds are ${destinationKinds.join(', ')}; max-length is a count, transient true or false`,
+    'write for example --message orders:rabbitmq:new-orders, or bus:redis:ticks,max-length=1000',
   )
 }
 

@@ -154,7 +154,13 @@ function expandTargetPath(path: string, { queue }: Target): string[] {
   if (path === 'target.worker') return ['target']
   if (signingPaths.includes(path)) return [path, ...signingPaths]
   if (!queue) return [path]
-  if (path === 'target.queue') return Object.keys(queue).map((name) => `${path}.${snakeCase(name)}`)
+  if (path === 'target.queue') {
+    return Object.entries(queue).flatMap(([name, part]: [string, unknown]) => {
+      const own = `${path}.${snakeCase(name)}`
+      if (typeof part === 'string') return [own]
+      return Object.keys(part as object).map((field) => `${own}.${snakeCase(field)}`)
+    })
+  }
   return [path.replace(/^target\.webhook\./, 'target.queue.')]
 }
 

@@ -1,7 +1,12 @@
 // Table columns and detail views of tasks, attempts, nodes and shards, and the cell formatters.
 
 import { styleText } from 'node:util'
-import { type DefinedMessage, type Message, offeredFields } from '#proto/fields'
+import {
+  type DefinedMessage,
+  formatDestinationText,
+  type Message,
+  offeredFields,
+} from '#proto/fields'
 import {
   type Details,
   type Json,
@@ -85,25 +90,9 @@ export function state(prefix: string, value: unknown, show: CellFormatter): stri
   return style === undefined ? name : show.colour(style, name)
 }
 
-/** Formats a broker destination in the syntax of `--message`. */
-function formatDestination(queue: Message<'QueueTarget'>): string {
-  const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue
-  const { exchange, routingKey } = rabbitmq ?? {}
-  const key = exchange === undefined ? text(routingKey) : `${text(exchange)}/${text(routingKey)}`
-  const destinations = {
-    rabbitmq: key,
-    nats: nats?.subject,
-    redis: redisStream?.key,
-    kafka: kafka?.topic,
-    sqs: sqs?.queueUrl,
-  }
-  const [kind = '', place] = Object.entries(destinations).find(([, value]) => value) ?? []
-  return `${text(connection)}:${kind}:${text(place)}`
-}
-
 export function formatTarget(item: Pick<Task, 'target'>): string {
   const { queue, worker, webhook } = item.target ?? {}
-  if (queue !== undefined) return formatDestination(queue)
+  if (queue !== undefined) return formatDestinationText(queue)
   if (worker === undefined) return text(webhook?.url)
   const handler = text(worker.handler)
   return handler === '' ? 'worker' : `worker ${handler}`
@@ -376,7 +365,11 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
     { header: 'TARGET', wide: true, cell: (letter) => formatTarget(letter.task ?? {}) },
   ],
   details: (letter, show) => [
-    ['reason', enumName('DEAD_LETTER_REASON_', letter.reason)],
+    [
+      'reason',
+      enumName('DEAD_LETTER_REASON_', letter.reason) ||
+        enumName('END_REASON_', letter.task?.endReason),
+    ],
     ['since', show.time(letter.deadLetterTime)],
     [
       'late success',

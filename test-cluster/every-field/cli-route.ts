@@ -103,7 +103,15 @@ const ownSyntax: Readonly<Record<string, (value: never) => string[]>> = {
   QueueTarget(target: Readonly<Record<string, Texts>> & { readonly connection: string }) {
     const { connection, headers = {} } = target
     const [kind] = snakeCase(connection).split('_')
-    const destination = Object.values(target[connection] ?? {}).join('/')
+    const { transient, maxLength, messageGroupId, ...address } = target[connection] ?? {}
+    const { key, ...topic } = address
+    const settings = { transient, maxLength, messageGroupId, key: kind === 'kafka' && key }
+    const destination = [
+      Object.values(kind === 'kafka' ? topic : address).join('/'),
+      ...Object.entries(settings).flatMap(([name, value]) =>
+        value ? [`${snakeCase(name).replaceAll('_', '-')}=${value}`] : [],
+      ),
+    ].join()
     const headerOptions = formatPairs(headers).flatMap((pair) => ['--header', pair])
     return ['--message', `${connection}:${kind}:${destination}`, ...headerOptions]
   },

@@ -2,7 +2,12 @@
 // field, using the same syntax as schedctl. Numbers and durations are sent as text, because the
 // server parses them and reports errors by field.
 
-import { fieldAt, type ListedField } from '#proto/fields'
+import {
+  fieldAt,
+  formatDestinationText,
+  type ListedField,
+  parseDestinationText,
+} from '#proto/fields'
 import { FieldError } from '../field-error.ts'
 import type { Field } from '../form-fields.ts'
 import { toBase64 } from '../format.ts'
@@ -116,34 +121,9 @@ export const headers: Codec = createMapCodec(': ', ':', (text) =>
   text.replaceAll(/^([^:=\n]+)=/gm, '$1:'),
 )
 
-type Broker = Message<'QueueTarget'>
-
-function destinationText({ connection, rabbitmq, nats, redisStream, kafka, sqs }: Broker): string {
-  const { exchange = '', routingKey = '' } = rabbitmq ?? {}
-  const hasSlash = exchange !== '' || routingKey.includes('/')
-  const places = {
-    rabbitmq: rabbitmq && (hasSlash ? `${exchange}/${routingKey}` : routingKey),
-    nats: nats?.subject,
-    redis: redisStream?.key,
-    kafka: kafka?.topic,
-    sqs: sqs?.queueUrl,
-  }
-  const found = Object.entries(places).find(([, place]) => place !== undefined) ?? []
-  return [connection, ...found].join(':')
-}
-
-function parseDestination(text: string, { name, label }: Field): Broker {
-  const [, connection = '', kind = '', rest = ''] = /^([^:]+):([^:]+):(.+)$/.exec(text) ?? []
-  const slash = rest.indexOf('/')
-  const exchange = rest.slice(0, Math.max(0, slash))
-  const kinds = new Map<string, Broker>([
-    ['rabbitmq', { rabbitmq: { exchange, routingKey: rest.slice(slash + 1) } }],
-    ['nats', { nats: { subject: rest } }],
-    ['redis', { redisStream: { key: rest } }],
-    ['kafka', { kafka: { topic: rest } }],
-    ['sqs', { sqs: { queueUrl: rest } }],
-  ])
-  if (kinds.has(kind)) return { connection, ...kinds.get(kind) }
+function parseDestination(text: string, { name, label }: Field): Message<'QueueTarget'> {
+  const destination = parseDestinationText(text)
+  if (destination !== undefined) return destination
   throw new FieldError(name, `${label}: "${text}" is not like orders:kafka:new-orders.`)
 }
 
@@ -185,7 +165,7 @@ const byType: Readonly<Record<string, Codec>> = {
     read: (handler) => ({ handler }),
     unset: () => ({ worker: true }),
   },
-  QueueTarget: { show: destinationText, read: parseDestination },
+  QueueTarget: { show: formatDestinationText, read: parseDestination },
   IntervalSpec: { show: intervalText, read: parseInterval },
   CalendarUse: {
     show: ({ calendarId, mode }: Message<'CalendarUse'>) =>

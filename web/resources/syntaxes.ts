@@ -59,6 +59,11 @@ const pairs: Codec = {
       }),
     ),
   words: splitPairs,
+  removals(before, text) {
+    const listNames = (all: string) => splitPairs(all).map((pair) => pair.split('=')[0])
+    const kept = listNames(text)
+    return listNames(before).flatMap((name) => (kept.includes(name) ? [] : [`${name}-`]))
+  },
 }
 
 /** For each syntax, the properties that override the default setting for the field's type. */
@@ -66,7 +71,7 @@ export const syntaxes: Readonly<Record<Syntax, Partial<Setting>>> = {
   words: { codec: codecs.list },
   days: { codec: days, isLong: true, isHalf: false },
   weekdays: { codec: weekdays },
-  wholeMap: { codec: pairs, isLong: true, isHalf: false },
+  longMap: { codec: pairs, isLong: true, isHalf: false },
   ics: { type: 'file', isHalf: false },
   pem: { isLong: true, isHalf: false },
   secret: { type: 'password', isHalf: false },

@@ -90,12 +90,9 @@ export function detectContentType(text: string): string {
  * for them. `more` maps the descriptions of further parts to whether they are present.
  */
 export function uncopiedParts(task: Message<'TaskTemplate'>, more: object): string[] {
-  const { kafka, sqs, redisStream, rabbitmq } = task.target?.queue ?? {}
   const parts = {
     'its binary payload': payloadText(task.payload) === undefined,
     'its retry rules': task.retryPolicy?.rules?.length,
-    'the options of its destination':
-      kafka?.key ?? sqs?.messageGroupId ?? redisStream?.maxLength ?? rabbitmq?.transient,
     ...more,
   }
   return Object.entries(parts).flatMap(([name, isThere]) => (isThere ? [name] : []))

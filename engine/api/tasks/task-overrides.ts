@@ -134,7 +134,7 @@ function overrideHost(target: Spec['target'], host: string): Spec['target'] {
   return { webhook: { ...webhook, url: withHost(webhook.url, host) } }
 }
 
-/** Applies a target override. Webhook options and headers that it leaves unset are kept. */
+/** Applies a target override. The options and headers that it leaves unset are kept. */
 function overrideTarget(before: Spec['target'], target: WireTarget): Spec['target'] {
   const now = checkTarget({ target }, { violations: new Violations(), path, nowMs: 0 })
   if (before.webhook && now.webhook) {
@@ -149,7 +149,28 @@ function overrideTarget(before: Spec['target'], target: WireTarget): Spec['targe
     return { webhook: { ...webhook, ...signs, ...isUnsigned, ...(isGiven ? { method } : {}) } }
   }
   if (!before.queue || !now.queue) return now
-  return { queue: { ...now.queue, headers: withHeaders(before.queue.headers, now.queue.headers) } }
+  const headers = withHeaders(before.queue.headers, now.queue.headers)
+  return { queue: { ...withDestinationSetting(before.queue, now.queue), headers } }
+}
+
+type Broker = NonNullable<Spec['target']['queue']>
+
+/** Keeps the setting of a destination of the same kind, unless the override has its own. */
+function withDestinationSetting(before: Broker, now: Broker): Broker {
+  const { rabbitmq, redisStream, kafka, sqs } = now
+  if (rabbitmq && before.rabbitmq?.transient) {
+    return { ...now, rabbitmq: { ...rabbitmq, transient: true } }
+  }
+  if (redisStream && before.redisStream && !Number(redisStream.maxLength)) {
+    return { ...now, redisStream: { ...before.redisStream, key: redisStream.key } }
+  }
+  if (kafka && before.kafka && !kafka.key) {
+    return { ...now, kafka: { ...before.kafka, topic: kafka.topic } }
+  }
+  if (sqs && before.sqs && !sqs.messageGroupId) {
+    return { ...now, sqs: { ...before.sqs, queueUrl: sqs.queueUrl } }
+  }
+  return now
 }
 
 type Headers = Readonly<Record<string, string>>
