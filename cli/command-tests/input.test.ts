@@ -59,3 +59,11 @@ test('a time may be in a zone, in every command that takes one', async () => {
   assert.partialDeepStrictEqual(made, { task: { scheduleTime: due } })
   assert.partialDeepStrictEqual(moved, { scheduleTime: due })
 })
+
+test("a node's error cannot steer the terminal (OUTPUT-2)", async () => {
+  const message = 'marker\u001b]0;title\u0007\u001b[8m'
+  const refusal = { refuse: 'TASK_NOT_FOUND', grpc: 'NOT_FOUND', tryAgain: 'no', message }
+  node.answers = { GetTaskResult: refusal }
+  const { stderr } = await run(['task', 'result', 'a'])
+  assert.match(stderr, /marker\\u001b\]0;title\\u0007\n/)
+})

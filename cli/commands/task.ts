@@ -27,6 +27,8 @@ export const fileOptions = {
     'create a task for each row of CSV or JSON Lines (- is stdin); options are defaults',
   '--payload-columns <names>': 'columns for the JSON payload: id,total:number,paid:boolean',
   '--other-columns <use>': 'what to do with unknown columns: payload or ignore',
+  '--date-order <order>': 'how to read a date such as 01/02/2035: dmy, mdy or ymd',
+  '--decimal <mark>': 'how to read a number such as 1.250: point or comma',
 }
 
 const reportOptions = {
@@ -152,6 +154,8 @@ export const taskCommands = [
 export function assertNoColumns(options: Options<typeof fileOptions>): void {
   if (options.payloadColumns) throw missingOptionError('--payload-columns', '--file', 'tasks.csv')
   if (options.otherColumns) throw missingOptionError('--other-columns', '--file', 'tasks.csv')
+  if (options.dateOrder) throw missingOptionError('--date-order', '--file', 'tasks.csv')
+  if (options.decimal) throw missingOptionError('--decimal', '--file', 'tasks.csv')
 }
 
 export async function reportDue(out: Output, task: object | null, summary: string): Promise<void> {

@@ -14,6 +14,7 @@ export interface OptionColumn {
   readonly key: string
   readonly path: string
   readonly shape: 'text' | 'flag' | 'list' | 'map'
+  readonly isNumber?: boolean
   /** The column `label.team` holds the entry `team` of its map. */
   readonly entry?: string
 }
@@ -21,9 +22,15 @@ export interface OptionColumn {
 const valueTypes = ['text', 'number', 'boolean', 'json'] as const
 export type ValueType = (typeof valueTypes)[number]
 
+interface PayloadColumn {
+  readonly type: 'payload'
+  readonly name: string
+  readonly as: ValueType
+}
+
 export type Column =
   | OptionColumn
-  | { readonly type: 'payload'; readonly name: string; readonly as: ValueType }
+  | PayloadColumn
   /** A nested JSON object, such as `retryPolicy`, whose members are treated as columns. */
   | { readonly type: 'group' }
   /** A column that the command handles itself, such as `name` for `group add`. */
@@ -62,9 +69,10 @@ export const optionColumns: readonly OptionColumn[] = [
   defineOptionColumn('--in <duration>', 'delay'),
   defineOptionColumn('--on-success <url>', 'onSuccess'),
   defineOptionColumn('--on-failure <url>', 'onFailure'),
-  ...offeredFields('Task').map(({ flag, path, type, isList }) =>
-    defineOptionColumn(flag, path, type === 'map' ? 'map' : isList && 'list'),
-  ),
+  ...offeredFields('Task').map(({ flag, path, type, isList }) => ({
+    ...defineOptionColumn(flag, path, type === 'map' ? 'map' : isList && 'list'),
+    isNumber: /^(double|u?int)/.test(type),
+  })),
 ]
 
 const aliases: Readonly<Record<string, readonly string[]>> = {
@@ -104,10 +112,24 @@ const unreadFields = new Set(
  */
 const rememberedMax = 1_000
 
+/**
+ * The ways in which a name of --payload-columns may match a column, the strictest first. A looser
+ * match counts only if there is no stricter one, so `Discount` does not also take `Discount %`.
+ */
+const comparisons: readonly ((name: string) => string)[] = [
+  (name) => name,
+  (name) => name.toLowerCase().replaceAll(/[\s_-]/g, ''),
+  normalizeColumnName,
+]
+
 export class Columns {
-  private readonly named: ReadonlyMap<string, Column & { readonly type: 'payload' }>
+  private readonly named: readonly PayloadColumn[]
+  /** The columns of the current row that --payload-columns names, by their names in the file. */
+  private matched = new Map<string, PayloadColumn>()
+  private matchedNames: string | undefined
   private readonly others: 'payload' | 'ignore' | undefined
   private readonly known = new Map<string, Column>()
+  private readonly announced = new Set<string>()
   private readonly ownNames: readonly string[]
   private readonly onNew: (text: string) => void
 
@@ -119,50 +141,62 @@ export class Columns {
   ) {
     const items =
       payloadColumns === undefined ? [] : parseCommaList(payloadColumns, '--payload-columns')
-    this.named = new Map(
-      items.map((item) => {
-        const [name = '', type] = item.split(/:(?=\w+$)/)
-        const as = parseOptionalName(type, '--payload-columns', valueTypes) ?? 'text'
-        return [normalizeColumnName(name), { type: 'payload', name, as }]
-      }),
-    )
+    const listed = items.map((item): [string, PayloadColumn] => {
+      const [name = '', type] = item.split(/:(?=\w+$)/)
+      const as = parseOptionalName(type, '--payload-columns', valueTypes) ?? 'text'
+      return [name, { type: 'payload', name, as }]
+    })
+    this.named = [...new Map(listed).values()]
     this.others = parseOptionalName(otherColumns, '--other-columns', ['payload', 'ignore'])
     this.ownNames = ownNames
     this.onNew = onNew
   }
 
-  /** Returns the meaning of a column. Throws a UsageError if the name is unknown. */
+  /**
+   * Returns the meaning of a column of the row that was last given to `matchPayloadColumns`. Throws
+   * a UsageError if the name is unknown.
+   */
   resolveColumn(name: string, isObject: boolean): Column {
-    if (
-      isObject &&
-      groups.has(normalizeColumnName(name)) &&
-      !this.named.has(normalizeColumnName(name))
-    )
+    const listed = this.matched.get(name)
+    if (listed === undefined && isObject && groups.has(normalizeColumnName(name))) {
       return { type: 'group' }
-    const column = this.known.get(name) ?? this.find(name)
-    if (this.known.has(name) || this.known.size >= rememberedMax) return column
-    this.known.set(name, column)
+    }
+    const column = listed ?? this.known.get(name) ?? this.find(name)
+    if (this.announced.has(name) || this.announced.size >= rememberedMax) return column
+    this.announced.add(name)
+    if (listed === undefined) this.known.set(name, column)
     const meaning = 'option' in column ? column.option : column.type
     this.onNew(`column ${JSON.stringify(name)}: ${meaning}`)
     return column
   }
 
-  /** Refuses a row, or a header, that lacks one of --payload-columns. */
-  assertPayloadIn(names: readonly string[]): void {
-    if (this.named.size === 0) return
-    const present = new Set(names.map(normalizeColumnName))
-    const [, missing] = [...this.named].find(([name]) => !present.has(name)) ?? []
-    if (missing === undefined) return
-    const what = `there is no column "${missing.name}"`
-    throw new UsageError(
-      what,
-      `there are ${names.join(', ')}`,
-      'add it, or correct --payload-columns',
-    )
+  /** Finds the columns of --payload-columns in a row or a header. Throws if one is missing. */
+  matchPayloadColumns(names: readonly string[]): void {
+    if (this.named.length === 0 || JSON.stringify(names) === this.matchedNames) return
+    const matched = new Map<string, PayloadColumn>()
+    const missing = new Set(this.named)
+    for (const simplify of comparisons) {
+      for (const column of missing) {
+        const wanted = simplify(column.name)
+        const found = names.filter((name) => !matched.has(name) && simplify(name) === wanted)
+        for (const name of found) matched.set(name, column)
+        if (found.length > 0) missing.delete(column)
+      }
+    }
+    const [first] = missing
+    if (first !== undefined) {
+      throw new UsageError(
+        `there is no column "${first.name}"`,
+        `there are ${names.join(', ')}`,
+        'add it, or correct --payload-columns',
+      )
+    }
+    this.matched = matched
+    this.matchedNames = JSON.stringify(names)
   }
 
   private find(name: string): Column {
-    const found = this.named.get(normalizeColumnName(name)) ?? byName.get(normalizeColumnName(name))
+    const found = byName.get(normalizeColumnName(name))
     if (found !== undefined) return found
     const own = this.ownNames.find((one) => normalizeColumnName(one) === normalizeColumnName(name))
     if (own !== undefined) return { type: 'own', option: `--${own}` }

@@ -17,10 +17,11 @@ import {
   type RowTask,
   buildRowTask,
 } from './row-task.ts'
+import type { Notation, NotationOptions } from './notation.ts'
 import { type Cells, readRows, type Row } from './rows.ts'
 import { type Outcome, Sender } from './send.ts'
 
-export interface FileOptions extends ColumnOptions {
+export interface FileOptions extends ColumnOptions, NotationOptions {
   readonly id?: string
   readonly data?: string
 }
@@ -47,7 +48,7 @@ export async function createTasks(
     ownColumns: [],
     existedNote: [
       'existed: the row equals one of this file or an earlier run, or has the id or the',
-      'dedupe key of a task; to create equal rows again, add a new --request-id',
+      'dedupe key of a task; a new --request-id would create ALL rows once more',
     ],
     itemOf: (task) => task,
     sendSome: (tasks) => sender.sendSome(tasks),
@@ -69,8 +70,9 @@ export async function sendFile<Item>(
   const columns = new Columns(options, to.ownColumns, (text) => tally.note(text))
   const defaults = await parseRowDefaults({ ...options })
   let hasHeader = false
-  const onHeader = (names: readonly string[]): void => {
+  const onHeader = (names: readonly string[], delimiter: string): void => {
     hasHeader = true
+    defaults.notation.delimiter = delimiter
     to.checkHeader?.(names)
     checkHeader(names, columns, defaults)
   }
@@ -79,7 +81,7 @@ export async function sendFile<Item>(
   let failure: Failure | undefined
   try {
     for await (const rows of readRows(streamBytes(file, session.signal, tally), onHeader)) {
-      await sendAll(await convertRows(rows, read, tally), to, tally)
+      await sendAll(await convertRows(rows, read, defaults.notation, tally), to, tally)
     }
   } catch (error) {
     failure = explainStop(error, session)
@@ -125,7 +127,7 @@ async function* streamBytes(
 
 /** Validates a CSV header up front, so that one mistake in it is not reported for every row. */
 function checkHeader(names: readonly string[], columns: Columns, defaults: Defaults): void {
-  columns.assertPayloadIn(names)
+  columns.matchPayloadColumns(names)
   const keys = names.flatMap((name) => {
     const column = columns.resolveColumn(name, false)
     return column.type === 'option' ? [[column.key, name] as const] : []
@@ -138,6 +140,7 @@ type WithLineNumber<Item> = Item & { readonly line: number }
 async function convertRows<Item>(
   rows: readonly Row[],
   read: (cells: Cells) => Promise<Item>,
+  notation: Notation,
   tally: Tally,
 ): Promise<WithLineNumber<Item>[]> {
   const tasks: WithLineNumber<Item>[] = []
@@ -149,6 +152,7 @@ async function convertRows<Item>(
       if (!(error instanceof UsageError) || error instanceof DefaultError) throw error
       tally.refuse(row.line, `${error.message}; ${error.remedy}`)
     }
+    for (const text of notation.takeWarnings()) tally.note(`line ${row.line}: warning: ${text}`)
   }
   return tasks
 }

@@ -1,18 +1,14 @@
 // Converts one row of `task create --file` into a task. The row's cells are read as options, which
 // override those on the command line.
-//   TASKFILE-1. A row's request id depends only on its options and payload, not on its line or on
-//       other rows. So a file can be run again after it was interrupted, corrected or sorted. A row
-//       that replaces a task gets a new request id in each run, because going back to an earlier
-//       file must not be mistaken for a repeated request.
 
-import { createHash, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import type { Task } from '#proto'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import { assertTarget, parseTaskOptions } from '../options/task-options.ts'
 import { type Columns, type OptionColumn, optionColumns, type ValueType } from './columns.ts'
-import { type Cells, parseExactJson, isObject, isRawJSON } from './rows.ts'
-
-type Values = Record<string, string | true | string[] | undefined>
+import { Notation } from './notation.ts'
+import { hashAsWritten, hashByMeaning, sha256, type Values } from './request-ids.ts'
+import { type Cells, parseExactJson, isObject, isRawJSON, rawJSON } from './rows.ts'
 
 export interface Defaults {
   readonly values: Readonly<Values>
@@ -22,11 +18,14 @@ export interface Defaults {
   readonly requestId: string | undefined
   /** A random id of this run of the command. */
   readonly runId: string
+  readonly notation: Notation
 }
 
 export interface RowTask {
   readonly task: Task
   readonly requestId: string
+  /** The request id that 0.6.0 gave the row. It may be the same. */
+  readonly formerRequestId: string
   readonly roughBytes: number
 }
 
@@ -43,9 +42,10 @@ export async function parseRowDefaults(
   return {
     values: Object.fromEntries(keys.map((key) => [key, options[key]])) as Values,
     payload: given && { payload: task.payload ?? '', contentType: task.contentType ?? '' },
-    payloadDigest: hashContent(task.payload ?? ''),
+    payloadDigest: sha256(task.payload ?? ''),
     requestId,
     runId: randomUUID(),
+    notation: new Notation(options),
   }
 }
 
@@ -66,19 +66,22 @@ export async function buildRowTask(
   columns: Columns,
   base: Defaults,
 ): Promise<RowTask> {
-  const read: ParsedRow = { values: {}, columnOf: new Map(), payload: new Map() }
-  columns.assertPayloadIn(cells.map(([name]) => name))
+  const { notation } = base
+  const read: ParsedRow = { values: {}, columnOf: new Map(), payload: new Map(), notation }
+  columns.matchPayloadColumns(cells.map(([name]) => name))
   readCells(cells, columns, read)
-  const { data, ...values } = mergeOptions(base.values, read.values)
+  const { data, ...written } = mergeOptions(base.values, read.values)
+  const values = { ...written }
   if (data !== undefined && read.payload.size > 0) {
     const what = `it has "${read.columnOf.get('--data')}" and columns for the payload`
     throw new UsageError(what, 'a task has one payload', 'drop one of them')
   }
-  const text = read.payload.size > 0 ? JSON.stringify(Object.fromEntries(read.payload)) : data
-  const { id = '', contentType } = values as Readonly<Record<string, string | undefined>>
+  const text = read.payload.size > 0 ? formatPayload(read) : data
+  const { id = '', at, contentType } = values as Readonly<Record<string, string | undefined>>
   let task: Task
   try {
     assertTarget('a task', values)
+    if (at !== undefined) values['at'] = notation.readTime(at)
     task = { ...(await parseTaskOptions(values, { isNew: true })).task, taskId: id }
   } catch (error) {
     throw error instanceof UsageError ? attributeToColumn(error, read.columnOf) : error
@@ -89,20 +92,17 @@ export async function buildRowTask(
   } else {
     Object.assign(task, base.payload, contentType && { contentType })
   }
-  // Hash only the options that are set, so that a later release with more options computes the same
-  // request id (TASKFILE-1).
-  const given = Object.entries(values).filter(([, value]) => value !== undefined)
-  const sorted = given.sort(([a], [b]) => (a < b ? -1 : 1))
   const replaces = /REPLACE|DEBOUNCE/.test(`${task.ifExists} ${task.dedupe?.onConflict}`)
-  const requestId = base.requestId ?? (replaces ? base.runId : undefined)
-  const content = JSON.stringify([requestId, sorted, text ?? [base.payloadDigest]])
-  const sharedBytes = text === undefined ? (task.payload?.length ?? 0) : 0
-  const roughBytes = Buffer.byteLength(content) + sharedBytes
-  return { task, requestId: `row-${hashContent(content)}`, roughBytes }
+  const salt = base.requestId ?? (replaces ? base.runId : undefined)
+  const payload = typeof text === 'string' ? text : ([base.payloadDigest] as const)
+  const formerRequestId = hashAsWritten({ salt, values: written, payload })
+  // A row that changed or joined an existing task has left no task of its own to look for. Under a
+  // new request id it would be applied a second time, so such rows keep the former one.
+  const mayLeaveNoTask = replaces || Boolean(task.dedupe)
+  const requestId = mayLeaveNoTask ? formerRequestId : hashByMeaning({ salt, values, payload })
+  const roughBytes = Buffer.byteLength(JSON.stringify(values)) + (task.payload?.length ?? 0)
+  return { task, requestId, formerRequestId, roughBytes }
 }
-
-const hashContent = (content: string | Uint8Array): string =>
-  createHash('sha256').update(content).digest('hex').slice(0, 32)
 
 function mergeOptions(base: Readonly<Values>, own: Readonly<Values>): Values {
   const values = { ...base }
@@ -151,12 +151,18 @@ interface ParsedRow {
   readonly values: Values
   /** Maps each option to the name of the column that set it. */
   readonly columnOf: Map<string, string>
-  readonly payload: Map<string, unknown>
+  /** Maps each member of the payload to its value, and to the column that it came from. */
+  readonly payload: Map<string, { readonly column: string; readonly value: unknown }>
+  readonly notation: Notation
 }
+
+const formatPayload = ({ payload }: ParsedRow): string =>
+  JSON.stringify(Object.fromEntries([...payload].map(([name, { value }]) => [name, value])))
 
 function readCells(cells: Cells, columns: Columns, read: ParsedRow): void {
   for (const [name, value] of cells) {
     const column = columns.resolveColumn(name, isObject(value))
+    if (column.type !== 'ignored') read.notation.warnIfShortened(name, value)
     if (column.type === 'group') {
       const members = Object.entries(value as object)
       readCells(
@@ -165,8 +171,10 @@ function readCells(cells: Cells, columns: Columns, read: ParsedRow): void {
         read,
       )
     } else if (column.type === 'payload') {
-      if (read.payload.has(column.name)) throw duplicateColumnError(name, name)
-      read.payload.set(column.name, convertCell(name, value, column.as))
+      const before = read.payload.get(column.name)
+      if (before !== undefined) throw duplicateColumnError(before.column, name)
+      const converted = convertCell(name, value, column.as, read.notation)
+      read.payload.set(column.name, { column: name, value: converted })
     } else if (column.type === 'option' && !isBlank(value)) {
       readOption({ name, column }, value, read)
     }
@@ -182,7 +190,7 @@ export const duplicateColumnError = (one: string, other: string): UsageError =>
 function readOption(
   { name, column }: { readonly name: string; readonly column: OptionColumn },
   value: unknown,
-  { values, columnOf }: ParsedRow,
+  { values, columnOf, notation }: ParsedRow,
 ): void {
   const { key, option, shape } = column
   const before = columnOf.get(option)
@@ -195,7 +203,11 @@ function readOption(
   } else if (before !== undefined) throw duplicateColumnError(before, name)
   else if (key === 'data') values[key] = typeof value === 'string' ? value : JSON.stringify(value)
   else if (shape === 'flag') values[key] = parseBooleanCell(name, value) || undefined
-  else values[key] = key === 'worker' && value === true ? true : parseTextCell(name, value)
+  else if (column.isNumber && typeof value === 'string') {
+    // A number that needs no rewriting stays as it is written, since its text is hashed.
+    const number = notation.readNumber(name, value) ?? value.trim()
+    values[key] = Number(number) === Number(value) ? value.trim() : number
+  } else values[key] = key === 'worker' && value === true ? true : parseTextCell(name, value)
 }
 
 function parseListCell(
@@ -228,25 +240,21 @@ export function parseBooleanCell(name: string, value: unknown): boolean {
  * Converts a text cell to its declared type. Types are never guessed, so 007 and long ids stay as
  * written. JSON values other than strings are returned unchanged.
  */
-function convertCell(name: string, value: unknown, as: ValueType): unknown {
+function convertCell(name: string, value: unknown, as: ValueType, notation: Notation): unknown {
   if (typeof value !== 'string' || as === 'text') return value
   if (isBlank(value)) return null
   if (as === 'boolean') return parseBooleanCell(name, value)
-  let parsed: unknown
-  try {
-    parsed = parseExactJson(value)
-  } catch {
-    // `parsed` stays undefined, which is refused below.
+  if (as === 'number') {
+    const number = notation.readNumber(name, value)
+    if (number !== undefined) return rawJSON(number)
+    const remedy = 'write it without a unit or leading zeros, check --decimal, or keep it as text'
+    throw invalidCellError(name, value, 'a number', remedy)
   }
-  if (as === 'json' ? parsed !== undefined : isRawJSON(parsed)) return parsed
-  if (as === 'json')
+  try {
+    return parseExactJson(value)
+  } catch {
     throw invalidCellError(name, value, 'JSON', 'put names and texts in "double quotes"')
-  throw invalidCellError(
-    name,
-    value,
-    'a number',
-    'write it as 1234.5, without leading zeros, or keep it as text',
-  )
+  }
 }
 
 const invalidCellError = (name: string, value: unknown, what: string, remedy: string): UsageError =>

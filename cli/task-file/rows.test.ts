@@ -99,3 +99,79 @@ test('TASKFILE-1: only a row that replaces has another request id in each run', 
   assert.equal(await isStable({ ifExists: 'replace' }), false)
   assert.equal(await isStable({ ifExists: 'replace', requestId: 'r' }), true)
 })
+
+test('bytes are judged, so a replacement character in a valid file is text', async () => {
+  const file = Buffer.concat([Buffer.from('a\nM\uFFFDn\n😀\n'), Buffer.from('K\xf6ln\n', 'latin1')])
+  for (const chunkBytes of [1, 2, 65_536]) {
+    const [valid, wide, invalid] = await read(file, chunkBytes)
+    assert.deepEqual([valid, wide], ['2 {"a":"M\uFFFDn"}', '3 {"a":"😀"}'])
+    assert.match(invalid ?? '', /^4 it is not UTF-8/)
+  }
+  const cut = Buffer.from('\uFEFFa\n😀', 'utf16le').subarray(0, -2)
+  assert.match((await read(cut)).join(), /stop the file is not valid UTF-16/)
+})
+
+async function convert(row: Record<string, string>, options: object = {}, delimiter = ',') {
+  const base = await parseRowDefaults({ worker: 'a', ...options })
+  base.notation.delimiter = delimiter
+  const columns = new Columns({ otherColumns: 'payload', ...options }, [], () => {})
+  const built = await buildRowTask(Object.entries(row), columns, base)
+  return { ...built, payload: String(built.task.payload), warnings: base.notation.takeWarnings() }
+}
+
+test('TASKFILE-1: saving a row again in a spreadsheet keeps its request id', async () => {
+  const idOf = async (row: Record<string, string>) =>
+    (await convert(row, { payloadColumns: 'total:number' })).requestId
+  const row = { at: '2035-01-31 09:00Z', 'label.a': '1', 'label.b': '2', total: '19.90', n: '7' }
+  const saved = { n: '7', total: '19,9', 'label.b': '2', 'label.a': '1', at: '31.1.35 9:00 Z' }
+  assert.equal(await idOf(saved), await idOf(row))
+  for (const other of [{ total: '199.0' }, { total: '19.09' }, { n: '7.0' }, { 'label.a': '2' }]) {
+    assert.notEqual(await idOf({ ...row, ...other }), await idOf(row))
+  }
+})
+
+test('TASKFILE-1: both request ids of a row never change', async () => {
+  const row = { total: '10', customer: '7', at: '2035-01-31 09:00Z' }
+  const { requestId, formerRequestId } = await convert(row)
+  assert.deepEqual(
+    [requestId, formerRequestId],
+    ['row-b8449c61cd56af6a19121bfd0abdc44b', 'row-261af9931441ffd64ef31a1285a0a751'],
+  )
+  const event = await convert({ ...row, 'dedupe-key': 'k' })
+  assert.equal(event.requestId, event.formerRequestId)
+})
+
+test('TASKFILE-3: a value with two meanings names the option that decides', async () => {
+  const total = (text: string, delimiter: string, more = {}) =>
+    convert({ total: text }, { payloadColumns: 'total:number', ...more }, delimiter)
+  assert.equal((await total('19,90', ';')).payload, '{"total":19.90}')
+  await assert.rejects(total('1.250', ';'), { message: /1.250 or 1250/, remedy: /--decimal/ })
+  await assert.rejects(total('1,250', ','), { remedy: /--decimal/ })
+  assert.equal((await total('1.250', ';', { decimal: 'comma' })).payload, '{"total":1250}')
+  await assert.rejects(total('19.90', ';', { decimal: 'comma' }), /not a number/)
+  const { payload, warnings } = await total('1.250', ',')
+  assert.equal(payload, '{"total":1.250}')
+  assert.match(warnings.join(), /--decimal/)
+  const { task } = await convert({ 'backoff-multiplier': '1,5' })
+  assert.equal(task.retryPolicy?.backoffMultiplier, 1.5)
+
+  const row = { When: '', at: '01/02/2035 9:00Z' }
+  await assert.rejects(convert(row), { message: /^at: .* may be/, remedy: /--date-order/ })
+  const { scheduleTime } = (await convert(row, { dateOrder: 'mdy' })).task
+  assert.equal(scheduleTime?.seconds, Date.UTC(2035, 0, 2, 9) / 1_000)
+})
+
+test('columns that differ only in a sign are different columns', async () => {
+  const row = { Discount: '10', 'Discount %': '5', 'Net $': '1', 'Net €': '2' }
+  for (const payloadColumns of ['Discount,Discount %', 'Discount']) {
+    assert.equal((await convert(row, { payloadColumns })).payload, JSON.stringify(row))
+  }
+  const loose = await convert(row, { payloadColumns: 'net €,net $', otherColumns: 'ignore' })
+  assert.equal(loose.payload, '{"net $":"1","net €":"2"}')
+  await assert.rejects(convert(row, { payloadColumns: 'net' }), /"Net \$" and "Net €"/)
+})
+
+test('an id that a spreadsheet has shortened gets a warning', async () => {
+  assert.match((await convert({ customer: '1.23457E+17' })).warnings.join(), /^customer: .*short/)
+  assert.deepEqual((await convert({ customer: '123456789012345678' })).warnings, [])
+})

@@ -1,6 +1,7 @@
 // Reads CSV or JSON Lines as a stream of rows with line numbers, for the `--file` option.
 // columns.ts decides what the columns mean.
 
+import { isUtf8 } from 'node:buffer'
 import { finished } from 'node:stream/promises'
 import { CsvError, Parser } from 'csv-parse'
 import { errorMessage, UsageError } from '../process/failure.ts'
@@ -19,6 +20,7 @@ export type Row =
 const rowCharsMax = 2_000_000
 
 type Texts = AsyncIterable<string>
+type OnHeader = (columns: readonly string[], delimiter: string) => void
 
 /**
  * Yields the rows in one batch per input chunk. If the rest of the file cannot be parsed, it yields
@@ -27,7 +29,7 @@ type Texts = AsyncIterable<string>
  */
 export async function* readRows(
   bytes: AsyncIterable<Uint8Array>,
-  onHeader: (columns: readonly string[]) => void,
+  onHeader: OnHeader,
 ): AsyncGenerator<Row[]> {
   const rest = decodeChunks(bytes)
   let head = ''
@@ -57,24 +59,59 @@ export async function* readRows(
 }
 
 /**
- * Decodes UTF-8, or UTF-16 with a byte-order mark. Invalid bytes become U+FFFD instead of an error,
- * so that only their row is refused.
+ * Stands for bytes that are not UTF-8, so that only their row is refused. Unicode reserves this
+ * code point for such internal use. The usual U+FFFD would not do, because valid files contain it.
  */
+const invalidMark = '\uFDD0'
+
+/** Decodes the next chunk of a file, or the bytes that are left at its end. */
+type Decode = (chunk: Uint8Array, isLast: boolean) => string
+
+/** Decodes UTF-8, or UTF-16 with a byte-order mark. */
 async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let decode: Decode | undefined
   let start = Buffer.alloc(0)
   for await (const chunk of chunks) {
-    if (decoder !== undefined) {
-      yield decoder.decode(chunk, { stream: true })
+    if (decode !== undefined) {
+      yield decode(chunk, false)
       continue
     }
     start = Buffer.concat([start, chunk])
-    if (start.length < 2) continue
-    const mark = start.readUInt16BE()
-    decoder = new TextDecoder(mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8')
-    yield decoder.decode(start, { stream: true })
+    if (start.length < 3) continue
+    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[start.toString('hex', 0, 2)]
+    decode = encoding === undefined ? createUtf8Decoder() : createUtf16Decoder(encoding)
+    yield decode(start.subarray(start.toString('hex', 0, 3) === 'efbbbf' ? 3 : 0), false)
   }
-  yield decoder?.decode() ?? start.toString()
+  yield decode?.(new Uint8Array(0), true) ?? start.toString()
+}
+
+function createUtf8Decoder(): Decode {
+  let rest = Buffer.alloc(0)
+  return (chunk, isLast) => {
+    const all = Buffer.concat([rest, chunk])
+    // Hold back the last character unless it is ASCII, because the next chunk may complete it.
+    const [tail = ''] = /[\xc0-\xff][\x80-\xbf]*$/.exec(all.subarray(-3).toString('latin1')) ?? []
+    const bytes = all.subarray(0, all.length - (isLast ? 0 : tail.length))
+    rest = all.subarray(bytes.length)
+    if (isUtf8(bytes)) return bytes.toString()
+    return bytes
+      .toString('latin1')
+      .split(Buffer.from('\uFFFD').toString('latin1'))
+      .map((part) => Buffer.from(part, 'latin1').toString().replaceAll('\uFFFD', invalidMark))
+      .join('\uFFFD')
+  }
+}
+
+function createUtf16Decoder(encoding: string): Decode {
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  return (chunk, isLast) => {
+    try {
+      return decoder.decode(chunk, { stream: !isLast })
+    } catch {
+      const why = 'it has half of a character, so it may be cut off or damaged'
+      throw new UsageError('the file is not valid UTF-16', why, 'save it again as "CSV UTF-8"')
+    }
+  }
 }
 
 const notUtf8 =
@@ -119,7 +156,7 @@ export const isObject = (value: unknown): value is Readonly<Record<string, unkno
 
 function parseJsonRow(text: string, line: number): Row[] {
   if (text.trim() === '') return []
-  if (text.includes('\uFFFD')) return [{ line, fault: notUtf8 }]
+  if (text.includes(invalidMark)) return [{ line, fault: notUtf8 }]
   const remedy = 'write one object on each line, with names and texts in "double quotes"'
   try {
     const value = parseExactJson(text.trim())
@@ -145,7 +182,7 @@ function detectDelimiter(head: string): string {
 async function* readCsvRows(
   texts: Texts,
   delimiter: string,
-  onHeader: (columns: readonly string[]) => void,
+  onHeader: OnHeader,
 ): AsyncGenerator<Row[]> {
   let columns: readonly string[] | undefined
   for await (const records of readCsvRecords(texts, delimiter)) {
@@ -156,7 +193,10 @@ async function* readCsvRows(
       if (fault)
         throw new UsageError(`line ${line} is not a valid header`, fault, 'correct the file')
       columns = values.map((name) => name.trim())
-      onHeader(columns.filter((name) => name !== ''))
+      onHeader(
+        columns.filter((name) => name !== ''),
+        delimiter,
+      )
       return []
     })
   }
@@ -188,7 +228,7 @@ async function* readCsvRecords(texts: Texts, delimiter: string): AsyncGenerator<
   let line = 1
   const onRecord = (values: string[]): null => {
     const text = values.join('')
-    const fault = text.includes('\uFFFD') ? notUtf8 : undefined
+    const fault = text.includes(invalidMark) ? notUtf8 : undefined
     if (text !== '') records.push({ line, values, fault })
     // Count lines here, because the parser counts a CRLF inside quotes as two lines.
     line += 1 + (text.match(/\r\n?|\n/g)?.length ?? 0)

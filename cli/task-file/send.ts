@@ -1,12 +1,14 @@
 // Sends the tasks of a file to the cluster, and gives each its own outcome.
 
-import { richStatus, type Status } from '#proto'
-import { type FieldViolation, SchedulerError } from '#sdk'
+import { SchedulerError } from '#sdk'
 import type { Session } from '../session/session.ts'
+import { normalizePayload } from './request-ids.ts'
 import type { RowTask } from './row-task.ts'
+import { deriveTaskId, readStoredTasks, retryMs, statusToError } from './stored-tasks.ts'
 
 export type Outcome = 'created' | 'existing' | SchedulerError
 
+/** Each row is looked up under two ids, and one call reads at most 1,000 tasks. */
 const batchCountMax = 500
 /**
  * The batch size after an OVERLOADED error. In larger batches, the server counts even tasks that
@@ -17,7 +19,6 @@ const batchCountNearQuota = 100
 const batchBytesMax = 2 << 20
 /** The number of parallel calls in a dry run. The batch call cannot validate without creating. */
 const checksAtOnce = 32
-const retryMs = 200
 
 /**
  * These errors are caused by a single row. Any other error would also hit the following rows, and
@@ -39,9 +40,18 @@ export function takeFirstBatch<Item extends { readonly roughBytes: number }>(
     .filter(({ roughBytes }, at) => (bytes += roughBytes) <= batchBytesMax || at === 0)
 }
 
+const withFormerId = (row: RowTask): RowTask => ({ ...row, requestId: row.formerRequestId })
+
+function isSamePayload(...payloads: readonly (Uint8Array | string)[]): boolean {
+  const [one, other] = payloads.map((bytes) => normalizePayload(Buffer.from(bytes).toString()))
+  return one === other
+}
+
 export class Sender {
   private readonly session: Session
   private countMax: number
+  /** The tasks that did not exist before this run, and whose rows have no outcome yet. */
+  private readonly absent = new Set<string | undefined>()
 
   constructor(session: Session) {
     this.session = session
@@ -57,13 +67,74 @@ export class Sender {
     const tasks = takeFirstBatch(all, this.countMax)
     if (this.session.given.dryRun) return await Promise.all(tasks.map((one) => this.check(one)))
     try {
-      return await this.create(tasks)
+      const rows = await this.adoptFormerIds(tasks)
+      const outcomes = await this.resendAsStored(rows, await this.create(rows))
+      return await this.countRetriedAsCreated(rows, outcomes)
     } catch (error) {
       const isFull = error instanceof SchedulerError && error.code === 'OVERLOADED'
       if (!isFull || tasks.length <= batchCountNearQuota) throw error
       this.countMax = batchCountNearQuota
       return await this.sendSome(all)
     }
+  }
+
+  private idOf({ task, requestId }: RowTask): string | undefined {
+    return deriveTaskId(this.session.namespace, task, requestId)
+  }
+
+  /** Gives a row its former request id if 0.6.0 has created its task (TASKFILE-1). */
+  private async adoptFormerIds(rows: readonly RowTask[]): Promise<RowTask[]> {
+    const ids = rows.map((row) => [this.idOf(row), this.idOf(withFormerId(row))] as const)
+    const stored = await readStoredTasks(this.session, ids.flat())
+    return rows.map((row, at) => {
+      const [id, formerId] = ids[at] ?? []
+      if (stored.has(id)) return row
+      if (stored.has(formerId)) return withFormerId(row)
+      this.absent.add(id)
+      return row
+    })
+  }
+
+  /**
+   * The server knows a repeated request by its exact bytes, so it refuses a row whose task was
+   * created from another spelling of the payload, or under its former request id. Such a row is
+   * sent again as it was the first time. If it differs in anything else, it is refused again.
+   */
+  private async resendAsStored(rows: readonly RowTask[], outcomes: Outcome[]): Promise<Outcome[]> {
+    const codes = outcomes.map((outcome) => (typeof outcome === 'string' ? '' : outcome.code))
+    const reused = rows.filter((_, at) => codes[at] === 'REQUEST_REUSED')
+    const ids = reused.map((row) => this.idOf(row))
+    const stored = await readStoredTasks(this.session, ids, 'VIEW_FULL')
+    const again = rows.flatMap((row, at) => {
+      if (codes[at] === 'TASK_EXISTS' && row.requestId !== row.formerRequestId) {
+        return [{ at, row: withFormerId(row) }]
+      }
+      const payload = codes[at] === 'REQUEST_REUSED' && stored.get(this.idOf(row))?.payload
+      if (!payload || !isSamePayload(payload, row.task.payload ?? '')) return []
+      return [{ at, row: { ...row, task: { ...row.task, payload } } }]
+    })
+    if (again.length === 0) return outcomes
+    const second = await this.create(again.map(({ row }) => row))
+    const byPosition = new Map(again.map(({ at }, nth) => [at, second[nth]]))
+    return outcomes.map((outcome, at) => byPosition.get(at) ?? outcome)
+  }
+
+  /**
+   * If a call is repeated because its answer was lost, the server says that the tasks exist,
+   * although this run has created them. It says the same of a task that was just deleted, so the
+   * tasks are looked up once more.
+   */
+  private async countRetriedAsCreated(
+    rows: readonly RowTask[],
+    outcomes: readonly Outcome[],
+  ): Promise<Outcome[]> {
+    // Of equal rows, only the first can have created the task.
+    const doubtful = rows.map((row, at) => {
+      const id = this.idOf(row)
+      return this.absent.delete(id) && outcomes[at] === 'existing' ? id : undefined
+    })
+    const stored = await readStoredTasks(this.session, doubtful)
+    return outcomes.map((outcome, at) => (stored.has(doubtful[at]) ? 'created' : outcome))
   }
 
   private async check({ task }: RowTask): Promise<Outcome> {
@@ -119,15 +190,4 @@ export class Sender {
       if (isOver || (await interrupted(retryMs))) throw failure
     }
   }
-}
-
-function statusToError(status: Status): SchedulerError {
-  const { message, details } = richStatus(status)
-  const info = details.find((detail) => detail.type === 'ErrorInfo')
-  const violations: FieldViolation[] = details.flatMap((detail) =>
-    detail.type === 'BadRequest' ? detail.fieldViolations : [],
-  )
-  const { reason = 'UNKNOWN', metadata = {} } = info ?? {}
-  const tryAgain = (metadata['try_again'] ?? 'no') === 'no' ? 'no' : 'sameRequestId'
-  return new SchedulerError(reason, message, { tryAgain, violations, metadata, answered: true })
 }

@@ -4,6 +4,7 @@
 import { readDuration } from './duration.ts'
 import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
 import { findOffsets, interpretAsUtc, type WallTime } from './wall-time.ts'
+import { spellOutTime } from './written-time.ts'
 import { checkZoneAbbreviation } from './zone-name.ts'
 
 export interface TimeOptions {
@@ -127,7 +128,10 @@ function readEpoch(text: string): Reading<Moment> {
   )
 }
 
-/** Parses like {@link readTime}, plus `now`, `in 5m`, `+90s`, `5m`, `2h ago` and `1767225600`. */
+/**
+ * Parses like {@link readTime}, plus `now`, `in 5m`, `+90s`, `5m`, `2h ago`, `1767225600`, and
+ * dates with one meaning such as `31.01.2035 9:00`.
+ */
 export function readMoment(text: string, options: TimeOptions = {}): Reading<Moment> {
   const trimmed = text.trim()
   if (/^now$/i.test(trimmed)) return readAs({ delayMs: 0 })
@@ -139,8 +143,10 @@ export function readMoment(text: string, options: TimeOptions = {}): Reading<Mom
     const isPast = before === '-' || after !== ''
     return readAs({ delayMs: isPast ? -delay.value : delay.value })
   }
-  const time = readTime(text, options)
+  const spelled = pattern.test(trimmed) ? readAs(text) : spellOutTime(text)
+  if (spelled?.ok === false) return spelled
+  const time = readTime(spelled?.value ?? text, options)
   if (time.ok) return readAs({ atMs: time.value })
-  if (pattern.test(trimmed)) return time
+  if (spelled !== undefined) return time
   return unreadable(time.wrong, `write a time, ${example}, or one from now on: "in 5m", +90s`)
 }

@@ -11,6 +11,8 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import test from 'node:test'
 import type { SchedulerClient } from '#sdk'
+import { Columns } from '../../cli/task-file/columns.ts'
+import { buildRowTask, parseRowDefaults } from '../../cli/task-file/row-task.ts'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
@@ -55,7 +57,7 @@ const checks: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
       'c;01/02/2033;;;;1;1',
       'd;;many;;;1;1',
       'e;;;;nowhere;1;1',
-      'f;;;;;1;1,5',
+      'f;;;;;1;1,500',
       'a;;;;;2;2',
       'g;;;;closed;1;1',
     ]
@@ -69,10 +71,10 @@ const checks: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
     assert.deepEqual([code, out], [1, '2 created, 0 existed, 6 refused\n'], log)
     for (const pattern of [
       /^column "Task ID": --id$/m,
-      /^line 4: AT: "01\/02\/2033" is not a time; write/m,
+      /^line 4: AT: "01\/02\/2033" may be .*--date-order/m,
       /^line 5: Max_Attempts: "many"/m,
       /^line 6: queue: .*nowhere/m,
-      /^line 7: Total: "1,5" is not a number/m,
+      /^line 7: Total: "1,500" may be .*--decimal/m,
       /^line 8: .*exists.*another id/m,
       /^line 9: .*draining/m,
     ]) {
@@ -131,6 +133,42 @@ const checks: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
     assert.match((await run([], options)).log, /the file has no rows/)
   },
 
+  'TASKFILE-1: a file that a spreadsheet has saved again creates nothing twice': async (
+    fixture,
+  ) => {
+    const { client, run } = fixture
+    const options = '--worker a --label run=2 --payload-columns n,total:number --tz'
+    const first = [
+      'id,at,n,total,ordering-key',
+      ',2033-01-31 09:00,1,19.90,',
+      'own,2033-01-31,2,1,',
+    ]
+    has(await run([...first, ',2033-01-31,3,1,k'], `${options} UTC`), { code: 0 })
+    const saved = ['total;n;at;id;ordering-key', '19,9;1;31.01.2033 9:00;;', '1;2;31.01.33;own;']
+    const again = await run([...saved, '1;3;31.01.33;;k'], `${options} UTC`)
+    has(again, { code: 0, out: '0 created, 3 existed, 0 refused\n' })
+    const moved = await run(saved, `${options} Asia/Tokyo`)
+    has(moved, { code: 1, out: '0 created, 0 existed, 2 refused\n' })
+    assert.match(moved.log, /created with another time/)
+    assert.equal((await client.countTasks({ labelSelector: 'run=2' })).count, 3)
+  },
+
+  'TASKFILE-1: the tasks that 0.6.0 created from a file are found': async ({ client, run }) => {
+    const header = ['id', 'z', 'a', 'ordering-key']
+    const rows = [',1,2,', 'former,3,4,', ',5,6,k2']
+    const base = await parseRowDefaults({ worker: 'a', in: '1h' })
+    const columns = new Columns({ otherColumns: 'payload' }, [], () => {})
+    for (const row of rows) {
+      const cells = row.split(',').map((value, at) => [header[at] ?? '', value] as const)
+      const { task, requestId, formerRequestId } = await buildRowTask(cells, columns, base)
+      assert.notEqual(requestId, formerRequestId)
+      await client.call('BatchCreateTasks', { tasks: [task], requestIds: [formerRequestId] })
+    }
+    const lines = [header.join(), ...rows, ',7,8,']
+    const { out } = await run(lines, '--worker a --in 1h --other-columns payload')
+    assert.equal(out, '1 created, 3 existed, 0 refused\n')
+  },
+
   'TASKFILE-1: after an interruption, rows without ids are not created twice': async (fixture) => {
     const { client, start, run } = fixture
     const count = async () => (await client.countTasks({ labelSelector: 'run=1' })).count
@@ -142,7 +180,7 @@ const checks: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
     child.kill('SIGINT')
     has(await ended, { code: 130 })
     const before = await count()
-    const again = await run(['n', ...rows.reverse(), '5'], options)
+    const again = await run(['n', ...rows.toReversed(), '5'], options)
     has(again, { code: 0, out: `${1_200 - before} created, ${before + 1} existed, 0 refused\n` })
     assert.equal(await count(), 1_200)
     const anew = await run(['n', '5'], `${options} --request-id second`)
