@@ -22,6 +22,7 @@ import {
 import { type Imported, type ImportOptions, intervalTiming, longestAttempt } from './draft.ts'
 import { longestWindow, refuse, type Timing } from './draft.ts'
 import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
+import { toScheduleId } from './schedule-id.ts'
 
 const backoff = z.object({
   type: z.string(),
@@ -92,7 +93,7 @@ function translateScheduler(given: Scheduler, options: ImportOptions, notes: str
   if (maxRuns !== undefined && maxRuns < 1) refuse('it has reached its limit', 'leave it out')
   if (maxRuns !== undefined) notes.push(`${maxRuns} of its ${limit} runs were left in this file.`)
   return {
-    id: toValidId(`${options.queue}.${isGenerated ? `${name}-${computeShortHash(key)}` : key}`),
+    id: toScheduleId(`${options.queue}.${isGenerated ? `${name}-${computeShortHash(key)}` : key}`),
     timing: translateTiming(given, options, notes),
     schedule: {
       overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',

@@ -9,6 +9,7 @@ export const celeryScript = `\
 import contextlib, datetime, decimal, inspect, json, sys, uuid
 from celery.app.utils import find_app
 from celery.schedules import maybe_schedule
+from kombu.utils.json import loads
 
 
 def plain(value):
@@ -42,13 +43,17 @@ def payload(task, args, kwargs):
 def describe(name, entry):
     task = app.tasks.get(entry["task"])
     args, kwargs = entry.get("args") or (), entry.get("kwargs") or {}
+    if not isinstance(args, (list, tuple)) or not isinstance(kwargs, dict):
+        raise TypeError("args must be a list, and kwargs a dict")
     own = "queue priority expires time_limit soft_time_limit rate_limit autoretry_for".split()
     options = {**{key: getattr(task, key, None) for key in own}, **(entry.get("options") or {})}
-    options["time_limit"] = options["time_limit"] or app.conf.task_time_limit
+    for key in ("time_limit", "soft_time_limit"):
+        options[key] = options[key] or app.conf.get("task_" + key)
     options = {key: value for key, value in options.items() if value not in (None, (), {})}
     route = app.amqp.router.route(dict(options), entry["task"], args, kwargs, task)
     queue = getattr(route.get("queue"), "name", None)
-    about = {"name": name, "task": entry["task"], "options": options, **entry.get("row", {}),
+    about = {"name": name, "task": entry["task"], "options": options,
+             "deadline": app.conf.get("beat_cron_starting_deadline"),
              "queue": None if queue == app.conf.task_default_queue else queue,
              "schedule": times(maybe_schedule(entry["schedule"], app=app))}
     try:
@@ -57,18 +62,30 @@ def describe(name, entry):
         return {**about, "payloadError": str(error)}
 
 
-def rows():
-    models = sys.modules.get("django_celery_beat.models")
-    for row in models.PeriodicTask.objects.order_by("name") if models else ():
-        options = {"queue": row.queue, "priority": row.priority, "expires": row.expire_seconds,
-                   "exchange": row.exchange, "routing_key": row.routing_key,
-                   "headers": json.loads(row.headers or "{}")}
-        yield row.name, {
-            "task": row.task, "schedule": row.schedule,
-            "args": json.loads(row.args or "[]"), "kwargs": json.loads(row.kwargs or "{}"),
-            "options": {key: value for key, value in options.items() if value not in (None, "")},
-            "row": {"enabled": row.enabled, "oneOff": row.one_off,
-                    "start": row.start_time, "end": row.expires}}
+def read_row(row):
+    options = {"queue": row.queue, "priority": row.priority, "expires": row.expire_seconds,
+               "exchange": row.exchange, "routing_key": row.routing_key,
+               "headers": loads(row.headers or "{}")}
+    # Beat stores a Decimal, a UUID or a date in a form that only kombu's loads turns back.
+    return {"task": row.task, "schedule": row.schedule,
+            "args": loads(row.args or "[]"), "kwargs": loads(row.kwargs or "{}"),
+            "options": {key: value for key, value in options.items() if value not in (None, "")}}
+
+
+def describe_state(row):
+    scheduler = str(app.conf.beat_scheduler)
+    is_read = "django" in scheduler or "Database" in scheduler
+    return {"enabled": row.enabled, "oneOff": row.one_off, "start": row.start_time,
+            "end": row.expires, "otherScheduler": None if is_read else scheduler}
+
+
+def export(name, row):
+    try:
+        # When beat starts, it overwrites a row with the entry of that name, except for its state.
+        entry = app.conf.beat_schedule.get(name) or read_row(row)
+        return {**describe(name, entry), **(describe_state(row) if row else {})}
+    except Exception as error:
+        return {"name": name, "error": f"{type(error).__name__}: {error}"}
 
 
 if len(sys.argv) != 2:
@@ -78,7 +95,8 @@ with contextlib.redirect_stdout(sys.stderr):
     app.set_current()
     app.loader.import_default_modules()
     app.finalize()
-    entries = {**app.conf.beat_schedule, **dict(rows())}
-    beat = [describe(name, entry) for name, entry in entries.items()]
+    models = sys.modules.get("django_celery_beat.models")
+    rows = {row.name: row for row in models.PeriodicTask.objects.order_by("name")} if models else {}
+    beat = [export(name, rows.get(name)) for name in {**app.conf.beat_schedule, **rows}]
 print(json.dumps({"beat": beat}, indent=1,
                  default=lambda one: one.isoformat() if hasattr(one, "isoformat") else str(one)))`

@@ -20,6 +20,7 @@ import {
 } from './draft.ts'
 import { type ImportOptions, intervalTiming, longestWindow, refuse, type Timing } from './draft.ts'
 import { dialects, translateCron } from './foreign-cron.ts'
+import { createIdCounter } from './schedule-id.ts'
 
 const entry = z.object({
   name: z.string().min(1),
@@ -40,9 +41,14 @@ const entry = z.object({
     .looseObject({
       expires: z.union([z.number(), z.string()]).optional(),
       time_limit: z.number().optional(),
+      soft_time_limit: z.number().optional(),
     })
     .default({}),
+  /** The setting `beat_cron_starting_deadline`, in seconds. */
+  deadline: z.number().nullish(),
   // Only django-celery-beat has these.
+  /** Set if the entry has a row, but the application names this other scheduler class. */
+  otherScheduler: z.string().nullish(),
   enabled: z.boolean().default(true),
   oneOff: z.boolean().default(false),
   start: z.string().nullish(),
@@ -50,6 +56,9 @@ const entry = z.object({
 })
 
 type BeatEntry = z.infer<typeof entry>
+
+/** What the script prints for an entry that Celery itself cannot read. */
+const unreadable = z.object({ error: z.string() })
 
 /** Celery beat adds this task itself to delete old results, so it is not imported. */
 const cleanupTask = 'celery.backend_cleanup'
@@ -61,13 +70,23 @@ export function importCelery(text: string, options: ImportOptions): Imported {
       `in your application's folder and environment, run: ${celeryScriptUsage}`,
     )
   }
+  const nextId = createIdCounter()
   const entries = parseEntries(text, ['beat'])
     .map((item, at) => [item, labelEntry(item, ['name'], at)] as const)
     .filter(([, origin]) => origin !== cleanupTask)
     .map(([item, origin]) =>
-      translateEntry(origin, (notes) =>
-        translateBeatEntry(validateShape(entry, item, celeryScriptUsage), options, notes),
-      ),
+      translateEntry(origin.replace(/(?<=\w)\(.+/s, '(…)'), (notes) => {
+        const { error } = unreadable.safeParse(item).data ?? {}
+        if (error !== undefined) {
+          refuse(`Celery cannot read it: ${error}`, 'correct it, and run the script again')
+        }
+        const given = validateShape(entry, item, celeryScriptUsage)
+        // An entry that `add_periodic_task` added without a name is named after its call, with all
+        // arguments. The payload has them by name, which shows which of them are secret.
+        const isCall = given.name.startsWith(`${given.task}(`)
+        const id = nextId(`celery.${given.name}`, isCall ? given.payload : undefined)
+        return { id, ...translateBeatEntry(given, options, notes) }
+      }),
     )
   const notes = [
     "Each task needs a job that has the task's name, and parameters with the same names.",
@@ -78,8 +97,13 @@ export function importCelery(text: string, options: ImportOptions): Imported {
   return { notes, entries }
 }
 
-function translateBeatEntry(given: BeatEntry, options: ImportOptions, notes: string[]): Draft {
-  const { queue: _, expires, time_limit: limitSeconds, ...others } = given.options
+function translateBeatEntry(
+  given: BeatEntry,
+  options: ImportOptions,
+  notes: string[],
+): Omit<Draft, 'id'> {
+  const { queue: _, expires, time_limit: hard, soft_time_limit: soft, ...others } = given.options
+  const limitSeconds = hard ?? soft
   if (given.payloadError !== undefined) {
     refuse(
       `its arguments cannot be written by name as JSON: ${given.payloadError}`,
@@ -94,18 +118,27 @@ function translateBeatEntry(given: BeatEntry, options: ImportOptions, notes: str
   const lost = Object.keys(others)
   if (lost.length > 0) notes.push(`These options are not kept: ${lost.join(', ')}.`)
   if (limitSeconds === undefined) notes.push('It had no time limit; a run is stopped after a day.')
+  else if (soft !== undefined) {
+    const fate = hard === undefined ? 'is now its timeout' : `is not kept; its timeout is ${hard}s`
+    notes.push(`Its soft_time_limit of ${soft}s ${fate}.`)
+  }
+  if (given.otherScheduler) {
+    notes.push(
+      `It has a row of django-celery-beat, but beat_scheduler is ${given.otherScheduler}. ` +
+        'Unless beat is started with "-S django", it does not read that row.',
+    )
+  }
   const { attemptTimeoutMsMin, attemptTimeoutWorkerMsMax: timeoutMsMax } = apiLimits
   const timeoutMs = limitSeconds === undefined ? timeoutMsMax : limitSeconds * 1_000
   const timeouts = [attemptTimeoutMsMin, timeoutMsMax] as const
   const deadlines = [apiLimits.startDeadlineMsMin, apiLimits.startDeadlineMsMax] as const
   return {
-    id: toValidId(`celery.${given.name}`),
     timing: translateTiming(given, options, notes),
     wasDisabled: !given.enabled,
     // Celery beat does not wait for the previous run, and catches up after downtime with one run.
     schedule: {
       overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
-      catchup: { mode: 'CATCHUP_MODE_ONCE', window: longestWindow },
+      catchup: { mode: 'CATCHUP_MODE_ONCE', window: chooseWindow(given, notes) },
       maxRuns: given.oneOff ? 1 : undefined,
     },
     template: {
@@ -120,6 +153,13 @@ function translateBeatEntry(given: BeatEntry, options: ImportOptions, notes: str
           : undefined,
     },
   }
+}
+
+/** Beat drops a missed run after its starting deadline, which applies only to crontabs. */
+function chooseWindow({ deadline, schedule }: BeatEntry, notes: string[]): string {
+  if (typeof deadline !== 'number' || schedule.crontab === undefined) return longestWindow
+  const limits = [apiLimits.catchupWindowMsMin, apiLimits.catchupWindowMsMax] as const
+  return clampDuration('beat_cron_starting_deadline', deadline * 1_000, limits, notes)
 }
 
 /**

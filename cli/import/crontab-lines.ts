@@ -152,3 +152,15 @@ function findProgramName(command: string): string {
   const name = /^[\w./~${}-]+$/.test(program) ? (program.split('/').at(-1) ?? '') : ''
   return /^\w[\w.-]{0,29}/.exec(name)?.[0] ?? 'command'
 }
+
+/**
+ * Whether `findProgramName` takes a word inside quotes for the program, as it does in
+ * `export DSN="host;password;port"; backup` (IMPORT-3). Such a line cannot simply get another name,
+ * because workers find the command of an existing schedule by it.
+ */
+export function isNamedAfterValue(command: string): boolean {
+  const masked = command.replaceAll(/\\.|"(?:\\.|[^"\\])*"|'[^']*'/g, (quoted) =>
+    quoted.replaceAll(/[;&|]/g, '_'),
+  )
+  return ![findProgramName(masked), 'command'].includes(findProgramName(command))
+}

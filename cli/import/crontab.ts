@@ -2,7 +2,7 @@
 // stay in the crontab on the worker's machine. A schedule only names its line, so that a task can
 // never supply a command of its own (EXEC-1).
 
-import { type CrontabJob, readCrontab } from './crontab-lines.ts'
+import { type CrontabJob, isNamedAfterValue, readCrontab } from './crontab-lines.ts'
 import { type Draft, formatSeconds, type Entry, translateEntry, toValidId } from './draft.ts'
 import { type Imported, type ImportOptions, longestAttempt, refuse } from './draft.ts'
 import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
@@ -44,6 +44,12 @@ function translateJob(
     refuse(
       '@reboot is an event of one machine, not a time',
       'leave it in cron, or use a systemd unit',
+    )
+  }
+  if (isNamedAfterValue(job.command)) {
+    refuse(
+      'its name would show a part of a quoted value, which may be a secret',
+      'set that variable on a line of its own, and delete any schedule that the line already has',
     )
   }
   const fields = splitCronFields(job.when, [5])

@@ -42,7 +42,7 @@ export function importGithubActions(text: string, options: ImportOptions): Impor
   const name = `${repository.replace('/', '.')}.${fileName.replace(/\.ya?ml$/, '')}`
   const entries = [events['schedule'] ?? []].flat().map((item, at) =>
     translateEntry(`${fileName}, schedule ${at + 1}`, (own): Draft => {
-      own.push(...describeDifferences(events, text))
+      own.push(...describeDifferences(events, listCode(workflow).join('\n')))
       return {
         id: toValidId(at === 0 ? name : `${name}-${at + 1}`),
         timing: translateTiming(validateShape(time, item, 'a workflow with "- cron: …"'), own),
@@ -72,12 +72,21 @@ function translateTiming({ cron, timezone }: z.infer<typeof time>, notes: string
   return timing
 }
 
+/** Matches `github.event.schedule` in an expression, and `context.payload.schedule` in a script. */
+const readsSchedule = /\b(github\.event|context\.payload)(\??\.schedule\b|\[['"]schedule['"]\])/i
+
+/** Lists the strings of a workflow. The comment lines of its scripts are left out. */
+function listCode(value: unknown): string[] {
+  if (typeof value === 'string') return [value.replaceAll(/^[ \t]*(#|\/\/).*/gm, '')]
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listCode) : []
+}
+
 /**
  * Returns notes on how a run started by `workflow_dispatch` differs from one started by `schedule`.
  * Refuses a workflow that could not work that way.
  */
-function describeDifferences(events: Readonly<Record<string, unknown>>, text: string): string[] {
-  if (/\bgithub\.event\.schedule\b/.test(text)) {
+function describeDifferences(events: Readonly<Record<string, unknown>>, code: string): string[] {
+  if (readsSchedule.test(code)) {
     refuse(
       'the workflow reads github.event.schedule, which a dispatched run does not have',
       'let it read an input instead, import it, and add "inputs" to the payloads',
@@ -95,8 +104,11 @@ function describeDifferences(events: Readonly<Record<string, unknown>>, text: st
       'Add "workflow_dispatch:" under "on:" in the workflow, or GitHub refuses the call.',
     filled.length > 0 &&
       `These inputs were empty, and now have their defaults: ${filled.join(', ')}.`,
-    /event_name/i.test(text) &&
+    /event_?name/i.test(code) &&
       'The workflow reads the name of its event, which is now "workflow_dispatch", not "schedule".',
-    /\bgithub\.(triggering_)?actor\b/.test(text) && "Its actor is now the token's owner.",
+    /\b(github[._](triggering_)?|context\.)actor\b/i.test(code) &&
+      "Its actor is now the token's owner.",
+    /\bgithub[._]event_path\b|\btoJSON\(\s*github(\.event)?\s*\)/i.test(code) &&
+      'The workflow reads its whole event, which no longer has the field "schedule".',
   ].filter((note) => note !== false)
 }

@@ -390,6 +390,9 @@ test('a workflow is dispatched, and what it then sees differently is named', () 
   assert.match(changed('workflow_dispatch', 'workflow_call').text, /Add "workflow_dispatch:"/)
   assert.match(changed('default: true', 'required: true').refused, /needs the input "dry"/)
   assert.match(changed('event_name', 'event.schedule').refused, /reads github\.event\.schedule/)
+  assert.match(changed('github.event_name', 'context.payload.schedule').refused, /reads github/)
+  assert.match(changed('github.event_name', 'context.eventName').text, /name of its event/)
+  assert.equal(changed('on:', '# github.event.schedule\non:').refused, '')
 })
 
 test('IMPORT-2: a later import gives the same resources, all paused and without secrets', () => {

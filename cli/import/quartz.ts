@@ -24,6 +24,7 @@ import { refuse, type Timing } from './draft.ts'
 import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
 import { readTriggers } from './quartz-triggers.ts'
 import { toIanaZone } from './quartz-zones.ts'
+import { toScheduleId } from './schedule-id.ts'
 
 const numberOrText = z.union([integer, z.string()]).optional()
 
@@ -67,8 +68,8 @@ export function importQuartz(text: string, options: ImportOptions): Imported {
   return { notes, entries }
 }
 
-const buildQualifiedId = (group: string, name: string): string =>
-  toValidId(group === 'DEFAULT' ? name : `${group}.${name}`)
+const qualifyName = (group: string, name: string): string =>
+  group === 'DEFAULT' ? name : `${group}.${name}`
 
 function translateTrigger(given: Trigger, options: ImportOptions, notes: string[]): Draft {
   if (given.calendar_name !== undefined) {
@@ -77,7 +78,7 @@ function translateTrigger(given: Trigger, options: ImportOptions, notes: string[
       'import it without the calendar, then add one made with "schedctl calendar create"',
     )
   }
-  const handler = buildQualifiedId(given.job_group, given.job_name)
+  const handler = toValidId(qualifyName(given.job_group, given.job_name))
   const timing = translateTiming(given, options, notes)
   if (given.job_class_name) notes.push(`The handler ${handler} replaces ${given.job_class_name}.`)
   if (given.data === undefined)
@@ -92,7 +93,7 @@ function translateTrigger(given: Trigger, options: ImportOptions, notes: string[
   const repeats = given.repeat_count ?? -1
   const isCounted = timing.interval && repeats >= 0 && timing.startMs === undefined
   return {
-    id: buildQualifiedId(given.trigger_group, given.trigger_name),
+    id: toScheduleId(qualifyName(given.trigger_group, given.trigger_name)),
     timing,
     wasDisabled: /PAUSED|ERROR/.test(given.trigger_state),
     schedule: {

@@ -2,15 +2,10 @@
 
 import { z } from 'zod'
 import { isObject, parseEntries, labelEntry, validateShape } from './documents.ts'
-import {
-  type Draft,
-  translateEntry,
-  toValidId,
-  type Imported,
-  type ImportOptions,
-} from './draft.ts'
+import { type Draft, translateEntry, type Imported, type ImportOptions } from './draft.ts'
 import { refuse, singleCall } from './draft.ts'
 import { dialects, splitCronFields, translateCron } from './foreign-cron.ts'
+import { createIdCounter } from './schedule-id.ts'
 
 const cron = z.object({ path: z.string().startsWith('/'), schedule: z.string() })
 
@@ -26,16 +21,13 @@ export function importVercel(text: string, options: ImportOptions): Imported {
   if (site === null || !/^https?:$/.test(site.protocol) || site.href !== `${site.origin}/`) {
     refuse('--url is not the address of a site', 'write for example --url https://shop.example.com')
   }
-  const counts = new Map<string, number>()
+  // One path may have several schedules.
+  const nextId = createIdCounter()
   const items = parseEntries(text, []).flatMap((file) => (isObject(file) && file['crons']) || [])
   const entries = items.map((item, at) =>
-    translateEntry(labelEntry(item, ['path'], at), (notes) => {
+    translateEntry(labelEntry(item, ['path'], at).replace(/\?.+/s, '?…'), (notes) => {
       const given = validateShape(cron, item, 'vercel.json')
-      // One path may have several schedules.
-      const count = (counts.get(given.path) ?? 0) + 1
-      counts.set(given.path, count)
-      const name = `${site.hostname}${given.path.replaceAll('/', '.')}`
-      const id = toValidId(count === 1 ? name : `${name}-${count}`)
+      const id = nextId(`${site.hostname}${given.path.replaceAll('/', '.')}`)
       return { id, ...translateCronEntry(given, { origin: site.origin, credential }, notes) }
     }),
   )

@@ -21,6 +21,7 @@ SECRET_KEY, USE_TZ, TIME_ZONE = "test", True, "UTC"
 INSTALLED_APPS = ["django_celery_beat", "shop"]
 DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"}}
 CELERY_TIMEZONE, CELERY_TASK_TIME_LIMIT = "Europe/Berlin", 300
+CELERY_TASK_SOFT_TIME_LIMIT, CELERY_BEAT_CRON_STARTING_DEADLINE = 60, 600
 CELERY_TASK_ROUTES = {"shop.tasks.poll": {"queue": "feeds"}}`,
   'tasks.py': `
 from celery import shared_task
@@ -49,7 +50,8 @@ app.conf.beat_schedule = {
 }
 @app.on_after_finalize.connect
 def add(sender, **_):
-    sender.add_periodic_task(10, sender.signature(report, args=(1,)), name="added")`,
+    sender.add_periodic_task(10, sender.signature(report, args=(1,)), name="added")
+    sender.add_periodic_task(20, sender.signature(report, args=("hunter2",)))`,
 }
 
 /** Fills the tables, and prints when Celery itself would run each crontab. */
@@ -67,6 +69,11 @@ task = "shop.tasks.report"
 row = PeriodicTask.objects.create(name="tokyo", task=task, crontab=tokyo, args="[7]", enabled=False)
 PeriodicTask.objects.create(name="once", task=task, kwargs='{"account": 8}', one_off=True,
     clocked=ClockedSchedule.objects.create(clocked_time=start + datetime.timedelta(days=9)))
+import decimal, kombu.utils.json
+typed = kombu.utils.json.dumps({"account": decimal.Decimal("1.10")})
+PeriodicTask.objects.create(name="typed", task=task, crontab=tokyo, kwargs=typed)
+PeriodicTask.objects.create(name="broken", task=task, crontab=tokyo, args="['acme']")
+PeriodicTask.objects.create(name="wrapping", task=task, crontab=tokyo, enabled=False)
 def times(schedule):
     last = start.astimezone(schedule.now().tzinfo)
     for _ in range(8):
@@ -105,7 +112,13 @@ test('IMPORT-1: the entries of a real Celery keep their times, arguments and que
     assert.deepEqual(nextTimes(drafts.get(name)?.timing ?? assert.fail(text), nowMs + 1, 8), times)
   }
   assert.partialDeepStrictEqual(Object.fromEntries(drafts), {
+    typed: { template: { payloadText: '{"account": "1.10"}' } },
+    wrapping: {
+      wasDisabled: true,
+      template: { target: { worker: { handler: 'shop.tasks.poll' } } },
+    },
     'first-monday': {
+      schedule: { catchup: { window: '600s' } },
       template: {
         queue: 'mail',
         target: { worker: { handler: 'shop.tasks.report' } },
@@ -124,5 +137,9 @@ test('IMPORT-1: the entries of a real Celery keep their times, arguments and que
   })
   assert.match(text, /not imported: unnamed\n.*positional argument has no name/)
   assert.match(text, /not imported: dusk\n.*follows the sun/)
+  assert.match(text, /not imported: broken\n.*Celery cannot read it/)
+  assert.match(text, /soft_time_limit of 60s is not kept/)
+  assert.match(text, /beat_scheduler is celery\.beat:PersistentScheduler/)
+  assert.match(drafts.get('shop.tasks.report(…)')?.id ?? '', /^celery\.shop\.tasks\.report~\w{10}$/)
   assert.match(text, /not kept: autoretry_for\./)
 })
