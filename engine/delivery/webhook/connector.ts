@@ -9,6 +9,7 @@ import { memoized } from '#engine/kernel/caches'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
 import type { Resolve } from '../resolver.ts'
 import type { ClientCertificate } from './destination.ts'
+import { makeParserLenient } from './lenient-parser.ts'
 
 /** Timeout for connecting, DNS and TLS included, whatever the attempt's own timeout. */
 export const connectTimeoutMs = 10_000
@@ -66,6 +67,7 @@ export function createConnector(options: {
       const handOver: buildConnector.Callback = (...result) => {
         opening.delete(socket)
         callback(...result)
+        if (result[0] === null) makeParserLenient(result[1])
       }
       const socket = open({ host, port, lookup }, (error) => {
         const refusal = error ?? checkRemoteAddress(socket, { host, port }, guard)
