@@ -1,12 +1,18 @@
 // Runs `schedctl outbox relay`, which turns the rows of a PostgreSQL table into tasks. This file
-// handles the database connection, logging and signals. The SDK's relay forwards the rows.
+// handles the start, logging and signals. The SDK's relay forwards the rows.
 
-import { Socket } from 'node:net'
-import { DatabaseError, Pool } from 'pg'
+import { DatabaseError } from 'pg'
 import { createOutboxRelay, SchedulerError, type SchedulerClient } from '#sdk'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import type { Session } from '../session/session.ts'
 import { readSecretInput } from '../input/values.ts'
+import { type Parameters, parseConnectionString, planConnections } from './postgres-address.ts'
+import {
+  isRefusedByRules,
+  isTlsError,
+  lacksTls,
+  PostgresConnection,
+} from './postgres-connection.ts'
 
 export interface RelayOptions {
   readonly database?: string
@@ -18,38 +24,30 @@ export interface RelayOptions {
 
 type Log = (text: string) => void
 
-/** Without these, a host that vanishes would hold the relay until TCP gives up. */
-const timeouts = { connectionTimeoutMillis: 10_000, query_timeout: 60_000 }
 const startRetryMs = 1_000
 const countEveryMs = 10_000
 
 export async function runRelay(session: Session, options: RelayOptions): Promise<void> {
   const log: Log = (text) => session.out.note(`${new Date().toISOString()} ${text}`)
   const client = await session.connect()
-  let socket: Socket | undefined
-  const pool = new Pool({
-    stream: () => (socket = new Socket()),
-    connectionString: await resolveDatabaseUrl(options, log),
-    fallback_application_name: 'schedctl outbox relay',
-    max: 1,
-    idleTimeoutMillis: 0,
-    ...timeouts,
-  })
   const warn = (error: unknown): void => log(`warning: ${describeError(error)}; trying again`)
-  pool.on('error', warn)
-  pool.on('connect', ({ database, host, port }) => log(`connected to ${host}:${port}/${database}`))
+  const hosts = planConnections(await readParameters(options, log), process.env)
+  const database = new PostgresConnection(hosts, {
+    onConnect: (description) => log(`connected to ${description}`),
+    onError: warn,
+  })
   // Treat SIGTERM like SIGINT: the first signal aborts `session.signal`, and a later one exits.
   process.on('SIGTERM', () => process.emit('SIGINT', 'SIGINT'))
   const counted = createCountingClient(client, log)
   const timer = setInterval(counted.report, countEveryMs)
   try {
-    while (!(await isReady(pool, options.table, warn))) {
+    while (!(await isReady(database, options.table, warn))) {
       if (await session.interrupted(startRetryMs)) return
     }
     log(`forwarding the rows of ${options.table} to ${session.settings.endpoints.join(', ')}`)
     await createOutboxRelay({
       client: counted.client,
-      connect: () => pool.connect(),
+      connect: () => database.borrow(),
       table: options.table,
       pollMs: options.pollMs,
       rowsMax: options.rowsMax,
@@ -61,14 +59,12 @@ export async function runRelay(session: Session, options: RelayOptions): Promise
     log('stopped')
   } finally {
     clearInterval(timer)
-    await pool.end()
-    // When `pg` gives up a login, it leaves the socket open until the server's timeout.
-    socket?.destroy()
+    await database.close()
   }
 }
 
-/** Returns the database's URL. If there is none, `pg` reads PGHOST and libpq's other variables. */
-async function resolveDatabaseUrl(options: RelayOptions, log: Log): Promise<string | undefined> {
+/** Reads the connection string. Without one, PGHOST and libpq's other variables decide. */
+async function readParameters(options: RelayOptions, log: Log): Promise<Parameters> {
   const { database, databaseFile } = options
   if (database !== undefined && databaseFile !== undefined) {
     const what = 'give --database or --database-file, not both'
@@ -76,21 +72,20 @@ async function resolveDatabaseUrl(options: RelayOptions, log: Log): Promise<stri
   }
   const inFile = databaseFile && (await readSecretInput(databaseFile, '--database-file')).trim()
   const url = database ?? inFile ?? (process.env['DATABASE_URL'] || undefined)
-  if (url === undefined) return undefined
-  // The URL of a Unix socket has no host, so add one for parsing. The error must not quote the URL,
-  // which may contain a password.
-  const parsed = URL.parse(url.replace('@/', '@localhost/'))
-  if (parsed === null || !/^postgres(ql)?(\+\w+)?:$/.test(parsed.protocol)) {
+  if (url === undefined) return {}
+  const parsed = parseConnectionString(url)
+  if (parsed === undefined) {
+    // The error must not quote the URL, which may contain a password.
     throw new UsageError(
       `${database ? '--database' : (databaseFile ?? 'DATABASE_URL')} is not a PostgreSQL URL`,
       'it begins with postgres://, and "/", "?" or "#" in its password is percent-encoded',
       'write for example postgres://shop@localhost:5432/shop',
     )
   }
-  if (database !== undefined && (parsed.password !== '' || parsed.searchParams.has('password'))) {
+  if (database !== undefined && parsed['password'] !== undefined) {
     log('warning: other users can read the password in --database; use PGPASSWORD')
   }
-  return url
+  return parsed
 }
 
 /** Advice for setup mistakes that retrying would not fix, keyed by the prefix of their SQLSTATE. */
@@ -106,16 +101,20 @@ const remedies: readonly (readonly [state: string, remedy: string])[] = [
  * Checks that the table can be used. Returns false if the database is unreachable, since it may
  * still be starting, and throws for a setup mistake.
  */
-async function isReady(pool: Pool, table: string, warn: (error: unknown) => void) {
+async function isReady(
+  database: PostgresConnection,
+  table: string,
+  warn: (error: unknown) => void,
+): Promise<boolean> {
+  let client: Awaited<ReturnType<PostgresConnection['borrow']>> | undefined
   try {
-    await pool.query(`select id, request_id, task from ${table} limit 0;
+    client = await database.borrow()
+    await client.query(`select id, request_id, task from ${table} limit 0;
       update ${table} set refused = null where false; delete from ${table} where false`)
     return true
   } catch (error) {
-    // A missing password has no SQLSTATE, because `pg` detects it on the client side.
-    const lacksPassword = errorMessage(error).startsWith('SASL')
-    const code = error instanceof DatabaseError ? error.code : lacksPassword ? '28' : undefined
-    const [, remedy] = remedies.find(([state]) => code?.startsWith(state)) ?? []
+    client?.release(true)
+    const remedy = listCauses(error).map(findRemedy).find(Boolean)
     if (remedy !== undefined)
       throw new UsageError('the relay cannot start', describeError(error), remedy)
     warn(error)
@@ -123,11 +122,25 @@ async function isReady(pool: Pool, table: string, warn: (error: unknown) => void
   }
 }
 
+function findRemedy(error: unknown): string | undefined {
+  if (lacksTls(error)) return 'turn on TLS in the server, or set sslmode=prefer'
+  if (isTlsError(error)) {
+    return 'name the CA in sslrootcert and the host as its certificate does, or check sslmode'
+  }
+  if (isRefusedByRules(error)) return 'check the user, sslmode, and the rules in pg_hba.conf'
+  // A missing password has no SQLSTATE, because `pg` detects it on the client side.
+  const lacksPassword = errorMessage(error).startsWith('SASL')
+  const code = error instanceof DatabaseError ? error.code : lacksPassword ? '28' : undefined
+  return remedies.find(([state]) => code?.startsWith(state))?.[1]
+}
+
+/** Several hosts, or a host with several addresses, fail with one error for each. */
+const listCauses = (error: unknown): unknown[] =>
+  error instanceof AggregateError ? error.errors.flatMap(listCauses) : [error]
+
 function describeError(error: unknown): string {
   if (error instanceof SchedulerError) return `the cluster: ${error.code}: ${error.message}`
-  // A host with two addresses fails with an error that has no message of its own.
-  const errors: unknown[] = error instanceof AggregateError ? error.errors : [error]
-  return `PostgreSQL: ${errors.map(errorMessage).join(', ')}`
+  return `PostgreSQL: ${listCauses(error).map(errorMessage).join(', ')}`
 }
 
 /** Wraps the client to count the tasks that it creates. `report` logs and resets the count. */

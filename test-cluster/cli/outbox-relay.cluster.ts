@@ -1,13 +1,13 @@
 // `schedctl outbox` as a process, with a real PostgreSQL and a real node. If this breaks, committed
 // rows do not become tasks, or an operator cannot see why.
-// Covers: cli/tools/outbox-relay.ts cli/commands/outbox.ts sdk/outbox
+// Covers: cli/tools/outbox-relay.ts cli/tools/postgres- cli/commands/outbox.ts sdk/outbox
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import test from 'node:test'
 import { Pool } from 'pg'
@@ -17,6 +17,7 @@ import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
 
 const main = join(import.meta.dirname, '../../cli/main.ts')
+const testdata = join(import.meta.dirname, '../../engine/delivery/webhook/testdata')
 const password = 'p@ss/word'
 
 test('the relay as a command', async (t) => {
@@ -92,6 +93,70 @@ test('the relay as a command', async (t) => {
       const { tasks } = await client.listTasks()
       assert.deepEqual(tasks.map(({ taskId }) => taskId).sort(), ['after', 'before'])
       assert.match(JSON.stringify(await left()), /^\[{"refused":"INVALID_ARGUMENT[^}]*}]$/)
+    },
+  )
+
+  const outcomeOf = async (address: string): Promise<string> => {
+    const relay = start(['relay', '--table', 'jobs'], {
+      DATABASE_URL: address,
+      PGPASSWORD: password,
+    })
+    await relay.logged(/forwarding the rows|cannot start/)
+    relay.child.kill('SIGTERM')
+    return (await relay.ended).log
+  }
+
+  await t.test('sslmode means what it means to psql', async () => {
+    assert.match(await outcomeOf(url), /connected to \S+ without TLS/)
+    assert.match(await outcomeOf(`${url}?sslmode=require`), /cannot start.*turn on TLS/s)
+    const { uid, gid } = statSync(access)
+    for (const [from, to] of Object.entries({ certificate: 'server.crt', key: 'server.key' })) {
+      const path = join(dirname(access), to)
+      writeFileSync(path, readFileSync(join(testdata, `${from}.pem`)), { mode: 0o600 })
+      chownSync(path, uid, gid)
+    }
+    writeFileSync(access, `hostnossl all shop all reject\n${readFileSync(access, 'utf8')}`)
+    await pool.query('alter system set ssl = on')
+    await database.end('SIGINT')
+    await database.start()
+    const authority = `sslrootcert=${join(testdata, 'certificate.pem')}`
+    for (const [query, outcome] of [
+      ['', /with TLS; its certificate is not checked/],
+      ['sslmode=allow', /with TLS;/],
+      ['sslmode=require', /with TLS;/],
+      ['sslmode=disable', /cannot start.*no encryption.*sslmode/s],
+      ['sslmode=verify-full', /cannot start.*self-signed.*sslrootcert/s],
+      [`sslmode=verify-ca&${authority}`, /with TLS\n/],
+      [`sslmode=verify-full&${authority}`, /cannot start.*does not match/s],
+      [`sslmode=verify-full&${authority}&host=receiver.example&hostaddr=127.0.0.1`, /with TLS\n/],
+    ] as const) {
+      assert.match(await outcomeOf(`${url}?${query}`), outcome)
+    }
+  })
+
+  await t.test(
+    'of several hosts it uses the one that takes writes, also after a failover',
+    async (t) => {
+      const standby = await serverFor(t, () => startPostgres())
+      if (standby === undefined) return
+      const other = new Pool({ host: '127.0.0.1', port: standby.port, user: 'postgres' })
+      other.on('error', () => {})
+      t.after(() => other.end())
+      await other.query((await start(['schema', '--table', 'jobs']).ended).out)
+      await other.query(
+        'create user shop superuser; alter user shop set default_transaction_read_only = on',
+      )
+      const hosts = [standby, database].map(({ port }) => `127.0.0.1:${port}`)
+      const DATABASE_URL = `postgres://shop@${hosts.join()}/postgres`
+      const relay = start(['relay', '--table', 'jobs'], { DATABASE_URL, PGPASSWORD: password })
+      await relay.logged(new RegExp(`connected to ${hosts[1]}.*forwarding`, 's'))
+      await database.end('SIGINT')
+      await relay.logged(/is read-only, .*ECONNREFUSED/)
+      await other.query('alter user shop reset default_transaction_read_only')
+      await other.query('insert into jobs (task) values ($1)', [{ taskId: 'moved', worker: {} }])
+      await eventually('its task', () => client.getTask('moved').then(() => true, String))
+      relay.child.kill('SIGTERM')
+      assert.equal((await relay.ended).code, 0)
     },
   )
 })

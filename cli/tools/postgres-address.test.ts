@@ -1,0 +1,51 @@
+// Tests reading PostgreSQL's connection strings. A failure means that the relay connects to another
+// database than psql would, or with less protection.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type Parameters, parseConnectionString, planConnections } from './postgres-address.ts'
+
+const plan = (text: string, env: Parameters = {}) =>
+  planConnections(parseConnectionString(text) ?? assert.fail(text), env)
+
+const listPlaces = (text: string, env?: Parameters): string =>
+  plan(text, env)
+    .map(([first]) => `${first?.host} ${first?.port}`)
+    .join()
+
+test('hosts, ports and logins are read as libpq reads them', () => {
+  assert.equal(listPlaces('postgres://a:1,[::1]:2,c/shop'), 'a 1,::1 2,c 5432')
+  assert.equal(listPlaces('postgresql:///shop?host=a,b&port=7'), 'a 7,b 7')
+  assert.equal(listPlaces('postgres://ann@/shop', { PGHOST: 'a,b', PGPORT: '1,2' }), 'a 1,b 2')
+  assert.equal(listPlaces('postgres://%2Frun%2Fpg/shop'), '/run/pg 5432')
+  assert.equal(listPlaces('host=a hostaddr=10.0.0.1 port = 7'), '10.0.0.1 7')
+  const login = { user: 'ann', password: "p@ss/w'%", database: 'shop' }
+  for (const text of [
+    "postgres+psycopg://ann:p@ss%2Fw'%@a/shop",
+    String.raw`user=ann password='p@ss/w\'%' dbname=shop`,
+  ]) {
+    assert.partialDeepStrictEqual(plan(text)[0]?.[0], login)
+  }
+  for (const text of ['mysql://a/shop', 'postgres://ann:pass/word@a/shop', 'shop', "a='b"]) {
+    assert.equal(parseConnectionString(text), undefined, text)
+  }
+  assert.throws(() => plan('host=a,b,c port=1,2'), /ports do not fit/)
+})
+
+test('no way of asking for a checked certificate falls back to less', () => {
+  const isChecked = (query: string, env?: Parameters): boolean =>
+    plan(`postgres://a/shop?${query}`, env)
+      .flat()
+      .every(({ ssl }) => typeof ssl === 'object' && ssl.rejectUnauthorized !== false)
+  for (const query of [
+    'sslmode=verify-full',
+    'sslmode=verify-ca',
+    'ssl=true',
+    'sslrootcert=system',
+  ]) {
+    assert.equal(isChecked(query), true, query)
+  }
+  assert.equal(isChecked('', { PGSSLMODE: 'verify-full' }), true)
+  assert.equal(isChecked(''), false)
+  assert.throws(() => isChecked('sslmode=verify'), /sslmode: "verify" is not/)
+})

@@ -1,0 +1,131 @@
+// Turns a PostgreSQL connection string and libpq's environment variables into the connections to
+// try, as psql would. The driver `pg` knows only one host, does not try TLS unless told to, and
+// gives `sslmode` other meanings, so its own parser is not used.
+
+import { existsSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { unescape } from 'node:querystring'
+import type { ConnectionOptions } from 'node:tls'
+import type { ClientConfig } from 'pg'
+import { readFileBytes } from '../input/values.ts'
+import { UsageError } from '../process/failure.ts'
+
+/** Connection parameters by their names in libpq, such as `host` and `sslmode`. */
+export type Parameters = Readonly<Partial<Record<string, string>>>
+
+/** The ways to connect to one host, in the order in which to try them. */
+export type HostAttempts = readonly ClientConfig[]
+
+const urlPattern = new RegExp(
+  /^postgres(?:ql)?(?:\+\w+)?:\/\/(?:([^/?#:]*)(?::([^/?#]*))?@)?/.source +
+    /([^/?#]*)(?:\/([^?#]*))?(?:\?([^#]*))?$/.source,
+)
+const hostPattern = /^(?:\[([^\]]*)\]|([^:]*))(?::(\d*))?$/
+const pairPattern = /\s*(\w+)\s*=\s*(?:'((?:\\.|[^'\\])*)'|((?:\\.|[^\s'\\])*))\s*/gy
+
+/** Parses a URL, or `host=a dbname=b`. Returns undefined if the text is neither. */
+export function parseConnectionString(text: string): Parameters | undefined {
+  const [isUrl, user, password, hostList = '', dbname, query] = urlPattern.exec(text) ?? []
+  if (isUrl === undefined) return parsePairs(text)
+  const hosts = hostList.split(',').map((one) => hostPattern.exec(one))
+  if (hosts.includes(null)) return undefined
+  const host = hosts.map((one) => one?.[1] ?? one?.[2]).join()
+  const port = hosts.map((one) => one?.[3]).join()
+  const given = Object.entries({ user, password, host, port, dbname }).flatMap(([name, value]) =>
+    value && /[^,]/.test(value) ? [[name, unescape(value)] as const] : [],
+  )
+  return Object.fromEntries([...given, ...new URLSearchParams(query)])
+}
+
+function parsePairs(text: string): Parameters | undefined {
+  const pairs = [...text.matchAll(pairPattern)]
+  if (pairs.length === 0 || pairs.map(([all]) => all).join('') !== text) return undefined
+  return Object.fromEntries(
+    pairs.map(([, name = '', quoted, bare = '']) => [
+      name,
+      (quoted ?? bare).replaceAll(/\\(.)/g, '$1'),
+    ]),
+  )
+}
+
+/** The parameters that `pg` understands as they are. It reads their variables itself. */
+const passedOn = [
+  ...['user', 'password', 'options', 'application_name', 'client_encoding', 'sslnegotiation'],
+  ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'query_timeout'],
+]
+const connectTimeoutSecondsDefault = 10
+
+export function planConnections(given: Parameters, env: Parameters): HostAttempts[] {
+  const get = (name: string): string => given[name] || env[`PG${name.toUpperCase()}`] || ''
+  if (given['service'] !== undefined) {
+    const why = 'the relay does not read pg_service.conf'
+    throw new UsageError('"service" is not supported', why, 'name the host and the database')
+  }
+  const [names = [], addresses = [], ports = []] = ['host', 'hostaddr', 'port'].map((name) =>
+    get(name).split(','),
+  )
+  const count = Math.max(names.length, addresses.length)
+  if ((ports.length > 1 && ports.length !== count) || /[^\d,]/.test(get('port'))) {
+    const why = 'there is one port for all hosts, or one for each'
+    throw new UsageError('the ports do not fit the hosts', why, 'write for example a:5432,b:5433')
+  }
+  const seconds = Number(get('connect_timeout'))
+  const common: ClientConfig = {
+    ...Object.fromEntries(Object.entries(given).filter(([name]) => passedOn.includes(name))),
+    database: given['dbname'],
+    connectionTimeoutMillis: 1_000 * (seconds > 0 ? seconds : connectTimeoutSecondsDefault),
+  }
+  const modes = listTlsModes(chooseSslMode(given, env), get)
+  return Array.from({ length: count }, (_, at) => {
+    const host = addresses[at] || names[at] || 'localhost'
+    const port = Number(ports[ports.length > 1 ? at : 0] || 5432)
+    // The certificate is checked against the host's name, also if `hostaddr` says where to connect.
+    const named = addresses[at] && names[at] ? { servername: names[at] } : {}
+    if (host.startsWith('/')) return [{ ...common, host, port, ssl: false }]
+    return modes.map((ssl) => ({ ...common, host, port, ssl: ssl && { ...ssl, ...named } }))
+  })
+}
+
+/**
+ * The default is libpq's. A URL that asks for TLS in one of `pg`'s own ways keeps the meaning that
+ * it has there, which is the strictest.
+ */
+function chooseSslMode(given: Parameters, env: Parameters): string {
+  const { sslmode, ssl, sslrootcert, sslcert, sslnegotiation } = given
+  if (sslmode) return sslmode
+  if (ssl === 'no-verify') return ssl
+  if (ssl === '0' || ssl === 'false') return 'disable'
+  if (ssl || sslrootcert || sslcert || sslnegotiation === 'direct') return 'verify-full'
+  return env['PGSSLMODE'] || (env['PGSSLROOTCERT'] === 'system' ? 'verify-full' : 'prefer')
+}
+
+function listTlsModes(mode: string, get: (name: string) => string): (ConnectionOptions | false)[] {
+  if (mode === 'disable') return [false]
+  const read = (name: string, usual: string): Buffer | undefined => {
+    if (get(name) !== '') return readFileBytes(get(name), name)
+    const path = join(homedir(), '.postgresql', usual)
+    return existsSync(path) ? readFileBytes(path, name) : undefined
+  }
+  const isSystem = get('sslrootcert') === 'system'
+  const ca = isSystem ? undefined : read('sslrootcert', 'root.crt')
+  const cert = read('sslcert', 'postgresql.crt')
+  const key = cert && read('sslkey', 'postgresql.key')
+  const full = { ca, cert, key, passphrase: get('sslpassword') || undefined }
+  const unchecked = { ...full, rejectUnauthorized: false }
+  // Anybody can get a certificate from a public CA, so without a CA of the user's own the name is
+  // always checked too.
+  const byAuthority = ca ? { ...full, checkServerIdentity: () => undefined } : full
+  const usual = ca || isSystem ? byAuthority : unchecked
+  const modes: Record<string, (ConnectionOptions | false)[]> = {
+    allow: [false, usual],
+    prefer: [usual, false],
+    require: [usual],
+    'verify-ca': [byAuthority],
+    'verify-full': [full],
+    'no-verify': [unchecked],
+  }
+  if (Object.hasOwn(modes, mode)) return modes[mode] ?? []
+  const why = 'the modes are disable, allow, prefer, require, verify-ca and verify-full'
+  throw new UsageError(`sslmode: "${mode}" is not a valid value`, why, 'choose one of them')
+}

@@ -1,0 +1,128 @@
+// The relay's one connection to PostgreSQL. Whenever it is lost, the hosts are tried again in their
+// order, so that the relay follows a failover to the new primary.
+
+import { Socket } from 'node:net'
+import { Client, type ClientConfig, DatabaseError } from 'pg'
+import type { HostAttempts } from './postgres-address.ts'
+
+export interface ConnectionEvents {
+  readonly onConnect: (description: string) => void
+  readonly onError: (error: unknown) => void
+}
+
+interface Open {
+  readonly client: Client
+  readonly socket: Socket
+}
+
+/** Without this, a host that vanishes would hold the relay until TCP gives up. */
+const queryTimeoutMs = 60_000
+
+export class PostgresConnection {
+  private readonly hosts: readonly HostAttempts[]
+  private readonly events: ConnectionEvents
+  private open: Open | undefined
+
+  constructor(hosts: readonly HostAttempts[], events: ConnectionEvents) {
+    this.hosts = hosts
+    this.events = events
+  }
+
+  /**
+   * Lends the connection to one user at a time, as a pool would. If no host can be used, it rejects
+   * with an AggregateError that has one error for each attempt.
+   */
+  async borrow() {
+    const open = (this.open ??= await this.connectToPrimary())
+    return {
+      query: (text: string, values?: unknown[]) => open.client.query(text, values),
+      release: (isBroken = false): void => void (isBroken && this.drop(open)),
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.open?.client.end()
+  }
+
+  private drop(open: Open): void {
+    if (this.open === open) this.open = undefined
+    open.socket.destroy()
+  }
+
+  private async connectToPrimary(): Promise<Open> {
+    const errors: unknown[] = []
+    for (const attempts of this.hosts) {
+      const open = await this.connectToHost(attempts, errors)
+      if (open !== undefined) return open
+    }
+    throw new AggregateError(errors)
+  }
+
+  /** Makes the host's next attempt only if the TLS mode may be why the last one failed. */
+  private async connectToHost(
+    attempts: HostAttempts,
+    errors: unknown[],
+  ): Promise<Open | undefined> {
+    for (const config of attempts) {
+      try {
+        return await this.connect(config)
+      } catch (error) {
+        // A server without TLS is no news to somebody who has not asked for TLS.
+        if (!lacksTls(error) || attempts.length === 1) errors.push(error)
+        if (!lacksTls(error) && !isTlsError(error) && !isRefusedByRules(error)) break
+      }
+    }
+    return undefined
+  }
+
+  private async connect(config: ClientConfig): Promise<Open> {
+    const socket = new Socket()
+    const client = new Client({
+      query_timeout: queryTimeoutMs,
+      fallback_application_name: 'schedctl outbox relay',
+      ...config,
+      stream: () => socket,
+    })
+    const open = { client, socket }
+    client.on('error', (error) => {
+      if (this.open === open) this.events.onError(error)
+      this.drop(open)
+    })
+    const place = `${client.host}:${client.port}`
+    try {
+      await client.connect()
+      // With a single host, the relay's first query explains what is wrong with a replica.
+      if (this.hosts.length > 1 && (await isReadOnly(client)))
+        throw new Error(`${place} is read-only`)
+    } catch (error) {
+      // When `pg` gives up a login, it leaves the socket open until the server's timeout.
+      this.drop(open)
+      throw error
+    }
+    this.events.onConnect(`${place}/${client.database}${describeTls(config)}`)
+    return open
+  }
+}
+
+async function isReadOnly(client: Client): Promise<boolean> {
+  const { rows } = await client.query<Record<string, string>>('show transaction_read_only')
+  return rows[0]?.['transaction_read_only'] === 'on'
+}
+
+function describeTls({ ssl }: ClientConfig): string {
+  if (typeof ssl !== 'object') return ' without TLS'
+  if (ssl.rejectUnauthorized !== false) return ' with TLS'
+  return ' with TLS; its certificate is not checked, which sslmode=verify-full would do'
+}
+
+/** `pg` gives this error no code. */
+export const lacksTls = (error: unknown): boolean =>
+  error instanceof Error && error.message.includes('does not support SSL')
+
+/** Matches Node's codes for a failed handshake, and OpenSSL's for a rejected certificate. */
+export const isTlsError = (error: unknown): boolean =>
+  /CERT|^ERR_(TLS|SSL|OSSL)|^UNABLE_TO_/.test((error as NodeJS.ErrnoException).code ?? '')
+
+/** Whether pg_hba.conf has refused the connection, which it may do with or without TLS only. */
+export const isRefusedByRules = (error: unknown): boolean =>
+  error instanceof DatabaseError && error.code === '28000'
