@@ -11,6 +11,8 @@ import type { WorkerGateway } from './gateway.ts'
 type WireProgress = Partial<MessageOutputs['AttemptProgress']>
 
 const progressBytesMax = 1_024
+/** If more unnumbered lines of one report are dropped, the gap in the log shows only this many. */
+const countedLinesMax = 10_000
 
 export function buildProgressTouch(
   { key, token, byReceiver }: HeldTask,
@@ -22,10 +24,10 @@ export function buildProgressTouch(
   const [done, total] = [sanitizeAmount(report.done), sanitizeAmount(report.total)]
   // Keep one line more than fits. The state machine then sees the overflow and drops the older
   // stored lines too, which avoids a gap in the middle of the log.
-  const lines = (report.log ?? [])
-    .slice(-limits.logLinesMax)
-    .map((line) => parseLogLine(line, nowMs))
-  const log = keepNewestLines(lines, limits.logCharsMax + limits.logLineCharsMax)
+  const sent = report.log ?? []
+  const lines = sent.slice(-limits.logLinesMax).map((line) => parseLogLine(line, nowMs))
+  const kept = keepNewestLines(lines, limits.logCharsMax + limits.logLineCharsMax)
+  const log = withDroppedLines(kept, sent.length - kept.length)
   const progress = truncateProgress(report.progress ?? '')
   if (done === 0 && total === 0 && log.length === 0) return { ...touch, progress }
   const isOnlyLog = progress === '' && done === 0 && total === 0
@@ -51,6 +53,17 @@ export function recordLastProgress(
     .link(gateway.shardOf(held.key))
     .touch({ type: 'touch', touch })
     .catch(() => {})
+}
+
+/**
+ * Puts an empty line in the place of each dropped one, if the worker does not number its lines.
+ * The state machine numbers these too before it drops them, so the log shows how many are missing.
+ */
+function withDroppedLines(kept: readonly LogLine[], count: number): readonly LogLine[] {
+  const [first] = kept
+  if (count === 0 || first === undefined || kept.some(({ number }) => number !== 0)) return kept
+  const empty = { ...first, message: '' }
+  return [...Array.from({ length: Math.min(count, countedLinesMax) }, () => empty), ...kept]
 }
 
 function sanitizeAmount(value = 0): number {

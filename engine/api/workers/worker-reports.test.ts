@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { Violations } from '#engine/kernel/violations'
+import { mergeOutput } from '#engine/machine/attempts/attempt-output'
 import { apiLimits } from '#proto'
 import { buildProgressTouch } from './worker-progress.ts'
 import { buildSuccessReport, buildFailureReport } from './worker-reports.ts'
@@ -48,4 +49,19 @@ test('a long word of progress is cut between characters: the lease is renewed wi
     buildProgressTouch({ key: 'a', token: 1 }, { progress }, 0).progress
   assert.equal(truncatedProgress('half'), 'half')
   assert.equal(truncatedProgress(`x${'ä'.repeat(600)}`), `x${'ä'.repeat(511)}`)
+})
+
+test('unnumbered lines that do not fit into a log leave a gap in its numbers', () => {
+  for (const [count, chars, first] of [
+    [201, 1, 2],
+    [900, 1, 701],
+    [30, 2_048, 23],
+  ] as const) {
+    const line = { lineNumber: 0, time: null, level: 'LOG_LEVEL_INFO', attemptNumber: 0 } as const
+    const log = Array.from({ length: count }, () => ({ ...line, message: 'x'.repeat(chars) }))
+    const touch = buildProgressTouch({ key: 'a', token: 1 }, { log }, 1)
+    const stored = mergeOutput(undefined, { ...touch, task: 1, started: true })?.log ?? []
+    assert.deepEqual([stored[0]?.number, stored.at(-1)?.number], [first, count])
+    assert.ok(stored.every(({ message }) => message !== ''))
+  }
 })
