@@ -42,7 +42,7 @@ export async function checkFormerIds(
     }
     const why = 'ids no longer hold values that may be secret, so the job would have two schedules'
     const remedy =
-      `delete the old one ("schedctl schedule list --prefix ${prefix}" shows it), ` +
+      `delete the old one ("schedctl schedule list --filter id=${prefix}" shows it), ` +
       'apply again, and resume the new one'
     if (!dryRun) throw new UsageError(what, `${why}; nothing was changed`, remedy)
     session.out.note(`warning: ${what}; ${why}; ${remedy}`)

@@ -287,6 +287,15 @@ const admin = z.strictObject({
       "Additional host names that the admin port answers to, such as a reverse proxy's. `*` " +
         'allows any name. Names are checked only if `access` is not configured.',
     ),
+  keepAliveSeconds: z
+    .int()
+    .min(1)
+    .max(86_400)
+    .default(620)
+    .describe(
+      'How long an idle connection stays open. Keep it above the idle timeout of your load ' +
+        'balancer, or callers get an occasional 502.',
+    ),
 })
 
 const tokens = z

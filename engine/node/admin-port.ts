@@ -21,7 +21,12 @@ export class AdminPort {
     const own = cluster.nodes.find(({ id }) => id === node.id)
     const { host, port } = hostAndPort(defined(own, 'a configuration lists its node').admin)
     const address = { host: admin.listenHost ?? host, port }
-    this.options = { address, security, answer: (...exchange) => this.answer(...exchange) }
+    this.options = {
+      address,
+      security,
+      keepAliveMs: admin.keepAliveSeconds * 1_000,
+      answer: (...exchange) => this.answer(...exchange),
+    }
   }
 
   /**

@@ -5,8 +5,11 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import type { RequestListener } from 'node:http'
 import { connect, createServer, type Socket } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
-import { type HttpPort, openHttpPort } from './http-port.ts'
+import { RestGateway } from '#engine/api/rest/gateway'
+import { Routes } from '#engine/api/rest/routes'
+import { type HttpPort, type HttpPortOptions, openHttpPort } from './http-port.ts'
 
 async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
@@ -20,7 +23,7 @@ async function freePort(): Promise<number> {
 async function open(
   t: TestContext,
   answer: RequestListener,
-  more: { readonly headersMsMax?: number } = {},
+  more: Partial<HttpPortOptions> = {},
 ): Promise<{ port: HttpPort; dial: (text: string) => Promise<Socket> }> {
   const address = { host: '127.0.0.1', port: await freePort() }
   const port = await openHttpPort({ address, security: undefined, answer, ...more })
@@ -57,4 +60,35 @@ test('closing the port ends active and idle connections (PORT-1)', async (t) => 
   const ends = sockets.map((socket) => once(socket.resume(), 'close'))
   await port.close()
   await Promise.all(ends)
+})
+
+test('idle connections are kept as long as asked, until the port is full (PORT-2)', async (t) => {
+  const more = { keepAliveMs: 620_000, connectionsMax: 2 }
+  const { port, dial } = await open(t, (_, response) => response.end('x'), more)
+  const get = 'GET / HTTP/1.1\r\nhost: a\r\n\r\n'
+  const idle = await dial(get)
+  assert.match(String(await once(idle, 'data')), /keep-alive: timeout=620\r/i)
+  const closed = once(idle, 'close')
+  assert.match(String(await once(await dial(get), 'data')), /^HTTP\/1\.1 200 /)
+  await closed
+  await port.close()
+})
+
+test('a client that sends too much gets its 413 after the last byte, and a closed connection', async (t) => {
+  const gateway = new RestGateway({
+    routes: new Routes(['TaskService']),
+    answer: async () => ({}),
+    onError() {},
+  })
+  const { port, dial } = await open(t, (request, response) => {
+    void gateway
+      .handle(request)
+      .then(({ status, headers }) => response.writeHead(status, headers).end())
+  })
+  const body = Buffer.alloc(20 << 20)
+  const headers = `host: a\r\ncontent-type: application/json\r\ncontent-length: ${body.length}`
+  const socket = await dial(`POST /v1/namespaces/default/tasks HTTP/1.1\r\n${headers}\r\n\r\n`)
+  assert.ifError(await new Promise((resolve) => socket.write(body, resolve)))
+  assert.match(await text(socket), /^HTTP\/1\.1 413 .*connection: close/is)
+  await port.close()
 })

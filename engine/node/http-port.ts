@@ -1,6 +1,7 @@
 // An HTTP server with optional TLS (cluster/tls/secure-port.ts), and its connection limits.
 //   PORT-1. A connection is closed if its request stalls or the port closes, so an open browser tab
 //       never delays a node's shutdown.
+//   PORT-2. Idle connections do not keep new clients out: they are closed when the port is full.
 
 import { createServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
@@ -15,6 +16,8 @@ const connectionsMax = 1_000
 const headersMsMax = 10_000
 /** The time that a client has to send the whole request, including the body. */
 const requestMsMax = 60_000
+/** An idle connection is probed after this time, so that a NAT gateway does not forget it. */
+const probeAfterMs = 60_000
 /** How long responses in progress get to finish when the port is closed. */
 const closeGraceMs = 500
 /** Timeouts are checked this often. */
@@ -29,7 +32,10 @@ export interface HttpPortOptions {
   readonly address: { readonly host: string; readonly port: number }
   readonly security: PortSecurity | undefined
   readonly answer: RequestListener
+  /** How long a connection stays open between two requests. The default is Node's five seconds. */
+  readonly keepAliveMs?: number
   readonly headersMsMax?: number
+  readonly connectionsMax?: number
 }
 
 /** Rejects when the port is taken. */
@@ -38,18 +44,23 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     {
       headersTimeout: options.headersMsMax ?? headersMsMax,
       requestTimeout: requestMsMax,
+      keepAliveTimeout: options.keepAliveMs,
       connectionsCheckingInterval: Math.min(checkEveryMs, options.headersMsMax ?? checkEveryMs),
     },
     options.answer,
   )
   const sockets = new Set<Socket>()
   const listener = createPort(options.security, (socket) => void server.emit('connection', socket))
-  listener.maxConnections = connectionsMax
+  listener.maxConnections = options.connectionsMax ?? connectionsMax
+  // The port may have filled up with busy connections that have become idle since (PORT-2).
+  listener.on('drop', () => server.closeIdleConnections())
   // Track the sockets here, because the HTTP server does not know about connections that have sent
   // nothing or are still in the TLS handshake.
   listener.on('connection', (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
+    socket.setKeepAlive(true, probeAfterMs)
+    if (sockets.size >= listener.maxConnections) server.closeIdleConnections()
   })
   await new Promise<void>((resolve, reject) => {
     listener.once('error', reject)

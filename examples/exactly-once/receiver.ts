@@ -21,6 +21,7 @@ const receiver = createReceiver({
   },
 })
 
-const server = createServer(receiver.node)
+// Keep idle connections longer than a load balancer does, or it would now and then answer 502.
+const server = createServer({ keepAliveTimeout: 620_000 }, receiver.node)
 const port = Number(process.env['PORT'] ?? 8080)
 server.listen({ port, host: '127.0.0.1', reusePort: true }, () => console.log('ready'))

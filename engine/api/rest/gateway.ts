@@ -81,7 +81,12 @@ export class RestGateway {
       const body = JSON.stringify(answerJson)
       return { status: 200, headers: {}, body }
     } catch (error) {
-      if (error instanceof HttpError) return httpErrorAnswer(error.message, error.http)
+      if (error instanceof HttpError) {
+        // A body that is too large may not have been read to its end, and its rest would be taken
+        // for the next request.
+        const headers = error.http === 413 ? { connection: 'close' } : {}
+        return { ...httpErrorAnswer(error.message, error.http), headers }
+      }
       // The path is the only input that is decoded outside `parseRequest`.
       if (error instanceof URIError) {
         return httpErrorAnswer(
@@ -169,6 +174,12 @@ function httpErrorAnswer(message: string, http: number): HttpAnswer {
   return errorAnswer({ code, message, details: [] }, http)
 }
 
+/**
+ * A body that is too large is read and discarded up to this size. Most clients read the response
+ * only after they have sent the whole body, so if we closed earlier they would see only a reset.
+ */
+const discardedBytesMax = 64 << 20
+
 async function readBody(request: Request): Promise<string> {
   const type = request.headers['content-type'] ?? ''
   if (!/^application\/json\s*(?:;|$)/i.test(type)) {
@@ -178,10 +189,11 @@ async function readBody(request: Request): Promise<string> {
   let bytes = 0
   for await (const chunk of request) {
     bytes += chunk.length
-    if (bytes > apiLimits.requestBytesMax) {
-      throw new HttpError(413, `a request has at most ${apiLimits.requestBytesMax} bytes`)
-    }
-    chunks.push(chunk)
+    if (bytes <= apiLimits.requestBytesMax) chunks.push(chunk)
+    else if (bytes > discardedBytesMax) break
+  }
+  if (bytes > apiLimits.requestBytesMax) {
+    throw new HttpError(413, `a request has at most ${apiLimits.requestBytesMax} bytes`)
   }
   const text = readText(Buffer.concat(chunks))
   if (text.ok) return text.value

@@ -43,6 +43,7 @@ func main() {
 		log.Fatal(err)
 	}
 	fmt.Printf("http://%s/\n", listener.Addr())
-	server := &http.Server{Handler: receiver, ReadTimeout: 30 * time.Second}
+	// Keep idle connections longer than a load balancer does, or it would now and then answer 502.
+	server := &http.Server{Handler: receiver, ReadTimeout: 30 * time.Second, IdleTimeout: 620 * time.Second}
 	log.Fatal(server.Serve(listener))
 }
