@@ -20,13 +20,36 @@ const named = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => pa
 /** All that a first visit transfers. */
 const budgetBytes = 144 * 1_024
 
-test('one script, one style sheet and an icon load nothing but the YAML reader', async () => {
+/** Lists the scripts that a script imports, at once or on demand. */
+async function listImports(name: string): Promise<{ atOnce: string[]; onDemand: string[] }> {
+  const script = (await read(`/ui/${name}`)).body.toString()
+  const find = (pattern: RegExp) => [...script.matchAll(pattern)].map(([, found]) => found ?? '')
+  return {
+    atOnce: find(/\b(?:import|from) ?"\.\/([^"]+)"/g),
+    onDemand: find(/\bimport\("\.\/([^"]+)"/g),
+  }
+}
+
+test('a first visit needs only one script, one style sheet and an icon', async () => {
   assert.deepEqual(named.toSorted(), ['/ui/icon.svg', '/ui/main.js', '/ui/style.css'])
   assert.doesNotMatch((await read('/ui/style.css')).body.toString(), /@import|url\(/)
-  // The YAML reader is loaded on demand by the page that applies files.
-  const imports = (await read('/ui/main.js')).body.toString().match(/\bimport ?[({*][^)]*/g)
-  assert.deepEqual(imports, ['import("/ui/resource-file.js"'])
-  assert.doesNotMatch((await read('/ui/resource-file.js')).body.toString(), /\bimport ?[({*]/)
+  assert.deepEqual((await listImports('main.js')).atOnce, [])
+})
+
+test('the scripts that load on demand exist, and have names that change with the version', async () => {
+  // The set grows while it is walked.
+  const names = new Set(['main.js'])
+  for (const name of names) {
+    const { atOnce, onDemand } = await listImports(name)
+    for (const other of [...atOnce, ...onDemand]) names.add(other)
+  }
+  const shapes = [...names].map((name) => name.replace(/-[A-Z\d]{8}\.js$/, '-HASH.js'))
+  assert.deepEqual(shapes.filter((name) => name !== 'chunk-HASH.js').toSorted(), [
+    'forecast-HASH.js',
+    'main.js',
+    'resource-file-HASH.js',
+    'settings-HASH.js',
+  ])
 })
 
 test('a first visit stays within its budget', async (t) => {
@@ -58,6 +81,7 @@ test('nothing but the page is given out', async () => {
     '/ui/../package.json',
     '/ui/tsconfig.json',
     '/ui/format.test.ts',
+    '/ui/settings-AAAAAAAA.js',
     '/ui/',
     '/ui',
     '',

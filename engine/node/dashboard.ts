@@ -12,14 +12,8 @@ export interface DashboardFile {
   readonly body: Buffer
 }
 
-/** File names by URL path. */
-const names: ReadonlyMap<string, string> = new Map([
-  ['/', 'index.html'],
-  ['/ui/main.js', 'main.js'],
-  ['/ui/resource-file.js', 'resource-file.js'],
-  ['/ui/style.css', 'style.css'],
-  ['/ui/icon.svg', 'icon.svg'],
-])
+/** Matches the URL path of any file but index.html, and captures the file's name. */
+const filePath = /^\/ui\/([\w-]+\.(?:js|css|svg))$/
 
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -56,7 +50,7 @@ export class Dashboard {
    * Accept-Encoding header.
    */
   async read(path: string, accepted = ''): Promise<DashboardFile | undefined> {
-    const name = names.get(path)
+    const name = path === '/' ? 'index.html' : filePath.exec(path)?.[1]
     if (name === undefined) return undefined
     this.loading ??= this.load().finally(() => (this.loading = undefined))
     const { files } = await this.loading

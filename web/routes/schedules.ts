@@ -1,7 +1,7 @@
 // The routes of the schedule and forecast pages.
 
+import { onDemand } from '../on-demand.ts'
 import type { PageEntry } from '../page-entry.ts'
-import { ForecastPage } from '../pages/forecast.ts'
 import { SchedulePage } from '../pages/schedule.ts'
 import { Schedules } from '../pages/schedules.ts'
 
@@ -21,6 +21,6 @@ export const pages: readonly PageEntry[] = [
     icon: 'forecast',
     group: 'work',
     order: 25,
-    list: ForecastPage,
+    list: onDemand(async () => (await import('../pages/forecast.ts')).ForecastPage),
   },
 ]

@@ -1,9 +1,9 @@
 // The routes of the queue and settings pages.
 
+import { onDemand } from '../on-demand.ts'
 import type { PageEntry } from '../page-entry.ts'
 import { QueuePage } from '../pages/queue.ts'
 import { Queues } from '../pages/queues.ts'
-import { Settings } from '../pages/settings.ts'
 
 export const pages: readonly PageEntry[] = [
   {
@@ -21,6 +21,6 @@ export const pages: readonly PageEntry[] = [
     icon: 'settings',
     group: 'manage',
     order: 90,
-    list: Settings,
+    list: onDemand(async () => (await import('../pages/settings.ts')).Settings),
   },
 ]

@@ -37,10 +37,10 @@ interface Outcome {
 type Editor = ReturnType<typeof useEditor>
 
 /**
- * Loads the file parser on demand. Its YAML library would make the main bundle a quarter larger.
+ * Loads the file parser on demand. Its YAML library is larger than all the settings pages.
  */
 const loadFileParser = (): Promise<typeof ResourceFile> =>
-  (import('/ui/resource-file.js' as string) as Promise<typeof ResourceFile>).catch(() => {
+  import('./resource-file.ts').catch(() => {
     throw new Error('The part of the page that reads files did not load. Reload the page.')
   })
 
