@@ -42,11 +42,16 @@ package schedd
 
 import "time"
 
-// JobOptions apply to all tasks of a job. An option that is zero takes the queue's setting.
+// JobOptions apply to all tasks of a job. An option that is zero takes the application's default,
+// or else the queue's setting.
 type JobOptions struct {
 ${render(declareOption, 'job')}
 	// HasFailureHandler makes producers request a call of the [Definition.OnFailure] handler.
 	HasFailureHandler bool
+	// RetryOn says which errors are worth another attempt. Any other error or panic makes the task a
+	// dead letter at once. It is not asked about [RetryAfter], [Snooze], or an attempt that was told
+	// to stop. By default all errors are retried.
+	RetryOn func(error) bool
 }
 
 // EnqueueOptions apply to a single call. An option that is not zero overrides the job's.

@@ -7,9 +7,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"syscall"
 	"time"
@@ -18,8 +18,8 @@ import (
 // Application owns a set of jobs, with their queues and schedules. Only Name is required. Register
 // jobs with [Definition.Handle] or one of its variants, and then call Work.
 //
-// All programs with the same Name must register the same jobs, because each deletes the schedules
-// that it does not know. To divide the work, set Worker.Queues, or use Add for the jobs that
+// All programs with the same Name must register the same jobs, because each removes the jobs and
+// schedules that it does not know. To divide the work, set Worker.Queues, or use Add for the jobs that
 // another program runs.
 type Application struct {
 	// Name has 1 to 63 characters of [A-Za-z0-9_.-].
@@ -31,21 +31,56 @@ type Application struct {
 	Queues []Queue
 	// Worker configures the worker. Its Queues default to the queues above plus those of all jobs
 	// with a handler. Its Handlers run in addition to the jobs. Its Logger also receives the
-	// changes that the application makes to queues and schedules.
+	// changes that the application makes to the cluster.
 	Worker WorkerConfig
-	// SkipDeclare leaves the cluster's queues and schedules unchanged. Set it if the worker's API
-	// key may not change them.
+	// SkipDeclare leaves the cluster's jobs, queues and schedules unchanged. Set it if the worker's
+	// API key may not change them.
 	SkipDeclare bool
 	// BatchWaitMax caps the Wait of all batch handlers, which speeds up tests.
 	BatchWaitMax time.Duration
+	// QueueConcurrency gives the named queues slots of their own, in addition to Worker.Concurrency,
+	// which serves all other queues. Use it so that slow jobs cannot hold up the others.
+	QueueConcurrency map[string]int
+	// JobConcurrency does the same for the named jobs. A job's entry wins over that of its queue.
+	JobConcurrency map[string]int
+	// Middleware wraps every call of a job's function or failure handler. The first is the outermost.
+	Middleware []Middleware
+	// Defaults apply to each job that does not set the option itself.
+	Defaults JobDefaults
+	// HealthAddress, such as ":8080", is where Run serves /healthz and /readyz. By default it serves
+	// nothing.
+	HealthAddress string
+	// Version tells this build's workers from others, so that a payload which one version cannot read
+	// is offered to the other. Workers with different input types count as different anyway. The
+	// default is SCHEDD_APP_VERSION, or else the commit that the program was built from.
+	Version string
 
 	jobs map[string]*implementation
+}
+
+// JobDefaults are the options that an application can set for all its jobs. Producers do not know
+// them, so Retry and Timeout reach the tasks through the declaration, which needs schedd 0.7.0.
+type JobDefaults struct {
+	Retry   RetryPolicy
+	Timeout time.Duration
+	RetryOn func(error) bool
+}
+
+// applyTo fills in the options that a job has left unset.
+func (d JobDefaults) applyTo(template *TaskTemplate) {
+	retry := d.Retry
+	override(&retry, template.RetryPolicy)
+	template.RetryPolicy, template.AttemptTimeout = retry, cmp.Or(template.AttemptTimeout, d.Timeout)
 }
 
 // AnyJob is a [*Definition] with any types.
 type AnyJob interface {
 	Name() string
 	jobOptions() JobOptions
+	// buildPolicy returns the fields that all tasks of the job share.
+	buildPolicy() TaskTemplate
+	// buildInputSchema returns the JSON Schema of the input, or "" if the job takes none.
+	buildInputSchema() string
 	// buildOwnSchedule returns the schedule that was set with Scheduled, or nil.
 	buildOwnSchedule(id string) (*Schedule, error)
 }
@@ -62,16 +97,26 @@ func (d *Definition[In, Out]) buildOwnSchedule(id string) (*Schedule, error) {
 // implementation is a job together with the handlers that an application has registered for it.
 type implementation struct {
 	AnyJob
-	newHandler handlerMaker
-	onFailure  Handler
+	newHandler        handlerMaker
+	newFailureHandler func(jobSetup) Handler
+	// batchSize is the number of slots that one call of the handler can need.
+	batchSize int
 }
 
-// handlerMaker builds a job's handler. Each worker calls it, because workers do not share batches.
-type handlerMaker func(concurrency int, batchWaitMax time.Duration) (Handler, error)
+// handlerMaker builds a job's handler. Each pool calls it, because pools do not share batches.
+type handlerMaker func(jobSetup) (Handler, error)
 
 func (i *implementation) queue() string { return cmp.Or(i.jobOptions().Queue, "default") }
 
-// Add registers jobs without a handler, so that their queues and schedules are declared. It panics
+// listJobs returns the jobs in the order of their names.
+func (a *Application) listJobs() (jobs []*implementation) {
+	for _, name := range slices.Sorted(maps.Keys(a.jobs)) {
+		jobs = append(jobs, a.jobs[name])
+	}
+	return jobs
+}
+
+// Add registers jobs without a handler, so that they are declared with their schedules. It panics
 // if the application has another job of the same name.
 func (a *Application) Add(jobs ...AnyJob) {
 	for _, job := range jobs {
@@ -91,12 +136,12 @@ func (a *Application) add(job AnyJob) *implementation {
 	return own
 }
 
-func (a *Application) implement(job AnyJob, newHandler handlerMaker) {
+func (a *Application) implement(job AnyJob, batchSize int, newHandler handlerMaker) {
 	own := a.add(job)
 	if own.newHandler != nil {
 		panic(fmt.Sprintf("schedd: the job %s has two handlers", job.Name()))
 	}
-	own.newHandler = newHandler
+	own.newHandler, own.batchSize = newHandler, batchSize
 }
 
 // Work calls Run, and also stops at SIGTERM or SIGINT. A second signal ends the process at once,
@@ -108,7 +153,7 @@ func (a *Application) Work(ctx context.Context) error {
 	return a.Run(ctx)
 }
 
-// Run declares the queues and schedules, and runs jobs until ctx ends. It then stops like
+// Run declares the jobs, queues and schedules, and runs jobs until ctx ends. It then stops like
 // [Worker.Run] and returns nil. It waits if the cluster is unreachable, and fails if the cluster
 // refuses the declaration.
 func (a *Application) Run(ctx context.Context) error {
@@ -116,83 +161,45 @@ func (a *Application) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	config, err := a.buildWorkerConfig()
+	workers, err := a.buildWorkers(declarer.client, a.buildLabels(declarer.revision))
 	if err != nil {
 		return err
-	}
-	config.Labels["schedd/application"], config.Labels["schedd/revision"] = a.Name, declarer.revision
-	worker, err := declarer.client.NewWorker(config)
-	if err != nil {
-		return err
-	}
-	if a.SkipDeclare {
-		return worker.Run(ctx)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := declarer.start(ctx); err != nil || ctx.Err() != nil {
-		return err
+	if a.HealthAddress != "" {
+		server, err := serveHealth(ctx, a.HealthAddress, workers)
+		if err != nil {
+			return err
+		}
+		defer server.Close()
 	}
-	return worker.Run(ctx)
+	if !a.SkipDeclare {
+		if err := declarer.start(ctx); err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	return runWorkers(ctx, workers)
 }
 
-func (a *Application) buildWorkerConfig() (WorkerConfig, error) {
-	config := a.Worker
-	config.Handlers, config.Labels = map[string]Handler{}, map[string]string{}
-	maps.Copy(config.Handlers, a.Worker.Handlers)
-	maps.Copy(config.Labels, a.Worker.Labels)
-	var served []string
-	if len(config.Handlers)+len(config.Batches) > 0 {
-		if served = slices.Clone(config.Queues); len(served) == 0 {
-			served = []string{"default"}
-		}
+func (a *Application) buildLabels(revision string) map[string]string {
+	labels := map[string]string{}
+	maps.Copy(labels, a.Worker.Labels)
+	labels["schedd/application"], labels["schedd/revision"] = a.Name, revision
+	if version := cmp.Or(a.Version, os.Getenv("SCHEDD_APP_VERSION"), findBuildCommit()); version != "" {
+		labels["schedd/version"] = version
 	}
-	for _, name := range slices.Sorted(maps.Keys(a.jobs)) {
-		job := a.jobs[name]
-		isChosen := len(config.Queues) == 0 || slices.Contains(config.Queues, job.queue())
-		if !isChosen || job.newHandler == nil && job.onFailure == nil {
-			continue
-		}
-		if err := a.attach(job, config.Handlers); err != nil {
-			return config, err
-		}
-		served = append(served, job.queue())
-	}
-	// Also poll listed queues that no job uses. After a job has moved to another queue, the old one
-	// still holds its delayed tasks, retries and scheduled runs.
-	for _, queue := range a.Queues {
-		if len(served) > 0 && (len(config.Queues) == 0 || slices.Contains(config.Queues, queue.ID)) {
-			served = append(served, queue.ID)
-		}
-	}
-	for _, queue := range config.Queues {
-		if !slices.Contains(served, queue) {
-			return config, invalid("Worker.Queues", fmt.Sprintf("no job with a handler is in %q", queue))
-		}
-	}
-	if len(served) == 0 {
-		return config, invalid("Application", "has no job to run: call Handle of a job first")
-	}
-	slices.Sort(served)
-	config.Queues = slices.Compact(served)
-	return config, nil
+	return labels
 }
 
-func (a *Application) attach(job *implementation, handlers map[string]Handler) error {
-	name := job.Name()
-	switch {
-	case handlers[name] != nil || handlers[name+failureSuffix] != nil:
-		return invalid("Worker.Handlers", fmt.Sprintf("%q is also a job: leave one out", name))
-	case job.newHandler == nil:
-		return invalid(name, "has only a failure handler: call its Handle too")
-	case job.jobOptions().HasFailureHandler && job.onFailure == nil:
-		return invalid(name, "is defined with HasFailureHandler: call its OnFailure too")
+// findBuildCommit returns "" unless the program was built in a checkout.
+func findBuildCommit() string {
+	if build, ok := debug.ReadBuildInfo(); ok {
+		for _, setting := range build.Settings {
+			if setting.Key == "vcs.revision" {
+				return setting.Value
+			}
+		}
 	}
-	concurrency := cmp.Or(a.Worker.Concurrency, defaultConcurrency)
-	handler, err := job.newHandler(concurrency, cmp.Or(a.BatchWaitMax, math.MaxInt64))
-	if job.onFailure != nil {
-		handlers[name+failureSuffix], handler = job.onFailure, warnIfCallbackMissing(name, handler)
-	}
-	handlers[name] = handler
-	return err
+	return ""
 }

@@ -217,8 +217,12 @@ func logFailure(job *Job, err error) {
 	}
 	// Unlike err.Error(), Sprint survives an error that is a nil pointer.
 	fields = append(fields, "error", fmt.Sprint(err))
-	if panicked, ok := err.(*panicError); ok {
+	if panicked := (*panicError)(nil); errors.As(err, &panicked) {
 		fields = append(fields, "stack", string(panicked.stack))
+	}
+	if unreadable := (*unreadableError)(nil); errors.As(err, &unreadable) {
+		job.processLogger().Warn("schedd worker: a payload cannot be read, and is left to workers of other versions, if any", fields...)
+		return
 	}
 	job.processLogger().Error("schedd worker: a handler has failed", fields...)
 }

@@ -9,6 +9,8 @@ package schedd
 import (
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -26,7 +28,8 @@ const (
 // Config describes how to reach a cluster. Only Endpoints is required.
 type Config struct {
 	// Endpoints are the admin ports of some nodes, such as "http://10.0.0.1:7402". Any node accepts
-	// any call, so list one more node than may fail at the same time.
+	// any call, so list one more node than may fail at the same time. An endpoint such as
+	// "10.0.0.1:7402" uses https if TLS or AuthorityFile is set, and otherwise http.
 	Endpoints []string
 	// Namespace is "default" if empty.
 	Namespace string
@@ -47,17 +50,34 @@ type Config struct {
 	// OnWarning receives the warnings of successful calls, on the caller's goroutine. By default
 	// each warning is logged once through log/slog.
 	OnWarning func(Warning)
+	// AuthorityFile is the path of a PEM file with the cluster's CA, which is then the only one that
+	// the client trusts. It needs https endpoints. The file is not read if TLS or Transport is set.
+	AuthorityFile string
 }
 
-// ConfigFromEnv reads SCHEDD_ENDPOINTS, SCHEDD_API_KEY and SCHEDD_NAMESPACE. The endpoints are
-// separated by commas, and default to http://127.0.0.1:7402.
+// ConfigFromEnv reads SCHEDD_ENDPOINTS, SCHEDD_API_KEY, SCHEDD_NAMESPACE and SCHEDD_AUTHORITY. The
+// endpoints are separated by commas or spaces, and default to http://127.0.0.1:7402.
 func ConfigFromEnv() Config {
 	endpoints := cmp.Or(os.Getenv("SCHEDD_ENDPOINTS"), "http://127.0.0.1:7402")
 	return Config{
-		Endpoints: strings.Fields(strings.ReplaceAll(endpoints, ",", " ")),
-		APIKey:    os.Getenv("SCHEDD_API_KEY"),
-		Namespace: os.Getenv("SCHEDD_NAMESPACE"),
+		Endpoints:     strings.Fields(strings.ReplaceAll(endpoints, ",", " ")),
+		APIKey:        os.Getenv("SCHEDD_API_KEY"),
+		Namespace:     os.Getenv("SCHEDD_NAMESPACE"),
+		AuthorityFile: os.Getenv("SCHEDD_AUTHORITY"),
 	}
+}
+
+func readAuthority(path string) (*tls.Config, error) {
+	const field = "AuthorityFile (SCHEDD_AUTHORITY)"
+	pem, err := os.ReadFile(path)
+	if err != nil {
+		return nil, invalid(field, "cannot be read: "+err.Error())
+	}
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(pem) {
+		return nil, invalid(field, fmt.Sprintf("%s has no certificate in PEM format: give the cluster's CA file", path))
+	}
+	return &tls.Config{RootCAs: authorities}, nil
 }
 
 // Client talks to a cluster. It is safe for concurrent use, and one is enough for a process.
@@ -89,6 +109,11 @@ func NewClient(config Config) (*Client, error) {
 		return nil, invalid("Token", "cannot be combined with APIKey: leave one out")
 	case config.TLS != nil && config.Transport != nil:
 		return nil, invalid("TLS", "has no effect on a Transport of your own: set it there")
+	}
+	if config.AuthorityFile != "" && config.TLS == nil && config.Transport == nil {
+		if config.TLS, err = readAuthority(config.AuthorityFile); err != nil {
+			return nil, err
+		}
 	}
 	config.Timeout = cmp.Or(config.Timeout, defaultTimeout)
 	config.AttemptTimeout = cmp.Or(config.AttemptTimeout, defaultAttemptTimeout)

@@ -6,9 +6,14 @@ package schedd
 import (
 	"context"
 	"crypto/tls"
+	"encoding/pem"
 	"errors"
+	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -21,11 +26,15 @@ func TestInvalidConfigurationsNameTheirField(t *testing.T) {
 		config Config
 	}{
 		{"Endpoints", Config{}},
-		{"Endpoints[1]", Config{Endpoints: append(good, "localhost:7402")}},
+		{"Endpoints[1]", Config{Endpoints: append(good, "ftp://localhost:7402")}},
 		{"Endpoints[0]", Config{Endpoints: []string{"https://me:secret@127.0.0.1"}}},
 		{"Endpoints[0]", Config{Endpoints: []string{"http://127.0.0.1"}, TLS: &tls.Config{}}},
 		{"Endpoints[0]", Config{Endpoints: []string{"http://127.0.0.1:7402/v1/"}}},
 		{"TLS", Config{Endpoints: good, TLS: &tls.Config{}, Transport: http.DefaultTransport}},
+		{"Endpoints[0]", Config{Endpoints: []string{"me:secret@127.0.0.1:7402"}}},
+		{"Endpoints[0]", Config{Endpoints: []string{"http://127.0.0.1:7402"}, AuthorityFile: "ca.pem"}},
+		{"AuthorityFile (SCHEDD_AUTHORITY)", Config{Endpoints: good, AuthorityFile: "missing.pem"}},
+		{"AuthorityFile (SCHEDD_AUTHORITY)", Config{Endpoints: good, AuthorityFile: "client_test.go"}},
 		{"Timeout", Config{Endpoints: good, Timeout: -1}},
 	} {
 		var refusal *Error
@@ -34,6 +43,30 @@ func TestInvalidConfigurationsNameTheirField(t *testing.T) {
 		}
 		equal(t, refusal.Violations[0].Field, try.field)
 	}
+}
+
+func TestEnvironmentNamesTheNodesAndTheirAuthority(t *testing.T) {
+	answer := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"task": {}}`)) })
+	plain, secure := httptest.NewServer(answer), httptest.NewUnstartedServer(answer)
+	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
+	secure.StartTLS()
+	defer plain.Close()
+	defer secure.Close()
+	authority := filepath.Join(t.TempDir(), "ca.pem")
+	check(t, os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}), 0o600), nil)
+	get := func(endpoints, authority string) *Error {
+		t.Setenv("SCHEDD_ENDPOINTS", endpoints)
+		t.Setenv("SCHEDD_AUTHORITY", authority)
+		client := must(NewClient(ConfigFromEnv()))
+		defer client.Close()
+		return client.newTries().next(t.Context(), client.newRequest(http.MethodGet, "tasks", nil), &struct{}{})
+	}
+	plainAddress, secureAddress := plain.Listener.Addr().String(), secure.Listener.Addr().String()
+	equal(t, get(plain.URL+" "+plainAddress, ""), nil)
+	equal(t, get(secureAddress, authority), nil)
+	equal(t, get(secure.URL, authority), nil)
+	contains(t, get(secure.URL, "").Message, "set SCHEDD_AUTHORITY to the cluster's CA file")
+	contains(t, get(plainAddress, authority).Message, "the node does not use TLS")
 }
 
 func TestServerThatIsNoNode(t *testing.T) {

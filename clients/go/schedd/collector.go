@@ -5,6 +5,7 @@ package schedd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -21,8 +22,10 @@ type BatchHandler[In, Out any] struct {
 	// Wait is how long a task waits for the batch to fill. The wait counts towards the task's
 	// timeout, and is limited to half of it. A worker that is stopping does not wait.
 	Wait time.Duration
-	// Handle returns an outcome for each item, in order. An error or a panic fails all items. ctx
-	// ends when the contexts of all items have ended.
+	// Handle returns an outcome for each item, in order, or nil if all have succeeded without a
+	// result. An error or a panic fails all items. Any other number of outcomes makes them dead
+	// letters, because a retry could repeat their work. ctx ends when the contexts of all items have
+	// ended.
 	Handle func(ctx context.Context, items []BatchItem[In]) ([]Outcome[Out], error)
 }
 
@@ -39,6 +42,9 @@ type Outcome[Out any] struct {
 	Result Out
 	Err    error
 }
+
+// errNoResult is the outcome of an item whose handler has returned no outcomes. It is a success.
+var errNoResult = errors.New("the batch has no results")
 
 // collector gathers the tasks of one handler in one worker.
 type collector[In, Out any] struct {
@@ -127,9 +133,11 @@ func (c *collector[In, Out]) call(members []*member[In, Out]) {
 	defer func() {
 		if !hasReturned {
 			err = &panicError{recover(), debug.Stack()}
+		} else if err == nil && outcomes == nil {
+			err = errNoResult
 		} else if err == nil && len(outcomes) != len(members) {
 			const format = "the handler returned %d outcomes for a batch of %d: it has to return one for each item"
-			err = fmt.Errorf(format, len(outcomes), len(members))
+			err = newPermanentError("InvalidResult", fmt.Errorf(format, len(outcomes), len(members)))
 		}
 		for i, member := range members {
 			if err != nil {

@@ -1,5 +1,5 @@
-// This file declares an application's queues and schedules to the cluster, and logs the resulting
-// changes. The server decides when a change is safe to apply during a deploy.
+// This file declares an application's jobs, queues and schedules to the cluster, and logs the
+// resulting changes. The server decides when a change is safe to apply during a deploy.
 
 package schedd
 
@@ -13,6 +13,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -36,9 +37,9 @@ type Declared struct {
 	Deferred []Change
 }
 
-// Change describes what a declaration does to one queue or schedule.
+// Change describes what a declaration does to one job, queue or schedule.
 type Change struct {
-	// Kind is "queue" or "schedule".
+	// Kind is "job", "queue" or "schedule".
 	Kind string
 	ID   string
 	// Action is "create", "update", "delete" or "none".
@@ -48,8 +49,9 @@ type Change struct {
 	Err *Error
 }
 
-// Declare creates, updates and deletes queues and schedules to match the application, and logs the
-// changes. During a deploy the server defers some of them. Run calls Declare about once a minute.
+// Declare makes the cluster's jobs, queues and schedules match the application, and logs the changes.
+// During a deploy the server defers some of them, and applies them when the older workers have gone.
+// Run calls Declare about once a minute.
 func (a *Application) Declare(ctx context.Context) (*Declared, error) {
 	declarer, err := a.newDeclarer()
 	if err != nil {
@@ -63,7 +65,10 @@ type declarer struct {
 	log         *slog.Logger
 	application string
 	resources   []object
-	// revision is a hash of the resources, so it is equal in all instances that declare the same.
+	jobs        []object
+	// reliesOnDefaults means that some tasks get their policy only if the cluster knows jobs.
+	reliesOnDefaults bool
+	// revision is a hash of the declaration, so it is equal in all instances that declare the same.
 	revision string
 	// logged holds the messages of the previous declaration, so that they are not logged again.
 	logged map[string]bool
@@ -79,7 +84,9 @@ func (a *Application) newDeclarer() (*declarer, error) {
 	if err != nil {
 		return nil, err
 	}
-	canonical, err := protojson.Marshal(resources) // Marshal sorts the keys, so the hash is stable.
+	jobs := a.describeJobs()
+	// Marshal sorts the keys, so the hash is stable.
+	canonical, err := protojson.Marshal(object{"resources": resources, "jobs": jobs})
 	if err != nil {
 		return nil, invalid("Application", err.Error())
 	}
@@ -92,8 +99,22 @@ func (a *Application) newDeclarer() (*declarer, error) {
 	}
 	return &declarer{
 		client: client, log: a.Worker.logger().With("application", a.Name),
-		application: a.Name, resources: resources, revision: hex.EncodeToString(hash[:8]),
+		application: a.Name, resources: resources, jobs: jobs, revision: hex.EncodeToString(hash[:8]),
+		reliesOnDefaults: a.Defaults.Timeout != 0 || !reflect.ValueOf(a.Defaults.Retry).IsZero(),
 	}, nil
+}
+
+func (a *Application) describeJobs() (jobs []object) {
+	for _, job := range a.listJobs() {
+		template := job.buildPolicy()
+		template.Target = Target{}
+		a.Defaults.applyTo(&template)
+		jobs = append(jobs, object{
+			"jobId": job.Name(), "taskTemplate": template,
+			"hasFailureHandler": job.jobOptions().HasFailureHandler, "inputSchema": job.buildInputSchema(),
+		})
+	}
+	return jobs
 }
 
 func (a *Application) resources() ([]object, error) {
@@ -105,8 +126,8 @@ func (a *Application) resources() ([]object, error) {
 		queues[queue.ID] = queue
 	}
 	var resources, schedules []object
-	for _, name := range slices.Sorted(maps.Keys(a.jobs)) {
-		job := a.jobs[name]
+	for _, job := range a.listJobs() {
+		name := job.Name()
 		if _, hasSettings := queues[job.queue()]; !hasSettings {
 			queues[job.queue()] = Queue{ID: job.queue()}
 		}
@@ -115,6 +136,7 @@ func (a *Application) resources() ([]object, error) {
 			return nil, fmt.Errorf("the schedule of the job %s: %w", name, err)
 		}
 		if schedule != nil {
+			a.Defaults.applyTo(&schedule.Task)
 			schedules = append(schedules, object{"schedule": schedule})
 		}
 	}
@@ -171,14 +193,22 @@ func (d *declarer) declare(ctx context.Context) (*Declared, error) {
 	r := &request{
 		method: http.MethodPost,
 		path:   d.client.path("applications"),
-		fields: object{"revision": d.revision, "resources": d.resources},
+		fields: object{"revision": d.revision, "resources": d.resources, "jobs": d.jobs},
 	}
-	var answer struct{ Changes, Deferred []resourceChange }
-	if err := d.client.call(ctx, r.on(d.application, ":declare"), &answer); err != nil {
+	var answer struct {
+		Changes, Deferred []resourceChange
+		KnowsJobs         bool
+	}
+	err := d.client.call(ctx, r.on(d.application, ":declare"), &answer)
+	if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.lacksField("jobs") {
+		delete(r.fields, "jobs") // Nodes before 0.7.0 refuse the field.
+		err = d.client.call(ctx, r, &answer)
+	}
+	if err != nil {
 		return nil, err
 	}
 	declared := &Declared{convertChanges(answer.Changes), convertChanges(answer.Deferred)}
-	d.logChanges(ctx, declared)
+	d.logChanges(ctx, declared, answer.KnowsJobs)
 	return declared, nil
 }
 
@@ -194,7 +224,7 @@ func convertChanges(sent []resourceChange) (changes []Change) {
 	return changes
 }
 
-func (d *declarer) logChanges(ctx context.Context, declared *Declared) {
+func (d *declarer) logChanges(ctx context.Context, declared *Declared, knowsJobs bool) {
 	before := d.logged
 	d.logged = map[string]bool{}
 	say := func(level slog.Level, format string, values ...any) {
@@ -202,6 +232,12 @@ func (d *declarer) logChanges(ctx context.Context, declared *Declared) {
 		if d.logged[text] = true; !before[text] {
 			d.log.Log(ctx, level, "schedd: "+text)
 		}
+	}
+	const unknown = "the cluster does not store jobs until its upgrade to 0.7.0 is finalized, so "
+	if !knowsJobs && d.reliesOnDefaults {
+		say(slog.LevelWarn, unknown+"Defaults.Retry and Defaults.Timeout apply only to scheduled runs: set them on each job")
+	} else if !knowsJobs {
+		say(slog.LevelInfo, unknown+"a task has only its producer's policy, and a deferred change needs another declaration")
 	}
 	for _, c := range declared.Changes {
 		if c.Err != nil {

@@ -114,10 +114,12 @@ func encodeStoredResult(result any, createdMs int64) string {
 	if data, isBytes := result.([]byte); isBytes {
 		data = append([]byte{}, data...) // A nil slice would be encoded as null.
 		stored.Bytes = &data
+	} else if why, isLeftOut := result.(leftOutResult); isLeftOut {
+		stored.Value, _ = json.Marshal(why.note())
 	} else if result != nil {
 		var err error
 		if stored.Value, err = marshalSafely(result); err != nil {
-			stored.Value, _ = json.Marshal("the result was left out: " + err.Error())
+			stored.Value, _ = json.Marshal(leftOutResult(err.Error()).note())
 		}
 	}
 	answer, _ := json.Marshal(stored)

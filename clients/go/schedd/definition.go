@@ -21,7 +21,8 @@ type None struct{}
 //
 // Inputs and results are JSON, and are checked at both ends. A field is required unless it is a
 // pointer or has the option omitempty or omitzero; unknown fields are ignored. If the value or a
-// part of it has a method Validate() error, that is called too.
+// part of it has a method Validate() error, that is called too. An input that JSON would change, such
+// as one with a value in an unexported field, is refused.
 type Definition[In, Out any] struct {
 	name       string
 	options    JobOptions
@@ -73,6 +74,13 @@ func (d *Definition[In, Out]) Enqueue(ctx context.Context, client *Client, input
 	created, err := client.Tasks.Create(ctx, task, WithRequestID(own.RequestID))
 	if err != nil {
 		return nil, err
+	}
+	// A server refuses this itself only if the job has been declared to it.
+	if other := findOtherJob(d.name, created); other != "" {
+		return nil, &Error{
+			Code: ErrTaskExists, TryAgain: TryAgainNo, Metadata: map[string]string{"job": other},
+			Message: fmt.Sprintf("the task %s belongs to the job %s, not to %s: choose another id or key", created.ID, other, d.name),
+		}
 	}
 	return d.ByID(client, created.ID), nil
 }
@@ -133,15 +141,24 @@ func (d *Definition[In, Out]) buildTask(input In, field string, own EnqueueOptio
 	if err != nil {
 		return Task{}, err
 	}
-	task := t.toTask()
-	own.applyTo(&task)
-	// Labels are the only option that is merged with the job's instead of replacing it.
-	if t.Labels != nil {
-		task.Labels = t.Labels
-		maps.Copy(task.Labels, own.Labels)
-	}
+	return d.toDigestEvent(input, d.applyCallOptions(t, own))
+}
+
+func (d *Definition[In, Out]) applyCallOptions(template TaskTemplate, own EnqueueOptions) Task {
+	task := overrideTask(template.toTask(), own)
 	task.Callbacks = d.addFailureCallback(task.Callbacks)
-	return d.toDigestEvent(input, task)
+	return task
+}
+
+// overrideTask applies a call's options. Labels are merged, and all other options replace the task's.
+func overrideTask(task Task, own EnqueueOptions) Task {
+	labels := maps.Clone(task.Labels)
+	own.applyTo(&task)
+	if labels != nil {
+		maps.Copy(labels, own.Labels)
+		task.Labels = labels
+	}
+	return task
 }
 
 // failureSuffix is appended to a job's name to form the name of its failure handler.
@@ -150,21 +167,34 @@ const failureSuffix = ":failure"
 // buildTemplate builds the fields that the job's tasks and schedules share. field is the name of the
 // input in error messages.
 func (d *Definition[In, Out]) buildTemplate(input In, field string) (TaskTemplate, error) {
-	payload, mismatch := strictjson.Marshal(input)
+	payload, mismatch := strictjson.MarshalExactly(input)
 	if mismatch != nil {
 		path := strings.Replace(strings.TrimSuffix(field+"."+mismatch.Field, "."), ".[", "[", 1)
 		refusal := invalid(path, mismatch.Err.Error())
 		refusal.cause = mismatch.Err
 		return TaskTemplate{}, refusal
 	}
-	t := TaskTemplate{Target: ToWorker(d.name), Payload: payload, ContentType: detectContentType(payload, "")}
-	d.options.applyTo(&t)
-	// The maps are copied so that a change to one task does not change the job.
-	t.Labels, t.Metadata = maps.Clone(t.Labels), maps.Clone(t.Metadata)
+	t := d.buildPolicy()
+	t.Payload, t.ContentType = payload, detectContentType(payload, "")
 	if d.computeKey != nil {
 		t.ConcurrencyKey = d.computeKey(input)
 	}
 	return t, nil
+}
+
+func (d *Definition[In, Out]) buildPolicy() TaskTemplate {
+	t := TaskTemplate{Target: ToWorker(d.name)}
+	d.options.applyTo(&t)
+	// The maps are copied so that a change to one task does not change the job.
+	t.Labels, t.Metadata = maps.Clone(t.Labels), maps.Clone(t.Metadata)
+	return t
+}
+
+func (d *Definition[In, Out]) buildInputSchema() string {
+	if reflect.TypeFor[In]() == reflect.TypeFor[None]() {
+		return ""
+	}
+	return strictjson.Schema(reflect.TypeFor[In]())
 }
 
 // addFailureCallback returns a copy of callbacks that also runs the job's failure handler, if any.

@@ -69,6 +69,9 @@ func TestBadInputIsRefusedByItsField(t *testing.T) {
 		"inputs[1]":           errorOf(job.EnqueueMany(ctx, nil, []refund{{1}, {2}})),
 		"ID":                  errorOf(job.EnqueueMany(ctx, nil, []refund{{1}}, EnqueueOptions{ID: "a"})),
 		"options":             errorOf(job.Task(refund{}, EnqueueOptions{ID: "a"}, EnqueueOptions{In: time.Hour})),
+		"input[0]":            errorOf(Define[[]string, None]("names").Task([]string{"\xff"})),
+		"Chain":               errorOf(Chain(job.With("", refund{})).Enqueue(ctx, nil)),
+		"keyed":               errorOf(Chain(job.With("", refund{}), Define[string, None]("keyed").KeyedBy(strings.ToLower).Step()).Enqueue(ctx, nil)),
 		"When":                schedule(When{Cron: "@daily", Every: time.Hour}),
 		"Monthly.Day":         schedule(When{Monthly: Monthly{At: "09:00"}}),
 		"Monthly.At":          schedule(When{Monthly: Monthly{Day: 1, At: "9am"}}),
@@ -89,17 +92,21 @@ func TestMistakesInAnApplicationShowAtItsStart(t *testing.T) {
 	ended, end := context.WithCancel(t.Context())
 	end()
 	for want, mistake := range map[string]func(*Application){
-		"export them":        func(*Application) { Define[struct{ cents int }, None]("a") },
-		"cannot be named":    func(*Application) { Define[None, None]("*") },
-		"two jobs named a":   func(app *Application) { app.Add(plain, Define[int, None]("a")) },
-		"two handlers":       func(app *Application) { plain.Handle(app, succeed); plain.Handle(app, succeed) },
-		"would never run":    func(app *Application) { plain.OnFailure(app, onFailure) },
-		"call its OnFailure": func(app *Application) { failing.Handle(app, succeed) },
-		"call its Handle":    func(app *Application) { failing.OnFailure(app, onFailure) },
-		"no job to run":      func(app *Application) { app.Add(plain) },
-		"give at least 11":   func(app *Application) { plain.HandleBatch(app, batch) },
-		`is in "mial"`:       func(app *Application) { plain.Handle(app, succeed); app.Worker.Queues = []string{"mial"} },
-		"of the job c":       func(app *Application) { app.Add(Define[None, None]("c").Scheduled(When{}, None{})) },
+		"export them":         func(*Application) { Define[struct{ cents int }, None]("a") },
+		"cannot be named":     func(*Application) { Define[None, None]("*") },
+		"two jobs named a":    func(app *Application) { app.Add(plain, Define[int, None]("a")) },
+		"two handlers":        func(app *Application) { plain.Handle(app, succeed); plain.Handle(app, succeed) },
+		"would never run":     func(app *Application) { plain.OnFailure(app, onFailure) },
+		"call its OnFailure":  func(app *Application) { failing.Handle(app, succeed) },
+		"call its Handle":     func(app *Application) { failing.OnFailure(app, onFailure) },
+		"no job to run":       func(app *Application) { app.Add(plain) },
+		"give at least 11":    func(app *Application) { plain.HandleBatch(app, batch) },
+		`is in "mial"`:        func(app *Application) { plain.Handle(app, succeed); app.Worker.Queues = []string{"mial"} },
+		`has "mial"`:          func(app *Application) { plain.Handle(app, succeed); app.QueueConcurrency = map[string]int{"mial": 1} },
+		`["a"]: must be 1`:    func(app *Application) { plain.Handle(app, succeed); app.JobConcurrency = map[string]int{"a": 0} },
+		"of 5 leaves no room": func(app *Application) { plain.HandleBatch(app, batch); app.JobConcurrency = map[string]int{"a": 5} },
+		"HealthAddress":       func(app *Application) { plain.Handle(app, succeed); app.HealthAddress = "127.0.0.1:-1" },
+		"of the job c":        func(app *Application) { app.Add(Define[None, None]("c").Scheduled(When{}, None{})) },
 	} {
 		func() {
 			defer func() { contains(t, fmt.Sprint(recover()), want) }()

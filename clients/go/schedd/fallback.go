@@ -21,8 +21,7 @@ const (
 func chooseFallback(outcome report, why string) (_ report, change string) {
 	switch outcome.verb {
 	case ":complete":
-		note := encodeResult("the result was left out: " + why)
-		note["truncated"] = true
+		note := encodeResult(leftOutResult(why))
 		return report{":complete", object{"completed": note}}, "it completes without its result"
 	case ":snooze":
 		asked := outcome.fields["snoozed"].(object)["delay"].(time.Duration)
@@ -39,6 +38,11 @@ func chooseFallback(outcome report, why string) (_ report, change string) {
 }
 
 func simplifyFailure(failed object, why string) (change string) {
+	// Nodes before 0.7.0 refuse this field.
+	if failed["unreadable"] != nil {
+		delete(failed, "unreadable")
+		return "it becomes a dead letter without being offered to other workers"
+	}
 	asked, _ := failed["retryAfter"].(time.Duration)
 	for _, most := range []time.Duration{waitMax, olderRetryAfterMax} {
 		if asked > most {

@@ -136,6 +136,9 @@ func buildReport(result any, err error) report {
 	if permanent := (*permanentError)(nil); errors.As(err, &permanent) {
 		failed["permanent"] = true
 	}
+	if unreadable := (*unreadableError)(nil); errors.As(err, &unreadable) {
+		failed["unreadable"] = true
+	}
 	if later := (*retryAfterError)(nil); errors.As(err, &later) {
 		failed["retryAfter"] = max(later.delay, 0)
 	}

@@ -36,7 +36,9 @@ func (d *Definition[In, Out]) Digested(digest Digest[In]) *Definition[In, Out] {
 // HandleDigest is like Handle, for a digest. The handler receives the events oldest first.
 func (d *Definition[In, Out]) HandleDigest(app *Application, handle func(ctx context.Context, job *Job, events []In) (Out, error)) {
 	d.expectDigest(true)
-	app.implement(d, func(int, time.Duration) (Handler, error) { return d.wrapListHandler(handle), nil })
+	d.register(app, nil, func(ctx context.Context, job *Job, _ *sql.Tx, events []In) (Out, error) {
+		return handle(ctx, job, events)
+	})
 }
 
 // HandleDigestOnce is HandleOnce for a digest.
@@ -46,7 +48,7 @@ func (d *Definition[In, Out]) HandleDigestOnce(
 	handle func(ctx context.Context, job *Job, tx *sql.Tx, events []In) (Out, error),
 ) {
 	d.expectDigest(true)
-	d.handleAllOnce(app, store, handle)
+	d.register(app, wrapOnce(store), handle)
 }
 
 func (d *Definition[In, Out]) expectDigest(isDigest bool) {
@@ -81,18 +83,21 @@ func (d *Definition[In, Out]) toDigestEvent(input In, task Task) (Task, error) {
 	return task, nil
 }
 
-// decodeInputs decodes the events of a digest, or the single input of any other job. One invalid event
-// fails the whole digest, so that a redrive does not run any event twice.
-func (d *Definition[In, Out]) decodeInputs(payload []byte) (inputs []In, err error) {
+// payloadPart is the JSON of one input, and its name in error messages.
+type payloadPart struct {
+	name string
+	data []byte
+}
+
+// splitPayload returns the events of a digest, or the whole payload of any other job.
+func (d *Definition[In, Out]) splitPayload(payload []byte) (parts []payloadPart) {
 	var events []json.RawMessage
 	// A digest's payload that is not a list was enqueued before the job became a digest.
 	if d.digest == nil || json.Unmarshal(payload, &events) != nil || events == nil {
-		input, err := d.decodeInput(payload, "the payload")
-		return []In{input}, err
+		return []payloadPart{{"the payload", payload}}
 	}
-	inputs = make([]In, len(events))
-	for i := 0; err == nil && i < len(events); i++ {
-		inputs[i], err = d.decodeInput(events[i], fmt.Sprintf("event %d of %d", i+1, len(events)))
+	for i, event := range events {
+		parts = append(parts, payloadPart{fmt.Sprintf("event %d of %d", i+1, len(events)), event})
 	}
-	return inputs, err
+	return parts
 }

@@ -36,13 +36,17 @@ func (d *Definition[In, Out]) EnqueueAfter(ctx context.Context, client *Client, 
 		return nil, last.err
 	}
 	if len(options) > 0 && options[0].RequestID != "" {
-		return nil, invalid("RequestID", "covers one request: give a group an ID and IfExistsKeep")
+		return nil, errGroupRequestID()
 	}
 	id, err := client.Groups.Create(ctx, last.Task, members)
 	if err != nil {
 		return nil, err
 	}
 	return d.ByID(client, id), nil
+}
+
+func errGroupRequestID() error {
+	return invalid("RequestID", "covers one request: give a group an ID and IfExistsKeep")
 }
 
 // starts tracks the Start calls of one attempt. The attempt succeeds only if all of them have, or
@@ -130,6 +134,13 @@ func (s *starts) finish() error {
 	return errors.Join(s.errors...)
 }
 
+// hasFailed reports whether a Start has returned an error.
+func (s *starts) hasFailed() bool {
+	s.Lock()
+	defer s.Unlock()
+	return errors.Join(s.errors...) != nil
+}
+
 // Awaited counts the tasks that the job has waited for: the members of its group, or those in its
 // After. All counts are zero if it did not wait.
 func (j *Job) Awaited() GroupProgress {
@@ -156,8 +167,9 @@ func (j *Job) Failures(ctx context.Context) iter.Seq2[*AwaitedTask, error] {
 // MemberResult is a member of a group that has completed.
 type MemberResult[In, Out any] struct {
 	Name, TaskID string
-	Input        In
-	Result       Out
+	// Input is zero for a later step of a chain.
+	Input  In
+	Result Out
 }
 
 // Results yields the completed tasks of this job that waiter has waited for. If an input or a
@@ -171,6 +183,8 @@ func (d *Definition[In, Out]) Results(ctx context.Context, waiter *Job) iter.Seq
 			}
 			if err == nil {
 				one.Name, one.TaskID = task.Name, task.TaskID
+			}
+			if err == nil && task.ContentType != chainedContentType {
 				one.Input, err = d.decodeInput(task.Payload, fmt.Sprintf("the input of %q", task.Name))
 			}
 			if err == nil {
@@ -199,9 +213,26 @@ func (d *Definition[In, Out]) ResultOf(ctx context.Context, waiter *Job, name st
 
 func decodeAwaitedResult[Out any](task *AwaitedTask) (result Out, err error) {
 	if task.State != TaskCompleted {
-		return result, newPermanentError("InvalidResult", fmt.Errorf("%q is %s, and has no result", task.Name, task.State))
+		return result, newNoResultError(task)
 	}
-	return decodeResult[Out](&task.Result, func(why string) error {
-		return newPermanentError("InvalidResult", fmt.Errorf("the result of %q %s", task.Name, why))
-	})
+	return decodeResult[Out](&task.Result, func(why string) error { return newBadResultError(task, why) })
+}
+
+// readAwaitedResult returns the JSON of a member's result.
+func readAwaitedResult(task *AwaitedTask) ([]byte, error) {
+	if task.State != TaskCompleted {
+		return nil, newNoResultError(task)
+	}
+	if task.Result.Truncated {
+		return nil, newBadResultError(task, explainTruncation(&task.Result))
+	}
+	return task.Result.Data, nil
+}
+
+func newNoResultError(task *AwaitedTask) error {
+	return newPermanentError("InvalidResult", fmt.Errorf("%q is %s, and has no result", task.Name, task.State))
+}
+
+func newBadResultError(task *AwaitedTask, why string) error {
+	return newPermanentError("InvalidResult", fmt.Errorf("the result of %q %s", task.Name, why))
 }

@@ -9,13 +9,18 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 
 	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 )
 
-// ErrInvalidResult means that a job has completed, but its result is truncated or has the wrong
-// type.
-const ErrInvalidResult Code = "INVALID_RESULT"
+const (
+	// ErrInvalidResult means that a job has completed, but its result was left out, is truncated or
+	// has the wrong type.
+	ErrInvalidResult Code = "INVALID_RESULT"
+	// ErrFailedPrecondition means that a handle's id belongs to a task of another job.
+	ErrFailedPrecondition Code = "FAILED_PRECONDITION"
+)
 
 // JobHandle refers to an enqueued job. [Definition.ByID] recreates a handle from its ID.
 type JobHandle[Out any] struct {
@@ -29,12 +34,38 @@ func (d *Definition[In, Out]) ByID(client *Client, id string) *JobHandle[Out] {
 	return &JobHandle[Out]{ID: id, job: d.name, client: client}
 }
 
+// findOtherJob returns the job that a task belongs to, or "" if that is the expected one. A task
+// without a handler may be run by any job that is alone in its worker.
+func findOtherJob(expected string, task *Task) string {
+	if worker := task.Target.Worker; worker != nil && worker.Handler != expected {
+		return worker.Handler
+	}
+	return ""
+}
+
+func (h *JobHandle[Out]) checkJob(task *Task) error {
+	other := findOtherJob(h.job, task)
+	if other == "" {
+		return nil
+	}
+	message := fmt.Sprintf("the task %s belongs to the job %s, not to %s", h.ID, other, h.job)
+	return &Error{Code: ErrFailedPrecondition, Message: message, TryAgain: TryAgainNo}
+}
+
+func (h *JobHandle[Out]) fetchTask(ctx context.Context) (*Task, error) {
+	task, err := h.client.Tasks.Get(ctx, h.ID)
+	if err != nil {
+		return nil, err
+	}
+	return task, h.checkJob(task)
+}
+
 // Result waits for the end of the job for as long as ctx lasts, also through outages. If the job
 // did not complete, the error is a [*JobFailed].
 func (h *JobHandle[Out]) Result(ctx context.Context) (result Out, err error) {
 	var task *Task
 	err = retryThroughOutages(ctx, func() (err error) {
-		task, err = h.client.Tasks.Wait(ctx, h.ID)
+		task, err = h.client.Tasks.wait(ctx, h.ID, nil, h.checkJob)
 		return err
 	})
 	if err != nil {
@@ -54,7 +85,7 @@ func decodeResult[Out any](stored *Result, newResultError func(why string) error
 	var data []byte
 	if stored != nil {
 		if stored.Truncated {
-			return result, newResultError("is truncated: a result holds 64 KiB, so store a larger one elsewhere")
+			return result, newResultError(explainTruncation(stored))
 		}
 		data = stored.Data
 	}
@@ -63,6 +94,13 @@ func decodeResult[Out any](stored *Result, newResultError func(why string) error
 		return result, newResultError("does not fit: " + mismatch.Error())
 	}
 	return result, nil
+}
+
+func explainTruncation(stored *Result) string {
+	if why, isLeftOut := strings.CutPrefix(string(stored.Data), leftOutPrefix); isLeftOut {
+		return "was left out: " + why
+	}
+	return "is truncated: a result holds 64 KiB, so store a larger one elsewhere"
 }
 
 func (h *JobHandle[Out]) newResultError(why string) error {
@@ -77,7 +115,7 @@ var endStates = []TaskState{TaskCompleted, TaskFailed, TaskCancelled, TaskExpire
 func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
 	// The response to a cancellation does not say whether the task was already cancelled, so read
 	// the task first.
-	task, err := h.client.Tasks.Get(ctx, h.ID)
+	task, err := h.fetchTask(ctx)
 	if err == nil && slices.Contains(endStates, task.State) {
 		return false, nil
 	}
@@ -93,7 +131,7 @@ func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
 // Progress counts the jobs that this job has started or, if there are none, that it waits for. All
 // counts are zero if it has neither.
 func (h *JobHandle[Out]) Progress(ctx context.Context) (GroupProgress, error) {
-	task, err := h.client.Tasks.Get(ctx, h.ID)
+	task, err := h.fetchTask(ctx)
 	if err != nil {
 		return GroupProgress{}, err
 	}
@@ -108,7 +146,20 @@ func (h *JobHandle[Out]) Children(ctx context.Context, states ...TaskState) iter
 
 // Watch yields states, progress and log lines until the end, as [Tasks.FollowLog] does.
 func (h *JobHandle[Out]) Watch(ctx context.Context) iter.Seq2[*TaskUpdate, error] {
-	return h.client.Tasks.FollowLog(ctx, h.ID)
+	return func(yield func(*TaskUpdate, error) bool) {
+		for update, err := range h.client.Tasks.FollowLog(ctx, h.ID) {
+			if err == nil {
+				err = h.checkJob(&update.Task)
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if !yield(update, nil) {
+				return
+			}
+		}
+	}
 }
 
 // JobFailed is the error for a job that has failed permanently, was cancelled, missed its start
@@ -123,6 +174,9 @@ type JobFailed struct {
 	Message      string
 	ErrorType    string
 	AttemptCount int
+	// HasValidInput is set only for [Definition.OnFailure]. If it is false there, the payload did not
+	// fit the job, and the input has only those fields that could be decoded.
+	HasValidInput bool
 }
 
 func (f *JobFailed) Error() string {

@@ -1,5 +1,6 @@
-// This file is the worker's side of jobs. It wraps typed handlers in plain ones that decode the
-// payload and encode the result.
+// This file is the worker's side of jobs. It wraps typed handlers in plain ones, which take these
+// steps: decode the payload, begin the transaction of HandleOnce, call the job's function through
+// the middleware, and encode the result.
 
 package schedd
 
@@ -9,34 +10,39 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
+	"strings"
 	"sync"
 	"time"
 
-	"schedd.invalid/schedd.git/clients/go/internal/protojson"
 	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 	"schedd.invalid/schedd.git/clients/go/webhook"
 )
 
-// Handle registers the job and its handler with app. Errors and ctx work as they do for a
-// [Handler]. An invalid payload or result makes the task a dead letter at once, with the error type
-// InvalidPayload or InvalidResult. Handle panics if app already has a handler for this name.
-func (d *Definition[In, Out]) Handle(app *Application, handle func(ctx context.Context, job *Job, input In) (Out, error)) {
-	d.expectDigest(false)
-	app.implement(d, func(int, time.Duration) (Handler, error) { return d.wrapHandler(handle), nil })
+// jobSetup is what an application tells a job when it builds the job's handlers for one pool.
+type jobSetup struct {
+	concurrency  int
+	batchWaitMax time.Duration
+	middleware   []Middleware
+	retryOn      func(error) bool
+	// leftOutWarning lets the worker say only once that the job's results cannot be stored.
+	leftOutWarning *sync.Once
 }
 
-// HandleBatch is like Handle, but passes many tasks to one call. A task with an invalid payload
-// fails on its own, without joining a batch.
-func (d *Definition[In, Out]) HandleBatch(app *Application, batch BatchHandler[In, Out]) {
+// listFunction is a job's function in its most general form. inputs has one item unless the job is
+// a digest, and tx is nil unless the job is handled once.
+type listFunction[In, Out any] func(ctx context.Context, job *Job, tx *sql.Tx, inputs []In) (Out, error)
+
+// Handle registers the job and its handler with app. Errors and ctx work as they do for a
+// [Handler]. Handle panics if app already has a handler for this name.
+//
+// A payload that does not fit In is left to workers of other versions. If there are none, the task
+// becomes a dead letter with the error type InvalidPayload. A result that JSON cannot hold is left
+// out, and the task completes. Only a result that its own Validate method refuses makes a dead
+// letter, with the error type InvalidResult.
+func (d *Definition[In, Out]) Handle(app *Application, handle func(ctx context.Context, job *Job, input In) (Out, error)) {
 	d.expectDigest(false)
-	app.implement(d, func(concurrency int, waitMax time.Duration) (Handler, error) {
-		batches, err := newCollector(d.name, batch, concurrency)
-		if err != nil {
-			return nil, err
-		}
-		batches.Wait = min(batches.Wait, waitMax)
-		return d.wrapHandler(batches.run), nil
+	d.register(app, nil, func(ctx context.Context, job *Job, _ *sql.Tx, inputs []In) (Out, error) {
+		return handle(ctx, job, inputs[0])
 	})
 }
 
@@ -48,53 +54,123 @@ func (d *Definition[In, Out]) HandleOnce(
 	handle func(ctx context.Context, job *Job, tx *sql.Tx, input In) (Out, error),
 ) {
 	d.expectDigest(false)
-	d.handleAllOnce(app, store, func(ctx context.Context, job *Job, tx *sql.Tx, inputs []In) (Out, error) {
+	d.register(app, wrapOnce(store), func(ctx context.Context, job *Job, tx *sql.Tx, inputs []In) (Out, error) {
 		return handle(ctx, job, tx, inputs[0])
 	})
 }
 
-func (d *Definition[In, Out]) handleAllOnce(app *Application, store webhook.Store, handle func(context.Context, *Job, *sql.Tx, []In) (Out, error)) {
-	// The result is checked inside the transaction, so that an invalid result rolls it back.
-	once := DedupeHandler(store, DedupeOptions{}, func(ctx context.Context, job *Job, tx *sql.Tx) (any, error) {
-		return d.wrapListHandler(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
-			return handle(ctx, job, tx, inputs)
-		})(ctx, job)
-	})
-	handler := func(ctx context.Context, job *Job) (any, error) {
-		result, err := once(ctx, job)
-		if text, isText := result.(string); isText {
-			data, _ := json.Marshal(text) // The store returns a JSON string as text.
-			result = json.RawMessage(data)
+// HandleBatch is like Handle, but passes many tasks to one call. A task whose payload does not fit
+// never joins a batch.
+func (d *Definition[In, Out]) HandleBatch(app *Application, batch BatchHandler[In, Out]) {
+	d.expectDigest(false)
+	app.implement(d, batch.Size, func(setup jobSetup) (Handler, error) {
+		batches, err := newCollector(d.name, batch, setup.concurrency)
+		if err != nil {
+			return nil, err
 		}
-		return result, err
-	}
-	app.implement(d, func(int, time.Duration) (Handler, error) { return handler, nil })
+		batches.Wait = min(batches.Wait, setup.batchWaitMax)
+		batches.Handle = func(ctx context.Context, items []BatchItem[In]) ([]Outcome[Out], error) {
+			inputs := make([]In, len(items))
+			for i, item := range items {
+				inputs[i] = item.Input
+			}
+			call := &JobCall{d.name, CallBatch, inputs, items[0].Job}
+			return callThrough(ctx, setup.middleware, call, func(ctx context.Context) ([]Outcome[Out], error) {
+				return batch.Handle(ctx, items)
+			})
+		}
+		return func(ctx context.Context, job *Job) (any, error) {
+			inputs, err := d.readInputs(ctx, job)
+			if err != nil {
+				return nil, err
+			}
+			result, err := batches.run(ctx, job, inputs[0])
+			if err == errNoResult {
+				return nil, nil
+			}
+			if err != nil {
+				return nil, applyRetryOn(ctx, job, setup.retryOn, err)
+			}
+			return d.encodeResult(job, setup, result)
+		}, nil
+	})
 }
 
-// OnFailure registers a handler that runs when the job has failed permanently or missed its start
-// deadline. It runs as a separate task, which the cluster creates together with the failure, so a
-// crash cannot lose it, and it is retried if it fails. For a digest, the handler is called once for
-// each event. OnFailure panics unless the job has the option HasFailureHandler.
-func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx context.Context, job *Job, input In, failure *JobFailed) error) {
-	own := app.add(d)
-	if !d.options.HasFailureHandler {
-		panic(fmt.Sprintf("schedd: OnFailure would never run: define the job %s with HasFailureHandler", d.name))
-	}
-	if own.onFailure != nil {
-		panic(fmt.Sprintf("schedd: the job %s has two failure handlers", d.name))
-	}
-	own.onFailure = func(ctx context.Context, job *Job) (any, error) {
-		var event struct{ Task *Task }
-		if protojson.Unmarshal(job.Task.Payload, &event) != nil || event.Task == nil {
-			return nil, d.newMismatchError("InvalidPayload", "the payload", errors.New("its failure handler takes only callbacks"))
+// transactor runs work in a transaction, or returns the result of an earlier attempt.
+type transactor func(ctx context.Context, job *Job, work func(*sql.Tx) (any, error)) (any, error)
+
+func wrapOnce(store webhook.Store) transactor {
+	return func(ctx context.Context, job *Job, work func(*sql.Tx) (any, error)) (any, error) {
+		once := DedupeHandler(store, DedupeOptions{}, func(_ context.Context, _ *Job, tx *sql.Tx) (any, error) {
+			return work(tx)
+		})
+		result, err := once(ctx, job)
+		// The store returns a JSON string as text, and also the note about a result that was left out.
+		text, isText := result.(string)
+		if !isText {
+			return result, err
 		}
-		inputs, err := d.decodeInputs(event.Task.Payload)
-		for i := 0; err == nil && i < len(inputs); i++ {
-			err = handle(ctx, job, inputs[i], newJobFailed(d.name, event.Task))
+		if why, isLeftOut := strings.CutPrefix(text, leftOutPrefix); isLeftOut {
+			return leftOutResult(why), nil
 		}
-		return nil, err
+		data, _ := json.Marshal(text)
+		return json.RawMessage(data), nil
 	}
 }
+
+// register registers a handler that takes one task at a time. transact may be nil.
+func (d *Definition[In, Out]) register(app *Application, transact transactor, handle listFunction[In, Out]) {
+	app.implement(d, 1, func(setup jobSetup) (Handler, error) {
+		return func(ctx context.Context, job *Job) (any, error) {
+			// The payload is read inside the transaction, so that an attempt which only repeats
+			// a stored result does not depend on it. An invalid result rolls the transaction back.
+			work := func(tx *sql.Tx) (any, error) {
+				inputs, err := d.readInputs(ctx, job)
+				if err != nil {
+					return nil, err
+				}
+				call := &JobCall{d.name, CallDigest, inputs, job}
+				if d.digest == nil {
+					call.Kind, call.Input = CallRun, inputs[0]
+				}
+				result, err := callThrough(ctx, setup.middleware, call, func(ctx context.Context) (Out, error) {
+					return handle(ctx, job, tx, inputs)
+				})
+				if err != nil {
+					return nil, applyRetryOn(ctx, job, setup.retryOn, err)
+				}
+				return d.encodeResult(job, setup, result)
+			}
+			if transact == nil {
+				return work(nil)
+			}
+			return transact(ctx, job, work)
+		}, nil
+	})
+}
+
+// readInputs returns the events of a digest, or the single input of any other job.
+func (d *Definition[In, Out]) readInputs(ctx context.Context, job *Job) ([]In, error) {
+	payload, err := d.resolvePayload(&job.Task, job.AwaitedTasks(findWatch(ctx).inner))
+	if err != nil {
+		return nil, err
+	}
+	// One invalid event holds back the whole digest, so that a redrive does not run any event twice.
+	parts := d.splitPayload(payload)
+	inputs := make([]In, len(parts))
+	for i, part := range parts {
+		if inputs[i], err = d.decodeInput(part.data, part.name); err != nil {
+			return nil, &unreadableError{err}
+		}
+	}
+	return inputs, nil
+}
+
+// unreadableError means that the job's function was not called, because the payload does not fit
+// this version of it. The server then offers the task to workers of other versions.
+type unreadableError struct{ error }
+
+func (e *unreadableError) Unwrap() error { return e.error }
 
 func (d *Definition[In, Out]) decodeInput(payload []byte, what string) (In, error) {
 	input, mismatch := strictjson.Unmarshal[In](payload)
@@ -104,31 +180,38 @@ func (d *Definition[In, Out]) decodeInput(payload []byte, what string) (In, erro
 	return input, nil
 }
 
-func (d *Definition[In, Out]) wrapHandler(handle func(context.Context, *Job, In) (Out, error)) Handler {
-	return d.wrapListHandler(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
-		return handle(ctx, job, inputs[0])
-	})
+// encodeResult converts the result of finished work for a plain handler. It fails only if the
+// result's own Validate method says that the work has gone wrong.
+func (d *Definition[In, Out]) encodeResult(job *Job, setup jobSetup, result Out) (any, error) {
+	data, err := marshalResult(result)
+	if invalid := (*strictjson.ValidationError)(nil); errors.As(err, &invalid) {
+		return nil, d.newMismatchError("InvalidResult", "the result", err)
+	}
+	if err != nil {
+		setup.leftOutWarning.Do(func() {
+			const message = "schedd: the job completes without its result, which cannot be stored"
+			job.processLogger().Warn(message, "job", d.name, "task", job.Task.ID, "why", err.Error())
+		})
+		return leftOutResult(err.Error()), nil
+	}
+	if len(data) == 0 {
+		return nil, nil
+	}
+	return json.RawMessage(data), nil
 }
 
-func (d *Definition[In, Out]) wrapListHandler(handle func(context.Context, *Job, []In) (Out, error)) Handler {
-	return func(ctx context.Context, job *Job) (any, error) {
-		inputs, err := d.decodeInputs(job.Task.Payload)
-		if err != nil {
-			return nil, err
+// marshalResult also returns an error if one of the result's methods panics.
+func marshalResult[Out any](result Out) (_ []byte, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("panic: %v", cause)
 		}
-		result, err := handle(ctx, job, inputs)
-		if err != nil {
-			return nil, err
-		}
-		data, mismatch := strictjson.Marshal(result)
-		if mismatch != nil {
-			return nil, d.newMismatchError("InvalidResult", "the result", mismatch)
-		}
-		if len(data) == 0 {
-			return nil, nil
-		}
-		return json.RawMessage(data), nil
+	}()
+	data, mismatch := strictjson.Marshal(result)
+	if mismatch != nil {
+		return nil, mismatch
 	}
+	return data, nil
 }
 
 func (d *Definition[In, Out]) newMismatchError(errorType, what string, why error) error {
@@ -149,20 +232,3 @@ type typedError struct {
 func (e *typedError) ErrorType() string { return e.errorType }
 
 func (e *typedError) Unwrap() error { return e.error }
-
-// warnIfCallbackMissing wraps a handler so that it warns, once, about a task that was enqueued without
-// the callback for the job's failure handler.
-func warnIfCallbackMissing(name string, handler Handler) Handler {
-	var warning sync.Once
-	isOurs := func(callback Callback) bool {
-		return callback.Target.Worker != nil && callback.Target.Worker.Handler == name+failureSuffix
-	}
-	return func(ctx context.Context, job *Job) (any, error) {
-		if !slices.ContainsFunc(job.Task.Callbacks, isOurs) {
-			const message = "schedd: OnFailure will not run for this task: its producer has to declare " +
-				"that the job has a failure handler"
-			warning.Do(func() { job.processLogger().Warn(message, "job", name, "task", job.Task.ID) })
-		}
-		return handler(ctx, job)
-	}
-}

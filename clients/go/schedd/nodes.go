@@ -3,6 +3,7 @@ package schedd
 import (
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -20,13 +21,22 @@ type nodes struct {
 	avoidedUntil []time.Time
 }
 
+var hostAndPort = regexp.MustCompile(`^[^/]+:\d+$`)
+
 func newNodes(config Config) (*nodes, error) {
 	const example = `such as "http://127.0.0.1:7402"`
 	if len(config.Endpoints) == 0 {
 		return nil, invalid("Endpoints", "give the admin port of at least one node, "+example)
 	}
 	n := &nodes{avoidedUntil: make([]time.Time, len(config.Endpoints))}
+	scheme := "http://"
+	if config.TLS != nil || config.AuthorityFile != "" {
+		scheme = "https://"
+	}
 	for i, endpoint := range config.Endpoints {
+		if hostAndPort.MatchString(endpoint) {
+			endpoint = scheme + endpoint
+		}
 		// The messages omit the endpoint, which may hold a password.
 		field := fmt.Sprintf("Endpoints[%d]", i)
 		parsed, err := url.Parse(endpoint)
@@ -39,6 +49,8 @@ func newNodes(config Config) (*nodes, error) {
 			return nil, invalid(field, "ends with /v1, which the client adds itself: leave it out")
 		case config.TLS != nil && parsed.Scheme == "http":
 			return nil, invalid(field, "would not use TLS: begin it with https://")
+		case config.AuthorityFile != "" && parsed.Scheme == "http":
+			return nil, invalid(field, "would not use the CA that SCHEDD_AUTHORITY names: begin it with https://")
 		}
 		n.endpoints = append(n.endpoints, strings.TrimRight(endpoint, "/"))
 	}

@@ -19,6 +19,14 @@ func detectContentType(payload []byte, given string) string {
 // resultBytesMax is the size of the largest result that the server stores.
 const resultBytesMax = 64 << 10
 
+// leftOutResult takes the place of a result that cannot be stored, and says why.
+type leftOutResult string
+
+// leftOutPrefix begins the note that is stored instead of such a result, in all languages.
+const leftOutPrefix = "the result was left out: "
+
+func (why leftOutResult) note() string { return truncate(leftOutPrefix+string(why), messageBytesMax) }
+
 // encodeResult encodes bytes and strings as they are, and other results as JSON. The work is
 // already done, so a result that cannot be encoded is replaced by a note instead of failing the
 // task.
@@ -32,12 +40,14 @@ func encodeResult(result any) object {
 		data, contentType = result, "application/octet-stream"
 	case string:
 		data = []byte(result)
+	case leftOutResult:
+		data, isTruncated = []byte(result.note()), true
 	default:
 		var err error
 		if data, err = marshalSafely(result); err == nil {
 			contentType = "application/json"
 		} else {
-			data, isTruncated = []byte("the result was left out: "+err.Error()), true
+			return encodeResult(leftOutResult(err.Error()))
 		}
 	}
 	if len(data) > resultBytesMax {

@@ -3,6 +3,8 @@ package schedd
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"schedd.invalid/schedd.git/clients/go/internal/protojson"
@@ -148,10 +151,7 @@ func (r *request) newNoAnswerError(ctx context.Context, endpoint string, maybeSe
 	}
 	switch {
 	case ctx.Err() == nil:
-		err.Message = fmt.Sprintf("no answer from %s: %v", endpoint, cause)
-		if strings.Contains(err.Message, "malformed HTTP") {
-			err.Message += "; give the node's admin port (7402), not its gRPC port"
-		}
+		err.Message = fmt.Sprintf("no answer from %s: %v%s", endpoint, cause, suggestEndpointFix(endpoint, cause))
 		return err
 	case errors.Is(ctx.Err(), context.Canceled):
 		err.Code, err.Message = ErrCancelled, "the call was cancelled by its caller"
@@ -162,6 +162,23 @@ func (r *request) newNoAnswerError(ctx context.Context, endpoint string, maybeSe
 	}
 	err.cause = ctx.Err()
 	return err
+}
+
+// suggestEndpointFix returns advice for an error that points to a mistake in the configuration.
+func suggestEndpointFix(endpoint string, cause error) string {
+	text := fmt.Sprint(cause)
+	isHungUp := errors.Is(cause, io.EOF) || errors.Is(cause, syscall.ECONNRESET)
+	switch {
+	case errors.As(cause, &x509.UnknownAuthorityError{}):
+		return "; the node's certificate is not signed by a CA that this client trusts: set SCHEDD_AUTHORITY to the cluster's CA file"
+	case errors.Is(cause, http.ErrSchemeMismatch) || errors.As(cause, &tls.RecordHeaderError{}):
+		return "; the node does not use TLS: write http://"
+	case strings.Contains(text, "malformed HTTP") || strings.Contains(text, "no application protocol"):
+		return "; this looks like a gRPC port: give the admin port's URL, such as http://HOST:7402"
+	case isHungUp && strings.HasPrefix(endpoint, "http:"):
+		return "; if the node uses TLS, write https:// and set SCHEDD_AUTHORITY to its CA file"
+	}
+	return ""
 }
 
 // newProxyError builds the error for a response that came from a proxy or load balancer, not a

@@ -110,6 +110,11 @@ const waitPoll = 3 * time.Second
 // Wait returns the task once it has ended, in whichever state, or is in one of the given states.
 // Only the context limits the wait, but an outage of the cluster ends it as it would any call.
 func (t Tasks) Wait(ctx context.Context, id string, states ...TaskState) (*Task, error) {
+	return t.wait(ctx, id, states, func(*Task) error { return nil })
+}
+
+// wait passes the task to check after each poll, and gives up if that returns an error.
+func (t Tasks) wait(ctx context.Context, id string, states []TaskState, check func(*Task) error) (*Task, error) {
 	for {
 		var answer struct {
 			Task     Task
@@ -119,6 +124,9 @@ func (t Tasks) Wait(ctx context.Context, id string, states ...TaskState) (*Task,
 		r := t.client.newRequest(http.MethodGet, "tasks", fields).on(id, ":wait")
 		r.wait = waitPoll
 		err := t.client.call(ctx, r, &answer)
+		if err == nil {
+			err = check(&answer.Task)
+		}
 		if err == nil && !answer.TimedOut {
 			return &answer.Task, nil
 		}

@@ -26,6 +26,7 @@ const (
 	leaseTTLMax        = 12 * time.Hour
 	defaultStopTimeout = 30 * time.Second
 	leaseTasksMax      = 100
+	workerIDBytesMax   = 128
 	// A poll for noTasks leases nothing. It only reports handlers that ignore the end of their
 	// context.
 	noTasks = -1
@@ -86,6 +87,12 @@ type Worker struct {
 	slots    chan struct{}
 	attempts sync.WaitGroup
 	hasRun   atomic.Bool
+	// runningCount is the number of attempts that hold a slot.
+	runningCount atomic.Int32
+	// hasConnected means that a node has answered a poll, and isConnected that it was the latest.
+	hasConnected, isConnected atomic.Bool
+	// hasOtherHandlers means that the application has handlers that this worker lacks.
+	hasOtherHandlers bool
 	// overdueCount is the number of handlers that keep running although their context has ended.
 	overdueCount atomic.Int32
 	// hasOlderNodes means that a node has refused overdueCount, as nodes before 0.6.0 do.
@@ -149,7 +156,11 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 			return nil, err
 		}
 		handlers[name] = func(ctx context.Context, job *Job) (any, error) {
-			return batches.run(ctx, job, job.Task.Payload)
+			result, err := batches.run(ctx, job, job.Task.Payload)
+			if err == errNoResult {
+				return nil, nil
+			}
+			return result, err
 		}
 	}
 	config.Handlers = handlers
@@ -226,7 +237,9 @@ func (w *Worker) leaseLoop(values context.Context) error {
 					attempt.release()
 					return
 				}
+				w.runningCount.Add(1)
 				attempt.run(values)
+				w.runningCount.Add(-1)
 				<-w.slots
 			}()
 		}
@@ -295,8 +308,10 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 	for {
 		var answer struct{ Assignments []assignment }
 		err := tries.next(w.handling, r, &answer)
+		w.isConnected.Store(err == nil)
 		switch {
 		case err == nil:
+			w.hasConnected.Store(true)
 			return answer.Assignments, tries.sentAt, nil
 		case w.leasing.Err() != nil:
 			return nil, sentAt, nil
@@ -332,7 +347,7 @@ func (w *Worker) findHandler(target Target) Handler {
 			return handler
 		}
 	}
-	if name == "" && len(handlers) == 1 {
+	if name == "" && len(handlers) == 1 && !w.hasOtherHandlers {
 		return slices.Collect(maps.Values(handlers))[0]
 	}
 	return func(context.Context, *Job) (any, error) {

@@ -56,8 +56,13 @@ func failedDigest(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applica
 	notify.HandleDigestOnce(app, &webhook.MemoryStore{}, func(context.Context, *schedd.Job, *sql.Tx, []int) (none, error) {
 		return none{}, errors.New("down")
 	})
-	notify.OnFailure(app, func(_ context.Context, _ *schedd.Job, event int, _ *schedd.JobFailed) error {
-		told <- event
+	notify.OnFailure(app, func(_ context.Context, job *schedd.Job, event int, _ *schedd.JobFailed) error {
+		if job.Attempt > 1 {
+			return nil
+		}
+		if told <- event; event == 7 {
+			panic("no such user")
+		}
 		return nil
 	})
 	cluster.Work(app)

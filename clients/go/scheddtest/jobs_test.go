@@ -39,6 +39,9 @@ func TestJobs(t *testing.T) {
 		{"dunning", dunning}, {"monthly", monthly}, {"misfits", misfits}, {"logs", logs}, {"batches", batches},
 		{"stops", stopsOfABatch}, {"plain", plainBatch}, {"once", once}, {"deploy", deploy},
 		{"unaware", unawareProducer}, {"start", ignoredStart}, {"digest", failedDigest}, {"refused", refusedGroups},
+		{"policy", declaredPolicy}, {"ids", sharedIDs}, {"upgrade", unreadablePayloads}, {"members", failedMembers},
+		{"pools", pools}, {"middleware", middleware}, {"retries", namedErrors}, {"health", health},
+		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}
@@ -73,14 +76,14 @@ func unawareProducer(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Appl
 	ship := schedd.Define[none, none]("ship", schedd.JobOptions{HasFailureHandler: true})
 	ship.Handle(app, func(context.Context, *schedd.Job, none) (none, error) { return none{}, nil })
 	ship.OnFailure(app, func(context.Context, *schedd.Job, none, *schedd.JobFailed) error { return nil })
-	cluster.Work(app)
+	// Only tasks that were created before the declaration lack the callback.
 	unaware := schedd.Define[none, none]("ship")
-	var warnings []int
-	for _, producer := range []*schedd.Definition[none, none]{ship, unaware, unaware} {
-		must(must(producer.Enqueue(t.Context(), app.Client, none{})).Result(t.Context()))
-		warnings = append(warnings, strings.Count(process.String(), "OnFailure will not run"))
-	}
-	expect(t, warnings, "[0 1 1]")
+	must(unaware.EnqueueMany(t.Context(), cluster.Client, make([]none, 2), schedd.EnqueueOptions{In: time.Hour}))
+	cluster.Work(app)
+	must(must(unaware.Enqueue(t.Context(), app.Client, none{})).Result(t.Context()))
+	expect(t, strings.Count(process.String(), "OnFailure will not run"), "0")
+	cluster.Advance(time.Hour)
+	expect(t, strings.Count(process.String(), "OnFailure will not run"), "1")
 }
 
 func monthly(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
@@ -96,17 +99,29 @@ func monthly(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application)
 	expect(t, runs, "[all Jan 31 09:30 all Feb 28 09:30]")
 }
 
+type share float64
+
+func (s share) Validate() error {
+	if s < 0 {
+		return errors.New("is negative")
+	}
+	return nil
+}
+
 func misfits(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 	type older struct{ Of float64 }
 	type newer struct{ Of, By float64 }
-	divide := schedd.Define[newer, float64]("divide")
-	divide.Handle(app, func(_ context.Context, _ *schedd.Job, in newer) (float64, error) { return in.Of / in.By, nil })
+	divide := schedd.Define[newer, share]("divide")
+	divide.Handle(app, func(_ context.Context, _ *schedd.Job, in newer) (share, error) { return share(in.Of / in.By), nil })
 	cluster.Work(app)
 	ctx, client := t.Context(), app.Client
 	var failed *schedd.JobFailed
 	errors.As(errorOf(must(schedd.Define[older, float64]("divide").Enqueue(ctx, client, older{1})).Result(ctx)), &failed)
 	expect(t, []any{failed.ErrorType, failed.Message}, "[InvalidPayload the payload does not fit the job divide: By: is missing]")
-	errors.As(errorOf(must(divide.Enqueue(ctx, client, newer{1, 0})).Result(ctx)), &failed)
+	infinite := must(divide.Enqueue(ctx, client, newer{1, 0}, schedd.EnqueueOptions{ID: "d"}))
+	expect(t, errorOf(infinite.Result(ctx)),
+		"schedd: INVALID_RESULT: the job divide (d) has completed, but its result was left out: json: unsupported value: +Inf")
+	errors.As(errorOf(must(divide.Enqueue(ctx, client, newer{-1, 2})).Result(ctx)), &failed)
 	expect(t, []any{failed.ErrorType, failed.AttemptCount}, "[InvalidResult 1]")
 	err := errorOf(must(schedd.Define[newer, string]("divide").Enqueue(ctx, client, newer{1, 2})).Result(ctx))
 	expect(t, errors.Is(err, schedd.ErrInvalidResult), "true")
@@ -120,7 +135,7 @@ func logs(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 		job.Log().With("level", 1).WithGroup("file").Debug("opened", "name", "a b")
 		job.ReportProgress(schedd.Progress{Done: math.NaN(), Total: 2})
 		<-ctx.Done()
-		job.Log().Error("gave up", "why", context.Cause(ctx))
+		job.Log().Error("gave up", "why", context.Cause(ctx), "all", []error{fmt.Errorf("a: %w", os.ErrClosed)})
 		return none{}, ctx.Err()
 	})
 	cluster.Work(app)
@@ -131,7 +146,7 @@ func logs(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 		}
 	}
 	expect(t, seen, `[false 2 LOG_LEVEL_DEBUG opened level=1 file.name="a b" `+
-		`true 0 LOG_LEVEL_ERROR gave up why="the attempt took longer than the task allows"]`)
+		`true 0 LOG_LEVEL_ERROR gave up why="the attempt took longer than the task allows" all="[a: file already closed]"]`)
 	logged := process.String()
 	expect(t, []bool{strings.Contains(logged, "opened"), strings.Contains(logged, `"gave up" task=s attempt=1`)}, "[false true]")
 }
@@ -146,6 +161,8 @@ func batches(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application)
 				panic("at once")
 			case "error":
 				return nil, errors.New("no database")
+			case "nothing":
+				return nil, nil
 			}
 			return make([]schedd.Outcome[none], 1), nil
 		}})
@@ -157,6 +174,14 @@ func batches(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application)
 		for _, run := range must(act.EnqueueMany(t.Context(), app.Client, []string{input, input})) {
 			expect(t, errorOf(run.Result(t.Context())).(*schedd.JobFailed).Message, want)
 		}
+	}
+	// Work that is done is not repeated because of the return value.
+	again := schedd.EnqueueOptions{Retry: schedd.RetryPolicy{MaxAttempts: 5}}
+	for _, run := range must(act.EnqueueMany(t.Context(), app.Client, []string{"nothing", "nothing"}, again)) {
+		must(run.Result(t.Context()))
+	}
+	for _, run := range must(act.EnqueueMany(t.Context(), app.Client, []string{"short", "short"}, again)) {
+		expect(t, errorOf(run.Result(t.Context())).(*schedd.JobFailed).ErrorType, "InvalidResult")
 	}
 	// One that is alone runs before its timeout.
 	task := must(act.Task("alone"))

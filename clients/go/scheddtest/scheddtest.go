@@ -16,7 +16,8 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -81,9 +82,9 @@ func Start(t testing.TB, flags ...string) *Cluster {
 	return cluster
 }
 
-// Work connects app to this cluster, declares its queues and schedules, and runs its jobs until the
-// test ends. It returns once the worker is polling. The worker logs to the test, and collects
-// batches only briefly.
+// Work connects app to this cluster, declares it, and runs its jobs until the test ends. It returns
+// once the worker is polling. The worker logs to the test, collects batches only briefly, and serves
+// no health endpoint.
 func (c *Cluster) Work(app *schedd.Application) {
 	c.t.Helper()
 	app.Client = c.Client
@@ -91,7 +92,7 @@ func (c *Cluster) Work(app *schedd.Application) {
 	own.BatchWaitMax = cmp.Or(own.BatchWaitMax, batchWait)
 	own.Worker.ID = cmp.Or(own.Worker.ID, "test-"+rand.Text())
 	own.Worker.Logger = cmp.Or(own.Worker.Logger, slog.New(slog.NewTextHandler(&c.log, nil)))
-	own.Worker.StopTimeout = time.Millisecond
+	own.Worker.StopTimeout, own.HealthAddress = time.Millisecond, ""
 	ended := make(chan error, 1)
 	c.workers.Add(1)
 	go func() {
@@ -111,12 +112,26 @@ func (c *Cluster) Work(app *schedd.Application) {
 	}
 }
 
+// hasWorker reports whether all pools of a worker are polling. Their ids begin with the worker's.
 func (c *Cluster) hasWorker(workerID string) bool {
 	c.t.Helper()
-	type worker struct{ WorkerID string }
+	type worker struct {
+		WorkerID string
+		Labels   map[string]string
+	}
 	var answer struct{ Workers []worker }
 	c.call(http.MethodGet, "/v1/namespaces/default/workers", nil, &answer)
-	return slices.Contains(answer.Workers, worker{workerID})
+	count := 0
+	for _, one := range answer.Workers {
+		if !strings.HasPrefix(one.WorkerID+":", workerID+":") {
+			continue
+		}
+		count++
+		if strconv.Itoa(count) == cmp.Or(one.Labels["schedd/pools"], "1") {
+			return true
+		}
+	}
+	return false
 }
 
 // Now returns the time of the cluster's clock.

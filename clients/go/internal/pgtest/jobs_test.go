@@ -13,7 +13,7 @@ import (
 	"schedd.invalid/schedd.git/clients/go/scheddtest"
 )
 
-func TestAJobCommitsOnlyWithItsResult(t *testing.T) {
+func TestAJobCommitsOnlyWithItsSuccess(t *testing.T) {
 	store := open(t)
 	if _, err := store.DB.Exec("create table shares (people float8)"); err != nil {
 		t.Fatal(err)
@@ -36,11 +36,10 @@ func TestAJobCommitsOnlyWithItsResult(t *testing.T) {
 	if share, err := runs[0].Result(t.Context()); share != 3 {
 		t.Errorf("got %v, %v", share, err)
 	}
-	var failed *schedd.JobFailed
-	if _, err := runs[1].Result(t.Context()); !errors.As(err, &failed) || failed.ErrorType != "InvalidResult" {
+	if _, err := runs[1].Result(t.Context()); !errors.Is(err, schedd.ErrInvalidResult) {
 		t.Errorf("got %v", err)
 	}
-	if rows := count(t, store.DB, "shares"); rows != 1 {
+	if rows := count(t, store.DB, "shares"); rows != 2 {
 		t.Errorf("%d rows were committed", rows)
 	}
 }

@@ -65,7 +65,7 @@ func (c *checker) checkNull(goType reflect.Type, path string) (any, *Mismatch) {
 	case kind == reflect.Map:
 		c.hasFilled = true
 		return map[string]any{}, nil
-	case kind == reflect.Slice && goType.Elem().Kind() == reflect.Uint8:
+	case isBytes(goType):
 		c.hasFilled = true
 		return "", nil
 	case kind == reflect.Slice:

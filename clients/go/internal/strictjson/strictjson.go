@@ -27,16 +27,19 @@ func (m *Mismatch) Error() string { return strings.TrimPrefix(m.Field+": ", ": "
 func (m *Mismatch) Unwrap() error { return m.Err }
 
 // Marshal returns JSON that Unmarshal accepts. It is empty for nil and for a struct without fields.
-func Marshal[T any](value T) ([]byte, *Mismatch) {
-	if goType := reflect.TypeFor[T](); goType.Kind() == reflect.Struct && goType.NumField() == 0 {
+func Marshal[T any](value T) ([]byte, *Mismatch) { return marshal(reflect.ValueOf(&value)) }
+
+// marshal takes a pointer, so that methods with pointer receivers apply, as they do when decoding.
+func marshal(pointer reflect.Value) ([]byte, *Mismatch) {
+	goType := pointer.Type().Elem()
+	if goType.Kind() == reflect.Struct && goType.NumField() == 0 {
 		return nil, nil
 	}
-	// Marshal a pointer, so that methods with pointer receivers apply, as they do when decoding.
-	data, err := json.Marshal(&value)
+	data, err := json.Marshal(pointer.Interface())
 	if err != nil {
-		return nil, findUnencodable(reflect.ValueOf(&value), "", err, 0)
+		return nil, findUnencodable(pointer, "", err, 0)
 	}
-	_, filled, mismatch := unmarshal[T](data)
+	filled, mismatch := unmarshal(data, reflect.New(goType))
 	if filled != nil {
 		data, _ = json.Marshal(filled) // This cannot fail, because filled was decoded from JSON.
 	}
@@ -50,47 +53,50 @@ func Marshal[T any](value T) ([]byte, *Mismatch) {
 // parts if they have one. Numbers in an interface become [json.Number], which is exact. Empty data
 // counts as null.
 func Unmarshal[T any](data []byte) (T, *Mismatch) {
-	value, _, mismatch := unmarshal[T](bytes.TrimPrefix(data, []byte("\uFEFF")))
-	return value, mismatch
+	var value, zero T
+	if _, mismatch := unmarshal(bytes.TrimPrefix(data, []byte("\uFEFF")), reflect.ValueOf(&value)); mismatch != nil {
+		return zero, mismatch
+	}
+	return value, nil
 }
 
-// unmarshal also returns the document, if it has put empty lists or maps in place of null.
-func unmarshal[T any](data []byte) (value T, filled any, _ *Mismatch) {
-	var zero T
-	goType := reflect.TypeFor[T]()
+// unmarshal decodes into a pointer. It returns the document if it has put empty lists or maps in
+// place of null.
+func unmarshal(data []byte, into reflect.Value) (filled any, _ *Mismatch) {
+	goType := into.Type().Elem()
 	if len(bytes.TrimSpace(data)) == 0 {
-		if kind := goType.Kind(); kind == reflect.Slice || kind == reflect.Map {
-			return zero, nil, &Mismatch{"", errors.New("it is empty")}
+		if kind := goType.Kind(); (kind == reflect.Slice || kind == reflect.Map) && !hasCustomUnmarshaler(goType) {
+			return nil, &Mismatch{"", errors.New("it is empty")}
 		}
 		data = []byte("null")
 	}
 	if !utf8.Valid(data) {
-		return zero, nil, &Mismatch{"", errors.New("it is not UTF-8")}
+		return nil, &Mismatch{"", errors.New("it is not UTF-8")}
 	}
 	if !json.Valid(data) {
-		return zero, nil, &Mismatch{"", fmt.Errorf("it is not JSON: %w", json.Unmarshal(data, new(any)))}
+		return nil, &Mismatch{"", fmt.Errorf("it is not JSON: %w", json.Unmarshal(data, new(any)))}
 	}
 	var document any
 	_ = decode(data, &document) // This cannot fail, because the JSON is valid.
 	if document == nil && goType.Kind() == reflect.Struct && !hasCustomUnmarshaler(goType) {
 		document = map[string]any{}
 	}
-	err := decode(data, &value)
+	err := decode(data, into.Interface())
 	check := checker{isSearching: err != nil}
 	document, mismatch := check.checkValue(document, goType, "")
 	if mismatch == nil && err != nil {
 		mismatch = &Mismatch{"", err}
 	}
 	if mismatch == nil {
-		mismatch = validate(reflect.ValueOf(&value).Elem(), "")
+		mismatch = validate(into.Elem(), "")
 	}
 	if mismatch != nil {
-		return zero, nil, mismatch
+		return nil, mismatch
 	}
 	if check.hasFilled {
 		filled = document
 	}
-	return value, filled, nil
+	return filled, nil
 }
 
 func decode(data []byte, into any) error {

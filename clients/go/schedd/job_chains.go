@@ -1,0 +1,143 @@
+// This file implements chains. A chain is one flat group: the last step is the parent, and each
+// other step is a child that runs after the one before. In place of a payload, a step names the
+// member whose result is its input. The clients of all languages use this format.
+
+package schedd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"strconv"
+)
+
+const (
+	chainStepsMax      = 100
+	chainedContentType = "application/vnd.schedd.chained"
+	// chainedPrefix makes the payload invalid as JSON, so that a worker which does not know chains
+	// refuses it instead of running with the wrong input.
+	chainedPrefix = "result-of:"
+)
+
+// Step is a job in a [Chain] that gets its input from the job before it.
+type Step struct {
+	task Task
+	err  error
+}
+
+// Step returns the job as a later step of a [Chain]. The job cannot be a digest or use KeyedBy,
+// because both need the input when the task is created.
+func (d *Definition[In, Out]) Step(options ...EnqueueOptions) Step {
+	own, err := atMostOne(options)
+	switch {
+	case err != nil:
+		return Step{err: err}
+	case d.digest != nil:
+		return Step{err: d.refuseForDigest("be in a chain")}
+	case d.computeKey != nil:
+		return Step{err: invalid(d.name, "computes its key from its input, which a chain does not have yet: make it the first step")}
+	}
+	task := d.applyCallOptions(d.buildPolicy(), own)
+	task.ContentType = chainedContentType
+	return Step{task: task}
+}
+
+// Chain runs first and then up to 99 steps in order, and gives each the result of the one before.
+// If one fails, so do all later ones, until it is redriven. The chain is a group whose task is that
+// of the last step: call its Enqueue, or use it as a member of another group.
+func Chain(first Member, steps ...Step) Member {
+	if len(steps) == 0 || len(steps) >= chainStepsMax {
+		return Member{err: invalid("Chain", fmt.Sprintf("has %d steps: give 2 to %d", 1+len(steps), chainStepsMax))}
+	}
+	if first.Name != "" {
+		return Member{err: invalid("Chain", "names its steps by their position: give the first one an empty name")}
+	}
+	members, err := []Member{first}, first.err
+	for i, step := range steps {
+		before := positionMark + strconv.Itoa(i)
+		link, _ := json.Marshal(chainLink{Member: before})
+		step.task.Payload = append([]byte(chainedPrefix), link...)
+		members, err = append(members, Member{Task: step.task, After: []string{before}}), cmp.Or(err, step.err)
+	}
+	last := Member{Task: members[len(steps)].Task, err: err}
+	return All(members[:len(steps)]...).Next(last)
+}
+
+// Enqueue enqueues a group that [Chain] or [Members.Next] has built, and returns the id of its last
+// job. Pass that to the job's ByID to wait for the result. The options override those of the last
+// job, so an ID with [IfExistsKeep] makes the call safe to repeat.
+func (m Member) Enqueue(ctx context.Context, client *Client, options ...EnqueueOptions) (id string, err error) {
+	own, err := atMostOne(options)
+	switch err = cmp.Or(m.err, err); {
+	case err != nil:
+		return "", err
+	case m.before == nil:
+		return "", invalid("Member", "is a single task: call the Enqueue of its job")
+	case own.RequestID != "":
+		return "", errGroupRequestID()
+	case len(own.Callbacks) > 0:
+		return "", invalid("Callbacks", "belong to the last job: give them to its Step or With")
+	}
+	return client.Groups.Create(ctx, overrideTask(m.Task, own), *m.before)
+}
+
+// chainLink is the payload of a step. Python's producers also set Into and With, because their
+// jobs take named parameters: the input is then With plus the result under the key Into.
+type chainLink struct {
+	Member string                     `json:"member"`
+	Into   string                     `json:"into,omitempty"`
+	With   map[string]json.RawMessage `json:"with,omitempty"`
+}
+
+// parseChainLink returns a link without a Member if the payload is malformed.
+func parseChainLink(payload []byte) (link chainLink) {
+	if data, ok := bytes.CutPrefix(payload, []byte(chainedPrefix)); !ok || json.Unmarshal(data, &link) != nil {
+		return chainLink{}
+	}
+	return link
+}
+
+// resolvePayload returns a task's payload. Only for a step of a chain does it read members, to find
+// the result that takes the payload's place.
+func (d *Definition[In, Out]) resolvePayload(task *Task, members iter.Seq2[*AwaitedTask, error]) ([]byte, error) {
+	if task.ContentType != chainedContentType {
+		return task.Payload, nil
+	}
+	if _, takesNoInput := any(new(In)).(*None); takesNoInput {
+		return nil, nil
+	}
+	link := parseChainLink(task.Payload)
+	for member, err := range members {
+		if err != nil {
+			return nil, err
+		}
+		if member.Name != link.Member {
+			continue
+		}
+		data, err := readAwaitedResult(member)
+		if err != nil || link.Into == "" {
+			return data, err
+		}
+		return link.wrap(data), nil
+	}
+	return nil, newPermanentError("InvalidResult", fmt.Errorf("the step before this one, %q, no longer exists", link.Member))
+}
+
+func (l chainLink) wrap(result []byte) []byte {
+	fields := map[string]json.RawMessage{}
+	for name, value := range l.With {
+		fields[name] = value
+	}
+	fields[l.Into] = nil // This is encoded as null.
+	if len(result) > 0 {
+		fields[l.Into] = result
+	}
+	payload, err := json.Marshal(fields)
+	if err != nil {
+		return result // The result is not JSON, and decoding it will say so.
+	}
+	return payload
+}

@@ -1,0 +1,88 @@
+// This file implements the failure handlers of jobs. Each runs as a callback: a task of its own,
+// whose payload contains the task that has failed.
+
+package schedd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"schedd.invalid/schedd.git/clients/go/internal/protojson"
+	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
+)
+
+// OnFailure registers a handler that runs when the job has failed permanently or missed its start
+// deadline. It runs as a separate task, which the cluster creates together with the failure, so a
+// crash cannot lose it, and it is retried if it fails. OnFailure panics unless the job has the
+// option HasFailureHandler.
+//
+// The handler also runs if the payload does not fit In: see [JobFailed.HasValidInput]. For a digest,
+// it is called for every event, even if some calls fail. [Job.Awaited] and [Job.Failures] describe
+// the members of the task that has failed.
+func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx context.Context, job *Job, input In, failure *JobFailed) error) {
+	own := app.add(d)
+	if !d.options.HasFailureHandler {
+		panic(fmt.Sprintf("schedd: OnFailure would never run: define the job %s with HasFailureHandler", d.name))
+	}
+	if own.newFailureHandler != nil {
+		panic(fmt.Sprintf("schedd: the job %s has two failure handlers", d.name))
+	}
+	own.newFailureHandler = func(setup jobSetup) Handler {
+		return func(ctx context.Context, job *Job) (any, error) {
+			var event struct{ Task *Task }
+			if protojson.Unmarshal(job.Task.Payload, &event) != nil || event.Task == nil {
+				return nil, d.newMismatchError("InvalidPayload", "the payload", errors.New("its failure handler takes only callbacks"))
+			}
+			payload, err := d.readFailedPayload(ctx, job, event.Task)
+			if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.TryAgain != TryAgainNo {
+				return nil, err
+			}
+			hasPayload := err == nil
+			var firstError error
+			for _, part := range d.splitPayload(payload) {
+				failure := newJobFailed(d.name, event.Task)
+				input, mismatch := strictjson.Unmarshal[In](part.data)
+				if failure.HasValidInput = hasPayload && mismatch == nil; mismatch != nil {
+					_ = json.Unmarshal(part.data, &input) // This fills the fields that fit.
+				}
+				_, err := callThrough(ctx, setup.middleware, &JobCall{d.name, CallFailure, input, job}, func(ctx context.Context) (None, error) {
+					return None{}, handle(ctx, job, input, failure)
+				})
+				firstError = cmp.Or(firstError, err)
+			}
+			return nil, firstError
+		}
+	}
+}
+
+// readFailedPayload returns the payload of the task that a callback reports.
+func (d *Definition[In, Out]) readFailedPayload(ctx context.Context, callback *Job, failed *Task) ([]byte, error) {
+	members := callback.AwaitedTasks(findWatch(ctx).inner)
+	// If a step of a chain has started jobs, the callback lists those instead of the step before.
+	if failed.Started != nil {
+		members = func(func(*AwaitedTask, error) bool) {}
+	}
+	return d.resolvePayload(failed, members)
+}
+
+// warnIfCallbackMissing wraps a handler so that it warns, once, about a task without the callback
+// for the job's failure handler. The server adds it only to the tasks of jobs that it knows.
+func warnIfCallbackMissing(name string, handler Handler) Handler {
+	var warning sync.Once
+	isOurs := func(callback Callback) bool {
+		return callback.Target.Worker != nil && callback.Target.Worker.Handler == name+failureSuffix
+	}
+	return func(ctx context.Context, job *Job) (any, error) {
+		if !slices.ContainsFunc(job.Task.Callbacks, isOurs) {
+			const message = "schedd: OnFailure will not run for this task: it was created before the job " +
+				"was declared, by a producer that does not know of the failure handler"
+			warning.Do(func() { job.processLogger().Warn(message, "job", name, "task", job.Task.ID) })
+		}
+		return handler(ctx, job)
+	}
+}

@@ -1,0 +1,71 @@
+// If a case in here fails, a step of a chain runs with the wrong input, or after a failure.
+
+package scheddtest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"testing"
+	"time"
+
+	"schedd.invalid/schedd.git/clients/go/schedd"
+	"schedd.invalid/schedd.git/clients/go/scheddtest"
+)
+
+func chain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	type pair struct{ A, B int }
+	twice, quote := schedd.Define[int, int]("twice"), schedd.Define[int, string]("quote")
+	total, outer := schedd.Define[pair, int]("total"), schedd.Define[none, none]("outer")
+	twice.Handle(app, func(_ context.Context, _ *schedd.Job, n int) (int, error) { return 2 * n, nil })
+	quote.Handle(app, func(_ context.Context, job *schedd.Job, n int) (string, error) {
+		return fmt.Sprint(n, " at ", job.Task.Priority), nil
+	})
+	total.Handle(app, func(_ context.Context, _ *schedd.Job, in pair) (int, error) { return in.A + in.B, nil })
+	outer.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (none, error) {
+		return none{}, job.Start(ctx, schedd.All(schedd.Chain(twice.With("", 5), twice.Step(), quote.Step())))
+	})
+	cluster.Work(app)
+	ctx, client := t.Context(), app.Client
+
+	three := schedd.Chain(twice.With("", 1), twice.Step(), twice.Step(), quote.Step(schedd.EnqueueOptions{Priority: 5}))
+	keep := schedd.EnqueueOptions{ID: "chain-1", IfExists: schedd.IfExistsKeep}
+	expect(t, []string{must(three.Enqueue(ctx, client, keep)), must(three.Enqueue(ctx, client, keep))}, "[chain-1 chain-1]")
+	expect(t, must(quote.ByID(client, "chain-1").Result(ctx)), "8 at 5")
+
+	nested := schedd.Chain(schedd.Chain(twice.With("", 3), twice.Step()), quote.Step())
+	expect(t, must(quote.ByID(client, must(nested.Enqueue(ctx, client))).Result(ctx)), "12 at 0")
+
+	started := must(outer.Enqueue(ctx, client, none{}))
+	must(started.Result(ctx))
+	for child, err := range started.Children(ctx) {
+		expect(t, must(quote.ByID(client, must(child, err).ID).Result(ctx)), "20 at 0")
+	}
+
+	// A step that Python has enqueued names the parameter that gets the result.
+	named := schedd.Chain(twice.With("", 2), total.Step())
+	named.Task.Payload = []byte(`result-of:{"member":"#0","into":"A","with":{"B":100}}`)
+	expect(t, must(total.ByID(client, must(named.Enqueue(ctx, client))).Result(ctx)), "104")
+}
+
+func brokenChain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	options := schedd.JobOptions{Retry: oneAttempt, HasFailureHandler: true}
+	root, post := schedd.Define[float64, float64]("root"), schedd.Define[float64, float64]("post", options)
+	root.Handle(app, func(_ context.Context, _ *schedd.Job, n float64) (float64, error) { return math.Sqrt(n), nil })
+	post.Handle(app, func(context.Context, *schedd.Job, float64) (float64, error) { return 0, errors.New("closed") })
+	told := make(chan string, 10)
+	post.OnFailure(app, func(_ context.Context, _ *schedd.Job, n float64, why *schedd.JobFailed) error {
+		told <- fmt.Sprint(n, why.HasValidInput, why.ErrorType)
+		return nil
+	})
+	cluster.Work(app)
+	// JSON cannot hold the root of -1, so that result is left out.
+	for input, want := range map[float64]string{9: "3 true", -1: "0 falseInvalidResult"} {
+		id := must(schedd.Chain(root.With("", input), post.Step(), root.Step()).Enqueue(t.Context(), app.Client))
+		cluster.Advance(time.Minute)
+		last := must(app.Client.Tasks.Get(t.Context(), id))
+		expect(t, []any{last.State, last.AttemptCount, len(told)}, "[TASK_STATE_FAILED 0 1]")
+		expect(t, <-told, want)
+	}
+}
