@@ -6,6 +6,7 @@ const circle = 'M3 12a9 9 0 1 0 18 0a9 9 0 1 0-18 0'
 
 const paths = {
   overview: 'M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z',
+  jobs: 'M3 8h18v12H3zM9 8V4h6v4M3 13h18',
   tasks: 'M4 6l1.5 1.5L8 5M4 12l1.5 1.5L8 11M4.5 18h2M12 6h8M12 12h8M12 18h8',
   schedules: 'M4 6h16v14H4zM4 10h16M8 3v4M16 3v4',
   forecast: 'M4 20h16M6 16v-3M10 16V6M14 16v-7M18 16v-4',

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { seed } from './sample-data.ts'
+import { seed, seedJobs } from './sample-data.ts'
 import {
   assertAccessible,
   assertFits,
@@ -14,7 +14,13 @@ import {
 } from './support.ts'
 
 /** The pages that the navigation does not link to. */
-const detailPages = ['tasks/invoice-1001', 'schedules/nightly-backup', 'queues/mail', 'nothing']
+const detailPages = [
+  'jobs/thumbnail',
+  'tasks/invoice-1001',
+  'schedules/nightly-backup',
+  'queues/mail',
+  'nothing',
+]
 
 /** Adds resources with long names, which the layout must accommodate. */
 async function addLongNames({ client }: DashboardFixture, url: string): Promise<void> {
@@ -37,6 +43,7 @@ test('every page is accessible in both themes, and fits every screen', {
   const shown = await startDashboard(t)
   if (shown === undefined) return
   await addLongNames(shown, (await seed(shown)).billingUrl)
+  await seedJobs(shown)
   const { page } = shown
   await page.goto('/')
   await awaitRendered(page)

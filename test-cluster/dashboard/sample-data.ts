@@ -1,7 +1,7 @@
 // Sample data of a small shop for the dashboard's tests. Most tasks succeed, some wait, and two
 // receivers are broken.
 
-import type { SchedulerClient } from '#sdk'
+import { NonRetryableError, type SchedulerClient, Worker, type WorkerTask } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { type Answer, startReceiver } from '../receiver/receiver.ts'
 import type { DashboardFixture } from './support.ts'
@@ -68,6 +68,57 @@ export async function seed(
     return deadLetters.length >= 12 || `${deadLetters.length} of 12`
   })
   return { billingUrl, crmUrl, repair: () => void (isRepaired = true) }
+}
+
+/**
+ * Declares the application `photos`, and runs a worker for all its jobs but `export-album` until
+ * the test ends. Of 8 tasks of `thumbnail`, 2 have failed. Three tasks of `export-album` wait.
+ */
+export async function seedJobs({
+  t,
+  client,
+}: Pick<DashboardFixture, 't' | 'client'>): Promise<void> {
+  const media = {
+    queue: 'media',
+    retryPolicy: { maxAttempts: 2 },
+    attemptTimeout: { seconds: 600 },
+  }
+  const input = { type: 'object', properties: { file: { type: 'string' } }, required: ['file'] }
+  const scan = {
+    scheduleId: 'photos:scan-library',
+    spec: { cron: ['0 2 1 1 *'] },
+    taskTemplate: { target: { worker: { handler: 'scan-library' } } },
+  }
+  await client.call('DeclareApplication', {
+    application: 'photos',
+    revision: 'first',
+    resources: [
+      { queue: { queueId: 'media', rateLimit: { maxConcurrentDispatches: 1 } } },
+      { schedule: scan },
+    ],
+    jobs: [
+      { jobId: 'export-album' },
+      { jobId: 'scan-library' },
+      { jobId: 'thumbnail', taskTemplate: media, inputSchema: JSON.stringify(input) },
+    ],
+  })
+  const thumbnail = ({ payload: { file } }: WorkerTask<{ file: string }>): void => {
+    if (file.endsWith('.heic')) throw new NonRetryableError(`unsupported format in /photos/${file}`)
+  }
+  const handlers = { thumbnail, 'scan-library': () => {} }
+  const quiet = { onHandlerError() {}, onError() {} }
+  const worker = new Worker({ client, queues: ['default', 'media'], handlers, ...quiet })
+  await worker.start()
+  t.after(() => worker.stop({ deadlineMs: 0 }))
+  const files = ['beach.heic', 'party.heic', ...Array.from({ length: 6 }, (_, at) => `${at}.jpg`)]
+  for (const file of files) {
+    const { taskId } = await client.createTask({
+      worker: { handler: 'thumbnail' },
+      payload: { file },
+    })
+    await client.waitTask(taskId)
+  }
+  await client.batchCreateTasks([1, 2, 3].map(() => ({ worker: { handler: 'export-album' } })))
 }
 
 async function addSchedules(client: SchedulerClient, url: string): Promise<void> {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { NonRetryableError, Worker, type WorkerTask } from '#sdk'
-import { seed } from '../dashboard/sample-data.ts'
+import { seed, seedJobs } from '../dashboard/sample-data.ts'
 import { awaitRendered, type DashboardFixture, startDashboard } from '../dashboard/support.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { root } from './page.ts'
@@ -30,6 +30,9 @@ void test('the pictures of the manual', async (t) => {
   await addNightlyPeak(shown)
   await addGroupWithFailure(shown)
   for (const picture of pictures) await savePicture(shown.page, picture)
+  // The jobs come last, so that their failures do not crowd the other pictures.
+  await seedJobs(shown)
+  await savePicture(shown.page, { name: 'jobs', route: 'jobs', heightPx: 560 })
 })
 
 /** Adds more simultaneous runs than their queue can start on time, so that the forecast warns. */

@@ -15,6 +15,7 @@ import { listedPages } from './pages.ts'
 /** For each page, the key that opens it when pressed after `g`. */
 const pageKeys: Readonly<Record<string, string>> = {
   overview: 'o',
+  jobs: 'j',
   tasks: 't',
   schedules: 's',
   forecast: 'n',

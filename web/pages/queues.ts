@@ -12,7 +12,8 @@ import { renderLimit, rate, renderQueueState } from '../queues/figures.ts'
 import { limits, type Queue, queueKind } from '../queues/queue-kind.ts'
 import { collectionPath } from '../resources/kind.ts'
 import { withDescription, newButton } from '../resources/resource-list.ts'
-import type { PageProps } from '../session.ts'
+import { toFormValues } from '../resources/setting.ts'
+import type { PageProps, Session } from '../session.ts'
 
 export function Queues(props: PageProps): ComponentChildren {
   const { route } = props
@@ -49,7 +50,7 @@ function queueTable(rows: readonly Queue[], { route, session }: PageProps): Comp
       cell: createCountCell((stats) => stats.deadLetterCount, 'bad'),
     },
     { title: 'Starts/s', isNumber: true, cell: ({ stats }) => stats && rate(stats.dispatchRate) },
-    { title: 'Limit', isNumber: true, cell: (row) => renderLimit(row, limits.rate, session, '/s') },
+    { title: 'Limits', isNumber: true, cell: (row) => renderLimits(row, session) },
   ])
 }
 
@@ -63,6 +64,22 @@ function createCountCell(of: (stats: Message<'QueueStats'>) => string | undefine
     const amount = Number(of(stats) ?? 0)
     return h('span', { class: `figure ${amount === 0 ? 'zero' : tone}` }, count(amount))
   }
+}
+
+const listedLimits = [
+  [limits.rate, '/s'],
+  [limits.concurrency, ' at a time'],
+  [limits.keyRate, '/s per key'],
+  [limits.keyConcurrency, ' at a time per key'],
+  [limits.tasks, ' tasks'],
+] as const
+
+/** Lists the limits that are set. If none is, it offers the rate, which then reads "no limit". */
+function renderLimits(queue: Queue, session: Session): ComponentChildren {
+  const set = listedLimits.filter(([setting]) => toFormValues([setting], queue)[setting.name])
+  return (set.length > 0 ? set : listedLimits.slice(0, 1)).map(([setting, unit]) =>
+    h('div', { key: setting.name }, renderLimit(queue, setting, session, unit)),
+  )
 }
 
 function renderBacklog(queue: Queue): ComponentChildren {

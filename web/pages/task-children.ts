@@ -91,7 +91,8 @@ function renderProgressBar(group: Progress, isStarted: boolean): ComponentChildr
   const label = isStarted ? 'Started by its run' : 'Before its run'
   const text = `${label}: ${count(endedCount)} of ${count(totalCount)} ended. ${policyText(group)}`
   const tone = endedCount > completedCount ? 'warn' : 'good'
-  return h('div', null, text, meter(endedCount, totalCount, label, tone))
+  // Until a group is sealed its size is unknown, and a full bar would look like a finished group.
+  return h('div', null, text, group.sealed && meter(endedCount, totalCount, label, tone))
 }
 
 function buildColumns(route: Route): Column<Task>[] {

@@ -24,6 +24,7 @@ import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { pairLines } from '../form-input.ts'
+import { taskTitle } from '../tasks/cells.ts'
 import { listChildGroups, findActiveWait } from '../tasks/family.ts'
 import { TaskActions } from '../tasks/task-actions.ts'
 import { renderRequest, timeline } from '../tasks/timeline.ts'
@@ -55,7 +56,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
   return page(
     {
-      title: [id, ' ', pill(formatEnum(task.state, 'TASK_STATE'))],
+      title: [taskTitle(task), ' ', pill(formatEnum(task.state, 'TASK_STATE'))],
       back: { href: linkTo(route, { page: 'tasks' }), label: 'Tasks' },
       copy: id,
     },
@@ -92,12 +93,16 @@ function renderDetails(task: Task, route: Route): ComponentChildren {
     const href = linkTo(route, { page: 'tasks', query: { labels: label } })
     return h('a', { class: 'label', href }, label)
   })
+  // A failure handler has the name of its job, with a suffix.
+  const job = task.target?.worker?.handler?.replace(/:failure$/, '')
   return details([
+    ['Job', job && resourceLink(route, 'jobs', job)],
+    ['Id', job && parent && task.taskId],
     ['Parent', parent && resourceLink(route, 'tasks', parent.taskId)],
     ['Name', parent?.name],
     ['Runs after', parent?.after?.join(', ')],
     ['Events', task.eventCount],
-    ['Target', targetText(task.target)],
+    ['Target', job ? '' : targetText(task.target)],
     ['Queue', resourceLink(route, 'queues', task.queue)],
     ['Schedule', scheduleId && resourceLink(route, 'schedules', scheduleId)],
     ['Created', absoluteTime(task.createTime)],
@@ -126,7 +131,7 @@ function renderLimits(task: Task): ComponentChildren {
       minBackoff &&
         `${formatSpan(durationMs(minBackoff))} to ${formatSpan(durationMs(maxBackoff))}`,
     ],
-    ['Gives up after', length(maxAge)],
+    ['Retries for', length(maxAge)],
     ['Timeout', length(task.attemptTimeout)],
     ['Expires if late by', length(task.startDeadline)],
     ['Delivery', isOnce ? 'at most once' : 'at least once'],

@@ -1,7 +1,9 @@
-// The routes of the task, failure, receiver, worker and operation pages.
+// The routes of the job, task, failure, receiver, worker and operation pages.
 
 import type { PageEntry } from '../page-entry.ts'
 import { Failures } from '../pages/failures.ts'
+import { JobPage } from '../pages/job.ts'
+import { Jobs } from '../pages/jobs.ts'
 import { Operations } from '../pages/operations.ts'
 import { Receivers } from '../pages/receivers.ts'
 import { TaskPage } from '../pages/task.ts'
@@ -13,6 +15,7 @@ const monitor = (order: number) => ({ group: 'monitor', order }) as const
 const hidden = { group: 'hidden', order: 0 } as const
 
 export const pages: readonly PageEntry[] = [
+  { page: 'jobs', title: 'Jobs', icon: 'jobs', ...work, order: 5, list: Jobs, one: JobPage },
   { page: 'tasks', title: 'Tasks', icon: 'tasks', ...work, list: Tasks, one: TaskPage },
   { page: 'failures', title: 'Failures', icon: 'failures', ...monitor(10), list: Failures },
   {

@@ -2,11 +2,11 @@
 // columns low.
 
 import { type ComponentChildren, h } from 'preact'
-import { pill, resourceLink, relativeTime } from '../controls.ts'
+import { breakable, pill, relativeTime } from '../controls.ts'
 import type { CsvColumns } from '../csv.ts'
 import { skipText, targetText, formatEnum } from '../format.ts'
 import type { Task } from '../messages.ts'
-import type { Route } from '../route.ts'
+import { linkTo, type Route } from '../route.ts'
 import { pairLines } from '../form-input.ts'
 import { findActiveWait, waitText } from './family.ts'
 import { causeText } from './words.ts'
@@ -19,16 +19,30 @@ export function noteLine(...text: ComponentChildren[]): ComponentChildren {
 }
 
 export function targetLine(task: Task, before = ''): ComponentChildren {
-  const target = before + targetText(task.target)
-  return noteLine(h('span', { class: 'one-line', title: target }, target))
+  return clippedLine(before + targetText(task.target))
+}
+
+function clippedLine(text: string): ComponentChildren {
+  return noteLine(h('span', { class: 'one-line', title: text }, text))
 }
 
 /**
- * Renders a task's id and target. For a child task it adds the name, because the id is only a hash.
+ * Renders a task's title, which begins with its job if it has one. A child is called by its name,
+ * because its id is only a hash.
  */
+export function taskTitle(task: Task): ComponentChildren {
+  const job = task.target?.worker?.handler
+  if (!job) return breakable(idOf(task))
+  const own = h('span', { class: 'own-name' }, breakable(task.parent?.name ?? idOf(task)))
+  return [breakable(job), ' ', own]
+}
+
+/** Renders a link to a task, and below it what the title leaves out. */
 export function nameCell(route: Route, task: Task): ComponentChildren {
-  const name = task.parent && `${task.parent.name}: `
-  return [resourceLink(route, 'tasks', idOf(task)), targetLine(task, name)]
+  const { parent, target } = task
+  const link = h('a', { href: linkTo(route, { page: 'tasks', id: idOf(task) }) }, taskTitle(task))
+  if (!target?.worker?.handler) return [link, targetLine(task, parent && `${parent.name}: `)]
+  return [link, parent && clippedLine(`in ${parent.taskId}`)]
 }
 
 export function stateCell(task: Task): ComponentChildren {

@@ -146,6 +146,8 @@ function renderRequestAndResponse(
 ): ComponentChildren {
   const { error, result, retryAfter, executor } = attempt
   const body = payload(result?.data) + (result?.truncated === true ? '\n… (truncated)' : '')
+  // The response of a worker's failure is its stack trace.
+  const isStack = body !== '' && error !== undefined && task.target?.worker !== undefined
   const status = error?.httpStatus ?? result?.httpStatus
   const part = (title: string, ...content: ComponentChildren[]): ComponentChildren =>
     h('div', null, h('h3', null, title), content)
@@ -171,9 +173,11 @@ function renderRequestAndResponse(
         ['Late success', attempt.lateSuccessTime && absoluteTime(attempt.lateSuccessTime)],
         ['Asked to wait', retryAfter && formatSpan(durationMs(retryAfter))],
       ]),
-      body === '' ? null : codeBlock(body, 'Response body'),
+      body === '' || isStack ? null : codeBlock(body, 'Response body'),
       attempt.endTime === undefined && h('p', { class: 'none' }, 'None yet.'),
     ),
+    isStack &&
+      h('div', { class: 'stack-trace' }, h('h3', null, 'Stack'), codeBlock(body, 'Stack trace')),
     attemptLog(attempt, log),
   )
 }

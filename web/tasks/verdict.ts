@@ -96,21 +96,28 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
 
 /** Explains a task that is waiting for other tasks, or that has failed because of them. */
 function explainWait(task: Task, explanations: readonly Explanation[]): Verdict {
-  const told = explanations.filter(({ code = '' }) => /^AWAIT|^NOT_SEALED|_PAUSED$/.test(code))
-  const reasons = told.map(({ message = '' }) => message)
   const own = hasRun(task) ? 'Its own attempt succeeded' : 'Has not run'
   const wait = findActiveWait(task)
+  const told = explanations.filter(({ code = '' }) => /^AWAIT|^NOT_SEALED|_PAUSED$/.test(code))
+  const reasons = told.map(({ message = '' }) => message)
   if (wait === undefined) {
     const why = endTexts[formatEnum(task.endReason, 'END_REASON')]
     const headline = [`${own}. It failed `, relativeTime(task.endTime), `: ${why}.`]
-    return { tone: 'bad', headline, reasons }
+    // The error has the counts and the first error of the innermost group that has failed.
+    return { tone: 'bad', headline, reasons: [task.lastError?.message ?? '', ...reasons] }
   }
   const headline = [
-    `${own}. It ${waitText(task)}, and gives up `,
+    `${own}. It ${waitText(task)}, and stops waiting `,
     relativeTime(wait.deadlineTime),
     '.',
   ]
-  const isTroubled = told.some(({ code = '' }) => /_FAILED$|_PAUSED$/.test(code))
+  if (!wait.sealed && !wait.unfinishedCount) {
+    const advice =
+      'if the program that adds its children has failed, run it again with the same id. ' +
+      '"Run now" goes on with the children that are here'
+    return { tone: 'warn', headline, reasons: [...reasons, advice] }
+  }
+  const isTroubled = told.some(({ code = '' }) => /_FAILED$|_PAUSED$|_HELD$/.test(code))
   return { tone: isTroubled ? 'warn' : 'busy', headline, reasons }
 }
 
@@ -176,6 +183,7 @@ function renderRemedyLink(
   if (/\b(?:QUEUE|KEY)_/.test(codes)) {
     return link('Open the queue', { page: 'queues', id: task.queue ?? '' })
   }
+  if (codes.includes('AWAITED_HELD')) return link('See the queues', { page: 'queues' })
   if (codes.includes('NO_WORKER')) return link('See the workers', { page: 'workers' })
   if (/\bHOST_|CIRCUIT_OPEN|END_REASON_TARGET_DISABLED/.test(codes)) {
     return link('See the receivers', { page: 'receivers' })

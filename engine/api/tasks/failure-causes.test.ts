@@ -81,6 +81,20 @@ test('ids and numbers do not tell causes apart; words and versions do', () => {
   assert.notEqual(toMessagePattern('no invoice-v2'), toMessagePattern('no invoice-v3'))
 })
 
+test('one error with different file names has one pattern', () => {
+  for (const [text, pattern] of [
+    ['Unsupported format in /photos/ada/beach.heic.', 'Unsupported format in *.'],
+    ["ENOENT, open '/photos/My Beach.raw'", "ENOENT, open '*'"],
+    ['cannot read C:\\scans\\lease.ocr: locked', 'cannot read *: locked'],
+    ['{"error":"lease.PDF has no pages"}', '{"error":"* has no pages"}'],
+    ['gone: https://cdn.example.com/a/beach.jpg', 'gone: https://cdn.example.com*'],
+    ['smtp.example.com has refused order.total', 'smtp.example.com has refused order.total'],
+    ['no answer from https://example.com', 'no answer from https://example.com'],
+  ] as const) {
+    assert.equal(toMessagePattern(text), pattern)
+  }
+})
+
 test('FAILURE-1: groups differ by path and response, and a filter selects exactly one', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   await failShop(fixture)

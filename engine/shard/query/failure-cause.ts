@@ -1,6 +1,7 @@
 // Classifies task failures, so that similar ones can be grouped. The symptom is the coarse class:
 // target, kind of failure and status. The cause is finer: the URL path, error and response, without
-// the ids and numbers that differ from task to task. A filter selects a cause by a hash of these.
+// the ids, numbers and file names that differ from task to task. A filter selects a cause by a hash
+// of these.
 
 import { hash53 } from '#engine/kernel/hash'
 import {
@@ -132,7 +133,21 @@ function decodePercentEscapes(escapes: string): string {
 }
 
 export function toMessagePattern(text: string): string {
-  return withoutIds(text.slice(0, responseBytesMax)).slice(0, patternCharsMax)
+  return withoutIds(withoutFileNames(text.slice(0, responseBytesMax))).slice(0, patternCharsMax)
+}
+
+/** An absolute path that ends with an extension. Inside quotes it may contain spaces. */
+const filePath =
+  /(?<=['"])(?:\/|[a-z]:\\)[^'"]*\.\w+(?=['"])|(?<![^\s'"(=])(?:\/|[a-z]:\\)[^\s'"]*\.\w+/gi
+/**
+ * Any other word counts as a file only if it has a well-known extension, because `smtp.example.com`
+ * and `order.total` do tell causes apart. The group captures the origin of a URL.
+ */
+const fileName =
+  /(?<![^\s'"(=])(\w+:\/\/[^\s/]+)?[^\s'"(=]+\.(?:jpe?g|png|gif|webp|hei[cf]|tiff?|svg|mp[34]|mov|wav|pdf|docx?|xlsx?|csv|txt|xml|eml|zip|gz)\b/gi
+
+function withoutFileNames(text: string): string {
+  return text.replaceAll(filePath, '*').replaceAll(fileName, '$1*')
 }
 
 /** A word with a digit or an `@`. The lookbehind keeps the search linear. */

@@ -1,0 +1,159 @@
+// Tests jobs in the dashboard. A failure means that a job's figures are wrong, that a job which
+// nobody can run looks fine, or that a failed or stalled group hides its cause.
+// Covers: web/jobs/ web/pages/job web/tasks/ web/pages/queues.ts web/on-demand.ts
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { eventually } from '../rig/cluster-fixture.ts'
+import { seedJobs } from './sample-data.ts'
+import {
+  assertAccessible,
+  assertFits,
+  type DashboardFixture,
+  runShownCommand,
+  saveScreenshots,
+  startDashboard,
+} from './support.ts'
+
+test('jobs in the dashboard', async (t) => {
+  const shown = await startDashboard(t)
+  if (shown === undefined) return
+  await seedJobs(shown)
+  await t.test('one list shows how each job is doing', () => list(shown))
+  await t.test("a job's page has its failures and its policy, and runs it", () => run(shown))
+  await t.test('a failed group names its real counts and first error', () => failedGroup(shown))
+  await t.test('a stalled group says why', () => stalledGroups(shown))
+  await t.test('a page that cannot be loaded offers a reload', () => missingScript(shown))
+})
+
+async function look({ page }: DashboardFixture, name: string): Promise<void> {
+  await saveScreenshots(page, name)
+  await assertAccessible(page)
+  await assertFits(page)
+}
+
+async function list(shown: DashboardFixture): Promise<void> {
+  const { page } = shown
+  const row = (name: RegExp) => page.getByRole('row', { name })
+  await page.goto('/#/default/queues')
+  assert.doesNotMatch(await row(/^media .*1 at a time/).innerText(), /no limit/)
+  await page.getByRole('link', { name: 'Jobs', exact: true }).click()
+  await row(/^thumbnail photos, queue media 1 worker 0 0 2 25% [\d.]+ m?s –$/).waitFor()
+  await row(/^export-album .* no worker 3 0 0 – – –$/).waitFor()
+  await row(/^scan-library .* 1 worker 0 0 0 – – in \d/).waitFor()
+  await look(shown, 'jobs')
+
+  await row(/^thumbnail/)
+    .getByRole('link', { name: '2' })
+    .click()
+  // The two errors differ only in their file names, so they share a card.
+  await page.getByRole('link', { name: '2 failed' }).waitFor()
+  await page.goto('/#/default/jobs/export-album')
+  await page.getByText('No worker takes this job from the queue default').waitFor()
+  await page.getByRole('link', { name: /^Waiting\s*3/ }).click()
+  await page
+    .getByRole('link', { name: /^export-album \S+$/ })
+    .nth(2)
+    .waitFor()
+  await page.goto('/#/default/jobs/unheard-of')
+  await page.getByText('No application declares this job').waitFor()
+}
+
+async function run(shown: DashboardFixture): Promise<void> {
+  const { page, client } = shown
+  await page.goto('/#/default/jobs/thumbnail')
+  await page.getByRole('row', { name: 'unsupported format in /photos/party.heic' }).waitFor()
+  assert.match(await page.getByRole('main').innerText(), /Attempts\s+2\s+Timeout\s+10 min/)
+  await look(shown, 'job')
+
+  await page.getByRole('button', { name: 'Run' }).click()
+  const form = page.getByRole('dialog')
+  assert.equal(await form.getByLabel('Input').inputValue(), '{\n  "file": <string>\n}')
+  await form.getByRole('button', { name: 'Run' }).click()
+  await form.getByText('This is not JSON').waitFor()
+  await look(shown, 'job-run')
+  await form.getByLabel('Input').fill('{"file": "by-hand.heic"}')
+  await runShownCommand(shown, await form.locator('.command code').innerText())
+  await form.getByRole('button', { name: 'Run' }).click()
+  await page.getByRole('heading', { level: 1, name: /^thumbnail \S+ failed$/ }).waitFor()
+  await page.getByRole('group', { name: 'Stack trace' }).getByText('by-hand.heic').waitFor()
+  assert.match(await page.getByRole('main').innerText(), /Attempts\s+1 of 2/)
+  await look(shown, 'job-task')
+  await eventually('the task of the command', async () => {
+    const { count } = await client.countTasks({ errorContains: 'by-hand.heic' })
+    return Number(count) === 2 || `${count} of 2`
+  })
+}
+
+const work = (handler: string) => ({ target: { worker: { handler } } })
+
+const buildThumbnail = (file: string) => ({
+  name: file,
+  task: {
+    ...work('thumbnail'),
+    payload: Buffer.from(JSON.stringify({ file })),
+    contentType: 'application/json',
+  },
+})
+
+async function failedGroup(shown: DashboardFixture): Promise<void> {
+  const { page, client } = shown
+  const task = work('scan-library')
+  const { childIds } = await client.call('CreateGroup', {
+    task: { ...task, taskId: 'import' },
+    children: [{ name: 'album', task, group: { toleratedFailures: 1 } }],
+  })
+  const children = ['a.heic', 'b.heic', 'c.jpg', 'd.jpg', 'e.jpg'].map(buildThumbnail)
+  await client.call('AddChildren', { taskId: childIds[0] ?? '', children, seal: true })
+  await page.goto('/#/default/tasks/import')
+  await page
+    .locator('.verdict')
+    .getByText(/2 of 5 .* unsupported format/)
+    .waitFor()
+  await look(shown, 'group-failed')
+
+  // Retrying the group's own task would do nothing, so only its page offers a retry, of the members.
+  await page.goto('/#/default/failures?target=scan-library')
+  await page.getByText('Their own target is not at fault').first().waitFor()
+  assert.equal(await page.getByRole('button', { name: /^Retry \d/ }).count(), 0)
+  await page.goto('/#/default/tasks/import')
+  await page.getByRole('button', { name: /^Retry \d+ failed/ }).click()
+  await page
+    .getByRole('dialog')
+    .getByRole('button', { name: /^Retry/ })
+    .click()
+  await eventually('the members are retried', async () => {
+    const { tasks } = await client.call('ListTasks', { filter: { parentId: childIds[0] ?? '' } })
+    return tasks.filter(({ redriveCount }) => redriveCount > 0).length === 2 || 'not both'
+  })
+}
+
+async function stalledGroups(shown: DashboardFixture): Promise<void> {
+  const { page, client } = shown
+  const group = { task: { ...work('scan-library'), taskId: 'abandoned' }, leaveOpen: true }
+  await client.call('CreateGroup', { ...group, children: [buildThumbnail('f.jpg')] })
+  await page.goto('/#/default/tasks/abandoned')
+  await page.locator('.callout.warn').getByText('run it again with the same id').waitFor()
+  assert.equal(await page.getByRole('progressbar').count(), 0)
+  await saveScreenshots(page, 'group-abandoned')
+
+  await client.call('PauseQueue', { queueId: 'media', reason: 'maintenance' })
+  const task = { ...work('scan-library'), taskId: 'held' }
+  await client.call('CreateGroup', { task, children: [buildThumbnail('g.jpg')] })
+  await page.goto('/#/default/tasks/held')
+  await page
+    .locator('.callout.warn')
+    .getByText(/g\.jpg.*paused/i)
+    .waitFor()
+  await saveScreenshots(page, 'group-held')
+  await page.getByRole('link', { name: 'See the queues' }).click()
+  await page.getByRole('row', { name: /^media paused/ }).waitFor()
+}
+
+/** An upgraded node no longer has the scripts that an open tab asks for. */
+async function missingScript({ page }: DashboardFixture): Promise<void> {
+  await page.route('**/ui/settings-*.js', (route) => route.fulfill({ status: 404 }), { times: 1 })
+  await page.getByRole('link', { name: 'Settings' }).click()
+  await page.getByRole('button', { name: 'Reload' }).click()
+  await page.getByRole('heading', { level: 1, name: 'Settings' }).waitFor()
+}

@@ -1,0 +1,64 @@
+// The button that runs a job by hand. The new task names the job, its queue and its priority, and
+// the server adds the rest of the job's policy.
+
+import { type ComponentChildren, h } from 'preact'
+import { path, post } from '../api.ts'
+import { FieldError, FormButton, type Values } from '../form.ts'
+import { buildCommandWithPayload, dueHint, dueOptions, parseDueTime } from '../form-input.ts'
+import { toBase64 } from '../format.ts'
+import { go, type Route } from '../route.ts'
+import { outlineInput } from './input-outline.ts'
+import type { Job } from './job-figures.ts'
+
+/** Returns the input as it was typed, because parsing it would round large numbers. */
+function readInput({ input = '' }: Values): string | undefined {
+  if (input.trim() === '') return undefined
+  try {
+    JSON.parse(input)
+    return input.trim()
+  } catch (error) {
+    const advice = 'Replace each <gap> by a value, and put text in double quotes.'
+    throw new FieldError('input', `This is not JSON. ${advice} ${(error as Error).message}`)
+  }
+}
+
+export function runJobButton(route: Route, job: Job): ComponentChildren {
+  const { namespace } = route
+  const { jobId: handler = '', queue, declaration } = job
+  const priority = declaration?.taskTemplate?.priority
+  const send = async (values: Values, requestId: string): Promise<string> => {
+    const input = readInput(values)
+    const content = input && { payload: toBase64(input), contentType: 'application/json' }
+    const task = {
+      target: { worker: { handler } },
+      queue,
+      priority,
+      ...content,
+      ...parseDueTime(values['at']),
+    }
+    const at = path`/v1/namespaces/${namespace}/tasks`
+    const id = (await post<'CreateTaskResponse'>(at, { task, requestId })).task?.taskId ?? ''
+    go(route, { page: 'tasks', id })
+    return `Task ${id} created.`
+  }
+  const command = (values: Values): string => {
+    const options = { namespace, worker: handler, queue, priority, ...dueOptions(values['at']) }
+    return buildCommandWithPayload(readInput(values), 'task create', [], options)
+  }
+  const help = 'JSON, or nothing if the job takes no input. The worker checks it.'
+  return h(FormButton, {
+    label: 'Run',
+    isMain: true,
+    form: {
+      title: `Run job ${handler}`,
+      button: 'Run',
+      fields: [
+        { name: 'input', label: 'Input', help, api: 'payload', isLong: true },
+        { name: 'at', label: 'When', hint: 'now', help: dueHint, api: ['delay', 'scheduleTime'] },
+      ],
+      initial: { input: outlineInput(declaration?.inputSchema) },
+      command,
+      send,
+    },
+  })
+}

@@ -1,0 +1,143 @@
+// The page of one job: how it is doing, its recent failures, its policy, and a way to run it.
+
+import { type ComponentChildren, h } from 'preact'
+import { get, path } from '../api.ts'
+import {
+  absoluteTime,
+  callout,
+  card,
+  codeBlock,
+  details,
+  errorAlert,
+  longText,
+  mainAndAside,
+  page,
+  pendingPage,
+  relativeTime,
+  resourceLink,
+  table,
+  tile,
+  tiles,
+} from '../controls.ts'
+import { pairLines } from '../form-input.ts'
+import { durationMs, formatSpan, payload, toBase64 } from '../format.ts'
+import {
+  formatDuration,
+  formatFailureRate,
+  formatJobCount,
+  type Job,
+  jobCounts,
+  jobPollMs,
+  linkToJobTasks,
+  renderWorkers,
+} from '../jobs/job-figures.ts'
+import { runJobButton } from '../jobs/run-job.ts'
+import type { Task } from '../messages.ts'
+import { useFresh } from '../resources/resource-list.ts'
+import { linkTo, type Route } from '../route.ts'
+import type { PageProps } from '../session.ts'
+import { idOf, nameCell, noteLine, timeCell } from '../tasks/cells.ts'
+import { plural } from '../wording.ts'
+
+export function JobPage({ route, session }: PageProps): ComponentChildren {
+  const { namespace, id } = route
+  const { application = '' } = route.query
+  const at = path`/v1/namespaces/${namespace}/jobs/${id}`
+  const { value, error } = useFresh(`${at} ${application}`, jobPollMs, () =>
+    get<'GetJobResponse'>(at, { application }),
+  )
+  const back = { href: linkTo(route, {}), label: 'Jobs' }
+  const allTasks = h('a', { class: 'button', href: linkToJobTasks(route, id) }, 'All tasks')
+  if (error?.status === 'NOT_FOUND') {
+    const text = 'No application declares this job. A plain worker may still run its tasks.'
+    return page({ title: id, back }, allTasks, callout('', text))
+  }
+  if (value?.job === undefined) return pendingPage(error)
+  const { job, recentFailures = [] } = value
+  const schema = job.declaration?.inputSchema
+  const mayRun = !job.removed && session.mayCall('TaskService/CreateTask', namespace)
+  const byCause = h('a', { class: 'button', href: linkToJobTasks(route, id, 'FAILED') }, 'By cause')
+  return page(
+    { title: [id, ' ', renderWorkers(job)], back, copy: id },
+    [allTasks, mayRun && runJobButton(route, job)],
+    errorAlert(error),
+    warnIfUnserved(route, job),
+    renderFigures(route, job),
+    mainAndAside(
+      [
+        card(
+          { title: 'Recent failures', actions: recentFailures.length > 0 && byCause },
+          renderFailures(route, recentFailures),
+        ),
+        schema && card('Input', codeBlock(payload(toBase64(schema)), 'JSON Schema')),
+      ],
+      card('Policy', renderPolicy(route, job)),
+    ),
+  )
+}
+
+function warnIfUnserved(route: Route, job: Job): ComponentChildren {
+  const { removed, workerCount = 0, application, queue, stats } = job
+  if (!removed && workerCount > 0) return null
+  const text = removed
+    ? `The application ${application} has removed this job. It is listed until its last task has run or is cancelled.`
+    : `No worker takes this job from the queue ${queue}, so its tasks cannot start.`
+  const href = linkTo(route, { page: 'workers' })
+  const tone = workerCount === 0 && stats?.waitingCount ? 'bad' : 'warn'
+  return callout(tone, text, h('a', { class: 'button', href }, 'See the workers'))
+}
+
+function renderFigures(route: Route, job: Job): ComponentChildren {
+  const { stats, scheduleId: id, nextRunTime } = job
+  const counts = jobCounts.map((one) => {
+    const href = linkToJobTasks(route, job.jobId, one.states)
+    return tile(href, one.name, formatJobCount(job, one), stats?.[one.field] && one.tone)
+  })
+  const sample = stats?.recentCount ? `of the last ${plural(stats.recentCount, 'task')}` : ''
+  return tiles(
+    ...counts,
+    tile('', 'Failure rate', formatFailureRate(job), '', sample),
+    tile('', 'Mean duration', formatDuration(job), '', sample),
+    id && tile(linkTo(route, { page: 'schedules', id }), 'Next run', relativeTime(nextRunTime)),
+  )
+}
+
+function renderFailures(route: Route, tasks: readonly Task[]): ComponentChildren {
+  return table(tasks, { keyOf: idOf, none: 'None of its stored tasks has failed.' }, [
+    { title: 'Task', isLong: true, cell: (task) => nameCell(route, task) },
+    {
+      title: 'Failed',
+      cell: (task) => [timeCell(task.endTime), noteLine(plural(task.attemptCount, 'attempt'))],
+    },
+    { title: 'Last error', isLong: true, cell: ({ lastError }) => longText(lastError?.message) },
+  ])
+}
+
+function renderPolicy(route: Route, job: Job): ComponentChildren {
+  const { taskTemplate: template = {}, hasFailureHandler } = job.declaration ?? {}
+  const { maxAttempts = 0, maxAge, minBackoff, maxBackoff, waits = [] } = template.retryPolicy ?? {}
+  const length = (text: string | undefined): string =>
+    durationMs(text) > 0 ? formatSpan(durationMs(text)) : ''
+  const attemptCount = maxAttempts || (waits.length > 0 ? waits.length + 1 : undefined)
+  const isOnce = template.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
+  const rows = details([
+    ['Application', job.application],
+    ['Queue', resourceLink(route, 'queues', job.queue)],
+    ['Schedule', job.scheduleId && resourceLink(route, 'schedules', job.scheduleId)],
+    ['Attempts', maxAttempts < 0 ? 'no limit' : (attemptCount ?? 'not set')],
+    ['Waits', waits.map(length).join(', ')],
+    ['First backoff', length(minBackoff)],
+    ['Longest backoff', length(maxBackoff)],
+    ['Retries for', length(maxAge)],
+    ['Timeout', length(template.attemptTimeout) || 'not set'],
+    ['Expires if late by', length(template.startDeadline)],
+    ['Delivery', isOnce ? 'at most once' : 'at least once'],
+    ['Priority', template.priority],
+    ['Concurrency key', template.concurrencyKey],
+    ['Labels', pairLines(template.labels).join(', ')],
+    ['Failure handler', hasFailureHandler ? 'yes' : 'none'],
+    ['Changed', absoluteTime(job.updateTime)],
+  ])
+  const note = 'What the job does not set comes from its queue. A producer can override both.'
+  return h('div', { class: 'stack' }, rows, h('p', { class: 'note' }, note))
+}
