@@ -2,6 +2,7 @@
 // describe-sources.ts generates both, and they are loaded only on demand.
 
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 
 export type ApiFiles = readonly {
   /** The file's import path, such as `sched/v1/task.proto`. */
@@ -15,12 +16,18 @@ export type ApiFiles = readonly {
 
 /** The files of sched.v1, of the error details and of gRPC health, and those that they import. */
 export function readApiFiles(): ApiFiles {
-  const text = readFileSync(new URL('./gen/files.json', import.meta.url), 'utf8')
-  return JSON.parse(text) as ApiFiles
+  return readGenerated('files.json') as ApiFiles
 }
 
 /** Returns the comments of the .proto files, keyed by full name, such as `sched.v1.Task.taskId`. */
 export function readApiComments(): Readonly<Record<string, string>> {
-  const text = readFileSync(new URL('./gen/comments.json', import.meta.url), 'utf8')
-  return JSON.parse(text) as Record<string, string>
+  return readGenerated('comments.json') as Record<string, string>
+}
+
+/**
+ * The client's package has this module but not these files. A bundler would look for a file that is
+ * named by `new URL(…, import.meta.url)`, and fail.
+ */
+function readGenerated(name: string): unknown {
+  return JSON.parse(readFileSync(join(import.meta.dirname, 'gen', name), 'utf8'))
 }

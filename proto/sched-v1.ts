@@ -1,12 +1,9 @@
 // The gRPC service definitions of sched.v1, loaded on first use (about 100 ms with the modules).
 
-import { readdirSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-import { loadSync, type PackageDefinition, type ServiceDefinition } from '@grpc/proto-loader'
+import { fromJSON, type PackageDefinition, type ServiceDefinition } from '@grpc/proto-loader'
 import type { ServiceDefinitions } from './gen/types.ts'
+import { readSchemaText } from './schema-text.ts'
 import { apiCodecByFullName } from './schema.ts'
-
-const protoDirectory = fileURLToPath(new URL('.', import.meta.url))
 
 /** These use the fast codecs. The other methods are called rarely, and use proto-loader's. */
 export const hotMethods: ReadonlySet<string> = new Set([
@@ -44,13 +41,11 @@ export function loadSchedV1(): PackageDefinition {
 
 /** Loads sched.v1 with only proto-loader's codecs. Tests compare the fast codecs with these. */
 export function loadPlain(): PackageDefinition {
-  const files = readdirSync(`${protoDirectory}sched/v1`).filter((name) =>
-    name.endsWith('_service.proto'),
-  )
-  const paths = files.sort().map((name) => `sched/v1/${name}`)
+  const schema = JSON.parse(readSchemaText()) as { nested: { sched: { nested: object } } }
+  Reflect.deleteProperty(schema.nested.sched.nested, 'internal')
   // generate.ts makes the types for the same options.
   const options = { longs: String, enums: String, defaults: true, oneofs: true }
-  return loadSync(paths, { ...options, includeDirs: [protoDirectory] })
+  return fromJSON(schema as Parameters<typeof fromJSON>[0], options)
 }
 
 type Method = ServiceDefinition[string]

@@ -3,11 +3,11 @@
 //   PROTO-1. TaskSpec has the numbers and types of the caller's fields of Task: its stored bytes,
 //       followed by the server's fields, are the whole Task.
 
-import { readFileSync } from 'node:fs'
 import protobuf from 'protobufjs'
 import type { CodecMode } from './codec-source.ts'
 import { type Codec, compileCodec } from './fast-codec.ts'
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
+import { readSchemaText } from './schema-text.ts'
 
 const publicPackage = 'sched.v1'
 const internalPackage = 'sched.internal.v1'
@@ -17,8 +17,7 @@ let loaded: protobuf.Root | undefined
 /** The whole schema: sched.v1, sched.internal.v1, google.rpc. Takes about 20 ms, once. */
 export function schemaRoot(): protobuf.Root {
   if (loaded === undefined) {
-    const text = readFileSync(new URL('./gen/schema.json', import.meta.url), 'utf8')
-    loaded = protobuf.Root.fromJSON(JSON.parse(text) as protobuf.INamespace)
+    loaded = protobuf.Root.fromJSON(JSON.parse(readSchemaText()) as protobuf.INamespace)
     loaded.resolveAll()
   }
   return loaded

@@ -18,15 +18,17 @@ export interface Library {
   readonly readme: string
   /** The package's folder in dist/. */
   readonly folder: string
-  /** A glob for the data files that the library reads at run time. */
-  readonly data: string
+  /**
+   * A glob for the data files that the library reads at run time. A library without any gets the
+   * API's schema as code, and can be bundled.
+   */
+  readonly data?: string
   /** Subpath imports, such as `#sdk`, that resolve to another package instead of being copied. */
   readonly from?: Imports
 }
 
-const schemaFiles = 'proto/{gen/schema.json,google/**/*.proto,sched/v1/*.proto}'
-/** The testing library contains a node, which also needs the JSON files that describe the API. */
-const protoFiles = schemaFiles.replace('schema.json', '*.json')
+/** The testing library contains a node, which needs the JSON files that describe the API. */
+const protoFiles = 'proto/gen/*.json'
 
 export const testingLibrary: Library = {
   manifest: 'testkit/manifest.json',
@@ -40,7 +42,6 @@ export const clientLibrary: Library = {
   manifest: 'sdk/package.json',
   readme: 'sdk/README.md',
   folder: 'client',
-  data: schemaFiles,
 }
 
 export const libraries: readonly Library[] = [clientLibrary, testingLibrary]
@@ -108,6 +109,7 @@ export function writeLibrary(library: Library, ownImports: Imports): string {
   for (const [type, folder] of Object.entries(forms)) {
     const to = join(home, 'dist', folder)
     copyModules(modules, { from: join(dist, folder), to, data: library.data })
+    if (library.data === undefined) embedSchema(to, type === 'commonjs')
     writeJson(join(to, 'package.json'), { type, version, imports })
   }
   const manifest = readLibraryManifest(library)
@@ -117,14 +119,22 @@ export function writeLibrary(library: Library, ownImports: Imports): string {
   return `dist/${library.folder}, ${modules.length} modules`
 }
 
+/** Replaces the module that reads gen/schema.json by one that contains the file's text. */
+function embedSchema(folder: string, isCommonJs: boolean): void {
+  const module = 'proto/schema-text.js'
+  const text = readFileSync(join(dist, 'proto/gen/schema.json'), 'utf8')
+  const source = `export const readSchemaText = () => ${JSON.stringify(text)}\n`
+  write(join(folder, module), isCommonJs ? asCommonJs(source, module) : source)
+}
+
 function copyModules(
   modules: readonly string[],
-  { from, to, data }: Readonly<Record<'from' | 'to' | 'data', string>>,
+  { from, to, data }: { from: string; to: string; data: string | undefined },
 ): void {
   const code = modules.flatMap((module) => [`${module}.js`, `${module}.d.ts`])
   // Skip missing files, because a library's executables have no CommonJS version.
   const present = code.filter((file) => existsSync(join(from, file)))
-  for (const file of [...present, ...globSync(data, { cwd: from })]) {
+  for (const file of [...present, ...globSync(data ?? [], { cwd: from })]) {
     copy(join(from, file), join(to, file))
   }
 }

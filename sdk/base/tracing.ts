@@ -40,7 +40,10 @@ function loadApi(): typeof Otel | undefined {
   if (!(registry in globalThis)) return undefined
   if (loaded === undefined) {
     try {
-      loaded = createRequire(import.meta.url)('@opentelemetry/api') as typeof Otel
+      // In a CommonJS bundle, `import.meta` is empty.
+      loaded = createRequire(import.meta.url ?? process.argv[1])(
+        '@opentelemetry/api',
+      ) as typeof Otel
     } catch {
       loaded = null
     }

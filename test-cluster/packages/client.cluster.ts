@@ -1,20 +1,22 @@
 // Tests the client's npm package. A failure means that the installed client has grown, npm finds
-// fault with its bundled dependencies, or it refuses the credentials that an application makes with
-// its own copy of grpc-js.
+// fault with its bundled dependencies, it does not survive an application's bundler, or it refuses
+// the credentials that an application makes with its own copy of grpc-js.
 // Covers: sdk/ scripts/build
 
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { type handleUnaryCall, Server, ServerCredentials } from '@grpc/grpc-js'
+import { build } from 'esbuild'
 import {
   makeCa,
   makeClientCertificate,
   makeNodeCertificate,
 } from '#engine/cluster/tls/make-certificates'
 import { serviceDefinition } from '#proto'
+import { clusterFor } from '../rig/cluster-fixture.ts'
 import { installed } from '../servers/installed.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { Application, canInstall } from './application.ts'
@@ -47,6 +49,41 @@ test('the client alone is small and whole', withBuild, async (t) => {
   assert.match(tree, /@grpc\/grpc-js$/m)
   for (const folder of tree.trim().split('\n').slice(1)) {
     assert.ok(existsSync(join(folder, 'LICENSE')), `${folder} has no licence`)
+  }
+})
+
+const jobProgram = `
+const greet = job('greet', { run: (name) => 'hello ' + name })
+async function main() {
+  const worker = await application({ name: 'bundled', jobs: [greet] }).start()
+  console.log(await (await greet.enqueue('Ada')).result())
+  await worker.stop()
+}
+main()`
+
+test('the client runs from a bundle, without its package', withBuild, async (t) => {
+  if (!(await canInstall(t))) return
+  const application = new Application(t)
+  await application.install('--offline', await tarball('schedd-client'))
+  const names = '{ application, job }'
+  application.write('main.mjs', `import ${names} from '@schedd/client'${jobProgram}`)
+  application.write('main.cjs', `const ${names} = require('@schedd/client')${jobProgram}`)
+  const guide = readFileSync(join(root, 'docs/guides/npm.md'), 'utf8')
+  const banner = { js: /--banner:js="(.*)"/.exec(guide)?.[1] ?? '' }
+  const bundles = [
+    { entryPoints: ['main.mjs'], outfile: 'a.cjs', format: 'cjs' as const },
+    { entryPoints: ['main.cjs'], outfile: 'b.cjs', format: 'cjs' as const, conditions: [] },
+    { entryPoints: ['main.mjs'], outfile: 'c.mjs', format: 'esm' as const, banner, minify: true },
+  ]
+  for (const one of bundles) {
+    await build({ ...one, absWorkingDir: application.folder, bundle: true, platform: 'node' })
+  }
+  rmSync(join(application.folder, 'node_modules'), { recursive: true })
+  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
+  await cluster.start()
+  const env = { SCHEDD_ENDPOINTS: cluster.endpoints.join() }
+  for (const { outfile } of bundles) {
+    assert.equal(await application.run(['node', outfile], { env }), 'hello Ada\n', outfile)
   }
 })
 

@@ -1,13 +1,13 @@
 // Tests the Next.js example. A failure means that the guide's Next.js application does not build,
 // or does not create and receive tasks.
-// Covers: sdk/frameworks/next docs/guides/frameworks.md
+// Covers: sdk/frameworks/next scripts/build-libraries proto/schema-text docs/guides/frameworks.md
 
 import { test } from 'node:test'
 import { canInstall } from './application.ts'
 import { withBuild } from './built.ts'
 import { assertCreatesTasks, guideApplication, assertReceivesTasks } from './guide-application.ts'
 
-const files = ['app/hooks/reminder/route.ts', 'app/orders/route.ts', 'next.config.mjs']
+const files = ['app/hooks/reminder/route.ts', 'app/orders/route.ts']
 const packages = [
   ...['next@16.5.3', 'react@19.2.0', 'react-dom@19.2.0'],
   ...['typescript@5.9.3', '@types/react@19.2.2'],
