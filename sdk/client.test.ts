@@ -347,7 +347,7 @@ describe('options', () => {
   test('what makes no sense is refused with its name', () => {
     // A typing mistake in an endpoint must not look like a cluster that is down.
     assert.throws(() => new SchedulerClient({ endpoints: [] }), /endpoints/)
-    assert.throws(() => new SchedulerClient({ endpoints: ['http://a:1'] }), /is not host:port/)
+    assert.throws(() => new SchedulerClient({ endpoints: ['grpc://a:1'] }), /is not host:port/)
     assert.throws(() => new SchedulerClient({ endpoints: ['localhost'] }), /is not host:port/)
     const endpoints = ['a:1']
     assert.throws(() => new SchedulerClient({ endpoints, deadlineMs: 0 }), /deadlineMs/)

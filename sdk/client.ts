@@ -72,6 +72,7 @@ import { ReportClient } from './report-client.ts'
 import { ScheduleClient } from './schedule-client.ts'
 import type { Schedule, SchedulePage } from './schedule-types.ts'
 import { CredentialClient, SecretClient } from './secret-client.ts'
+import { applySchemes } from './endpoints.ts'
 import { createClientSecurity } from './security.ts'
 import { StickyShard } from './sticky-shard.ts'
 import { BatchEntry, type Created, type Entry, failedResult, TaskBatches } from './task-batch.ts'
@@ -135,7 +136,7 @@ export class SchedulerClient {
     this.autoBatch = options.autoBatch !== false
     this.namespace = settings.namespace
     this.cluster = new Cluster(options.endpoints, {
-      security: createClientSecurity(options),
+      security: createClientSecurity(applySchemes(options)),
       batchesInFlightMax: settings.limits.inFlightMax,
     })
     this.calls = new Calls(this.cluster, settings)

@@ -4,6 +4,7 @@
 import { shardOf } from '../proto/index.ts'
 import { monotonicMs } from './base/clock.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
+import { checkEndpoint } from './endpoints.ts'
 import { SchedulerError } from './errors.ts'
 import { methodOf, type ResponseOf } from './methods.ts'
 
@@ -35,7 +36,7 @@ export class Cluster {
 
   constructor(endpoints: readonly string[], options: ConnectionOptions) {
     if (endpoints.length === 0) throw new RangeError('endpoints: give at least one host:port')
-    this.endpoints = endpoints.map(checkedEndpoint)
+    this.endpoints = endpoints.map(checkEndpoint)
     this.options = options
   }
 
@@ -176,9 +177,4 @@ export class Cluster {
       connection.close()
     }
   }
-}
-
-function checkedEndpoint(endpoint: string): string {
-  if (/^[^\s/]+:\d{1,5}$/.test(endpoint)) return endpoint
-  throw new RangeError(`endpoints: "${endpoint}" is not host:port, for example 127.0.0.1:7400`)
 }

@@ -10,6 +10,7 @@ import {
   type Metadata,
 } from '@grpc/grpc-js'
 import { monotonicMs, wallMs } from './base/clock.ts'
+import { describeChannel, isUrl } from './endpoints.ts'
 import { type CallInfo, createCancelledError, convertCallError, SchedulerError } from './errors.ts'
 import type { Method } from './methods.ts'
 import type { ClientSecurity } from './security.ts'
@@ -65,13 +66,13 @@ export class Connection {
   readonly batchSlots: Slots
 
   constructor(address: string, options: ConnectionOptions) {
-    const { credentials, options: ofTls } = options.security.channelTo(address)
+    const { target, credentials, options: own } = describeChannel(address, options.security)
     this.address = address
     this.metadata = () => options.security.metadata()
     this.batchSlots = new Slots(options.batchesInFlightMax)
     const direct = loopback.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}
-    const all = { ...channelOptions, ...ofTls, ...direct }
-    this.newClient = () => new Client(address, credentials, all)
+    const all = { ...channelOptions, ...own, ...direct }
+    this.newClient = () => new Client(target, credentials, all)
     this.client = this.newClient()
   }
 
@@ -96,7 +97,8 @@ export class Connection {
   ): SchedulerError {
     // With a proxy, the channel's target is the proxy's address.
     const target = this.client.getChannel().getTarget().replace(/^dns:/, '')
-    return convertCallError(failure, callInfo, target.endsWith(this.address) ? undefined : target)
+    const isDirect = isUrl(this.address) || target.endsWith(this.address)
+    return convertCallError(failure, callInfo, isDirect ? undefined : target)
   }
 
   /** Resolves with the answer, or rejects with a SchedulerError. */

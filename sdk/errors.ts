@@ -181,13 +181,38 @@ const proxyAdvice = 'from https_proxy, http_proxy or grpc_proxy; hosts in no_pro
 const neverSent =
   /No connection established|Name resolution failed|Waiting for LB pick|closed before call started/
 
-/** Extracts the system error from gRPC's message. */
-function extractReason(details: string): string {
+const whereToPutCa = "(SCHEDD_AUTHORITY, the option tls, or schedctl's --authority)"
+
+/** The usual mistakes in reaching a node, by what gRPC, HTTP and OpenSSL report for them. */
+const mistakes: readonly (readonly [RegExp, string])[] = [
   // The HTTP/2 client reports a protocol error when the server responds in HTTP/1.
-  if (details.includes('Protocol error')) {
-    return "it does not speak gRPC; give the node's client port (7400), not its admin port (7402)"
-  }
-  return /\b(?:connect|read|write|getaddrinfo) E[A-Z_]+\b/.exec(details)?.[0] ?? details
+  [
+    /Protocol error/,
+    "it does not speak gRPC; give the node's client port (7400), or its admin port (7402) as a URL",
+  ],
+  [/Parse Error/, "it looks like a gRPC port; give the URL of the node's admin port (7402)"],
+  [
+    /wrong version number|packet length too long/,
+    'the node does not use TLS: write http://, or give no CA',
+  ],
+  [
+    /self.signed certificate|unable to (verify the first|get local issuer)|signature failure/,
+    'its certificate is not signed by a CA that this client trusts: ' +
+      `give the cluster's CA file ${whereToPutCa}`,
+  ],
+]
+
+/** Reduces gRPC's message to its cause, and adds the fix if the cause is a usual mistake. */
+function extractReason(details: string): string {
+  const [, advice] = mistakes.find(([pattern]) => pattern.test(details)) ?? []
+  if (advice !== undefined) return advice
+  const reason =
+    /\b(?:connect|read|write|getaddrinfo) E[A-Z_]+\b/.exec(details)?.[0] ??
+    details.replace(/^Name resolution failed: /, '')
+  // A node that requires TLS closes a plain connection without a word.
+  const wasClosed = /ECONNRESET|EPIPE|socket hang up|Failed to connect/.test(details)
+  if (!wasClosed || !neverSent.test(details)) return reason
+  return `${reason}. If the node uses TLS, write https:// and give its CA file ${whereToPutCa}`
 }
 
 /** Whether a request was sent and timed out. */

@@ -8,8 +8,9 @@ import { createWarningEmitter, type Warning } from './warnings.ts'
 
 export interface SchedulerClientOptions extends SecurityOptions {
   /**
-   * The `host:port` addresses of some nodes. The client discovers the other nodes from any of them.
-   * List at least two, so that it can start while one is down.
+   * The addresses of some nodes. Each is the URL of an admin port, such as `http://10.0.0.1:7402`,
+   * or the `host:port` of a gRPC port. The client discovers the other nodes from any of them. List
+   * at least two, so that it can start while one is down.
    */
   readonly endpoints: readonly string[]
   /** The namespace for calls that do not specify one. Defaults to `default`. */

@@ -1,7 +1,12 @@
 // Client authentication and transport security: TLS, API keys and JWTs for gRPC.
 
 import { isIP } from 'node:net'
-import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls'
+import {
+  checkServerIdentity,
+  createSecureContext,
+  type PeerCertificate,
+  type SecureContext,
+} from 'node:tls'
 import { ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
 import { invalidArgument } from './errors.ts'
 
@@ -37,7 +42,13 @@ export interface TlsOptions {
 export interface ClientSecurity {
   /** Returns the gRPC metadata that authenticates a call. */
   metadata(): Metadata
-  channelTo(address: string): {
+  /** The TLS settings for a request to a node's admin port. */
+  readonly httpsOptions: { readonly secureContext?: SecureContext }
+  /** A certificate must name the address's host, or one of `listOtherHosts`. */
+  channelTo(
+    address: string,
+    listOtherHosts?: () => readonly string[],
+  ): {
     readonly credentials: ChannelCredentials
     readonly options: ChannelOptions
   }
@@ -65,7 +76,7 @@ export function createClientSecurity({
       credentials: adaptCredentials(given ?? credentials.createInsecure()),
       options: {},
     }
-    return { metadata, channelTo: () => channel }
+    return { metadata, httpsOptions: {}, channelTo: () => channel }
   }
   const { authority, certificate, key } = tls === true ? ({} as TlsOptions) : tls
   const context = createSecureContext({
@@ -76,9 +87,13 @@ export function createClientSecurity({
   })
   return {
     metadata,
-    channelTo: (address) => {
+    httpsOptions: { secureContext: context },
+    channelTo: (address, listOtherHosts = () => []) => {
       const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
-      const check = (_: string, shown: PeerCertificate) => checkServerIdentity(host, shown)
+      const check = (_: string, shown: PeerCertificate) =>
+        listOtherHosts().some((other) => checkServerIdentity(other, shown) === undefined)
+          ? undefined
+          : checkServerIdentity(host, shown)
       return {
         credentials: credentials.createFromSecureContext(context, { checkServerIdentity: check }),
         options: isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': placeholderServerName },
