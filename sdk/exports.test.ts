@@ -218,6 +218,7 @@ test('the client exports exactly these values', () => {
     'application',
     'applyResources',
     'batched',
+    'chain',
     'createOutboxRelay',
     'dedupe',
     'defaultBatchLimits',

@@ -80,7 +80,13 @@ export {
   type SnoozeOptions,
 } from './worker-outcomes.ts'
 export type * from './worker-types.ts'
-export { batched, type BatchHandler, type BatchItem, type BatchOptions } from './worker-batch.ts'
+export {
+  batched,
+  type BatchHandler,
+  type BatchItem,
+  type BatchOptions,
+  type BatchOutcomes,
+} from './worker-batch.ts'
 export type { TaskLog, TaskLogOptions } from './task-log.ts'
 export {
   type Application,
@@ -93,6 +99,9 @@ export {
 } from './jobs/application.ts'
 export type { ApplicationLog, DeclareResult } from './jobs/declarer.ts'
 export type { AwaitedJobs, MemberFailure, MemberResult } from './jobs/awaited.ts'
+export { chain, type Step } from './jobs/chain.ts'
+export type { HealthOptions } from './jobs/health.ts'
+export type { JobStyle } from './jobs/job-style.ts'
 export type { Duration } from './jobs/durations.ts'
 export { all, type AllOptions, type GroupEnqueueOptions } from './jobs/group.ts'
 export type { Group, GroupMember, Member, Members } from './jobs/group.ts'
@@ -103,8 +112,10 @@ export type {
   EnqueueOptions,
   FailureHandler,
   JobBatch,
+  JobCall,
   JobCatchup,
   JobContext,
+  JobDefaults,
   JobDigest,
   JobItem,
   JobPolicy,
@@ -112,7 +123,10 @@ export type {
   JobScheduleOptions,
   JobSettings,
   MemberOptions,
+  Middleware,
   Monthly,
+  RetryOn,
+  StepOptions,
   When,
 } from './jobs/job-types.ts'
 export { type StandardSchema, unchecked } from './jobs/standard-schema.ts'

@@ -6,7 +6,13 @@ import { readChoice, quoteInput } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 
 /** Checks a value, and throws an error that names `field` if it is invalid. */
-export type Check = (value: unknown, field: string) => void
+export interface Check {
+  (value: unknown, field: string): void
+  // These describe what the check accepts. Jobs follow them to convert their own spellings.
+  readonly choices?: readonly string[] | undefined
+  readonly item?: Check | undefined
+  readonly fields?: ReadonlyMap<string, Check> | undefined
+}
 
 /** A check for every field of T. */
 export type Fields<T> = { readonly [K in keyof Required<T>]: Check }
@@ -51,19 +57,21 @@ export const texts: Check = (value, field) => {
 
 export function oneOf(...names: readonly string[]): Check {
   const known: ReadonlySet<unknown> = new Set(names)
-  return (value, field) => {
+  const check: Check = (value, field) => {
     if (known.has(value)) return
     const guess = readChoice(String(value), names)
     const advice = guess.ok ? `write ${guess.value}` : guess.howToFix
     throw invalidArgument(field, `${quoteInput(value)} is not known: ${advice}`)
   }
+  return Object.assign(check, { choices: names })
 }
 
-export function listOf(check: Check): Check {
-  return (value, field) => {
+export function listOf(item: Check): Check {
+  const check: Check = (value, field) => {
     if (!Array.isArray(value)) throw invalidArgument(field, `${quoteInput(value)} is not a list`)
-    for (const [at, one] of value.entries()) check(one, `${field}[${at}]`)
+    for (const [at, one] of value.entries()) item(one, `${field}[${at}]`)
   }
+  return Object.assign(check, { item })
 }
 
 /**
@@ -72,7 +80,7 @@ export function listOf(check: Check): Check {
  */
 export function shape<T extends object>(fields: Fields<T>): Check {
   const checks = new Map<string, Check>(Object.entries(fields))
-  return (value, field) => {
+  const checkAll: Check = (value, field) => {
     const names = (): string => [...checks.keys()].join(', ')
     if (!isPlain(value)) {
       throw invalidArgument(
@@ -89,13 +97,15 @@ export function shape<T extends object>(fields: Fields<T>): Check {
       if (value[name] !== undefined) check(value[name], path)
     }
   }
+  return Object.assign(checkAll, { fields: checks })
 }
 
 /** Extends a check to also accept a string. For example, `webhook` can be a URL or an object. */
 export function textOr(other: Check): Check {
-  return (value, field) => {
+  const check: Check = (value, field) => {
     if (typeof value !== 'string') other(value, field)
   }
+  return Object.assign(check, { fields: other.fields })
 }
 
 const isPlain = (value: unknown): value is Readonly<Record<string, unknown>> =>

@@ -12,6 +12,7 @@ import {
   errorToOutcome,
   type ReportedOutcome,
   Snooze,
+  UnretriedError,
 } from './worker-outcomes.ts'
 import { AttemptOutput, createLog, formatLogValue } from './worker-output.ts'
 import { addWatchedSignal, type SignalWatch } from './worker-signal.ts'
@@ -32,6 +33,8 @@ export const overdueAfterMs = 5_000
 export interface HandlerTraits {
   /** The handler decodes `payloadBytes` itself, and reports malformed payloads in its own way. */
   readonly decodesPayload?: boolean
+  /** The handler does not run tasks that name no handler, even if it is the worker's only one. */
+  readonly needsName?: boolean
   /** The handler throws if its signal interrupts the work, so returning always means success. */
   readonly throwsIfStopped?: boolean
   /**
@@ -154,7 +157,7 @@ export class WorkerAttempt {
   private notifyHandlerError(failed: Reporting['failed'], error: unknown): void {
     const { task, attempt, lastAttempt } = this.assignment
     try {
-      failed(error, {
+      failed(error instanceof UnretriedError ? error.thrown : error, {
         taskId: this.taskId,
         queue: task?.queue ?? '',
         handler: task?.target?.worker?.handler ?? '',
@@ -223,7 +226,8 @@ function findHandler(handlers: Handlers, name: string): Handlers[string] {
   if (handler !== undefined) return handler
   const [only, ...others] = Object.keys(handlers)
   // A task without a handler name goes to the worker's only handler.
-  if (name === '' && only !== undefined && others.length === 0) return findHandler(handlers, only)
+  const isAlone = only !== undefined && others.length === 0 && !handlers[only]?.needsName
+  if (name === '' && isAlone) return findHandler(handlers, only)
   const named = name === '' ? 'a task that names no handler' : `tasks of the handler "${name}"`
   throw new Error(`this worker has no handler for ${named}: add it, or "*" for all others`)
 }

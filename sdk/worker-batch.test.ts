@@ -55,6 +55,17 @@ test('a throw fails all, and so does a list of the wrong length', async (t) => {
   for (const id of 'abcdef') stream.assign(id)
   assert.deepEqual(await outcomes('a', 'b', 'c'), ['down', 'down', 'down'])
   for (const message of await outcomes('d', 'e', 'f')) assert.match(message, /list of 1 for 3/)
+  const isPermanent = (id: string) => stream.reports(id).some(({ failed }) => failed?.permanent)
+  assert.deepEqual(['a', 'd'].map(isPermanent), [false, true])
+})
+
+test('returning nothing completes all, and Promise.allSettled gives each its outcome', async (t) => {
+  const settled = () => Promise.allSettled([1, Promise.reject(new Error('no')), 3])
+  const { stream, outcomes } = await start(t, ([first]) =>
+    first?.task.taskId === 'a' ? undefined : settled(),
+  )
+  for (const id of 'abcdef') stream.assign(id)
+  assert.deepEqual(await outcomes(...'abcdef'), ['', '', '', '1', 'no', '3'])
 })
 
 test('a worker without room for a full batch is refused', () => {

@@ -5,6 +5,7 @@ import { monotonicMs } from './base/clock.ts'
 import { invalidArgument } from './errors.ts'
 import { elsewhere, shape, whole } from './shape.ts'
 import type { HandlerTraits } from './worker-attempt.ts'
+import { asError, InvalidResult } from './worker-outcomes.ts'
 import { findWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
@@ -24,12 +25,18 @@ export interface BatchOptions {
 }
 
 /**
- * Processes a batch, and returns one result or error for each item, in order. Throwing fails all
- * items.
+ * The outcomes of a batch: one result or error for each item, in order, or the entries of
+ * `Promise.allSettled`. Returning nothing means that all items have succeeded.
  */
+export type BatchOutcomes<Result> =
+  | readonly (Result | Error)[]
+  | readonly PromiseSettledResult<Result>[]
+  | (undefined extends Result ? void : never)
+
+/** Processes a batch, and returns the outcomes of its items. Throwing fails all items. */
 export type BatchHandler<Payload = unknown, Result = unknown> = (
   items: readonly BatchItem<Payload>[],
-) => Promise<readonly (Result | Error)[]> | readonly (Result | Error)[]
+) => Promise<BatchOutcomes<Result>> | BatchOutcomes<Result>
 
 interface Waiting<Payload> extends BatchItem<Payload> {
   readonly settle: (outcome: unknown) => void
@@ -83,24 +90,43 @@ export function batched<Payload = unknown, Result = unknown>(
 }
 
 async function runBatch<Payload>(
-  handler: BatchHandler<Payload>,
+  handler: (items: readonly BatchItem<Payload>[]) => unknown,
   batch: readonly Waiting<Payload>[],
 ): Promise<void> {
   try {
-    const outcomes: unknown = await handler(batch.map(({ task, context }) => ({ task, context })))
-    if (!Array.isArray(outcomes) || outcomes.length !== batch.length) {
-      const what = Array.isArray(outcomes) ? `a list of ${outcomes.length}` : 'no list'
-      const advice = 'return one result or error for each, in their order'
-      throw new Error(`the batch handler returned ${what} for ${batch.length} tasks: ${advice}`)
-    }
+    const returned = await handler(batch.map(({ task, context }) => ({ task, context })))
+    const outcomes = readBatchOutcomes(returned, batch.length)
     // One item's signal may have made the handler return early for all of them (CLIENT-25).
     const watches = batch.map(({ context }) => findWatch(context))
     if (watches.some(({ wasRead }) => wasRead)) for (const watch of watches) watch.wasRead = true
     for (const [at, { settle }] of batch.entries()) settle(outcomes[at])
   } catch (thrown) {
-    const error = thrown instanceof Error ? thrown : new Error(String(thrown))
+    const error = asError(thrown)
     for (const { settle } of batch) settle(error)
   }
+}
+
+/** Converts what a batch handler has returned to one result or error for each of its items. */
+export function readBatchOutcomes(returned: unknown, count: number): readonly unknown[] {
+  if (returned === undefined || returned === null) return Array.from({ length: count })
+  if (!Array.isArray(returned) || returned.length !== count) {
+    const what = Array.isArray(returned) ? `a list of ${returned.length}` : 'no list'
+    const advice = 'return one result or error for each, in their order, or nothing'
+    // The work may be done, so it is not retried. Nor is it known to have succeeded.
+    throw new InvalidResult(`the batch handler returned ${what} for ${count} tasks: ${advice}`)
+  }
+  return returned.map((one: unknown) => {
+    if (!isSettled(one)) return one
+    return one.status === 'fulfilled' ? one.value : asError(one.reason)
+  })
+}
+
+/** Recognizes an entry of `Promise.allSettled` by its exact shape. */
+function isSettled(value: unknown): value is PromiseSettledResult<unknown> {
+  const { status } = (value ?? {}) as { readonly status?: unknown }
+  if (status !== 'fulfilled' && status !== 'rejected') return false
+  const keys = status === 'fulfilled' ? 'status,value' : 'status,reason'
+  return Object.keys(value as object).join() === keys
 }
 
 const checkNames = shape<BatchOptions>({ size: whole, waitMs: elsewhere })

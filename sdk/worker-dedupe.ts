@@ -1,6 +1,12 @@
 // Idempotent worker handlers, built on the dedupe stores of the webhook receiver.
 
-import { asBinary, encodeResult, isUnread, omissionNote } from './base/handler-result.ts'
+import {
+  asBinary,
+  encodeResult,
+  isUnread,
+  omissionNote,
+  OmittedResult,
+} from './base/handler-result.ts'
 import { runOnce, type RunOptions } from './receiver/run-once.ts'
 import type { DedupeStore, Done, Result as Outcome } from './receiver/store.ts'
 import { RetryAfter } from './worker-outcomes.ts'
@@ -96,6 +102,8 @@ interface Stored {
   /** The handler's result. It is omitted if the handler returned nothing. */
   readonly value?: unknown
   readonly base64?: string
+  /** The reason why a job's result was left out. */
+  readonly omitted?: string
 }
 
 /**
@@ -103,6 +111,7 @@ interface Stored {
  * (CLIENT-13).
  */
 async function serializeResult(result: unknown, createdMs: number | undefined): Promise<string> {
+  if (result instanceof OmittedResult) return JSON.stringify({ omitted: result.reason, createdMs })
   const bytes = isUnread(result) ? (await encodeResult(result)).data : asBinary(result)
   const stored: Stored = bytes
     ? { base64: Buffer.from(bytes).toString('base64') }
@@ -115,6 +124,7 @@ async function serializeResult(result: unknown, createdMs: number | undefined): 
 }
 
 function parseStoredResult(text: string): unknown {
-  const { value, base64 } = JSON.parse(text) as Stored
+  const { value, base64, omitted } = JSON.parse(text) as Stored
+  if (omitted !== undefined) return new OmittedResult(omitted)
   return base64 === undefined ? value : Buffer.from(base64, 'base64')
 }

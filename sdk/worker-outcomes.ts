@@ -1,25 +1,61 @@
 // The errors that a worker's handler may throw, and their conversion to reported outcomes.
 
-import type { MessageInputs } from '../proto/index.ts'
+import { type MessageInputs, readDuration } from '../proto/index.ts'
+import { invalidArgument } from './errors.ts'
 import { wireDuration, wireTime } from './wire-values.ts'
 
 /**
- * Throw this to fail the attempt and delay the retry by at least `delayMs`, which can be up to 366
- * days.
+ * Throw this to fail the attempt and postpone the retry by at least `delay`. That is a number of
+ * milliseconds or a text such as `90s`, and can be up to 366 days.
  */
 export class RetryAfter extends Error {
   override readonly name: string = 'RetryAfter'
   readonly delayMs: number
 
-  constructor(delayMs: number, message = 'try again later', options?: ErrorOptions) {
+  constructor(delay: number | string, message = 'try again later', options?: ErrorOptions) {
     super(message, options)
-    this.delayMs = delayMs
+    this.delayMs = parseDelay(delay)
   }
 }
 
 /** Throw this to fail the task without further retries. The task becomes a dead letter. */
 export class NonRetryableError extends Error {
   override readonly name: string = 'NonRetryableError'
+}
+
+/** A handler has returned something that breaks its contract. A retry would repeat its work. */
+export class InvalidResult extends NonRetryableError {
+  override readonly name: string = 'InvalidResult'
+}
+
+/**
+ * The worker could not read a job's input, and has not called its handler. The server offers the
+ * task to workers of other versions before it makes it a dead letter.
+ */
+export class UnreadablePayload extends NonRetryableError {
+  override readonly name: string = 'InvalidPayload'
+}
+
+/** Makes a handler's error permanent. The error keeps its own type, message and stack. */
+export class UnretriedError extends NonRetryableError {
+  readonly thrown: unknown
+
+  constructor(thrown: unknown) {
+    const { name, message, stack = '', cause } = asError(thrown)
+    super(message, { cause })
+    Object.assign(this, { name, stack })
+    this.thrown = thrown
+  }
+}
+
+export const asError = (thrown: unknown): Error =>
+  thrown instanceof Error ? thrown : new Error(String(thrown))
+
+function parseDelay(delay: number | string): number {
+  if (typeof delay !== 'string') return delay
+  const read = readDuration(delay)
+  if (read.ok) return read.value
+  throw invalidArgument('delay', `${read.wrong}: ${read.howToFix}`)
 }
 
 export interface SnoozeOptions {
@@ -43,9 +79,10 @@ export class Snooze extends Error {
   readonly until: number | Date
   readonly resetAttempts: boolean
 
-  constructor(until: number | Date, { resetAttempts = false }: SnoozeOptions = {}) {
+  /** A delay can also be a text such as `5m`. */
+  constructor(until: number | string | Date, { resetAttempts = false }: SnoozeOptions = {}) {
     super('the task is put off')
-    this.until = until
+    this.until = typeof until === 'string' ? parseDelay(until) : until
     this.resetAttempts = resetAttempts
   }
 }
@@ -119,7 +156,7 @@ export function buildAbandonedOutcome(leaseTtlMs: number): ReportedOutcome {
 
 function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   if (thrown instanceof Snooze) return snoozed(thrown)
-  const error = thrown instanceof Error ? thrown : new Error(String(thrown))
+  const error = asError(thrown)
   const retryAfterMs = thrown instanceof RetryAfter ? capDelay(thrown.delayMs) : undefined
   const permanent = thrown instanceof NonRetryableError
   // An abort can surface as any error. These two, however, are deliberate, so they do not count as
@@ -131,6 +168,7 @@ function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
       errorType: error.name.slice(0, errorTypeCharsMax),
       stack: formatStack(error).slice(0, stackCharsMax),
       permanent,
+      unreadable: thrown instanceof UnreadablePayload,
       interrupted: cause === 'WORKER_STOPPED' && !isVerdict,
       timedOut: error.cause instanceof AttemptAborted && error.cause.cause === 'TIMED_OUT',
       retryAfter: wireDuration(retryAfterMs, 'delayMs'),

@@ -50,6 +50,18 @@ test('only the newest lines are kept', (t) => {
   assert.deepEqual(lengths, Array(8).fill(2_048))
 })
 
+test('an error keeps its message and causes, wherever it is', (t) => {
+  const { output, log } = open(t)
+  const error = new Error('fetch failed', { cause: new AggregateError([new Error('refused')]) })
+  log.error('a', error)
+  log.error('b', { all: [{ error }], ids: new Set([1]) })
+  const text = 'Error: fetch failed (caused by AggregateError (caused by Error: refused))'
+  assert.deepEqual(
+    output.unconfirmed.log?.map(({ message }) => message),
+    [`a ${text}`, `b all=[{"error":"${text}"}] ids=[1]`],
+  )
+})
+
 test('no value makes the log throw', (t) => {
   const { output, log } = open(t)
   log.error('failed', new TypeError('no'))

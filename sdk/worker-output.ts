@@ -146,16 +146,37 @@ function formatLine(message: unknown, fields: LogFields | undefined): string {
 
 function fieldText(value: unknown): string {
   if (typeof value !== 'string' && !(value instanceof Error)) return formatLogValue(value)
-  const text = String(value)
+  const text = formatLogValue(value)
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
 }
 
 /** Formats any value as text. It never throws, because logging must not fail the handler. */
 export function formatLogValue(value: unknown): string {
   try {
-    if (typeof value === 'string' || value instanceof Error) return String(value)
-    return JSON.stringify(value) ?? ''
+    if (typeof value === 'string') return value
+    if (value instanceof Error) return formatError(value)
+    return JSON.stringify(value, keepContents) ?? ''
   } catch {
     return inspect(value)
   }
+}
+
+/** Replaces the values that JSON would write as `{}`. */
+function keepContents(_key: string, value: unknown): unknown {
+  if (value instanceof Error) return formatError(value)
+  return value instanceof Map || value instanceof Set ? [...value] : value
+}
+
+/** Limits the chain of causes, because it may be circular. */
+const causesMax = 5
+const aggregatedErrorsMax = 3
+
+function formatError(error: unknown, causesLeft: number = causesMax): string {
+  if (!(error instanceof Error)) return typeof error === 'string' ? error : inspect(error)
+  // An AggregateError, such as that of a refused connection, often has no message of its own.
+  const inner = error instanceof AggregateError ? error.errors.slice(0, aggregatedErrorsMax) : []
+  const causes = error.cause === undefined ? inner : [error.cause, ...inner]
+  if (causes.length === 0 || causesLeft === 0) return String(error)
+  const texts = causes.map((cause) => formatError(cause, causesLeft - 1))
+  return `${String(error)} (caused by ${texts.join('; ')})`
 }

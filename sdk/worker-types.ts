@@ -151,6 +151,17 @@ export type WorkerOptions<Payloads extends object = Record<string, unknown>> =
         } & SecurityOptions)
     )
 
+export interface WorkerHealth {
+  /**
+   * A worker is `ready` while a node has accepted it. It is `stuck` if all its slots are held by
+   * handlers that have ignored their signal, which only a restart of the process cures.
+   */
+  readonly status: 'starting' | 'ready' | 'disconnected' | 'stopping' | 'stuck'
+  /** The number of handlers that are running. */
+  readonly running: number
+  readonly concurrency: number
+}
+
 export interface StopOptions {
   /**
    * How long to wait for running handlers before aborting them. An attempt that is aborted this way

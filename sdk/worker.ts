@@ -11,6 +11,7 @@ import { hostname } from 'node:os'
 import { isInTime, monotonicMs } from './base/clock.ts'
 import { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
+import { applySchemes } from './endpoints.ts'
 import { convertItemError, invalidArgument, SchedulerError } from './errors.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
 import { defaultBatchLimits, securityFields } from './options.ts'
@@ -30,10 +31,10 @@ import {
   type Revocation,
   WorkerStream,
 } from './worker-stream.ts'
-import type { StopOptions, WorkerOptions } from './worker-types.ts'
+import type { StopOptions, WorkerHealth, WorkerOptions } from './worker-types.ts'
 
-const concurrencyDefault = 10
-const concurrencyMax = 10_000
+export const concurrencyDefault = 10
+export const concurrencyMax = 10_000
 const stopMsDefault = 30_000
 const graceMsDefault = 1_000
 /** How long `stop` waits for a node to acknowledge the reports about abandoned handlers. */
@@ -133,7 +134,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.cluster =
       options.client === undefined
         ? new Cluster(options.endpoints, {
-            security: createClientSecurity(options),
+            security: createClientSecurity(applySchemes(options)),
             batchesInFlightMax: defaultBatchLimits.inFlightMax,
           })
         : options.client['cluster']
@@ -166,6 +167,22 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     await this.stop()
   }
 
+  /** Describes the worker's state, for a health check. */
+  get health(): WorkerHealth {
+    return { status: this.findStatus(), running: this.running, concurrency: this.concurrency }
+  }
+
+  private findStatus(): WorkerHealth['status'] {
+    if (this.state === 'draining' || this.state === 'stopped') return 'stopping'
+    if (this.countOverdue() >= this.concurrency) return 'stuck'
+    if (!this.wasWelcomed) return 'starting'
+    return Number.isFinite(this.welcomedMs) ? 'ready' : 'disconnected'
+  }
+
+  private countOverdue(): number {
+    return [...this.attempts.values()].filter(({ isOverdue }) => isOverdue).length
+  }
+
   // ---- connecting
 
   private connect(): void {
@@ -182,7 +199,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
         this.handleWelcome(connection, lost)
         for (const warning of warnings) this.onWarning(warning)
       },
-      overdueCount: () => [...this.attempts.values()].filter(({ isOverdue }) => isOverdue).length,
+      overdueCount: () => this.countOverdue(),
       onRenewed: (sentMs, ttlMs) => this.handleRenewal(sentMs, ttlMs),
       onAssignment: (assignment) => this.handleAssignment(assignment),
       onRevocation: (revocation) => this.handleRevocation(revocation),
@@ -469,7 +486,7 @@ function createStoppedError(): SchedulerError {
   return new SchedulerError('CLOSED', 'the worker was stopped', { tryAgain: 'no' })
 }
 
-function newWorkerId(): string {
+export function newWorkerId(): string {
   const host = hostname().replaceAll(/[^A-Za-z0-9_.-]/g, '-')
   return `${host.slice(0, 80)}:${process.pid}:${randomUUID().slice(0, 8)}`
 }

@@ -46,13 +46,11 @@ test('the handler gets the output form, the producer the result, with the clock 
   assert.equal(result.count, 20)
 })
 
-test('a result that does not fit, or is no JSON, is a dead letter', async (t) => {
+test('a result that breaks its schema is a dead letter', async (t) => {
   const unfit = job('unfit', { output: z.object({ n: z.int() }), run: () => ({ n: 0.5 }) })
-  const lost = job('lost', { run: () => ({ ids: new Set([1]) }) })
-  await working(t, [unfit, lost])
+  await working(t, [unfit])
   const error = { name: 'JobFailed', errorType: 'InvalidResult', attemptCount: 1 }
   await assert.rejects((await unfit.enqueue()).result(), { ...error, message: /job unfit: n: / })
-  await assert.rejects((await lost.enqueue()).result(), { ...error, message: /ids: .* Set/ })
 })
 
 test('handlers are attached by name, and one that is missing ends the start', async (t) => {
@@ -89,21 +87,28 @@ test('handlers are attached by name, and one that is missing ends the start', as
   assert.equal((await app.client.getTask(waiting.id)).attemptCount, 0)
 })
 
-test('a task without the callback is warned of once; an unfit one fails its callback', async (t) => {
-  const onFailure = t.mock.fn()
+test('a task without the callback is warned of once; an unfit one reaches onFailure', async (t) => {
+  const told: unknown[] = []
+  const onFailure = (input: unknown, failure: JobFailed) =>
+    told.push([input, failure.hasValidInput])
   const mail = job('mail', { input: z.object({ to: z.string() }), run() {}, onFailure })
-  const { client, clock, said } = await working(t, [mail])
+  const { client, clock, said } = await working(t, [mail], { declare: false })
   const task = { worker: { handler: 'mail' }, payload: { to: 'ada' } }
   await client.batchCreateTasks([task, task])
-  await client.createTask({ ...(await mail.toTask({ to: 'ada' })), payload: '{"to":1}' })
-  await clock.advance('1m')
+  for (const payload of ['{"to":1}', '{"to"']) {
+    await client.createTask({ ...(await mail.toTask({ to: 'ada' })), payload })
+    await clock.advance('1m')
+  }
   assert.equal(said.filter((line) => /^WARNING .* onFailure will not run/.test(line)).length, 1)
   const { tasks } = await client.listTasks({ states: ['FAILED'] })
   assert.deepEqual(
-    tasks.map((one) => `${one.worker?.handler} ${one.lastError?.errorType}`).sort(),
-    ['mail InvalidPayload', 'mail:failure InvalidPayload'],
+    tasks.map((one) => `${one.worker?.handler} ${one.lastError?.errorType}`),
+    ['mail InvalidPayload', 'mail InvalidPayload'],
   )
-  assert.equal(onFailure.mock.callCount(), 0)
+  assert.deepEqual(told, [
+    [{ to: 1 }, false],
+    [undefined, false],
+  ])
 })
 
 test('a job is paused, updated and retried like any task, and its handle follows', async (t) => {
@@ -166,7 +171,7 @@ test("a queue's settings limit jobs by their key, and a deploy removes what has 
   t.mock.method(console, 'error', () => {})
   const next = application({ name: 'shop', jobs: [sync], queues, client: schedd.client })
   const ids = (changes: readonly { id: string }[]): string[] => changes.map(({ id }) => id)
-  assert.deepEqual(ids((await next.declare()).deferred), ['shop:tick'])
+  assert.deepEqual(ids((await next.declare()).deferred).sort(), ['shop:tick', 'tick'])
   await running.stop()
   await clock.advance('1m')
   await next.declare()

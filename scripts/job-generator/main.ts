@@ -31,6 +31,7 @@ type Syntax = readonly [type: string, codec: string]
 
 /** The options whose type does not follow from the type of their field. */
 const specialSyntax: Readonly<Record<string, Syntax>> = {
+  attempts: ['number', 'codecs.attempts'],
   atMostOnce: ['boolean', 'codecs.atMostOnce'],
   every: ['Duration', 'codecs.interval'],
   rrule: ['string', 'codecs.unchanged(text)'],
@@ -40,6 +41,13 @@ const specialSyntax: Readonly<Record<string, Syntax>> = {
 
 /** The released names of the options inside `retry`. */
 const retryNames: Readonly<Record<string, string>> = { waitsMs: 'after', maxAttempts: 'attempts' }
+
+/** Replaces the comments of nested fields that do not fit jobs. */
+const nestedComments: Readonly<Record<string, string>> = {
+  maxAttempts:
+    'The total number of attempts, including the first, so 1 means no retry. At most 1000. By ' +
+    'default only `maxAge` limits the attempts. -1 means no limit, and requires `maxAge`.',
+}
 
 export const outputPath: string = join(model.projectRoot, 'sdk/jobs/generated-options.ts')
 
@@ -61,7 +69,7 @@ export function generateJobOptions(root: protobuf.Root): string {
     "/** The options of a job's schedule. */",
     declare('ScheduleOptions', 'scheduleOptions', 'ScheduleSettings', schedule),
   ].join('\n')
-  const codecCalls = body.match(/codecs\.unchanged.*/g)?.join() ?? ''
+  const codecCalls = body.match(/codecs\.(unchanged|nested|jitter).*/g)?.join() ?? ''
   const findUsed = (pattern: RegExp): string =>
     [...new Set(codecCalls.match(pattern))].sort().join()
   const head = `// The options of jobs, and the field of a task or a schedule that each one sets.
@@ -71,6 +79,7 @@ import { ${findUsed(/\bcheck[A-Z]\w*/g)} } from '../generated/checks.ts'
 import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
 import { ${findUsed(/(?<=\()(?!check)\w+/g)} } from '../shape.ts'
 import type { Duration } from './durations.ts'
+import type { JobStyle } from './job-style.ts'
 import * as codecs from './option-codecs.ts'`
   return formatFiles(new Map([[outputPath, `${head}\n\n${body}`]])).get(outputPath) ?? ''
 }
@@ -94,7 +103,9 @@ function listNested(options: readonly Option[], parentName: string): Option[] {
   const rename = (name: string): string => retryNames[name] ?? name.replace(/Ms$/, '')
   return model.ownMembers(shape, 'input').map((member) => ({
     name: rename(member.name),
-    comment: model.buildFieldComment(member, shape, 'input').replaceAll(/(?<=`)\w+(?=`)/g, rename),
+    comment:
+      nestedComments[member.name] ??
+      model.buildFieldComment(member, shape, 'input').replaceAll(/(?<=`)\w+(?=`)/g, rename),
     member,
   }))
 }
@@ -120,7 +131,11 @@ function deriveSyntax(member: model.Member, input: string): Syntax {
   }
   const choice = model.resolveChoice(member)
   if (choice === undefined || repeated) {
-    return [`${input}['${member.name}']`, `codecs.unchanged(${generateCheck(member)})`]
+    const [type, check] = [`${input}['${member.name}']`, generateCheck(member)]
+    if (check === 'checkJitterInput')
+      return [`Duration | JobStyle<${type}>`, `codecs.jitter(${check})`]
+    if (/\bcheck[A-Z]/.test(check)) return [`JobStyle<${type}>`, `codecs.nested(${check})`]
+    return [type, `codecs.unchanged(${check})`]
   }
   const words = [...choice.values.keys()].map(
     (one) => `'${one.toLowerCase().replaceAll('_', '-')}'`,

@@ -24,7 +24,8 @@ meaning and default are in its documentation comment.
 
 ## In the definition, or in one call
 
-An option of a call replaces the job's, except that labels are merged. In Go, a zero value means
+An option of a call replaces the job's, except that labels are merged. Once a job is declared, the
+server also fills in its metadata and the fields of its retry policy. In Go, a zero value means
 "not set", so it cannot override the job's option. If only a call names a queue, add it to the
 application's queues, so that its workers poll it.
 

@@ -15,6 +15,18 @@ export interface HandlerResult {
 
 const noResult: HandlerResult = { data: new Uint8Array(0), contentType: '', truncated: false }
 
+/** Stands in for a return value that cannot be stored. It is encoded as a note with the reason. */
+export class OmittedResult {
+  readonly reason: string
+
+  constructor(reason: string) {
+    this.reason = reason
+  }
+}
+
+/** The clients of all languages recognize a note by this beginning. */
+export const omissionPrefix = 'the result was left out: '
+
 /** Reading a stream is abandoned after this time. */
 const streamMsMax = 5_000
 
@@ -28,6 +40,7 @@ export async function encodeResult(
 ): Promise<HandlerResult> {
   try {
     if (result === undefined) return noResult
+    if (result instanceof OmittedResult) return buildPlaceholderResult(omissionNote(result.reason))
     if (isFetchResponse(result)) {
       const contentType = result.headers.get('content-type') ?? 'application/octet-stream'
       return { ...(await readStreamPrefix(result.body ?? [], bytesMax)), contentType }
@@ -158,5 +171,5 @@ export function omissionNote(error: unknown): string {
   } catch {
     // Even converting the error to a string threw.
   }
-  return `the result was left out: ${why}`
+  return omissionPrefix + why
 }

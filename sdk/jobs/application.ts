@@ -1,21 +1,27 @@
 // An application is a named set of jobs. It connects them to a cluster, declares the queues and
 // schedules that they need, and runs their handlers in a worker.
 
+import type { AddressInfo } from 'node:net'
 import { SchedulerClient } from '../client.ts'
+import { addEnvironment } from '../endpoints.ts'
 import { invalidArgument } from '../errors.ts'
+import { checkQueueSettings } from '../generated/checks.ts'
 import type { LogLevel, QueueSettings } from '../generated/types.ts'
 import type { SchedulerClientOptions } from '../options.ts'
 import { retryThroughOutages } from '../call-retry-state.ts'
-import { elsewhere, flag, listOf, shape, text } from '../shape.ts'
-import { pick } from '../wire-values.ts'
-import type { StopOptions, WorkerHandler, WorkerSettings } from '../worker-types.ts'
-import { Worker } from '../worker.ts'
+import { elsewhere, flag, listOf, shape, text, whole } from '../shape.ts'
+import { pick, withoutUnset } from '../wire-values.ts'
+import type { StopOptions, WorkerSettings } from '../worker-types.ts'
+import { newWorkerId, Worker } from '../worker.ts'
 import { type ApplicationLog, type Declarable, Declarer, type DeclareResult } from './declarer.ts'
 import { type Duration, optionalMs } from './durations.ts'
-import { buildJobHandlers } from './job-handlers.ts'
-import { callable, duration, handlerFields } from './job-options.ts'
-import type { Handlers } from './job-types.ts'
+import { type HealthOptions, serveHealth } from './health.ts'
+import type { ServedJob } from './job-handlers.ts'
+import { callable, checkDefaults, duration, handlerFields } from './job-options.ts'
+import { type JobStyle, toPlainStyle } from './job-style.ts'
+import type { Handlers, JobDefaults, Middleware } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
+import { buildPoolId, planPools, type PoolSettings } from './pools.ts'
 
 export interface ApplicationOptions<Jobs extends readonly Job[]> {
   /**
@@ -28,27 +34,32 @@ export interface ApplicationOptions<Jobs extends readonly Job[]> {
    * The settings of the application's queues, by queue name. A queue that a job uses but that is
    * not listed here is created with default settings.
    */
-  readonly queues?: Readonly<Record<string, QueueSettings>>
+  readonly queues?: Readonly<Record<string, JobStyle<QueueSettings>>>
+  /**
+   * Options for all jobs, such as `retry` and `timeout`. A job's own option replaces the default as
+   * a whole, except that labels are merged.
+   */
+  readonly defaults?: JobDefaults
+  /** Functions that run around every handler, such as for metrics. The first is the outermost. */
+  readonly middleware?: readonly Middleware[]
+  /**
+   * The version of the code, such as its commit. During a deploy, a job that one version cannot
+   * read is offered to the others. Set it if your schemas have no JSON Schema, which would tell the
+   * versions apart. Defaults to the environment variable SCHEDD_APP_VERSION.
+   */
+  readonly version?: string
   /**
    * The client to use, or the options for creating one. Missing options are taken from the
-   * environment variables SCHEDD_ENDPOINTS (default `127.0.0.1:7400`), SCHEDD_API_KEY and
-   * SCHEDD_NAMESPACE.
+   * environment variables SCHEDD_ENDPOINTS (by default this machine), SCHEDD_API_KEY,
+   * SCHEDD_NAMESPACE and SCHEDD_AUTHORITY, which is the path of the cluster's CA certificate.
    */
   readonly client?: SchedulerClient | Partial<SchedulerClientOptions>
 }
 
-/** The options that are passed unchanged to the underlying `Worker`. */
-const workerOptionNames = [
-  'concurrency',
-  'workerId',
-  'leaseTtlMs',
-  'labels',
-  'onError',
-  'onHandlerError',
-] as const
+/** The options that mean the same as in a plain `Worker`. */
+type WorkerOptionName = 'workerId' | 'leaseTtlMs' | 'labels' | 'onError' | 'onHandlerError'
 
-export interface WorkSettings
-  extends Pick<WorkerSettings<object>, (typeof workerOptionNames)[number]> {
+export interface WorkSettings extends PoolSettings, Pick<WorkerSettings<object>, WorkerOptionName> {
   /**
    * Restricts this worker to the jobs in these queues. Defaults to all the application's queues.
    */
@@ -58,6 +69,13 @@ export interface WorkSettings
    * if the worker's API key lacks that permission. Defaults to true.
    */
   readonly declare?: boolean
+  /** Serves `/healthz` and `/readyz` over HTTP. By default the worker opens no port. */
+  readonly health?: HealthOptions
+  /**
+   * How long the worker may be out of contact before its jobs are given to other workers, from 5
+   * seconds to 10 minutes. Defaults to 15 seconds.
+   */
+  readonly leaseTtl?: Duration
   /** How long stopping waits for running jobs before it aborts them. Defaults to 30 seconds. */
   readonly stopTimeout?: Duration
   /**
@@ -94,6 +112,8 @@ type WorkOptions = WorkSettings & {
 }
 
 export interface RunningApplication extends AsyncDisposable {
+  /** The port of the health endpoint, if there is one. */
+  readonly healthPort: number | undefined
   /** Stops taking new jobs, and waits for the running jobs to finish. */
   stop(options?: StopOptions): Promise<void>
 }
@@ -112,23 +132,27 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   /** The application's jobs, by name. */
   readonly jobs: { readonly [J in Jobs[number] as J['name']]: J }
   private readonly declarable: Declarable
+  private readonly middleware: readonly Middleware[]
+  private readonly version: string | undefined
   private connection: NonNullable<ApplicationOptions<Jobs>['client']>
   private ownClient: SchedulerClient | undefined
 
   constructor(options: ApplicationOptions<Jobs>) {
     checkApplication(options)
-    const { name, jobs, queues = {}, client = {} } = options
+    const { name, jobs, queues = {}, defaults = {}, middleware = [], client = {} } = options
     this.name = name
     this.jobs = Object.fromEntries(jobs.map((job) => [job.name, job])) as typeof this.jobs
-    this.declarable = { name, jobs, queues }
+    this.declarable = { name, jobs, queues: convertQueues(queues) }
+    this.middleware = middleware
+    this.version = options.version || process.env['SCHEDD_APP_VERSION'] || undefined
     this.connection = client
-    for (const job of jobs) job['owner'] = this
+    for (const job of jobs) job['join'](this, defaults)
   }
 
   /** The underlying client, for everything that the jobs API does not cover. */
   get client(): SchedulerClient {
     if ('createTask' in this.connection) return this.connection
-    this.ownClient ??= new SchedulerClient({ ...fromEnvironment(), ...this.connection })
+    this.ownClient ??= new SchedulerClient(addEnvironment(this.connection))
     return this.ownClient
   }
 
@@ -141,8 +165,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   }
 
   /**
-   * Creates, updates and removes queues and schedules to match the code. During a rolling deploy,
-   * changes are deferred until the workers of other revisions have disconnected.
+   * Creates, updates and removes jobs, queues and schedules to match the code. During a rolling
+   * deploy, the server applies the changes once the workers of other revisions have disconnected.
    */
   async declare(): Promise<DeclareResult> {
     return await (await Declarer.of(this.declarable)).declare(this.client, this.logToConsole)
@@ -191,35 +215,59 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
    */
   private async launch(options: WorkOptions, signal: AbortSignal): Promise<RunningApplication> {
     checkWork(options, '')
-    const { declare = true, stopTimeout, log = this.logToConsole } = options
-    const { client } = this
+    const { declare = true, log = this.logToConsole } = options
+    const deadlineMs = optionalMs(options.stopTimeout, 'stopTimeout')
     const declarer = await Declarer.of(this.declarable)
-    const own = { 'schedd/application': this.name, 'schedd/revision': declarer.revision }
-    const worker = new Worker({
-      ...pick(options, ...workerOptionNames),
-      ...this.selectHandlersAndQueues(options, log),
-      client,
-      namespace: client['namespace'],
-      labels: { ...options.labels, ...own },
-    })
-    const onFailure = (error: Error): void => log('ERROR', `could not declare: ${error.message}`)
+    const workers = this.createWorkers(options, declarer.revision, log)
+    const listPools = () => workers.map((worker) => worker.health)
+    const health = options.health && (await serveHealth(options.health, listPools))
     const stopped = new AbortController()
-    const call = { signal: AbortSignal.any([signal, stopped.signal]) }
-    const declareOnce = (): Promise<unknown> => declarer.declare(client, log, call)
-    if (declare) await retryThroughOutages(declareOnce, { signal, onFailure })
-    const deadlineMs = optionalMs(stopTimeout, 'stopTimeout')
-    const stop = (own?: StopOptions): Promise<void> => {
+    const stop = async (own?: StopOptions): Promise<void> => {
       stopped.abort()
-      return worker.stop({ ...(deadlineMs === undefined ? {} : { deadlineMs }), ...own })
+      const stopOptions = { ...(deadlineMs === undefined ? {} : { deadlineMs }), ...own }
+      await Promise.all(workers.map((worker) => worker.stop(stopOptions)))
+      health?.close().closeAllConnections()
     }
-    signal.throwIfAborted()
-    signal.addEventListener('abort', () => void stop())
-    await worker.start()
+    const onFailure = (error: Error): void => log('ERROR', `could not declare: ${error.message}`)
+    const call = { signal: AbortSignal.any([signal, stopped.signal]) }
+    const { client } = this
+    const declareOnce = (): Promise<unknown> => declarer.declare(client, log, call)
+    try {
+      if (declare) await retryThroughOutages(declareOnce, { signal, onFailure })
+      signal.throwIfAborted()
+      signal.addEventListener('abort', () => void stop())
+      await Promise.all(workers.map((worker) => worker.start()))
+    } catch (error) {
+      await stop()
+      throw error
+    }
     if (declare) repeat(declareOnce, onFailure, call.signal)
-    return { stop, [Symbol.asyncDispose]: () => stop() }
+    const healthPort = (health?.address() as AddressInfo | undefined)?.port
+    return { healthPort, stop, [Symbol.asyncDispose]: () => stop() }
   }
 
-  private selectHandlersAndQueues(options: WorkOptions, log: ApplicationLog) {
+  /** Creates one worker for each pool. */
+  private createWorkers(options: WorkOptions, revision: string, log: ApplicationLog): Worker[] {
+    const { client, name, version } = this
+    const { workerId = newWorkerId(), leaseTtl, leaseTtlMs } = options
+    if (leaseTtl !== undefined && leaseTtlMs !== undefined) {
+      throw invalidArgument('leaseTtl', 'and leaseTtlMs are the same option: give one')
+    }
+    const labels = { ...options.labels, 'schedd/application': name, 'schedd/revision': revision }
+    const common = withoutUnset<Omit<WorkerSettings<object>, 'handlers'>>({
+      ...pick(options, 'onError', 'onHandlerError'),
+      leaseTtlMs: optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs,
+      namespace: client['namespace'],
+      labels: version === undefined ? labels : { ...labels, 'schedd/version': version },
+    })
+    const { jobs, queues } = this.selectJobsAndQueues(options, log)
+    return planPools(jobs, queues, options).map(
+      ({ suffix, ...pool }) =>
+        new Worker({ ...common, ...pool, client, workerId: buildPoolId(workerId, suffix) }),
+    )
+  }
+
+  private selectJobsAndQueues(options: WorkOptions, log: ApplicationLog) {
     const { handlers: attached = {}, queues: chosen } = options
     for (const name of Object.keys(attached)) {
       if (Object.hasOwn(this.jobs, name)) continue
@@ -227,8 +275,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       throw invalidArgument(`handlers.${name}`, `is not a job of ${this.name}; these are: ${names}`)
     }
     const batchWaitMsMax = optionalMs(options.batchWaitMax, 'batchWaitMax') ?? Infinity
-    const warn = (message: string): void => log('WARNING', message)
-    const handlers: Record<string, WorkerHandler> = {}
+    const { client, middleware } = this
+    const jobs: ServedJob[] = []
     const queues = new Set<string>()
     for (const job of this.declarable.jobs) {
       const { name, queue } = job
@@ -236,8 +284,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       if (given === 'elsewhere' || chosen?.includes(queue) === false) continue
       checkHandlers(given ?? {}, `handlers.${name}`)
       const declaration = { ...job['declaration'], ...given }
-      const serving = { name, declaration, client: this.client, batchWaitMsMax, warn }
-      Object.assign(handlers, buildJobHandlers(serving))
+      jobs.push({ name, declaration, client, middleware, batchWaitMsMax, warnOnce: warnOnce(log) })
       queues.add(queue)
     }
     // Also serve listed queues that no job uses. After a job has moved to another queue, the old
@@ -250,7 +297,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     if (idle !== undefined) throw invalidArgument('queues', `no job that runs here is in ${idle}`)
     if (queues.size === 0)
       throw invalidArgument('jobs', 'none of them runs in this worker: give at least one handler')
-    return { handlers, queues: [...queues] }
+    return { jobs, queues: [...queues] }
   }
 
   private readonly logToConsole = (level: LogLevel, message: string): void => {
@@ -275,13 +322,20 @@ function repeat(
   setTimeout(again, 45_000 + 30_000 * Math.random()).unref()
 }
 
-function fromEnvironment(): SchedulerClientOptions {
-  const { SCHEDD_ENDPOINTS, SCHEDD_API_KEY, SCHEDD_NAMESPACE } = process.env
-  return {
-    endpoints: (SCHEDD_ENDPOINTS || '127.0.0.1:7400').split(/[\s,]+/).filter((one) => one !== ''),
-    apiKey: SCHEDD_API_KEY || undefined,
-    namespace: SCHEDD_NAMESPACE || 'default',
+function warnOnce(log: ApplicationLog): ServedJob['warnOnce'] {
+  const subjects = new Set<string>()
+  return (subject, message) => {
+    if (!subjects.has(subject)) log('WARNING', message)
+    subjects.add(subject)
   }
+}
+
+function convertQueues(queues: Readonly<Record<string, unknown>>): Declarable['queues'] {
+  const plain = Object.entries(queues).map(([name, settings]) => [
+    name,
+    toPlainStyle(settings, checkQueueSettings, `queues.${name}`),
+  ])
+  return Object.fromEntries(plain)
 }
 
 const checkHandlers = shape<Handlers>(handlerFields)
@@ -289,7 +343,11 @@ const checkHandlers = shape<Handlers>(handlerFields)
 const checkWork = shape<WorkOptions>({
   handlers: elsewhere,
   queues: listOf(text),
-  concurrency: elsewhere,
+  concurrency: whole,
+  queueConcurrency: elsewhere,
+  jobConcurrency: elsewhere,
+  health: shape<HealthOptions>({ port: whole, host: text }),
+  leaseTtl: duration,
   declare: flag,
   stopTimeout: duration,
   batchWaitMax: duration,
@@ -308,6 +366,9 @@ const checkNames = shape<ApplicationOptions<Job[]>>({
     throw invalidArgument(field, 'is not a job: create it with job(name, options)')
   }),
   queues: elsewhere,
+  defaults: checkDefaults,
+  middleware: listOf(callable),
+  version: text,
   client: elsewhere,
 })
 

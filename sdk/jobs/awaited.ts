@@ -4,10 +4,11 @@
 
 import type { SchedulerClient } from '../client.ts'
 import type { AwaitedTask, TaskState } from '../generated/types.ts'
+import { InvalidResult } from '../worker-outcomes.ts'
 import { findWatch } from '../worker-signal.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
-import { readResult } from './json-values.ts'
-import { decodeInput, InvalidResult, type Schemas } from './payloads.ts'
+import { chainedContentType } from './chain-input.ts'
+import { decodeInput, readResult, type Schemas } from './payloads.ts'
 
 /** The part of a job that provides its name and its input and result types. */
 interface Typed<Input, Result> {
@@ -18,6 +19,7 @@ interface Typed<Input, Result> {
 export interface MemberResult<Input = unknown, Result = unknown> {
   readonly name: string
   readonly taskId: string
+  /** The member's input. It is undefined for a later step of a chain, which stores none. */
   readonly input: Input
   readonly result: Result
 }
@@ -72,8 +74,11 @@ export class AwaitedJobs {
     for await (const one of this.#list('COMPLETED')) {
       const { name, taskId, handler, payload } = one
       if (handler !== job.name) continue
-      const input = (await decodeInput(schemasOf(job), payload, `the input of "${name}"`)) as Input
-      yield { name, taskId, input, result: await readMemberResult(job, one) }
+      const input =
+        one.contentType === chainedContentType
+          ? undefined
+          : await decodeInput(schemasOf(job), payload, `the input of "${name}"`)
+      yield { name, taskId, input: input as Input, result: await readMemberResult(job, one) }
     }
   }
 

@@ -1,8 +1,9 @@
-// Sends the queues and schedules that an application's code defines to the cluster, and logs the
-// outcome. The server decides when each change is safe, so that old and new instances do not undo
-// each other's changes during a deploy (RESOURCE-8).
+// Sends the jobs, queues and schedules that an application's code defines to the cluster, and logs
+// the outcome. The server decides when each change is safe, so that old and new instances do not
+// undo each other's changes during a deploy (RESOURCE-8).
 
 import { createHash } from 'node:crypto'
+import type { MessageInputs } from '../../proto/index.ts'
 import type { SchedulerClient } from '../client.ts'
 import { toResourceChange, type ResourceChange } from '../config-client.ts'
 import type { LogLevel, QueueSettings } from '../generated/types.ts'
@@ -28,23 +29,28 @@ export interface Declarable {
   readonly queues: Readonly<Record<string, QueueSettings>>
 }
 
+interface Content {
+  readonly resources: Resource[]
+  readonly jobs: MessageInputs['JobDeclaration'][]
+}
+
 export class Declarer {
   /**
    * A hash of the declared resources. Instances with the same declarations have the same revision.
    */
   readonly revision: string
   private readonly application: string
-  private readonly resources: Resource[]
+  private readonly content: Content
   /**
    * The log lines of the previous declaration. Declaring is periodic, and they should not be
    * repeated.
    */
   private previousLogLines = new Set<string>()
 
-  private constructor(application: string, resources: Resource[]) {
+  private constructor(application: string, content: Content) {
     this.application = application
-    this.resources = resources
-    const json = JSON.stringify(resources)
+    this.content = content
+    const json = JSON.stringify(content)
     this.revision = createHash('sha256').update(json).digest('hex').slice(0, 16)
   }
 
@@ -54,14 +60,15 @@ export class Declarer {
       const settings = Object.hasOwn(queues, queueId) ? queues[queueId] : undefined
       return { queue: { ...(settings && toWireQueue(settings).queue), queueId } }
     })
-    for (const job of jobs.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const sorted = jobs.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    for (const job of sorted) {
       const declaration = job['declaration']
       if (!hasSchedule(declaration)) continue
       const [id, input] = [`${name}:${job.name}`, declaration.scheduleInput]
       const schedule = await job['buildSchedule'](id, declaration, input, 'scheduleInput')
       resources.push({ schedule: wireScheduleOf(schedule) })
     }
-    return new Declarer(name, resources)
+    return new Declarer(name, { resources, jobs: sorted.map((job) => job['describe']()) })
   }
 
   async declare(
@@ -69,8 +76,8 @@ export class Declarer {
     log: ApplicationLog,
     options: CallOptions = {},
   ): Promise<DeclareResult> {
-    const { application, revision, resources } = this
-    const request = { namespace: client['namespace'], application, revision, resources }
+    const { application, revision, content } = this
+    const request = { namespace: client['namespace'], application, revision, ...content }
     const answer = await client.call('DeclareApplication', request, options)
     const [changes, deferred] = [
       answer.changes.map(toResourceChange),
@@ -85,11 +92,16 @@ export class Declarer {
         ]
       }),
     ]
+    if (!answer.knowsJobs) lines.push(['INFO', withoutJobs])
     for (const [level, text] of lines) if (!this.previousLogLines.has(text)) log(level, text)
     this.previousLogLines = new Set(lines.map(([, text]) => text))
     return { changes, deferred }
   }
 }
+
+const withoutJobs =
+  'the cluster does not know jobs until its upgrade to 0.7.0 is finalized: a task has only the ' +
+  'options that its producer gives it, and a change that waits needs another declaration'
 
 type Line = readonly [LogLevel, string]
 
@@ -98,12 +110,13 @@ const describeAction = (one: ResourceChange): string =>
   `${one.action.toLowerCase()} ${describeResource(one)}`
 
 function buildLogLines(change: ResourceChange): Line[] {
-  const { action, error, warnings } = change
+  const { kind, action, error, warnings } = change
+  // A new application would otherwise begin by listing all its jobs.
+  const isNews = action !== 'NONE' && !(kind === 'JOB' && action === 'CREATE')
   const lines = warnings.map(
     (warning): Line => ['WARNING', `${describeResource(change)}: ${warning}`],
   )
   if (error !== undefined) lines.unshift(['ERROR', `could not ${describeAction(change)}: ${error}`])
-  else if (action !== 'NONE')
-    lines.unshift(['INFO', `${action.toLowerCase()}d ${describeResource(change)}`])
+  else if (isNews) lines.unshift(['INFO', `${action.toLowerCase()}d ${describeResource(change)}`])
   return lines
 }

@@ -12,16 +12,16 @@ import {
 import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
 import { elsewhere, flag, listOf, number, text, textOr, texts, whole } from '../shape.ts'
 import type { Duration } from './durations.ts'
+import type { JobStyle } from './job-style.ts'
 import * as codecs from './option-codecs.ts'
 
 /** How a job is retried: after the waits listed in `after`, or with a growing backoff. */
 export interface JobRetry {
   /**
-   * The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
-   * the value is inherited, and by default only `maxAge` limits the attempts. -1 means no limit,
-   * and requires `maxAge`.
+   * The total number of attempts, including the first, so 1 means no retry. At most 1000. By
+   * default only `maxAge` limits the attempts. -1 means no limit, and requires `maxAge`.
    */
-  readonly attempts?: RetryInput['maxAttempts'] | undefined
+  readonly attempts?: number | undefined
   /**
    * How long the task is retried, from 1 second to 366 days. The period normally starts at the due
    * time. If the first attempt is late by more than a tenth of `maxAge`, the period starts at that
@@ -68,7 +68,7 @@ export interface JobRetry {
    * 451 are FAIL, since the same request would be refused again. 429, 502, 503 and 504 are
    * THROTTLE, and everything else is RETRY.
    */
-  readonly rules?: RetryInput['rules'] | undefined
+  readonly rules?: JobStyle<RetryInput['rules']> | undefined
   /**
    * An explicit wait before each retry, instead of a growing backoff: at most 32 waits, each 100 ms
    * to 366 days. Unless the same policy sets them, `attempts` is the number of waits plus one, and
@@ -81,7 +81,7 @@ export interface JobRetry {
 }
 
 export const retryOptions: codecs.OptionTable<JobRetry, RetryInput> = {
-  attempts: { field: 'maxAttempts', codec: codecs.unchanged(whole) },
+  attempts: { field: 'maxAttempts', codec: codecs.attempts },
   maxAge: { field: 'maxAgeMs', codec: codecs.duration },
   minBackoff: { field: 'minBackoffMs', codec: codecs.duration },
   maxBackoff: { field: 'maxBackoffMs', codec: codecs.duration },
@@ -89,7 +89,7 @@ export const retryOptions: codecs.OptionTable<JobRetry, RetryInput> = {
   jitter: { field: 'jitter', codec: codecs.unchanged(number) },
   ignoreRetryAfter: { field: 'ignoreRetryAfter', codec: codecs.unchanged(flag) },
   maxRetryAfter: { field: 'maxRetryAfterMs', codec: codecs.duration },
-  rules: { field: 'rules', codec: codecs.unchanged(listOf(checkRetryRule)) },
+  rules: { field: 'rules', codec: codecs.nested(listOf(checkRetryRule)) },
   after: { field: 'waitsMs', codec: codecs.durations },
 }
 
@@ -150,14 +150,14 @@ export interface TaskOptions {
   /** If true, an attempt whose outcome is unknown, as after a crash, is not repeated. */
   readonly atMostOnce?: boolean | undefined
   /** Up to 8 messages to send about the task's outcome. */
-  readonly callbacks?: TaskInput['callbacks'] | undefined
+  readonly callbacks?: JobStyle<TaskInput['callbacks']> | undefined
   /** Jobs with the same key share the key limit of their queue. */
   readonly concurrencyKey?: TaskInput['concurrencyKey'] | undefined
   /**
    * The key and weight by which the task shares its queue's capacity with others. Unset means the
    * concurrency key is also the fairness key, with weight 1.
    */
-  readonly fairness?: TaskInput['fairness'] | undefined
+  readonly fairness?: JobStyle<TaskInput['fairness']> | undefined
 }
 
 export const taskOptions: codecs.OptionTable<TaskOptions, TaskInput> = {
@@ -169,9 +169,9 @@ export const taskOptions: codecs.OptionTable<TaskOptions, TaskInput> = {
   startDeadline: { field: 'startDeadlineMs', codec: codecs.duration },
   timeout: { field: 'attemptTimeoutMs', codec: codecs.duration },
   atMostOnce: { field: 'deliveryGuarantee', codec: codecs.atMostOnce },
-  callbacks: { field: 'callbacks', codec: codecs.unchanged(listOf(checkCallbackInput)) },
+  callbacks: { field: 'callbacks', codec: codecs.nested(listOf(checkCallbackInput)) },
   concurrencyKey: { field: 'concurrencyKey', codec: codecs.unchanged(text) },
-  fairness: { field: 'fairness', codec: codecs.unchanged(checkFairnessInput) },
+  fairness: { field: 'fairness', codec: codecs.nested(checkFairnessInput) },
 }
 
 /** The options that only a call can set. */
@@ -186,12 +186,12 @@ export interface CallOnlyOptions {
    * Prevents a second task with the same key. If unset, only `taskId` makes the task unique. The
    * key stays in the queue in which the task was created, even if the task moves.
    */
-  readonly dedupe?: TaskInput['dedupe'] | undefined
+  readonly dedupe?: JobStyle<TaskInput['dedupe']> | undefined
   /**
    * Delays the task by an offset within a window. The default is the queue's jitter. The offset is
    * chosen on creation, and `nextAttemptTime` includes it.
    */
-  readonly jitter?: TaskInput['jitter'] | undefined
+  readonly jitter?: Duration | JobStyle<TaskInput['jitter']> | undefined
   /**
    * How long the task is kept after it has finished, from 1 minute to 366 days. The default is the
    * queue's retention. The minimum ensures that a request which is retried after a lost response
@@ -207,7 +207,7 @@ export interface CallOnlyOptions {
    */
   readonly orderingKey?: TaskInput['orderingKey'] | undefined
   /** What its attempts continue. Default: OpenTelemetry's active span. */
-  readonly traceContext?: TaskInput['traceContext'] | undefined
+  readonly traceContext?: JobStyle<TaskInput['traceContext']> | undefined
   /** What happens if the id is taken. By default the call fails. */
   readonly ifExists?: 'fail' | 'keep' | 'replace' | undefined
 }
@@ -216,11 +216,11 @@ export const callOnlyOptions: codecs.OptionTable<CallOnlyOptions, TaskInput> = {
   id: { field: 'taskId', codec: codecs.unchanged(text) },
   at: { field: 'at', codec: codecs.unchanged(elsewhere) },
   in: { field: 'delayMs', codec: codecs.duration },
-  dedupe: { field: 'dedupe', codec: codecs.unchanged(checkDedupeInput) },
-  jitter: { field: 'jitter', codec: codecs.unchanged(checkJitterInput) },
+  dedupe: { field: 'dedupe', codec: codecs.nested(checkDedupeInput) },
+  jitter: { field: 'jitter', codec: codecs.jitter(checkJitterInput) },
   retention: { field: 'retentionMs', codec: codecs.duration },
   orderingKey: { field: 'orderingKey', codec: codecs.unchanged(text) },
-  traceContext: { field: 'traceContext', codec: codecs.unchanged(checkTraceContextInput) },
+  traceContext: { field: 'traceContext', codec: codecs.nested(checkTraceContextInput) },
   ifExists: { field: 'ifExists', codec: codecs.choice('fail', 'keep', 'replace') },
 }
 

@@ -44,7 +44,7 @@ export interface GroupEnqueueOptions {
   readonly ifExists?: 'keep' | undefined
 }
 
-interface Planned<Result> {
+export interface Planned<Result> {
   readonly task: Promise<TaskInput>
   readonly place: MemberPlace
   readonly client: () => SchedulerClient

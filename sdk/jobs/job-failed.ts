@@ -25,8 +25,15 @@ export class JobFailed extends Error {
   /** The name of the error that the handler threw last. Empty if it threw none. */
   readonly errorType: string
   readonly attemptCount: number
+  /**
+   * In `onFailure`, whether the input fits the job's schema. If it does not, the input is the
+   * stored JSON, whatever its type says. It is undefined if there is none, as for a step of a chain
+   * whose predecessor has failed.
+   */
+  readonly hasValidInput: boolean
 
-  constructor(job: string, { taskId, state, endReason = '', attemptCount, lastError }: EndedTask) {
+  constructor(job: string, task: EndedTask, hasValidInput = true) {
+    const { taskId, state, endReason = '', attemptCount, lastError } = task
     const own = state === 'FAILED' ? lastError?.message : undefined
     super(own || `the job ${job} (${taskId}) has ended as ${state}: ${endReason}`)
     this.job = job
@@ -35,5 +42,6 @@ export class JobFailed extends Error {
     this.endReason = endReason
     this.errorType = lastError?.errorType ?? ''
     this.attemptCount = attemptCount
+    this.hasValidInput = hasValidInput
   }
 }

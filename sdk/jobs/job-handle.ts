@@ -8,7 +8,8 @@ import { retryThroughOutages } from '../call-retry-state.ts'
 import { elsewhere, shape } from '../shape.ts'
 import { type Duration, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
-import { readResult } from './json-values.ts'
+import { type JobStyle, toUpperCaseChoice } from './job-style.ts'
+import { readResult } from './payloads.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 export interface ResultOptions {
@@ -42,6 +43,12 @@ const answerMsMax = 2_000
 const callMsMax = 10_000
 const endStates: readonly TaskState[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
 
+/** Describes what a task is, unless it is a task of the job `name`. */
+export function findOtherJob({ worker }: Task, name: string): string | undefined {
+  if (worker?.handler === name) return undefined
+  return worker?.handler ? `the job ${worker.handler}` : 'no job'
+}
+
 /**
  * Refers to an enqueued job. Its only state is the id, so you can store the id and recreate the
  * handle with `job.handle(id)`.
@@ -71,7 +78,7 @@ export class JobHandle<Result = unknown> {
       const deadlineMs = Math.min(timeoutMs + answerMsMax, callMsMax)
       return client.waitTask(this.id, { ...call, timeoutMs, deadlineMs })
     }
-    const task = await retryThroughOutages(wait, bounds)
+    const task = this.#checkJob(await retryThroughOutages(wait, bounds))
     if (task.state !== 'COMPLETED') throw new JobFailed(name, task)
     const result = await retryThroughOutages(() => client.getTaskResult(this.id, call), bounds)
     return (await readResult(result, output, (why) => this.#unusable(why))) as Result
@@ -82,7 +89,7 @@ export class JobHandle<Result = unknown> {
    * it waits for. Returns undefined if there are neither.
    */
   async progress(): Promise<GroupProgress | undefined> {
-    const { started, awaited } = await this.#owner.client().getTask(this.id)
+    const { started, awaited } = this.#checkJob(await this.#owner.client().getTask(this.id))
     return started ?? awaited
   }
 
@@ -90,8 +97,9 @@ export class JobHandle<Result = unknown> {
    * Iterates over the members of this job's group and the jobs that it started. Each task has its
    * member name in `parent.name`.
    */
-  children(options: { readonly states?: readonly TaskState[] } = {}): AsyncGenerator<Task, void> {
-    return this.#owner.client().tasks({ ...options, parentId: this.id })
+  children(options: { readonly states?: JobStyle<TaskState[]> } = {}): AsyncGenerator<Task, void> {
+    const states = (options.states?.map(toUpperCaseChoice) ?? []) as TaskState[]
+    return this.#owner.client().tasks({ ...options, states, parentId: this.id })
   }
 
   /**
@@ -103,7 +111,7 @@ export class JobHandle<Result = unknown> {
     try {
       // Check the state first, because the server's response to a repeated cancellation looks the
       // same as to the first.
-      if (endStates.includes((await client.getTask(this.id)).state)) return false
+      if (endStates.includes(this.#checkJob(await client.getTask(this.id)).state)) return false
       return (await client.cancelTask(this.id)).task.state === 'CANCELLED'
     } catch (error) {
       if ((error as SchedulerError).code === 'TASK_NOT_FOUND') return false
@@ -114,10 +122,20 @@ export class JobHandle<Result = unknown> {
   /** Yields the log so far, and then each change of state, progress or log until the end. */
   async *watch(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<JobUpdate, void> {
     for await (const { task, lines } of this.#owner.client().followTaskLog(this.id, options)) {
+      this.#checkJob(task)
       const { done = 0, total = 0, progress: message = '' } = task.inFlightAttempt ?? {}
       const progress = done || total || message ? { done, total, message } : undefined
       yield { state: task.state, progress, lines }
     }
+  }
+
+  /** All jobs share one space of ids, so a handle may have been given another job's. */
+  #checkJob(task: Task): Task {
+    const { name } = this.#owner
+    const other = findOtherJob(task, name)
+    if (other === undefined) return task
+    const message = `the task ${this.id} belongs to ${other}, not to ${name}`
+    throw new SchedulerError('FAILED_PRECONDITION', message, { tryAgain: 'no' })
   }
 
   #unusable(why: string): SchedulerError {

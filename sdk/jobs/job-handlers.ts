@@ -1,23 +1,24 @@
 // The worker's side of a job. This wraps the job's functions in ordinary worker handlers, which
 // validate the input before the call and the result after it.
 
+import { OmittedResult } from '../base/handler-result.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
-import type { TaskState } from '../generated/types.ts'
-import { shortName } from '../wire-values.ts'
 import type { HandlerTraits } from '../worker-attempt.ts'
-import { batched } from '../worker-batch.ts'
+import { batched, readBatchOutcomes } from '../worker-batch.ts'
 import { dedupe } from '../worker-dedupe.ts'
+import { UnreadablePayload } from '../worker-outcomes.ts'
 import { extendContext } from '../worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from '../worker-types.ts'
 import { AwaitedJobs } from './awaited.ts'
+import { chainedContentType, fetchChainedInput } from './chain-input.ts'
 import { parseDurationOption, optionalMs } from './durations.ts'
-import { JobFailed } from './job-failed.ts'
+import { readFailureEvent } from './failure-event.ts'
 import type { Declaration } from './job-options.ts'
-import type { FailureHandler, JobContext } from './job-types.ts'
+import type { FailureHandler, JobCall, JobContext, Middleware } from './job-types.ts'
 import { toFailureHandlerName } from './job.ts'
-import { violationsText, serializeAndValidate } from './json-values.ts'
-import { decodeDigestEvents, decodeInput, InvalidPayload, InvalidResult } from './payloads.ts'
+import { applyRetryOn, runMiddleware } from './middleware.ts'
+import { decodeDigestEvents, decodeInput, InvalidPayload, toStoredResult } from './payloads.ts'
 import { Starter } from './starter.ts'
 
 export interface ServedJob {
@@ -25,8 +26,10 @@ export interface ServedJob {
   /** The job's declaration, including any handlers that were supplied when the worker started. */
   readonly declaration: Declaration
   readonly client: SchedulerClient
+  readonly middleware: readonly Middleware[]
   readonly batchWaitMsMax: number
-  readonly warn: (message: string) => void
+  /** Logs a warning, unless this job has already logged one on the same subject. */
+  readonly warnOnce: (subject: string, message: string) => void
 }
 
 /** Builds the worker handlers for a job and its failure handler, keyed by handler name. */
@@ -36,7 +39,7 @@ export function buildJobHandlers(job: ServedJob): Record<string, WorkerHandler> 
   if (onFailure) {
     return {
       [name]: buildMainHandler(job),
-      [toFailureHandlerName(name)]: failureHandler(job, onFailure),
+      [toFailureHandlerName(name)]: buildFailureHandler(job, onFailure),
     }
   }
   if (hasFailureHandler) throw createMissingHandlerError(name, 'onFailure')
@@ -49,23 +52,22 @@ function createMissingHandlerError(name: string, handler: string): Error {
 }
 
 function buildMainHandler(job: ServedJob): WorkerHandler {
-  const { name, declaration, warn } = job
+  const { name, declaration, warnOnce } = job
   const run: WorkerHandler & HandlerTraits = buildRunner(job)
   const failure = toFailureHandlerName(name)
-  let checksCallback = declaration.onFailure !== undefined
   const handler: WorkerHandler = async (task, context) => {
-    if (checksCallback && !task.callbacks.some(({ worker }) => worker?.handler === failure)) {
-      checksCallback = false
-      warn(
+    if (declaration.onFailure && !task.callbacks.some((one) => one.worker?.handler === failure)) {
+      warnOnce(
+        'callback',
         `task ${task.taskId} has no callback to ${failure}, so onFailure will not run for it: ` +
-          `its producer has to declare that the job ${name} has a failure handler`,
+          `it was created before the job ${name} was declared with a failure handler`,
       )
     }
-    const payload = await (declaration.digest ? decodeDigestEvents : decodeInput)(
-      job,
-      task.payloadBytes,
-    )
-    const value = await run({ ...task, payload }, context)
+    const value = await run({ ...task, payload: await readInput(job, task, context) }, context)
+    if (value instanceof OmittedResult) {
+      const what = `the job ${name} (${task.taskId}) has completed, but its result was left out`
+      warnOnce('result', `${what}: ${value.reason}. Return JSON, or nothing`)
+    }
     // A job's result is always JSON. Wrap a string, which the worker would otherwise send as plain
     // text.
     return typeof value === 'string' ? { toJSON: () => value } : value
@@ -73,12 +75,27 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
   return Object.assign(handler, { batch: run.batch, decodesPayload: true } satisfies HandlerTraits)
 }
 
+async function readInput(job: ServedJob, task: WorkerTask, context: WorkerContext) {
+  const { client, declaration } = job
+  try {
+    if (task.contentType !== chainedContentType) {
+      return await (declaration.digest ? decodeDigestEvents : decodeInput)(job, task.payloadBytes)
+    }
+    const payload = await fetchChainedInput(task.payloadBytes, { client, task, context })
+    if (declaration.digest) return await decodeDigestEvents(job, payload)
+    return await decodeInput(job, payload, 'the result of the step before')
+  } catch (error) {
+    // No code of the user has run, so the server may offer the task to a worker of another version.
+    throw error instanceof InvalidPayload ? new UnreadablePayload(error.message) : error
+  }
+}
+
 /**
  * Builds the function that calls the user's code. It takes the validated input as the task's
  * payload, and returns a validated JSON value.
  */
 function buildRunner(job: ServedJob): WorkerHandler {
-  const { name, declaration } = job
+  const { name, declaration, middleware } = job
   const { batch, digest, runDigest, once, timeout } = declaration
   if (runDigest && !digest) throw invalidArgument(`${name}.runDigest`, 'needs digest: { wait }')
   if (digest && declaration.run) {
@@ -93,10 +110,16 @@ function buildRunner(job: ServedJob): WorkerHandler {
   // that commits, wait until the child jobs from `context.start` are created, and validate the
   // result. A failure of either then rolls back the handler's writes.
   const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
-    const { context, starter } = createJobContext(job, task, plain)
-    const returned = await run(task.payload, extendContext(context, { transaction }))
-    await starter.finish()
-    return await validateResult(job, returned)
+    const attempt = createAttempt(job, task, plain)
+    const context = extendContext(attempt.context, { transaction })
+    const call: JobCall = {
+      job: name,
+      kind: digest ? 'digest' : 'run',
+      input: task.payload,
+      context,
+    }
+    const running = runMiddleware(middleware, call, () => run(task.payload, context))
+    return await finishAttempt(job, attempt, running)
   }
   if (once === undefined) return checked
   // By default `dedupe` aborts a handler after an hour. Raise that limit to a longer job timeout.
@@ -111,26 +134,32 @@ function buildBatchRunner(job: ServedJob, size: number, waitMs: number): WorkerH
   if (run) throw invalidArgument(`${job.name}.run`, 'takes one job: with batch, give runBatch')
   if (runBatch === undefined) throw createMissingHandlerError(job.name, 'runBatch')
   return batched(
-    async (batch) => {
-      const attempts = batch.map(({ task, context }) => createJobContext(job, task, context))
+    (batch) => {
+      const attempts = batch.map(({ task, context }) => createAttempt(job, task, context))
       const items = attempts.map(({ context }) => ({ input: context.task.payload, context }))
-      const outcomes = (await runBatch(items)) as unknown[]
-      if (!Array.isArray(outcomes)) return outcomes
-      const checks = outcomes.map(async (one, at) => {
-        if (one instanceof Error) return one
-        await attempts[at]?.starter.finish()
-        return await validateResult(job, one)
-      })
-      return await Promise.all(checks.map((check) => check.catch(asError)))
+      const { context } = attempts[0] as JobAttempt
+      const input = items.map((item) => item.input)
+      const call: JobCall = { job: job.name, kind: 'batch', input, context }
+      const outcomes = runMiddleware(job.middleware, call, () => runBatch(items)).then((returned) =>
+        readBatchOutcomes(returned, batch.length),
+      )
+      const pickOutcome = async (at: number): Promise<unknown> => {
+        const outcome = (await outcomes)[at]
+        if (outcome instanceof Error) throw outcome
+        return outcome
+      }
+      return Promise.allSettled(attempts.map((one, at) => finishAttempt(job, one, pickOutcome(at))))
     },
     { size, waitMs: Math.min(waitMs, job.batchWaitMsMax) },
   )
 }
 
-const asError = (thrown: unknown): Error =>
-  thrown instanceof Error ? thrown : new Error(String(thrown))
+interface JobAttempt {
+  readonly context: JobContext
+  readonly starter: Starter
+}
 
-function createJobContext({ client }: ServedJob, task: WorkerTask, plain: WorkerContext) {
+function createAttempt({ client }: ServedJob, task: WorkerTask, plain: WorkerContext): JobAttempt {
   const starter = new Starter(client, task, plain)
   const { start } = starter
   const awaited = new AwaitedJobs(client, task, plain)
@@ -138,49 +167,36 @@ function createJobContext({ client }: ServedJob, task: WorkerTask, plain: Worker
   return { context, starter }
 }
 
-async function validateResult(
-  { name, declaration }: ServedJob,
-  returned: unknown,
+/** Waits for the user's code, and turns its outcome into the attempt's. */
+async function finishAttempt(
+  job: ServedJob,
+  { context, starter }: JobAttempt,
+  running: Promise<unknown>,
 ): Promise<unknown> {
-  const checked = await serializeAndValidate(returned, declaration.output)
-  if (checked.ok) return checked.json === '' ? undefined : JSON.parse(checked.json)
-  const why = violationsText(checked.violations)
-  throw new InvalidResult(`the result does not fit the job ${name}: ${why}`)
-}
-
-/**
- * The relevant part of the JSON event that a failure callback receives. Fields that have their
- * default value may be missing.
- */
-interface FailureEvent {
-  readonly task?: {
-    readonly taskId: string
-    readonly payload?: string
-    readonly state: string
-    readonly endReason?: string
-    readonly attemptCount?: number
-    readonly lastError?: { readonly message?: string; readonly errorType?: string } | null
+  let returned: unknown
+  try {
+    returned = await running
+  } catch (thrown) {
+    // The starter has already decided whether its own failure is worth a retry.
+    throw starter.hasFailed ? thrown : applyRetryOn(job.declaration.retryOn, thrown, context)
   }
+  await starter.finish()
+  return await toStoredResult(job, returned)
 }
 
-function failureHandler(job: ServedJob, onFailure: FailureHandler<unknown>): WorkerHandler {
+function buildFailureHandler(job: ServedJob, onFailure: FailureHandler<unknown>): WorkerHandler {
   return async (task, plain) => {
-    const ended = (task.payload as FailureEvent | undefined)?.task
-    if (!ended) throw new InvalidPayload(`${toFailureHandlerName(job.name)} is only for callbacks`)
-    const { taskId, payload = '', endReason = '', attemptCount = 0, lastError } = ended
-    const failure = new JobFailed(job.name, {
-      taskId,
-      state: shortName('TASK_STATE_', ended.state) as TaskState,
-      endReason: shortName('END_REASON_', endReason),
-      attemptCount,
-      lastError: { message: lastError?.message ?? '', errorType: lastError?.errorType ?? '' },
-    })
-    const bytes = Buffer.from(payload, 'base64')
-    const inputs = job.declaration.digest
-      ? await decodeDigestEvents(job, bytes)
-      : [await decodeInput(job, bytes)]
-    const { context, starter } = createJobContext(job, task, plain)
-    for (const input of inputs) await onFailure(input, failure, context)
+    const failures = await readFailureEvent(job, { client: job.client, task, context: plain })
+    const { context, starter } = createAttempt(job, task, plain)
+    // A digest has a failure for each event. One that throws must not keep the later ones untold.
+    const errors: unknown[] = []
+    for (const { input, failure } of failures) {
+      const call: JobCall = { job: job.name, kind: 'failure', input, context }
+      await runMiddleware(job.middleware, call, () => onFailure(input, failure, context)).catch(
+        (error: unknown) => errors.push(error),
+      )
+    }
+    if (errors.length > 0) throw errors[0]
     await starter.finish()
   }
 }

@@ -4,10 +4,21 @@
 import { quoteInput } from '../../proto/index.ts'
 import { invalidArgument } from '../errors.ts'
 import type { ScheduleSettings, TaskInput } from '../generated/types.ts'
-import { type Check, elsewhere, flag, oneOf, shape, text, textOr, texts, whole } from '../shape.ts'
+import {
+  type Check,
+  elsewhere,
+  flag,
+  listOf,
+  oneOf,
+  shape,
+  text,
+  textOr,
+  texts,
+  whole,
+} from '../shape.ts'
 import { withoutUnset } from '../wire-values.ts'
 import { callOnlyOptions, scheduleOptions, taskOptions } from './generated-options.ts'
-import type { EnqueueOptions, Handlers, JobBatch, JobDigest } from './job-types.ts'
+import type { EnqueueOptions, Handlers, JobBatch, JobDefaults, JobDigest } from './job-types.ts'
 import type { JobScheduleOptions, JobSettings, Monthly, When } from './job-types.ts'
 import * as codecs from './option-codecs.ts'
 import type { StandardSchema } from './standard-schema.ts'
@@ -37,6 +48,27 @@ const store: Check = (value, field) => {
   throw invalidArgument(field, 'is not a dedupe store: give postgresStore({ connect })')
 }
 
+const errorList = listOf(textOr(callable))
+
+const retryOn: Check = (value, field) => {
+  if (typeof value !== 'function') return errorList(value, field)
+  // A class would be called as a predicate, and an old-style one would then match every error.
+  if (value === Error || value.prototype instanceof Error) {
+    throw invalidArgument(field, `is one class: give a list, as in [${value.name}]`)
+  }
+}
+
+const { concurrencyKey: _, ...taskFields } = codecs.collectChecks(taskOptions)
+const defaultFields = { ...taskFields, retryOn }
+
+export const checkDefaults: Check = shape<JobDefaults>(defaultFields)
+
+/** A job's own option replaces the application's default as a whole, but labels are merged. */
+export function applyDefaults(defaults: JobDefaults, own: Declaration): Declaration {
+  const labels = defaults.labels && { ...defaults.labels, ...own.labels }
+  return { ...defaults, ...withoutUnset<Declaration>({ ...own, labels: labels ?? own.labels }) }
+}
+
 const whenFields = {
   ...codecs.collectChecks(scheduleOptions),
   monthly: shape<Monthly>({ day: whole, at: text, shortMonths: oneOf('last-day', 'skip') }),
@@ -54,7 +86,7 @@ export const checkDeclaration: Check = shape<Declaration>({
   output: schema,
   ...handlerFields,
   hasFailureHandler: flag,
-  ...codecs.collectChecks(taskOptions),
+  ...defaultFields,
   concurrencyKey: textOr(callable),
   once: store,
   batch: shape<JobBatch>({ size: whole, wait: duration }),
@@ -75,9 +107,11 @@ const enqueueOptions: codecs.OptionTable<EnqueueOptions, TaskInput> = {
 
 const checkEnqueueOptions = shape<EnqueueOptions>(codecs.collectChecks(enqueueOptions))
 
-/** Returns the fields that all tasks of a job share. The concurrency key is computed per task. */
+/** Returns the fields that all tasks of a job share. A computed concurrency key is not one. */
 export function buildTaskTemplate(declaration: Declaration): TaskInput {
-  return codecs.convertOptions(taskOptions, { ...declaration, concurrencyKey: undefined })
+  const { concurrencyKey: key } = declaration
+  const concurrencyKey = typeof key === 'string' ? key : undefined
+  return codecs.convertOptions(taskOptions, { ...declaration, concurrencyKey })
 }
 
 export function convertEnqueueOptions(options: EnqueueOptions): TaskInput {

@@ -66,12 +66,28 @@ export interface JobDigest<Input, Wait = Duration> {
 }
 
 /**
+ * The errors that are retried. A list holds classes, and strings that match an error's `name` or
+ * `code`. An error also matches through its `cause`.
+ */
+export type RetryOn =
+  | readonly (string | (abstract new (...args: never) => unknown))[]
+  | ((error: unknown) => boolean)
+
+/** The options that an application can set for all its jobs. */
+export interface JobDefaults extends Omit<TaskOptions, 'concurrencyKey'> {
+  /**
+   * Retries only these errors, as in `[TimeoutError, 'ECONNRESET']`. Any other error makes the job
+   * a dead letter at once. `RetryAfter`, timeouts and lost workers are always retried. By default
+   * all errors are.
+   */
+  readonly retryOn?: RetryOn | undefined
+}
+
+/**
  * The settings of a job, apart from its schemas and handlers. `Given` is the input type that
  * producers pass, and `Input` is its type after validation.
  */
-export interface JobSettings<Given, Input, Transaction>
-  extends Omit<TaskOptions, 'concurrencyKey'>,
-    When {
+export interface JobSettings<Given, Input, Transaction> extends JobDefaults, When {
   /**
    * The job's concurrency key, or a function that computes it from the input. Jobs with the same
    * key share their queue's `keyLimit`. By default a job has no key.
@@ -98,6 +114,9 @@ export interface MemberOptions
    */
   readonly ifExists?: 'keep' | undefined
 }
+
+/** The options of a step in a chain. Only the last step can have a `name`, for the whole chain. */
+export type StepOptions = Omit<MemberOptions, 'after' | 'runIfFailed'>
 
 export interface JobContext<Transaction = undefined> extends WorkerContext {
   /**
@@ -128,6 +147,23 @@ export type FailureHandler<Input> = (
   failure: JobFailed,
   context: JobContext,
 ) => unknown
+
+/** Describes one call of a job's handler to a middleware. */
+export interface JobCall {
+  readonly job: string
+  /** Whether the handler is `run`, `runBatch`, `runDigest` or `onFailure`. */
+  readonly kind: 'run' | 'batch' | 'digest' | 'failure'
+  /** The validated input. For a batch or a digest, it is the list of inputs. */
+  readonly input: unknown
+  /** The handler's context. For a batch, it is that of the first item. */
+  readonly context: JobContext<unknown>
+}
+
+/**
+ * Runs around every call of a handler, and must call `next` once. It cannot change the result or
+ * suppress the handler's error, but an error that it throws replaces either.
+ */
+export type Middleware = (call: JobCall, next: () => Promise<unknown>) => unknown
 
 /** A job's handlers as they are seen at run time, without their generic types. */
 export interface Handlers {

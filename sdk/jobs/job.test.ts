@@ -6,7 +6,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { all, application, type Implementation, job, unchecked } from '../index.ts'
+import {
+  all,
+  application,
+  chain,
+  type Implementation,
+  job,
+  type JobContext,
+  unchecked,
+} from '../index.ts'
 import type { DedupeStore } from '../receiver/index.ts'
 
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
@@ -47,6 +55,39 @@ export async function groupTypes(): Promise<void> {
   await app.work({ handlers: { open: { runDigest: (events) => events[0]?.to.length } } })
   // @ts-expect-error: the handler of one event
   await app.work({ handlers: { open: { run: () => {} } } })
+}
+
+type Json = string | number | boolean | null | Json[] | { [key: string]: Json }
+
+export async function genericTypes(): Promise<void> {
+  const ourJob = <S extends z.ZodType, R>(
+    input: S,
+    run: (input: z.output<S>, context: JobContext) => Promise<R>,
+  ) => job('ours', { input, retry: { attempts: 3 }, run })
+  const length = ourJob(z.string(), (text) => Promise.resolve(text.length))
+  is<number>()(await (await length.enqueue('ada')).result())
+  // @ts-expect-error: a wrong payload, also through a factory
+  await length.enqueue(1)
+  const forward = job('forward', { run: (event: { data: Json }): Json => event.data })
+  await forward.enqueue({ data: [{ a: [1] }] })
+
+  const batch = { size: 2, wait: '1s' }
+  const settled = job('settled', {
+    input: z.int(),
+    batch,
+    runBatch: (items) => Promise.allSettled(items.map(({ input }) => Promise.resolve(`${input}`))),
+  })
+  is<string>()(await (await settled.enqueue(1)).result())
+
+  const steps = chain(length.with('ada'), settled.step({ priority: 1 }), length)
+  is<number>()(await (await steps.enqueue()).result())
+  chain(length.with('ada'), job('none', { run() {} }))
+  // @ts-expect-error: a number for a text
+  chain(length.with('ada'), length)
+  // @ts-expect-error: likewise, in a later step
+  chain(length.with('ada'), settled, settled.step())
+  // @ts-expect-error: a later step has no input of its own
+  chain(length.with('ada'), settled.with(1))
 }
 
 export async function types(store: DedupeStore<{ query(sql: string): void }>): Promise<void> {
@@ -126,6 +167,9 @@ export async function types(store: DedupeStore<{ query(sql: string): void }>): P
 test('a mistake in a declaration is refused at once, by its field', () => {
   const refusals: [object, RegExp][] = [
     [{ retries: 3 }, /a\.retries: is not a field/],
+    [{ retry: { attempts: 0 } }, /a\.retry\.attempts: 0 is ambiguous/],
+    [{ retryOn: TypeError }, /a\.retryOn: is one class/],
+    [{ callbacks: [{ events: ['dead'] }] }, /a\.callbacks\[0\]\.events\[0\]: /],
     [{ timeout: 'soon' }, /a\.timeout: /],
     [{ retry: { after: ['1d', '3 fortnights'] } }, /a\.retry\.after\[1\]: /],
     [{ input: { to: 'string' } }, /a\.input: is not a Standard Schema/],
@@ -167,9 +211,56 @@ test("the options of one job replace the declaration's, and keep its failure han
 test("a call adds to the job's labels, and can switch off atMostOnce", async () => {
   const mail = job('mail', { labels: { a: '1', b: '1' }, atMostOnce: true, retry: { after: [] } })
   const task = await mail.toTask(undefined, { labels: { b: '2' }, atMostOnce: false })
-  assert.deepEqual([task.labels, task.deliveryGuarantee], [{ a: '1', b: '2' }, undefined])
+  assert.deepEqual([task.labels, task.deliveryGuarantee], [{ a: '1', b: '2' }, 'AT_LEAST_ONCE'])
   assert.equal(task.retry?.maxAttempts, 1)
   assert.deepEqual((await mail.toTask()).labels, { a: '1', b: '1' })
+})
+
+test('nested options are written like the others, or as in the plain client', async () => {
+  const worker = { handler: 'next' }
+  const plain = {
+    dedupe: { key: 'a-b', windowMs: 60_000, onConflict: 'RETURN_EXISTING' },
+    jitter: { maxMs: 30_000 },
+    callbacks: [{ events: ['DEAD_LETTER'], worker }],
+    retry: { rules: [{ kinds: ['TIMEOUT'], action: 'RETRY', backoffMs: 2_000 }] },
+  } as const
+  const mail = job('mail')
+  const task = await mail.toTask(undefined, {
+    dedupe: { key: 'a-b', window: '1m', onConflict: 'return-existing' },
+    jitter: '30s',
+    callbacks: [{ events: ['dead-letter'], worker }],
+    retry: { rules: [{ kinds: ['timeout'], action: 'retry', backoff: '2s' }] },
+  })
+  assert.partialDeepStrictEqual(task, plain)
+  assert.deepEqual(task, await mail.toTask(undefined, plain))
+  const dedupe = { key: 'a', window: '1m', windowMs: 1 }
+  await assert.rejects(mail.toTask(undefined, { dedupe }), /dedupe\.window: and windowMs/)
+
+  const retention = { maxAge: '1h', maxAgeByState: { completed: '1m' } }
+  const settings = { timeout: '1s', retry: { after: [] }, retention }
+  const app = application({ name: 'a', jobs: [], queues: { mail: settings } })
+  assert.deepEqual(app['declarable'].queues['mail'], {
+    attemptTimeoutMs: 1_000,
+    retry: { maxAttempts: 1, waitsMs: [] },
+    retention: { maxAgeMs: 3_600_000, maxAgeMsByState: { COMPLETED: 60_000 } },
+  })
+})
+
+test("a job's own option replaces the application's default, but labels are merged", async () => {
+  const own = job('own', { retry: { after: ['1s'] }, labels: { b: '2' }, timeout: undefined })
+  const defaults = { queue: 'q', retry: { attempts: 9 }, labels: { a: '1' }, timeout: '1m' }
+  application({ name: 'a', jobs: [own], defaults })
+  const { retry, labels, attemptTimeoutMs } = await own.toTask()
+  assert.deepEqual([own.queue, attemptTimeoutMs], ['q', 60_000])
+  assert.deepEqual([retry, labels], [{ waitsMs: [1_000] }, { a: '1', b: '2' }])
+})
+
+test('what a chain cannot do is refused before anything is sent', () => {
+  const [plain, keyed] = [job('plain'), job('keyed', { concurrencyKey: () => 'a' })]
+  assert.throws(() => chain(plain as never, plain), /steps\[0\]: needs its input/)
+  assert.throws(() => chain(plain.with(), plain.with() as never), /steps\[1\]: gets its input/)
+  assert.throws(() => chain(plain.with(), plain.step({ name: 'a' }), plain), /steps\[1\]\.name/)
+  assert.throws(() => chain(plain.with(), keyed), /computes its concurrency key/)
 })
 
 test('what a group or a digest cannot do is refused before anything is sent', async () => {

@@ -2,16 +2,20 @@
 // is the producer's side, which turns jobs into ordinary tasks and schedules. The worker's side is
 // job-handlers.ts.
 
-import { namePatterns, quoteInput } from '../../proto/index.ts'
+import { type MessageInputs, namePatterns, quoteInput } from '../../proto/index.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument, SchedulerError } from '../errors.ts'
+import { taskTemplateToWire } from '../generated/to-wire.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
 import { withoutUnset } from '../wire-values.ts'
+import type { BatchOutcomes } from '../worker-batch.ts'
+import { Step } from './chain.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
-import { Member } from './group.ts'
-import { type HandleOwner, JobHandle } from './job-handle.ts'
+import { Member, type Planned } from './group.ts'
+import { findOtherJob, type HandleOwner, JobHandle } from './job-handle.ts'
 import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
 import {
+  applyDefaults,
   hasSchedule,
   buildTaskTemplate,
   toScheduleSettings,
@@ -22,11 +26,14 @@ import type {
   FailureHandler,
   JobBatch,
   JobContext,
+  JobDefaults,
   JobDigest,
+  StepOptions,
 } from './job-types.ts'
 import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
-import { violationsText, serializeAndValidate } from './json-values.ts'
+import { serializeInput, violationsText } from './json-values.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
+import { toJsonSchema } from './standard-schema.ts'
 
 /** The part of an application that its jobs use. */
 export interface JobOwner {
@@ -49,13 +56,17 @@ export class Job<
   Input = unknown,
 > {
   readonly name: Name
-  readonly queue: string
   /** This exists only at compile time, to carry a type for {@link Implementation}. */
   declare readonly '~missing'?: Missing
   /** This exists only at compile time, to carry the types for `context.awaited`. */
   declare readonly '~types': { readonly input: Input; readonly result: Result }
-  private readonly declaration: Declaration
-  private readonly template: TaskInput
+  /** This exists only at compile time, to carry the types for `chain`. */
+  declare readonly '~step': (input: Given) => Result
+  /** The options that were passed to `job()`. */
+  private readonly ownOptions: Declaration
+  /** The job's options, including the defaults of its application. */
+  private declaration: Declaration
+  private template: TaskInput
   /** The callback that runs the job's failure handler, if the job has one. */
   private readonly failureCallback: CallbackInput | undefined
   private readonly handles: HandleOwner
@@ -63,9 +74,9 @@ export class Job<
 
   constructor(name: Name, declaration: Declaration) {
     checkJob(name, declaration)
-    const { queue, onFailure, hasFailureHandler, output } = declaration
+    const { onFailure, hasFailureHandler, output } = declaration
     this.name = name
-    this.queue = queue || 'default'
+    this.ownOptions = declaration
     this.declaration = declaration
     const callback: CallbackInput = {
       events: ['DEAD_LETTER', 'MISSED'],
@@ -73,17 +84,26 @@ export class Job<
       includePayload: true,
     }
     this.failureCallback = onFailure || hasFailureHandler ? callback : undefined
-    this.template = withoutUnset<TaskInput>({
-      ...buildTaskTemplate(declaration),
-      worker: { handler: name },
-    })
+    this.template = buildTemplate(name, declaration)
     this.handles = { name, output, client: () => this.client() }
+  }
+
+  get queue(): string {
+    return this.declaration.queue || 'default'
   }
 
   /** Checks the input, and resolves once the job is stored. */
   async enqueue(input: Given, options?: EnqueueOptions): Promise<JobHandle<Result>> {
-    const { taskId } = await this.client().submitTask(await this.buildTask(input, options, 'input'))
-    return this.handle(taskId)
+    const client = this.client()
+    const task = await this.buildTask(input, options, 'input')
+    if (task.ifExists !== 'KEEP') return this.handle((await client.submitTask(task)).taskId)
+    // The server refuses another job's id only if it knows this job, so check what it has kept.
+    const stored = await client.createTask(task)
+    const other = findOtherJob(stored, this.name)
+    if (other === undefined) return this.handle(stored.taskId)
+    const message = `the id ${stored.taskId} belongs to ${other}: give ${this.name} ids of its own`
+    const metadata = { job: stored.worker?.handler ?? '' }
+    throw new SchedulerError('TASK_EXISTS', message, { tryAgain: 'no', metadata })
   }
 
   /**
@@ -116,6 +136,24 @@ export class Job<
 
   /** Pairs this job with an input, to pass as a member to `all`, `next` or `context.start`. */
   with(input: Given, options: MemberOptions = {}): Member<Result> {
+    return new Member(this.planMember(options, (own) => this.buildTask(input, own, 'input')))
+  }
+
+  /** Gives the job options for its place in a `chain`. Without options, pass the job itself. */
+  step(options: StepOptions = {}): Step<Given, Result> {
+    if (typeof this.declaration.concurrencyKey === 'function' && !options.concurrencyKey) {
+      const why = 'computes its concurrency key from an input that a chain does not have yet'
+      throw invalidArgument(this.name, `${why}: give ${this.name}.step({ concurrencyKey })`)
+    }
+    const build = (own: EnqueueOptions): Promise<TaskInput> =>
+      Promise.resolve(this.addOptions({}, convertEnqueueOptions(own)))
+    return new Step(this.planMember(options, build))
+  }
+
+  private planMember(
+    options: MemberOptions,
+    build: (own: EnqueueOptions) => Promise<TaskInput>,
+  ): Planned<Result> {
     this.refuseDigest('be in a group')
     const { name, after, runIfFailed, ...own } = options
     if ('id' in own)
@@ -129,12 +167,12 @@ export class Job<
         'needs a name: on a retry, the same position may hold a different member',
       )
     }
-    return new Member({
-      task: this.buildTask(input, own, 'input'),
+    return {
+      task: build(own),
       place: { name, after, runIfFailed },
       client: this.handles.client,
       handle: (id) => this.handle(id),
-    })
+    }
   }
 
   /**
@@ -164,6 +202,25 @@ export class Job<
     await this.client().schedules.delete(id, { allowMissing: true, cancelTasks })
   }
 
+  /** Makes the job part of an application, whose defaults apply from now on. */
+  protected join(owner: JobOwner, defaults: JobDefaults): void {
+    const declaration = applyDefaults(defaults, this.ownOptions)
+    checkJob(this.name, declaration)
+    this.declaration = declaration
+    this.template = buildTemplate(this.name, declaration)
+    this.owner = owner
+  }
+
+  /** Describes the job to the server, which applies its policy to the tasks of all producers. */
+  protected describe(): MessageInputs['JobDeclaration'] {
+    return {
+      jobId: this.name,
+      taskTemplate: taskTemplateToWire(this.template),
+      hasFailureHandler: this.failureCallback !== undefined,
+      inputSchema: toJsonSchema(this.declaration.input),
+    }
+  }
+
   private async buildSchedule(
     scheduleId: string,
     when: JobScheduleOptions,
@@ -182,7 +239,7 @@ export class Job<
     root: string,
   ): Promise<TaskInput> {
     const own = options && convertEnqueueOptions(options)
-    const checked = await serializeAndValidate(input, this.declaration.input)
+    const checked = await serializeInput(input, this.declaration.input)
     if (!checked.ok) {
       const violations = checked.violations.map(({ field, description }) => ({
         field: `${root}${/^[^[]/.test(field) ? '.' : ''}${field}`,
@@ -191,15 +248,19 @@ export class Job<
       const message = `the input does not fit the job ${this.name}: ${violationsText(violations)}`
       throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
     }
-    const { concurrencyKey: key = '' } = this.declaration
-    const concurrencyKey = typeof key === 'string' ? key : key(checked.value)
-    const contentType = checked.json === '' ? '' : 'application/json'
+    const { concurrencyKey: key } = this.declaration
     const content = {
       payload: checked.json,
-      contentType,
+      contentType: checked.json === '' ? '' : 'application/json',
+      concurrencyKey: typeof key === 'function' ? key(checked.value) : (key ?? ''),
       ...this.buildDigestFields(checked, options),
     }
-    const task = { ...this.template, ...content, concurrencyKey, ...own }
+    return this.addOptions(content, own)
+  }
+
+  /** Combines a task's content with the job's options, and with the options of one call. */
+  private addOptions(content: TaskInput, own: TaskInput | undefined): TaskInput {
+    const task = { ...this.template, ...content, ...own }
     if (own?.labels) task.labels = { ...this.template.labels, ...own.labels }
     if (this.failureCallback) task.callbacks = [...(task.callbacks ?? []), this.failureCallback]
     return task
@@ -236,6 +297,10 @@ export class Job<
     const advice = 'list it in application({ name, jobs }), and import that module first'
     throw invalidArgument('job', `${this.name} belongs to no application: ${advice}`)
   }
+}
+
+function buildTemplate(name: string, declaration: Declaration): TaskInput {
+  return withoutUnset<TaskInput>({ ...buildTaskTemplate(declaration), worker: { handler: name } })
 }
 
 function checkJob(name: string, declaration: Declaration): void {
@@ -291,8 +356,6 @@ type IsGiven<Returned> = 0 extends 1 & Returned
     ? false
     : true
 
-/** The input type comes from the schema or, if there is none, from the handler's parameter. */
-type InputFor<In, Plain> = In extends StandardSchema ? OutputOf<In> : Plain
 type GivenFor<In, Plain> = In extends StandardSchema ? InputOf<In> : KeptByJson<Plain>
 type ScheduleInputFor<In> = In extends StandardSchema ? InputOf<In> : unknown
 
@@ -303,7 +366,7 @@ type Run<Input, Out, Returned, Transaction> = (
 
 type RunBatch<Input, Out, Returned> = (
   items: readonly JobItem<Input>[],
-) => Out extends StandardSchema ? Awaitable<readonly (InputOf<Out> | Error)[]> : Returned
+) => Out extends StandardSchema ? Awaitable<BatchOutcomes<InputOf<Out>>> : Returned
 
 type ResultFor<Out, Returned, Batch> = Out extends StandardSchema
   ? OutputOf<Out>
@@ -311,10 +374,14 @@ type ResultFor<Out, Returned, Batch> = Out extends StandardSchema
     ? unknown
     : AfterJson<Batch extends JobBatch ? ItemOf<Awaited<Returned>> : Awaited<Returned>>
 
-type ItemOf<List> = List extends readonly (infer Item)[] ? Exclude<Item, Error> : never
+type ItemOf<Outcomes> = Outcomes extends readonly (infer Item)[]
+  ? Item extends PromiseFulfilledResult<infer Value>
+    ? Value
+    : Exclude<Item, Error | PromiseRejectedResult>
+  : void
 
 type MissingRun<Input, Out, Batch, Transaction, DigestWait> = Batch extends JobBatch
-  ? { readonly runBatch: RunBatch<Input, Out, Awaitable<readonly unknown[]>> }
+  ? { readonly runBatch: RunBatch<Input, Out, Awaitable<BatchOutcomes<unknown>>> }
   : [DigestWait] extends [never]
     ? { readonly run: Run<Input, Out, unknown, Transaction> }
     : { readonly runDigest: Run<readonly Input[], Out, unknown, Transaction> }
@@ -332,7 +399,9 @@ export function job<
   Name extends string,
   In extends Schema = undefined,
   Out extends Schema = undefined,
-  Plain = void,
+  // The type that handlers get is inferred from the schema or, without one, from `run`. It is not
+  // computed from `In`, so that a generic function can pass on its own schema and handler.
+  Input = void,
   Returned = NotGiven,
   Transaction = undefined,
   Batch extends JobBatch | undefined = undefined,
@@ -340,16 +409,12 @@ export function job<
   DigestWait extends Duration = never,
 >(
   name: Name,
-  options?: JobSettings<
-    NoInfer<ScheduleInputFor<In>>,
-    NoInfer<InputFor<In, Plain>>,
-    Transaction
-  > & {
+  options?: JobSettings<NoInfer<ScheduleInputFor<In>>, NoInfer<Input>, Transaction> & {
     /**
      * A Standard Schema, such as a zod schema, for the job's input. The input is validated by
      * `enqueue`, and again before the handler runs.
      */
-    readonly input?: In
+    readonly input?: In & (StandardSchema<unknown, Input> | undefined)
     /**
      * A Standard Schema for the job's result. The result is validated after the handler returns,
      * and again by `result()`. Without a schema, its type is the handler's return type after
@@ -357,23 +422,23 @@ export function job<
      */
     readonly output?: Out
     /** The handler, which a worker calls with the validated input. It returns the result. */
-    readonly run?: Run<InputFor<In, Plain>, Out, Returned, Transaction>
+    readonly run?: Run<Input, Out, Returned, Transaction>
     /** Makes the worker collect several jobs and pass them to `runBatch` together. */
     readonly batch?: Batch
     /**
      * The handler of a job with `batch`, in place of `run`. It returns one result or error for each
-     * item, in order.
+     * item, in order, or the entries of `Promise.allSettled`, or nothing if all have succeeded.
      */
-    readonly runBatch?: RunBatch<InputFor<In, Plain>, Out, Returned>
+    readonly runBatch?: RunBatch<Input, Out, Returned>
     /** Makes the server collect several inputs into one job for `runDigest`. */
-    readonly digest?: JobDigest<NoInfer<InputFor<In, Plain>>, DigestWait>
+    readonly digest?: JobDigest<NoInfer<Input>, DigestWait>
     /**
      * The handler of a job with `digest`, in place of `run`. It receives the collected inputs,
      * oldest first.
      */
-    readonly runDigest?: Run<readonly InputFor<In, Plain>[], Out, Returned, Transaction>
+    readonly runDigest?: Run<readonly Input[], Out, Returned, Transaction>
     /** Runs when the job has failed permanently, has expired, or was skipped by its schedule. */
-    readonly onFailure?: FailureHandler<NoInfer<InputFor<In, Plain>>>
+    readonly onFailure?: FailureHandler<NoInfer<Input>>
     /**
      * Set this to true if `onFailure` is supplied by the worker rather than here, so that producers
      * still attach the callback that runs it. Defaults to false.
@@ -383,15 +448,13 @@ export function job<
 ): NoInfer<
   Job<
     Name,
-    GivenFor<In, Plain>,
+    GivenFor<In, Input>,
     ResultFor<Out, Returned, Batch>,
     (IsGiven<Returned> extends true
       ? unknown
-      : MissingRun<InputFor<In, Plain>, Out, Batch, Transaction, DigestWait>) &
-      (HasFailureHandler extends true
-        ? { readonly onFailure: FailureHandler<InputFor<In, Plain>> }
-        : unknown),
-    InputFor<In, Plain>
+      : MissingRun<Input, Out, Batch, Transaction, DigestWait>) &
+      (HasFailureHandler extends true ? { readonly onFailure: FailureHandler<Input> } : unknown),
+    Input
   >
 > {
   return new Job(name, (options ?? {}) as Declaration)

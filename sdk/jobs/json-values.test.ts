@@ -5,11 +5,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { parseAndValidate, violationsText, serializeAndValidate } from './json-values.ts'
+import { parseAndValidate, serializeInput, violationsText } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 async function passed(given: unknown, schema?: StandardSchema): Promise<unknown> {
-  const sent = await serializeAndValidate(given, schema)
+  const sent = await serializeInput(given, schema)
   const got = sent.ok ? await parseAndValidate(sent.json, schema) : sent
   return got.ok ? got.value : violationsText(got.violations)
 }
@@ -69,6 +69,26 @@ test('a Date that would be dropped, replaced or left as text is refused', async 
   })
   const given = { at, day: '2030-01-01' }
   assert.partialDeepStrictEqual(await passed(given, z.union([member, z.int()])), given)
+})
+
+test('a union may have both a Date and a time as text', async () => {
+  const either = z.union([z.object({ due: z.date(), seen: z.iso.datetime() }), z.int()])
+  const given = { due: at, seen: at.toISOString() }
+  assert.deepEqual(await passed(given, either), given)
+})
+
+test('a day or an hour that does not exist is no Date', async () => {
+  for (const text of ['2035-02-31', '2035-02-29T09:00:00Z', '2035-01-01T24:00:00Z']) {
+    assert.match(String(await passed(text, z.date())), /expected date/)
+  }
+  assert.deepEqual(await passed('2036-02-29', z.date()), new Date('2036-02-29'))
+})
+
+test('an instance of a class arrives as its fields', async () => {
+  class Order {
+    readonly id = 7
+  }
+  assert.deepEqual(await passed(new Order()), { id: 7 })
 })
 
 test('what JSON would lose is refused by its field, also without a schema', async () => {

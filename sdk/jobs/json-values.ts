@@ -5,8 +5,10 @@
 //       value. A value that JSON cannot represent is therefore rejected by the sender, and no
 //       transform is applied to a value twice.
 
+import { isDeepStrictEqual, types } from 'node:util'
 import type { FieldViolation } from '../errors.ts'
-import type { Issue, StandardSchema } from './standard-schema.ts'
+import { depthMax, type Holder, isHolder, keysOf, validateWithDates } from './json-dates.ts'
+import { type Issue, type StandardSchema, unchecked } from './standard-schema.ts'
 
 export type Checked =
   /** `value` is the schema's output. `json` is the serialized form, or '' if there is no value. */
@@ -21,89 +23,149 @@ const refused = (field: string, description: string): Checked => ({
   violations: [{ field, description }],
 })
 
-export function serializeAndValidate(
+/**
+ * Serializes a job's input, and refuses it unless the handler will get what the schema makes of the
+ * original value. Without a schema, the handler has to get the value itself.
+ */
+export function serializeInput(
   given: unknown,
   schema: StandardSchema | undefined,
 ): Checked | Promise<Checked> {
-  const lost = findJsonLoss(given, 0)
-  if (lost !== undefined)
-    return refused(formatPath(lost.path), `${lost.what}, which JSON cannot hold`)
-  const json = JSON.stringify(given) ?? ''
-  if (schema === undefined) return { ok: true, value: given, json }
-  return /\dZ"/.test(json) ? readWithDates(given, json, schema) : parseAndValidate(json, schema)
+  const survey = { isAltered: false, hasDate: false }
+  const sent = serialize(given, survey)
+  if (!sent.ok) return sent
+  if (survey.isAltered) return validateAltered(given, sent.json, schema ?? unchecked())
+  return schema === undefined ? sent : parseAndValidate(sent.json, schema)
 }
 
 /**
- * Validates a value that may contain Dates, and checks that they survive serialization. A schema
- * that also accepts a string in place of a Date, or that replaces invalid values, reports no issue.
- * So this compares the schema's output for the original value with its output for the JSON.
+ * Serializes a job's result. Its readers are told that they get the value after JSON, so only a
+ * Date that the schema promises has to arrive unchanged.
  */
-async function readWithDates(
+export function serializeResult(
+  returned: unknown,
+  schema: StandardSchema | undefined,
+): Checked | Promise<Checked> {
+  const survey = { isAltered: false, hasDate: false }
+  const sent = serialize(returned, survey)
+  if (!sent.ok || schema === undefined) return sent
+  if (survey.hasDate) return validateAltered(returned, sent.json, schema)
+  return parseAndValidate(sent.json, schema)
+}
+
+function serialize(value: unknown, survey: Survey): Checked {
+  try {
+    const lost = findJsonLoss(value, survey, 0)
+    if (lost === undefined) return { ok: true, value, json: JSON.stringify(value) ?? '' }
+    return refused(formatPath(lost.path), `${lost.what}, which JSON cannot hold`)
+  } catch (error) {
+    // A getter or a `toJSON` method has thrown, or the latter has returned a bigint.
+    return refused('', `cannot be written as JSON: ${error instanceof Error ? error.message : ''}`)
+  }
+}
+
+const howToKeep =
+  'send plain JSON, or for a Date give the job a schema that accepts only a Date there'
+
+/**
+ * Validates a value that JSON alters, such as one with a Date. A schema that also accepts the
+ * altered form, or that replaces invalid values, reports no issue. So this compares the schema's
+ * output for the original value with its output for the JSON.
+ */
+async function validateAltered(
   given: unknown,
   json: string,
   schema: StandardSchema,
 ): Promise<Checked> {
-  const arrives = await parseAndValidate(json, schema)
-  const times = new Set(collectDateTimes(given, 0))
-  if (!arrives.ok || times.size === 0) return arrives
   const meant = await schema['~standard'].validate(given)
-  const path = meant.issues ? undefined : findChangedDate([meant.value, arrives.value], times, 0)
+  const arrives = await parseAndValidate(json, schema)
+  // The schema asks for the JSON form, for example a time as text, and the handler expects that.
+  if (meant.issues !== undefined) return arrives
+  if (!arrives.ok) {
+    const violations = arrives.violations.map(({ field, description }) => ({
+      field,
+      description: `would change in transit, and then not fit (${description}): ${howToKeep}`,
+    }))
+    return { ok: false, violations }
+  }
+  if (findChange([meant.value, meant.value, arrives.value], new Set()) === undefined) return arrives
+  // A default such as "now" differs between any two validations, which is not JSON's doing.
+  const again = await schema['~standard'].validate(given)
+  const repeated = again.issues === undefined ? again.value : meant.value
+  const path = findChange([meant.value, repeated, arrives.value], new Set())
   if (path === undefined) return arrives
-  const why =
-    'would change in transit, since a Date is sent as text: make its schema accept only a Date'
-  return refused(formatPath(path), why)
+  return refused(
+    formatPath(path),
+    `would change in transit, since it is sent as JSON: ${howToKeep}`,
+  )
 }
 
-function collectDateTimes(value: unknown, depth: number): number[] {
-  if (value instanceof Date) return [value.getTime()]
-  if (!isHolder(value) || depth > depthMax) return []
-  return Object.values(value).flatMap((inner) => collectDateTimes(inner, depth + 1))
+/** Returns the first path at which `arrives` differs from `meant`, although `again` does not. */
+function findChange(
+  [meant, again, arrives]: readonly [unknown, unknown, unknown],
+  ancestors: Set<unknown>,
+): PropertyKey[] | undefined {
+  if (!isFieldsOnly(meant)) return isSame(meant, arrives) || !isSame(meant, again) ? undefined : []
+  if (!isHolder(arrives)) return []
+  // A schema's transform may have built a circular value.
+  if (ancestors.has(meant)) return undefined
+  ancestors.add(meant)
+  const keys = Array.isArray(meant) ? meant.keys() : Object.keys({ ...meant, ...arrives })
+  for (const key of keys) {
+    const repeated = isHolder(again) ? again[key] : undefined
+    const path = findChange([meant[key], repeated, arrives[key]], ancestors)
+    if (path !== undefined) return [key, ...path]
+  }
+  ancestors.delete(meant)
+  return undefined
+}
+
+function isSame(a: unknown, b: unknown): boolean {
+  // Under Jest, two Dates may have different prototypes.
+  if (types.isDate(a) && types.isDate(b)) return Number(a) === Number(b)
+  return a === b || isDeepStrictEqual(a, b)
 }
 
 /**
- * Returns the path of the first Date that differs between two outputs of a schema. Two Dates are
- * compared only if the caller supplied the time, because a default such as "now" differs between
- * validations.
+ * Whether a value consists of its enumerable fields. That holds for an instance of a class too,
+ * unless it has methods but no such fields, which means that its state is private.
  */
-function findChangedDate(
-  [meant, arrives]: readonly [unknown, unknown],
-  times: ReadonlySet<number>,
-  depth: number,
-): PropertyKey[] | undefined {
-  if (meant instanceof Date && arrives instanceof Date) {
-    return times.has(Number(meant)) && Number(meant) !== Number(arrives) ? [] : undefined
-  }
-  if (meant instanceof Date || arrives instanceof Date) return []
-  if (!isHolder(meant) || depth > depthMax) return undefined
-  for (const key of Array.isArray(meant) ? meant.keys() : Object.keys(meant)) {
-    const other = isHolder(arrives) ? arrives[key] : undefined
-    const path = findChangedDate([meant[key], other], times, depth + 1)
-    if (path !== undefined) return [key, ...path]
-  }
-  return undefined
+function isFieldsOnly(value: unknown): value is Holder {
+  if (!isHolder(value) || hasToJson(value)) return false
+  if (Array.isArray(value) || isPlainObject(value)) return true
+  const hasMethods = Object.getOwnPropertyNames(Object.getPrototypeOf(value)).length > 1
+  return classOf(value) === 'Object' && (!hasMethods || Object.keys(value).length > 0)
 }
+
+/** Also recognizes the objects of another realm, such as Jest's sandbox. */
+function isPlainObject(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === null || Object.getPrototypeOf(prototype) === null
+}
+
+const hasToJson = (value: Holder): boolean => typeof value['toJSON'] === 'function'
+
+const classOf = (value: object): string =>
+  Object.prototype.toString.call(value).slice('[object '.length, -1)
 
 export async function parseAndValidate(
   json: string,
   schema: StandardSchema | undefined,
 ): Promise<Checked> {
-  const root: { value?: unknown } = {}
+  let value: unknown
   try {
-    if (json !== '') root.value = JSON.parse(json)
+    if (json !== '') value = JSON.parse(json)
   } catch (error) {
     return refused('', `it is not JSON (${(error as Error).message})`)
   }
-  if (schema === undefined) return { ok: true, value: root.value, json }
+  if (schema === undefined) return { ok: true, value, json }
   const standard = schema['~standard']
-  let result = await standard.validate(root.value)
+  let result = await standard.validate(value)
   if (result.issues === undefined) return { ok: true, value: result.value, json }
   const firstIssues = result.issues
-  // Repeat, because a schema that stops at its first issue reveals only one Date per round.
-  while (result.issues !== undefined && reviveDates(root, result.issues)) {
-    result = await standard.validate(root.value)
-  }
+  if (json !== '') result = await validateWithDates(json, schema, firstIssues)
   const { issues = [] } = result
-  for (const other of isNothing(root.value) ? [undefined, {}] : []) {
+  for (const other of isNothing(value) ? [undefined, {}] : []) {
     if (result.issues !== undefined) result = await standard.validate(other)
   }
   if (result.issues === undefined) return { ok: true, value: result.value, json }
@@ -112,22 +174,6 @@ export async function parseAndValidate(
     description: describeIssue(one, firstIssues),
   }))
   return { ok: false, violations }
-}
-
-/**
- * Parses and validates the stored result of a completed job. `unusable` builds the error to throw.
- */
-export async function readResult(
-  result: { readonly data: Uint8Array; readonly truncated: boolean } | undefined,
-  schema: StandardSchema | undefined,
-  unusable: (why: string) => Error,
-): Promise<unknown> {
-  if (result?.truncated) {
-    throw unusable('is truncated: a result holds 64 KiB, so store a larger one elsewhere')
-  }
-  const checked = await parseAndValidate(Buffer.from(result?.data ?? []).toString(), schema)
-  if (checked.ok) return checked.value
-  throw unusable(`does not fit its job: ${violationsText(checked.violations)}`)
 }
 
 /** Formats the first few violations, each like `items[2].price: must be positive`. */
@@ -140,9 +186,6 @@ export function violationsText(violations: readonly FieldViolation[]): string {
 
 /** Recognizes "no input", which clients in different languages write as nothing, `null` or `{}`. */
 const isNothing = (value: unknown): boolean => value == null || JSON.stringify(value) === '{}'
-
-const keysOf = ({ path = [] }: Issue): PropertyKey[] =>
-  path.map((step) => (typeof step === 'object' ? step.key : step))
 
 /**
  * Returns an issue's message. If a time was rejected both as text and as a Date, it includes both
@@ -160,59 +203,36 @@ function formatPath(keys: readonly PropertyKey[]): string {
   return steps.join('').replace(/^\./, '')
 }
 
-type Holder = Record<PropertyKey, unknown>
-
-const isHolder = (value: unknown): value is Holder => typeof value === 'object' && value !== null
-
-const rfc3339 = /^\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))?$/
-
-/**
- * Converts the timestamp strings that the schema rejected into Dates, and returns whether there
- * were any. Standard Schema has no way to ask where a schema expects a Date, so this infers it from
- * the issues.
- */
-function reviveDates(root: Holder, issues: readonly Issue[]): boolean {
-  let count = 0
-  const revive = (holder: Holder, key: PropertyKey, depth: number): void => {
-    const value = holder[key]
-    // A date without a time that is nested inside the rejected value is probably meant as a string.
-    const isTime =
-      typeof value === 'string' && rfc3339.test(value) && (depth === 0 || value.includes('T'))
-    if (isTime && !Number.isNaN(Date.parse(value))) {
-      holder[key] = new Date(value)
-      count += 1
-    } else if (isHolder(value) && depth < depthMax) {
-      // Search nested values too, because the issue of a union points to the union and not to its
-      // field.
-      for (const inner of Object.keys(value)) revive(value, inner, depth + 1)
-    }
-  }
-  for (const issue of issues) {
-    const keys = ['value', ...keysOf(issue)]
-    const last = keys.pop() as PropertyKey
-    const holder = keys.reduce<unknown>((at, key) => (isHolder(at) ? at[key] : undefined), root)
-    if (isHolder(holder) && Object.hasOwn(holder, last)) revive(holder, last, 0)
-  }
-  return count > 0
-}
-
-const depthMax = 100
-
 interface Loss {
   readonly path: PropertyKey[]
   readonly what: string
+}
+
+/** What `findJsonLoss` has seen on its way through a value. */
+interface Survey {
+  /** Some part is parsed back as something else, such as a Date as text. */
+  isAltered: boolean
+  hasDate: boolean
 }
 
 /**
  * Finds the first value that `JSON.stringify` would reject, or would silently turn into `null` or
  * `{}`.
  */
-function findJsonLoss(value: unknown, depth: number): Loss | undefined {
+function findJsonLoss(value: unknown, survey: Survey, depth: number): Loss | undefined {
   const what = depth > depthMax ? 'is circular or too deep' : describeJsonLoss(value)
   if (what !== undefined) return { path: [], what }
-  if (!isHolder(value) || 'toJSON' in value) return undefined
-  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
-    const loss = findJsonLoss(value[key], depth + 1)
+  if (!isHolder(value)) return undefined
+  if (hasToJson(value)) {
+    survey.isAltered = true
+    survey.hasDate ||= types.isDate(value)
+    return undefined
+  }
+  const isList = Array.isArray(value)
+  // JSON writes `undefined` in a list as `null`.
+  survey.isAltered ||= isList ? value.includes(undefined) : !isPlainObject(value)
+  for (const key of isList ? value.keys() : Object.keys(value)) {
+    const loss = findJsonLoss(value[key], survey, depth + 1)
     if (loss === undefined) continue
     // Limit the path's length, because the path into a circular structure is endless.
     if (loss.path.unshift(key) > 8) loss.path.pop()
@@ -226,7 +246,7 @@ function describeJsonLoss(value: unknown): string | undefined {
   if (type === 'number') return Number.isFinite(value) ? undefined : `is ${String(value)}`
   if (type === 'bigint' || type === 'function' || type === 'symbol') return `is a ${type}`
   if (!isHolder(value) || Array.isArray(value)) return undefined
-  const kind = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  const kind = classOf(value)
   if (kind === 'Date') return Number.isNaN(Number(value)) ? 'is an invalid Date' : undefined
-  return kind === 'Object' || 'toJSON' in value ? undefined : `is of the class ${kind}`
+  return kind === 'Object' || hasToJson(value) ? undefined : `is of the class ${kind}`
 }

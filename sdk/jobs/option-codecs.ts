@@ -3,8 +3,9 @@
 // assign one of these codecs to each option.
 
 import type { Catchup, RetryInput } from '../generated/types.ts'
-import { type Check, type Fields, flag, listOf, oneOf, shape } from '../shape.ts'
+import { type Check, type Fields, flag, listOf, oneOf, shape, whole } from '../shape.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
+import { refuseZeroAttempts, toPlainStyle, toUpperCaseChoice } from './job-style.ts'
 
 export interface Codec {
   readonly check: Check
@@ -37,6 +38,27 @@ export function convertOptions<Options, Input>(
 
 export const unchanged = (check: Check): Codec => ({ check, convert: (value) => value })
 
+/** Accepts an object that `plain` checks, in the spelling of jobs or of the plain client. */
+export const nested = (plain: Check): Codec => ({
+  check: (value, name) => plain(toPlainStyle(value, plain, name), name),
+  convert: (value, name) => toPlainStyle(value, plain, name),
+})
+
+/** Accepts a whole jitter, or only its maximum. */
+export function jitter(plain: Check): Codec {
+  const { check, convert } = nested(plain)
+  const expand = (value: unknown) => (typeof value === 'object' ? value : { max: value })
+  return {
+    check: (value, name) => check(expand(value), name),
+    convert: (value, name) => convert(expand(value) as never, name),
+  }
+}
+
+export const attempts: Codec = unchanged((value, name) => {
+  whole(value, name)
+  refuseZeroAttempts(value, name)
+})
+
 export const duration: Codec = {
   check: (value, name) => void parseDurationOption(value as Duration, name),
   convert: parseDurationOption,
@@ -55,13 +77,13 @@ export const interval: Codec = {
 
 export const choice = (...words: readonly string[]): Codec => ({
   check: oneOf(...words),
-  convert: (word: string) => word.toUpperCase().replaceAll('-', '_'),
+  convert: toUpperCaseChoice,
 })
 
-/** False becomes an explicit `undefined`, so that a call can clear what its job has set. */
+/** False is sent explicitly, or the server would take the guarantee from the job's declaration. */
 export const atMostOnce: Codec = {
   check: flag,
-  convert: (isSet: boolean) => (isSet ? 'AT_MOST_ONCE' : undefined),
+  convert: (isSet: boolean) => (isSet ? 'AT_MOST_ONCE' : 'AT_LEAST_ONCE'),
 }
 
 export function retry<Options extends object>(table: OptionTable<Options, RetryInput>): Codec {

@@ -1,16 +1,14 @@
-// Decodes and validates a job's payload on a worker, and defines the errors that retrying cannot
-// fix. The clients of all languages report these errors under the same names.
+// Decodes a job's payload and encodes its result on a worker, and reads stored results. It also
+// defines the errors that retrying cannot fix. The clients of all languages report these errors
+// under the same names.
 
-import { NonRetryableError } from '../worker-outcomes.ts'
-import { parseAndValidate, violationsText } from './json-values.ts'
+import { OmittedResult, omissionPrefix } from '../base/handler-result.ts'
+import { InvalidResult, NonRetryableError } from '../worker-outcomes.ts'
+import { parseAndValidate, serializeResult, violationsText } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 export class InvalidPayload extends NonRetryableError {
   override readonly name: string = 'InvalidPayload'
-}
-
-export class InvalidResult extends NonRetryableError {
-  override readonly name: string = 'InvalidResult'
 }
 
 export class InvalidGroup extends NonRetryableError {
@@ -44,18 +42,67 @@ export async function decodeInput(
   throw unfit(violationsText(checked.violations))
 }
 
+/** Splits the payload of a digest into the payloads of its events. */
+export async function splitDigest(name: string, payload: Uint8Array): Promise<Uint8Array[]> {
+  const list = await decodeInput({ name, declaration: {} }, payload)
+  // A payload that is not a list was enqueued before the job was changed into a digest.
+  return Array.isArray(list) ? list.map((event) => Buffer.from(JSON.stringify(event))) : [payload]
+}
+
 /**
  * Decodes the events that a digest job has collected. One invalid event fails the whole job before
  * any is handled, so that no event is handled twice after a redrive.
  */
 export async function decodeDigestEvents(job: Schemas, payload: Uint8Array): Promise<unknown[]> {
-  const list = await decodeInput({ name: job.name, declaration: {} }, payload)
-  // A payload that is not a list was enqueued before the job was changed into a digest.
-  if (!Array.isArray(list)) return [await decodeInput(job, payload)]
+  const parts = await splitDigest(job.name, payload)
   const events: unknown[] = []
-  for (const [at, event] of list.entries()) {
-    const what = `event ${at + 1} of ${list.length}`
-    events.push(await decodeInput(job, Buffer.from(JSON.stringify(event)), what))
+  for (const [at, part] of parts.entries()) {
+    events.push(await decodeInput(job, part, `event ${at + 1} of ${parts.length}`))
   }
   return events
+}
+
+/**
+ * Converts what a handler returned to the JSON value to store. The work is done by now, so a value
+ * that JSON cannot hold is only left out (CLIENT-13). The job fails only if the value breaks the
+ * job's own output schema, and then without retries.
+ */
+export async function toStoredResult(
+  { name, declaration: { output } }: Schemas,
+  returned: unknown,
+): Promise<unknown> {
+  let why: string
+  try {
+    const checked = await serializeResult(returned, output)
+    if (checked.ok) return checked.json === '' ? undefined : JSON.parse(checked.json)
+    why = violationsText(checked.violations)
+    const { issues } = (await output?.['~standard'].validate(returned)) ?? {}
+    if (issues === undefined) return new OmittedResult(why)
+  } catch (error) {
+    why = `its schema has thrown: ${error instanceof Error ? error.message : 'not an Error'}`
+  }
+  throw new InvalidResult(`the result does not fit the job ${name}: ${why}`)
+}
+
+type StoredResult = { readonly data: Uint8Array; readonly truncated: boolean } | undefined
+
+/** Returns the JSON of a completed job's result. `unusable` builds the error to throw. */
+export function readResultJson(result: StoredResult, unusable: (why: string) => Error): string {
+  const text = Buffer.from(result?.data ?? []).toString()
+  if (!result?.truncated) return text
+  if (text.startsWith(omissionPrefix)) {
+    throw unusable(`was left out: ${text.slice(omissionPrefix.length)}`)
+  }
+  throw unusable('is truncated: a result holds 64 KiB, so store a larger one elsewhere')
+}
+
+/** Parses and validates the result of a completed job. `unusable` builds the error to throw. */
+export async function readResult(
+  result: StoredResult,
+  schema: StandardSchema | undefined,
+  unusable: (why: string) => Error,
+): Promise<unknown> {
+  const checked = await parseAndValidate(readResultJson(result, unusable), schema)
+  if (checked.ok) return checked.value
+  throw unusable(`does not fit its job: ${violationsText(checked.violations)}`)
 }

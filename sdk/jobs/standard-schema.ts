@@ -6,6 +6,8 @@ export interface StandardSchema<Input = unknown, Output = Input> {
     readonly version: 1
     readonly vendor: string
     readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>
+    /** Some libraries also implement Standard JSON Schema. */
+    readonly jsonSchema?: { input(options: { readonly target: 'draft-2020-12' }): unknown }
     readonly types?: { readonly input: Input; readonly output: Output } | undefined
   }
 }
@@ -23,13 +25,23 @@ export interface Issue {
 export type InputOf<S extends StandardSchema> = NonNullable<S['~standard']['types']>['input']
 export type OutputOf<S extends StandardSchema> = NonNullable<S['~standard']['types']>['output']
 
+/** `AfterJson` stops at such a type. It would never finish if the type is a recursive list. */
+type JsonValue =
+  | string
+  | number
+  | boolean
+  | null
+  | undefined
+  | readonly JsonValue[]
+  | { readonly [key: string]: JsonValue }
+
 /**
  * The type of a value after `JSON.stringify` and `JSON.parse`. For example, a Date becomes a
  * string.
  */
 export type AfterJson<T> = T extends { toJSON(): infer Json }
   ? Json
-  : T extends string | number | boolean | null | undefined | void
+  : T extends JsonValue | void
     ? T
     : T extends object
       ? { [Key in keyof T]: AfterJson<T[Key]> }
@@ -43,8 +55,20 @@ export type KeptByJson<T> = [AfterJson<T>] extends [T]
   ? T
   : { readonly 'JSON changes this type, so the job needs a schema': never }
 
-/** Gives a job the type of its input or output without a schema. Nothing is checked at run time. */
+/** Gives a job the type of its input or output without a schema. Its fields are not checked. */
 export function unchecked<T>(): StandardSchema<KeptByJson<T>, T> {
   const validate = (value: unknown): Validation<T> => ({ value: value as T })
   return { '~standard': { version: 1, vendor: 'schedd', validate } }
+}
+
+/** Returns the JSON Schema of what a schema accepts, as text, or '' if its library has none. */
+export function toJsonSchema(schema: StandardSchema | undefined): string {
+  // These options are zod's. Without them, one Date would keep it from describing the whole input.
+  const libraryOptions = { unrepresentable: 'any' }
+  const options = { target: 'draft-2020-12', libraryOptions } as const
+  try {
+    return JSON.stringify(schema?.['~standard'].jsonSchema?.input(options)) ?? ''
+  } catch {
+    return ''
+  }
 }

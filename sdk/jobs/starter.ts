@@ -20,6 +20,8 @@ export class Starter {
   readonly #names = new Set<string>()
   #policy: GroupPolicy | undefined
   #isOver = false
+  /** Whether a call of `start` has failed. */
+  hasFailed = false
 
   constructor(client: SchedulerClient, task: WorkerTask, context: WorkerContext) {
     this.#client = client
@@ -30,7 +32,9 @@ export class Starter {
   readonly start = (what: Members | GroupMember): Promise<void> => {
     if (this.#isOver) throw new InvalidGroup('start was called after its handler had returned')
     const started = this.#send(what instanceof Members ? what : all([what]), this.#starts.length)
-    started.catch(() => {})
+    started.catch(() => {
+      this.hasFailed = true
+    })
     this.#starts.push(started)
     return started
   }

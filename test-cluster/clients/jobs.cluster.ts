@@ -13,15 +13,12 @@ import { buildGoDriver, findPythonDriver, typescriptDriver } from './drivers.ts'
 type Prepare = (t: TestContext) => Promise<Omit<Program, 'language'> | undefined>
 
 const languages: Readonly<Record<string, Prepare>> = {
-  typescript: () => Promise.resolve({ ...typescriptDriver, protocol: 'grpc' }),
+  typescript: () => Promise.resolve(typescriptDriver),
   async go(t) {
     const driver = await buildGoDriver(t)
-    return driver && { ...driver, protocol: 'rest', isTyped: true }
+    return driver && { ...driver, isTyped: true }
   },
-  async python(t) {
-    const driver = await findPythonDriver(t, 'recent')
-    return driver && { ...driver, protocol: 'rest' }
-  },
+  python: (t) => findPythonDriver(t, 'recent'),
 }
 
 test('the job layers pass the conformance suite', async (t) => {

@@ -2,10 +2,17 @@
 
 import assert from 'node:assert/strict'
 import { waitMsMax } from './event-log.ts'
-import type { Cases, CaseContext } from './job-program.ts'
+import type { Cases, CaseContext, WorkerCaseContext } from './job-program.ts'
 
 const addends = (count: number) => Array.from({ length: count }, (_, a) => ({ a, b: 1 }))
 const dayMs = 86_400_000
+
+/** Builds a later step of a chain, as the producers of all languages write it. */
+const chained = (handler: string, reference: object) => ({
+  worker: { handler },
+  payload: `result-of:${JSON.stringify(reference)}`,
+  contentType: 'application/vnd.schedd.chained',
+})
 
 export const groupProducerCases: Cases<CaseContext> = {
   async 'a group that broke off stays open, and a second try completes it'(scene) {
@@ -58,7 +65,7 @@ export const groupPairCases: Cases<CaseContext> = {
   },
 }
 
-export const groupWorkerCases: Cases<CaseContext> = {
+export const groupWorkerCases: Cases<WorkerCaseContext> = {
   async 'a retried handler starts its groups once, and lasts as long'({ producer, admin }) {
     const parentId = await producer.enqueue('fan', { n: 0 })
     await producer.result('fan', parentId)
@@ -78,6 +85,28 @@ export const groupWorkerCases: Cases<CaseContext> = {
     })
     assert.deepEqual([errorType, endReason], ['InvalidGroup', 'PERMANENT_ERROR'])
     assert.match(message, /children\["x"\]/)
+  },
+
+  async 'each step of a chain gets the result before it'({ producer, admin }) {
+    const first = { worker: { handler: 'later' }, payload: { at: '2030-01-01T00:00:00Z' } }
+    const { taskId } = await admin.groups.create({
+      task: chained('later', { member: '#1' }),
+      children: [
+        { name: '#0', task: first },
+        { name: '#1', task: chained('later', { member: '#0' }), after: ['#0'] },
+      ],
+    })
+    const { at } = (await producer.result('later', taskId)) as { at: string }
+    assert.equal(Date.parse(at), Date.UTC(2030, 0, 1, 3))
+  },
+
+  async 'a step takes the result as one argument, and so does its failure handler'(scene) {
+    const { taskId } = await scene.admin.groups.create({
+      task: chained('charge', { member: '#0', into: 'customer', with: { customer: 'nobody' } }),
+      children: [{ name: '#0', task: { worker: { handler: 'repeat' }, payload: { count: 2 } } }],
+    })
+    const { customer, message } = await scene.failureOf(taskId)
+    assert.deepEqual([customer, message], ['xx', 'the card of xx was declined'])
   },
 
   async 'a result that no member of the group has is an error'({ producer }) {

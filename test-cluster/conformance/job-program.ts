@@ -9,8 +9,6 @@ import type { Failure } from './protocol.ts'
 export interface Program extends Omit<DriverOptions, 'lacks'> {
   /** The driver's application is named `conformance-LANGUAGE`. */
   readonly language: string
-  /** The protocol that the client uses, which decides the port that it is given. */
-  readonly protocol: 'grpc' | 'rest'
   /** True if the compiler refuses an input of the wrong type, so that case has to be skipped. */
   readonly isTyped?: boolean
 }

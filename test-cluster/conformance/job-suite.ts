@@ -33,11 +33,10 @@ export async function runJobConformance(
   const admin = new SchedulerClient({ endpoints, namespace, apiKey: rootKey, deadlineMs: 60_000 })
   t.after(() => admin.close())
   await admin.queues.create({ queueId: 'billing' })
-  const addresses = { grpc: endpoints.join(), rest: `http://${cluster.nodes[0]?.admin}` }
   const start: Stage['start'] = (program) => {
     const env = {
       ...program.env,
-      SCHEDD_ENDPOINTS: addresses[program.protocol],
+      SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}`,
       SCHEDD_API_KEY: rootKey,
       SCHEDD_NAMESPACE: namespace,
     }
@@ -104,7 +103,7 @@ async function runWorker(t: TestContext, own: Producer, stage: Stage): Promise<v
     ...producers.map((producer) => run(t, pairCases, { producer, admin, failureOf })),
   ])
   await Promise.all([
-    run(t, groupWorkerCases, { producer: own, admin }),
+    run(t, groupWorkerCases, { producer: own, admin, failureOf }),
     ...producers.map((producer) => run(t, groupPairCases, { producer, admin })),
   ])
   await t.test('finishes its job after SIGTERM, and exits with 0', async () => {
