@@ -129,7 +129,9 @@ JOB_SCOPES = {
 
 # The job options whose type differs from their field's. `_jobs/options.py` converts them.
 JOB_HINTS = {
-    "retry": "Union[Retry, models.RetryPolicy]",
+    "retry": "Union[Retry, models.RetryPolicy, Mapping[str, object]]",
+    "jitter": "Union[Duration, models.Jitter, Mapping[str, object]]",
+    "catchup": 'Union[Literal["skip", "once", "all"], models.CatchupPolicy, Mapping[str, object]]',
     "at_most_once": "bool",
     "concurrency_key": "Union[str, Callable[..., object]]",
     "if_exists": 'Literal["fail", "keep", "replace"]',
@@ -137,6 +139,8 @@ JOB_HINTS = {
     "every": "Duration",
     "rrule": "str",
 }
+
+QUEUE_OPTION_NAMES = {"attemptTimeout": "timeout", "retryPolicy": "retry"}
 
 # Sentences that are added to a job option's docstring in Python only.
 JOB_NOTES = {"concurrency_key": "A function is called with the job's arguments to get the key."}
@@ -288,15 +292,41 @@ def render_job_options(models: Models) -> str:
     for option in json.loads((PROTO / "job-options.json").read_text("utf-8")):
         message, field = option["message"], option["field"]
         name = to_attribute_name(option["names"]["python"])
-        hint, _ = models.hint_and_default(models.types[message]["fields"][field], "models.")
-        hint = JOB_HINTS.get(name, "Duration" if hint == "timedelta" else hint)
+        hint = JOB_HINTS.get(name) or build_dialect_hint(models, message, field)
         if hint == "Duration":
             durations.append(name)
         comment = option.get("doc", models.comments[f"sched.v1.{message}.{field}"])
         comment += " " + JOB_NOTES.get(name, "")
         classes[option["scope"]] += f"    {name}: {hint}\n{docstring(comment)}"
     constant = f"DURATIONS = {json.dumps(durations, indent=4)}\n"
-    return "\n\n".join([JOB_OPTIONS_HEAD, *classes.values(), constant])
+    queue = render_queue_options(models)
+    return "\n\n".join([JOB_OPTIONS_HEAD, *classes.values(), queue, constant])
+
+
+def render_queue_options(models: Models) -> str:
+    summary = "The settings of one of an application's queues."
+    text = f"class QueueOptions(TypedDict, total=False):\n{docstring(summary)}\n"
+    for field in Keywords(models).fields("Queue"):
+        name = QUEUE_OPTION_NAMES.get(field, to_attribute_name(field))
+        hint = JOB_HINTS.get(name) or build_dialect_hint(models, "Queue", field)
+        text += f"    {name}: {hint}\n{models.docstring(f'Queue.{field}')}"
+    return text
+
+
+def build_dialect_hint(models: Models, message: str, field: str) -> str:
+    """Widens a field's type by the spellings that `_jobs/dialect.py` converts."""
+    spec = models.types[message]["fields"][field]
+    hint, _ = models.hint_and_default(spec, "models.")
+    name = spec["type"]
+    if name in PLAIN:
+        return hint.replace("timedelta", "Duration")
+    other = "Mapping[str, object]"
+    if "values" in models.types[name]:
+        prefix = f"{snake_case(name).upper()}_"
+        values = [value.removeprefix(prefix) for value in models.types[name]["values"]]
+        choices = [value.lower().replace("_", "-") for value in values[1:]]
+        other = f"Literal[\n        {json.dumps(choices)[1:-1]}\n    ]"
+    return hint.replace(f"models.{name}", f"Union[models.{name}, {other}]")
 
 
 def docstring(comment: str) -> str:

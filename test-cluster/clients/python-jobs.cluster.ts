@@ -12,7 +12,9 @@ import { after, test, type TestContext } from 'node:test'
 import { Pool } from 'pg'
 import { freePorts } from '#engine/kernel/free-ports'
 import { createOutboxRelay } from '#sdk'
+import { lastRelease, unpackReleased } from '../released/released-program.ts'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
+import { orSkip } from '../servers/missing-tool.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { pythonClient, pythonEnv, pythonFor, writeTestServer } from '../servers/python.ts'
 import { serverFor } from '../servers/server-for.ts'
@@ -75,6 +77,33 @@ test('jobs run on the test clock, with the oldest Python', async (t) => {
   if (python === undefined) return
   const place = { cwd: join(pythonClient, 'tests'), env: { ...plainEnv, ...pythonEnv } }
   assert.match(await run([python, '-m', 'unittest', 'clock_jobs'], place), /\nOK\n/)
+})
+
+const workerTests = [
+  ['middleware, pools, chains and declared jobs work', 'clock_workers', 'oldest'],
+  ['a job that crashes or hangs in its process harms no other', 'clock_processes', 'oldest'],
+  ['a job that crashes or hangs in its process harms no other', 'clock_processes', 'recent'],
+] as const
+
+for (const [title, module, version] of workerTests) {
+  test(`${title}, with the ${version} Python`, async (t) => {
+    const python = await pythonFor(t, version)
+    if (python === undefined) return
+    const place = { cwd: join(pythonClient, 'tests'), env: { ...plainEnv, ...pythonEnv } }
+    assert.match(await run([python, '-m', 'unittest', module], place), /\nOK\b/)
+  })
+}
+
+test('jobs and chains work on a node of the last release', async (t) => {
+  const python = await pythonFor(t, 'oldest')
+  const released = python === undefined ? undefined : await orSkip(t, unpackReleased(lastRelease))
+  if (python === undefined || released === undefined) return
+  const of = () => ({ program: () => released })
+  const cluster = await clusterFor(t, { nodes: 1, shards: 2, of })
+  await cluster.start()
+  const env = { ...plainEnv, ...pythonEnv, SCHEDD_ENDPOINTS: cluster.nodes[0]?.admin }
+  const said = await run([python, 'tests/older_node.py'], { cwd: pythonClient, env })
+  assert.match(said, /^8\nInvalidPayload PERMANENT_ERROR\n/)
 })
 
 test('a Django project with PostgreSQL', async (t) => {

@@ -1,13 +1,13 @@
 # pyright: reportUnnecessaryTypeIgnoreComment=error
 """Only type-checked, by mypy and pyright. Each `type: ignore` marks a line that must be refused."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Union
 from uuid import UUID
 
 from typing_extensions import assert_type
 
-from schedd import All, App, JobFailed
+from schedd import All, App, JobFailed, JobRun, RetryAfter, chain
 
 app = App("types")
 
@@ -57,6 +57,28 @@ async def notify(events: list[int]) -> list[str]:
     return []
 
 
+@app.declaration
+async def scale(width: int) -> str:
+    raise NotImplementedError
+
+
+@app.batch_job(size=2, wait="1s", retry_on=(ConnectionError, TimeoutError))
+def announce(items: list[int]) -> None:
+    raise RetryAfter("60s")
+
+
+@app.middleware
+def measure(run: JobRun) -> Iterator[None]:
+    yield
+
+
+App(
+    "dialect",
+    defaults={"timeout": "5m", "retry": {"attempts": 3}, "retry_on": OSError},
+    queues={"mail": {"timeout": "1m", "jitter": "30s"}, "old": {"attempt_timeout": None}},
+)
+
+
 async def right(customer: UUID) -> None:
     assert_type(charge(customer), str)
     assert_type(await mail("a"), int)
@@ -71,6 +93,11 @@ async def right(customer: UUID) -> None:
     assert_type(notify.enqueue(1).result(), list[str])
     assert_type(index.enqueue(1).result(), str)
     charge.schedule("daily", {"cron": "@daily"}, customer)
+    charge.schedule("hourly", {"every": "1h", "overlap_policy": "buffer-one"}, customer)
+    assert_type(scale.enqueue(1).result(), str)
+    assert_type(announce.enqueue(1).result(), None)
+    assert_type(chain(mail.prepare("a"), scale, mail, resize).enqueue().result(), bytes)
+    assert_type(chain(mail.prepare("a"), scale.step()).enqueue().result(), str)
 
 
 async def wrong(customer: UUID) -> int:
@@ -82,6 +109,7 @@ async def wrong(customer: UUID) -> int:
     charge.schedule("daily", {"cron": "@daily"}, "ada")  # type: ignore[arg-type]
     await mail.aenqueue(5)  # type: ignore[arg-type]
     notify.enqueue([1])  # type: ignore[arg-type]
+    chain(mail, scale)  # type: ignore[call-overload]
     app.start_jobs(charge)  # type: ignore[arg-type]
     index.enqueue("1")  # type: ignore[arg-type]
     resize.implement(takes_text)  # type: ignore[arg-type]

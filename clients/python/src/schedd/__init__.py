@@ -14,9 +14,12 @@ from schedd._errors import FieldViolation, SchedulerError, TryAgain
 from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
 from schedd._jobs.app import App
 from schedd._jobs.calls import JobFailed, MemberFailure, MemberResult
+from schedd._jobs.chains import chain
+from schedd._jobs.generated_options import QueueOptions
 from schedd._jobs.groups import All, Group
-from schedd._jobs.job import Job
-from schedd._jobs.options import CallOptions, JobOptions, Monthly, When
+from schedd._jobs.job import Job, Step
+from schedd._jobs.middleware import JobRun, Middleware
+from schedd._jobs.options import CallOptions, JobDefaults, JobOptions, Monthly, When
 from schedd._jobs.producer import JobCall
 from schedd._jobs.retry import Retry
 from schedd._jobs.signature import InvalidPayload, InvalidResult
@@ -41,7 +44,8 @@ from schedd._version import __version__
 from schedd._warnings import SchedulerWarning
 from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
-from schedd._worker.loop import AsyncWorker, WorkerOptions
+from schedd._worker.loop import AsyncWorker
+from schedd._worker.options import WorkerOptions
 from schedd._worker.task import WorkerTask, current_batch, current_task
 
 __all__ = [
@@ -71,14 +75,18 @@ __all__ = [
     "InvalidResult",
     "Job",
     "JobCall",
+    "JobDefaults",
     "JobFailed",
     "JobOptions",
+    "JobRun",
     "MemberFailure",
     "MemberResult",
+    "Middleware",
     "Monthly",
     "NonRetryableError",
     "Progress",
     "QueueFields",
+    "QueueOptions",
     "Retry",
     "RetryAfter",
     "ScheduleBatchResult",
@@ -86,6 +94,7 @@ __all__ = [
     "SchedulerError",
     "SchedulerWarning",
     "Snooze",
+    "Step",
     "TaskChange",
     "TaskChanges",
     "TaskCount",
@@ -98,6 +107,7 @@ __all__ = [
     "WorkerOptions",
     "WorkerTask",
     "__version__",
+    "chain",
     "current_batch",
     "current_task",
     "dedupe",

@@ -5,6 +5,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Literal, NamedTuple, Optional, Union
 
 from schedd._content import Content, truncate_text
+from schedd._durations import Duration, parse_duration
 from schedd._wire import Json, encode
 
 # These are the server's limits for the parts of a stored error.
@@ -15,6 +16,10 @@ ERROR_TYPE_BYTES_MAX = 128
 AbortCause = Literal[
     "CANCELLED", "TIMED_OUT", "LEASE_LOST", "TERMINATED", "REPLACED", "WORKER_STOPPED"
 ]
+
+# "permanent" marks an error that the job's `retry_on` does not name. "unreadable" marks a payload
+# that this worker cannot decode, and that a worker of another version may be able to.
+Verdict = Literal["permanent", "unreadable"]
 
 _ABORT_MESSAGES: dict[AbortCause, str] = {
     "CANCELLED": "the task was cancelled",
@@ -33,19 +38,19 @@ class NonRetryableError(Exception):
 class RetryAfter(Exception):
     """Fails the attempt; the retry waits at least `delay`, up to 366 days."""
 
-    def __init__(self, delay: timedelta, message: str = "try again later") -> None:
+    def __init__(self, delay: Duration, message: str = "try again later") -> None:
         super().__init__(message)
-        encode(timedelta, delay, "delay")
-        self.delay = delay
+        self.delay = parse_duration(delay, "delay") if isinstance(delay, str) else delay
+        encode(timedelta, self.delay, "delay")
 
 
 class Snooze(Exception):
     """Postpones the task by 1 second to 366 days, without using up an attempt."""
 
-    def __init__(self, until: Union[timedelta, datetime], *, reset_attempts: bool = False) -> None:
+    def __init__(self, until: Union[Duration, datetime], *, reset_attempts: bool = False) -> None:
         super().__init__("the task is put off")
-        encode(datetime if isinstance(until, datetime) else timedelta, until, "until")
-        self.until = until
+        self.until = parse_duration(until, "until") if isinstance(until, str) else until
+        encode(datetime if isinstance(until, datetime) else timedelta, self.until, "until")
         self.reset_attempts = reset_attempts
 
 
@@ -86,7 +91,9 @@ def build_snooze(until: Union[timedelta, datetime], reset_attempts: bool) -> Out
     return Outcome("snooze", {"snoozed": fields}, wait)
 
 
-def convert_error_to_outcome(error: BaseException, cause: Optional[AbortCause]) -> Outcome:
+def convert_error_to_outcome(
+    error: BaseException, cause: Optional[AbortCause], verdict: Optional[Verdict] = None
+) -> Outcome:
     """Builds the report for an exception. `cause` is set if the attempt was aborted."""
     if isinstance(error, Snooze):
         return build_snooze(error.until, error.reset_attempts)
@@ -101,8 +108,9 @@ def convert_error_to_outcome(error: BaseException, cause: Optional[AbortCause]) 
         "errorType": truncate_text(type(error).__name__, ERROR_TYPE_BYTES_MAX),
         # The most useful lines of a traceback come last, so its beginning is cut off.
         "stack": truncate_text(stack[::-1], STACK_BYTES_MAX)[::-1],
-        "permanent": isinstance(error, NonRetryableError),
-        # These fields are omitted instead of false, because nodes before 0.6.0 refuse them.
+        "permanent": isinstance(error, NonRetryableError) or (verdict is not None and not cause),
+        # These fields are omitted instead of false, because older nodes refuse them.
+        "unreadable": verdict == "unreadable" or None,
         "interrupted": cause == "WORKER_STOPPED" or None,
         "timedOut": cause == "TIMED_OUT" or None,
     }

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping
 from typing import TYPE_CHECKING, TypeVar
 
 from schedd._async.client import AsyncClient
 from schedd._jobs.calls import MemberFailure, MemberResult
+from schedd._jobs.chained_input import CHAINED
 from schedd._jobs.codecs import TypeMismatch
 from schedd._jobs.signature import InvalidResult
 from schedd._worker.task import WorkerTask
@@ -40,8 +41,7 @@ class AsyncAwaitedJobs:
         """Yields the completed members that ran `job`, in order, decoded by its annotations."""
         async for one in self._groups.awaited(self._task, states=["COMPLETED"]):
             if one.handler == job.name:
-                what = f'the input of "{one.name}"'
-                arguments = job._definition.signature.decode_arguments(one.payload, what).arguments
+                arguments = _decode_arguments(job, one)
                 yield MemberResult(one.name, one.task_id, arguments, _decode_result(job, one))
 
     async def result(self, job: Job[..., R], name: str) -> R:
@@ -61,6 +61,14 @@ class AsyncAwaitedJobs:
             error = one.last_error or AttemptError()
             how = (one.state, one.end_reason, error.message, error.error_type)
             yield MemberFailure(one.name, one.task_id, one.handler, *how)
+
+
+def _decode_arguments(job: Job[..., R], one: AwaitedTask) -> Mapping[str, object]:
+    # A step of a chain does not store its input, which is the result of another task.
+    if one.content_type == CHAINED:
+        return {}
+    what = f'the input of "{one.name}"'
+    return job._definition.signature.decode_arguments(one.payload, what).arguments
 
 
 def _decode_result(job: Job[..., R], one: AwaitedTask) -> R:

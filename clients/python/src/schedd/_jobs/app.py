@@ -3,22 +3,26 @@
 from __future__ import annotations
 
 import functools
+import os
 import re
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar, Union, overload
+from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar, Union, cast, overload
 
 from schedd._async.awaited import AsyncAwaitedJobs
 from schedd._durations import Duration, parse_duration
-from schedd._errors import invalid_argument
-from schedd._fields import QueueFields
-from schedd._inputs import encode_queue
-from schedd._jobs.declaration import Declaration
+from schedd._errors import SchedulerError, invalid_argument
+from schedd._fields import QueueFields, TaskFields
+from schedd._inputs import encode_task
+from schedd._jobs.chained_input import fetch_input
+from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
+from schedd._jobs.generated_options import QueueOptions
 from schedd._jobs.groups import All, Member
-from schedd._jobs.handlers import JobHandlers
+from schedd._jobs.handlers import JobHandlers, Surroundings
 from schedd._jobs.job import CoroutineJob, Job, P, R
-from schedd._jobs.options import Digest, JobOptions
+from schedd._jobs.middleware import Middleware, build_retry_test, check_middleware
+from schedd._jobs.options import Digest, JobDefaults, JobOptions, to_queue_fields, to_task_fields
 from schedd._jobs.producer import Connection, Producer
 from schedd._jobs.starts import Start
 from schedd._jobs.worker import AppWorker
@@ -27,13 +31,18 @@ from schedd._wire import check_names
 from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
 from schedd._worker.handlers import Handler
-from schedd._worker.loop import AsyncWorker, WorkerOptions
+from schedd._worker.loop import AsyncWorker, JobSettings
+from schedd._worker.options import WorkerOptions
+from schedd._worker.process_pool import ProcessSettings
 from schedd._worker.task import WorkerTask, current_task
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 Item = TypeVar("Item")
+M = TypeVar("M", bound=Middleware)
+
+VERSION_CHARACTERS_MAX = 255
 
 # The pytest plugin uses this set to point every application at its test server.
 all_apps: weakref.WeakSet[App] = weakref.WeakSet()
@@ -59,6 +68,10 @@ class BatchDecorator(Protocol):
     def __call__(
         self, run: Callable[[list[Item]], Sequence[Union[R, Exception]]], /
     ) -> Job[[Item], R]: ...
+    @overload
+    def __call__(
+        self, run: Callable[[list[Item]], Optional[Awaitable[None]]], /
+    ) -> Job[[Item], None]: ...
 
 
 class DigestDecorator(Protocol):
@@ -79,25 +92,45 @@ class App(Producer):
         queues: The settings of the application's queues, by name. Its workers poll these queues in
             addition to those of its jobs.
         store: The store that deduplicates jobs with `once=True`.
+        defaults: The options of every job that does not set them itself. Labels are merged.
+        middleware: Functions that run around every job, the first outermost. See `middleware`.
+        qualified_names: Names each job `module.function`, as Celery does, instead of `function`.
+            Use it if modules have functions of the same name. Moving a function then renames a job.
+        version: Tells releases apart whose jobs have the same signatures, but accept other values.
+            A worker leaves a payload that it cannot read to the workers of other versions. The
+            default is `SCHEDD_APP_VERSION`.
     """
 
     def __init__(
         self,
         name: str,
         *,
-        queues: Optional[Mapping[str, QueueFields]] = None,
+        queues: Optional[Mapping[str, Union[QueueOptions, QueueFields]]] = None,
         store: object = None,
+        defaults: Optional[JobDefaults] = None,
+        middleware: Sequence[Middleware] = (),
+        qualified_names: bool = False,
+        version: Optional[str] = None,
         **connection: Unpack[Connection],
     ) -> None:
         check_names(Connection, connection)
         if not isinstance(name, str) or not re.fullmatch(r"[A-Za-z0-9_.-]{1,63}", name):
             raise invalid_argument("name", "must be 1 to 63 of [A-Za-z0-9_.-]")
         self.name = name
-        self._queues = dict(queues or {})
-        for settings in self._queues.values():
-            encode_queue(settings)
+        self._queues = {key: to_queue_fields(key, one) for key, one in (queues or {}).items()}
+        self._defaults = _check_defaults(defaults or {})
+        self._middleware: list[Middleware] = []
+        for one in middleware:
+            self.middleware(one)
+        self._has_qualified_names = qualified_names
+        self._version = os.environ.get("SCHEDD_APP_VERSION", "") if version is None else version
+        if not isinstance(self._version, str) or len(self._version) > VERSION_CHARACTERS_MAX:
+            why = f"must be a string of at most {VERSION_CHARACTERS_MAX} characters"
+            raise invalid_argument("SCHEDD_APP_VERSION" if version is None else "version", why)
         self._store = store
         self._jobs: dict[str, Job[..., Any]] = {}
+        if "timeout" in connection:
+            connection["timeout"] = parse_duration(connection["timeout"], "timeout")
         super().__init__(connection)
         all_apps.add(self)
 
@@ -113,6 +146,8 @@ class App(Producer):
         return add if run is None else add(run)
 
     @overload
+    def declaration(self, stub: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
+    @overload
     def declaration(self, stub: Callable[P, R], /) -> Job[P, R]: ...
     @overload
     def declaration(self, /, **options: Unpack[JobOptions]) -> JobDecorator: ...
@@ -127,7 +162,7 @@ class App(Producer):
         """Decorates a function that takes a list, as a job that is enqueued item by item.
 
         It gets up to `size` items, collected for at most `wait`, and returns a result or an
-        exception for each.
+        exception for each. If it returns None, all have succeeded.
         """
 
         def add(run: Any, /) -> Any:
@@ -155,6 +190,17 @@ class App(Producer):
             return self._add(run, options=options, is_implemented=True, digest=digest)
 
         return add
+
+    def middleware(self, function: M, /) -> M:
+        """Decorates a generator that runs around every job, batch, digest and failure handler.
+
+        It gets a JobRun, and the job runs at its one `yield`, which raises what the job raises. It
+        may raise another exception instead, but it cannot make a failed job succeed. A function
+        that returns a context manager works too.
+        """
+        check_middleware(function)
+        self._middleware.append(function)
+        return function
 
     def start_jobs(self, what: Union[All, Member], task: Optional[WorkerTask] = None) -> None:
         """Starts other jobs from inside a job, which then completes only after they have ended.
@@ -190,12 +236,18 @@ class App(Producer):
         return AsyncAwaitedJobs(self.async_client, task or current_task())
 
     def declare(self) -> None:
-        """Updates the cluster's queues and schedules to match the code, as a worker does."""
+        """Updates the cluster's jobs, queues and schedules to match the code, as a worker does."""
         declaration, calls = self._build_declaration(), self.client._calls
-        declaration.read(calls.call(declaration.call(calls.settings.namespace)))
+        try:
+            answer = calls.call(declaration.call(calls.settings.namespace))
+        except SchedulerError as error:
+            if not is_refusal_of_jobs(error):
+                raise
+            answer = calls.call(declaration.call(calls.settings.namespace, with_jobs=False))
+        declaration.read(answer)
 
     def work(self, *, declare: bool = True, **options: Unpack[WorkerOptions]) -> None:
-        """Declares the queues and schedules, and runs jobs until SIGTERM or Ctrl-C."""
+        """Declares the application, and runs its jobs until SIGTERM or Ctrl-C."""
         self.worker(declare=declare, **options).run()
 
     def worker(self, *, declare: bool = True, **options: Unpack[WorkerOptions]) -> Worker:
@@ -206,16 +258,27 @@ class App(Producer):
         self, *, declare: bool = True, **options: Unpack[WorkerOptions]
     ) -> AsyncWorker:
         """Returns a worker for `async with`. It runs coroutines on the caller's event loop."""
+        return self._build_worker(declare, options, None)
+
+    def _build_worker(
+        self, declare: bool, options: WorkerOptions, processes: Optional[ProcessSettings]
+    ) -> AsyncWorker:
         declaration, handlers = self._build_declaration(), self._build_handlers()
         if not handlers:
             why = f"the application {self.name} implements none: import the modules that do"
             raise invalid_argument("jobs", why)
-        jobs = (job._definition for job in self._jobs.values())
-        used = {job.options.get("queue", "default") for job in jobs if job.run or job.on_failure}
+        jobs = [job._definition for job in self._jobs.values()]
+        homes = {job.name: job.options.get("queue") or "default" for job in jobs}
+        used = {homes[job.name] for job in jobs if job.run or job.on_failure}
         options.setdefault("queues", sorted({*used, *self._queues}))
         options.setdefault("capture_logging", True)
-        options["labels"] = {**options.get("labels", {}), **declaration.labels}
-        return AppWorker(self.client, handlers, declaration if declare else None, options)
+        version = {"schedd/version": self._version} if self._version else {}
+        options["labels"] = {**options.get("labels", {}), **declaration.labels, **version}
+        settings = JobSettings(homes, self._fetch_input, processes)
+        return AppWorker(self.client, handlers, declaration if declare else None, options, settings)
+
+    async def _fetch_input(self, task: WorkerTask) -> None:
+        await fetch_input(lambda: self.client, task)
 
     def _add(
         self,
@@ -228,14 +291,27 @@ class App(Producer):
     ) -> Job[..., Any]:
         if not callable(function):
             raise TypeError(f"a job's options are keywords, as in name={function!r}")
-        job: Job[..., Any] = Job(self, function, options, batch, digest)
+        job: Job[..., Any] = Job(self, function, self._fill_in(options, function), batch, digest)
         if job.name in self._jobs:
             modules = f"{self._jobs[job.name].__module__} and {job.__module__}"
-            raise invalid_argument("name", f"{modules} each have a job {job.name}: give one name=")
+            fix = "give one of them name=, or give the App qualified_names=True"
+            raise invalid_argument("name", f"{modules} each have a job {job.name}: {fix}")
         if is_implemented:
             job._definition.run, job._definition.is_declaration = function, False
         self._jobs[job.name] = job
         return job
+
+    def _fill_in(self, options: JobOptions, function: Callable[..., Any]) -> JobOptions:
+        """Adds what the application sets for all its jobs."""
+        filled = cast(JobOptions, {**self._defaults, **options})
+        if "labels" in self._defaults and options.get("labels"):
+            filled["labels"] = {**self._defaults["labels"], **options["labels"]}
+        if self._has_qualified_names and not options.get("name"):
+            if function.__module__ == "__main__":
+                why = f"the module of {function.__name__} has another name where it is imported"
+                raise invalid_argument("name", f"{why}: move the job out of the script, or name it")
+            filled["name"] = f"{function.__module__}.{function.__name__}"
+        return filled
 
     def _build_declaration(self) -> Declaration:
         self._discover()
@@ -244,10 +320,13 @@ class App(Producer):
         schedules = {
             f"{self.name}:{name}": job._build_own_schedule() for name, job in self._jobs.items()
         }
-        return Declaration(self.name, queues, {key: one for key, one in schedules.items() if one})
+        recurring = {key: one for key, one in schedules.items() if one}
+        jobs = [job._build_declaration() for job in self._jobs.values()]
+        return Declaration(self.name, queues, recurring, jobs)
 
     def _build_handlers(self) -> dict[str, Handler]:
         handlers: dict[str, Handler] = {}
+        surroundings = Surroundings(self._middleware, self._around_coroutine, self._test_id or "")
         for definition in (job._definition for job in self._jobs.values()):
             if definition.run is None and definition.on_failure is None:
                 continue
@@ -257,7 +336,7 @@ class App(Producer):
                 raise invalid_argument(
                     "once", f"{definition.name} needs a store: give App a store="
                 )
-            own = JobHandlers(definition, store, self._test_id or "", self._around_coroutine)
+            own = JobHandlers(definition, store, surroundings)
             handlers.update(own.by_name(TEST_BATCH_WAIT if self._test_id else timedelta.max))
         return handlers
 
@@ -268,3 +347,14 @@ class App(Producer):
 
     def _around_coroutine(self, run: Callable[[], Awaitable[Any]]) -> Awaitable[Any]:
         return run()
+
+
+def _check_defaults(defaults: JobDefaults) -> JobDefaults:
+    check_names(JobDefaults, defaults, "defaults.")
+    if callable(defaults.get("concurrency_key")):
+        why = "cannot be a function, because each job has other arguments"
+        raise invalid_argument("defaults.concurrency_key", why)
+    options = dict(defaults)
+    build_retry_test(options.pop("retry_on", None))
+    encode_task(TaskFields, to_task_fields(options))
+    return defaults.copy()

@@ -66,6 +66,8 @@ class JobFailed(Exception):
     """The message of the last attempt's error or, if there is none, why the task ended."""
     error_type: str = ""
     """The class name of the exception that the last attempt raised."""
+    has_valid_input: bool = True
+    """False if a failure handler gets plain JSON values, because they do not fit the job."""
 
     def __post_init__(self) -> None:
         # Pickle rebuilds an exception from `args`.
@@ -73,6 +75,14 @@ class JobFailed(Exception):
 
     def __str__(self) -> str:
         return f"task {self.task_id} is {self.state} ({self.end_reason}): {self.message}"
+
+
+class WorkerTraceback(Exception):
+    """The cause of a JobFailed. It makes Python print the job's traceback with the caller's."""
+
+
+def job_name_of(task: Task) -> str:
+    return task.target.worker.handler if task.target and task.target.worker else ""
 
 
 def build_job_failure(task: Task) -> JobFailed:

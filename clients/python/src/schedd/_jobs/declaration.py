@@ -1,27 +1,43 @@
-"""Builds the request that declares an application's queues and schedules, and reads its response.
+"""Builds the request that declares an application's jobs, queues and schedules.
 
-The revision is a hash of those resources. During a deploy, the server defers changes and removals
-until no worker of another revision is left. This module sends nothing itself.
+The revision is a hash of all three. During a deploy, the server defers changes and removals until
+no worker of another revision is left. This module sends nothing itself.
 """
 
 import hashlib
 import json
 import logging
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from schedd._errors import parse_status
+from schedd._errors import SchedulerError, parse_status
 from schedd._fields import QueueFields, ScheduleFields
 from schedd._inputs import encode_queue, encode_schedule
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, without_unset
 
+OLDER_CLUSTER_TEXT = (
+    "the cluster stores jobs only after its upgrade to 0.7.0 is finalized. Until then a task has "
+    "only the policy that its producer gives it, and a deferred change needs another declare"
+)
+
 logger = logging.getLogger("schedd.app")
+
+
+def is_refusal_of_jobs(error: SchedulerError) -> bool:
+    """Returns whether a node before 0.7.0 has refused the field `jobs`, which it does not know."""
+    return any(
+        one.field == "jobs" and "no such field" in one.description for one in error.violations
+    )
 
 
 class Declaration:
     def __init__(
-        self, name: str, queues: Mapping[str, QueueFields], schedules: Mapping[str, ScheduleFields]
+        self,
+        name: str,
+        queues: Mapping[str, QueueFields],
+        schedules: Mapping[str, ScheduleFields],
+        jobs: Sequence[Json],
     ) -> None:
         self._name = name
         resources: list[Json] = [
@@ -32,20 +48,24 @@ class Declaration:
             ),
         ]
         self._resources = without_unset(resources)
-        canonical = json.dumps(self._resources, sort_keys=True, separators=(",", ":"))
+        self._jobs = without_unset(sorted(jobs, key=lambda job: job["jobId"]))
+        canonical = json.dumps([self._resources, self._jobs], sort_keys=True, separators=(",", ":"))
         self._revision = hashlib.sha256(canonical.encode()).hexdigest()[:16]
         self.labels = {"schedd/application": name, "schedd/revision": self._revision}
         """The worker's labels, from which the server learns which revisions are still running."""
         self._logged: set[str] = set()
 
-    def call(self, namespace: str) -> Call:
+    def call(self, namespace: str, *, with_jobs: bool = True) -> Call:
         """Builds the call. It is idempotent, so it is retried like a read."""
         application = escape_id("name", self._name, ":declare")
         path = f"/v1/namespaces/{escape_id('namespace', namespace)}/applications/{application}"
-        return Call("POST", path, {"revision": self._revision, "resources": self._resources})
+        fields = {"revision": self._revision, "resources": self._resources}
+        return Call("POST", path, {**fields, "jobs": self._jobs if with_jobs else None})
 
     def read(self, answer: Json) -> None:
         """Logs the changes. Raises the first error, unless it concerns a deletion."""
+        if not answer.get("knowsJobs"):
+            self._log_once(logging.INFO, OLDER_CLUSTER_TEXT)
         errors = []
         for change in answer.get("changes", ()):
             for warning in change.get("warnings", ()):

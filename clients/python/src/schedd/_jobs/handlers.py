@@ -1,40 +1,49 @@
 """Builds a job's worker handlers, which decode the payload, call the job and encode its result."""
 
+import contextlib
 import inspect
-import json
 import logging
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from datetime import timedelta
-from typing import Any, Optional
+from typing import Any, NamedTuple
 
 from schedd._async.runtime import await_fully
 from schedd._dedupe import dedupe
 from schedd._errors import invalid_argument
-from schedd._jobs.calls import build_job_failure
+from schedd._jobs.failures import call_failure_handler
 from schedd._jobs.job import Definition
+from schedd._jobs.middleware import Invoker, JobRun, Middleware
 from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
-from schedd._wire import decode
 from schedd._worker.batches import Batch, check_outcomes
 from schedd._worker.handlers import Handler
 from schedd._worker.task import WorkerTask, current_batch, current_task
-from schedd.models import Task
 
 logger = logging.getLogger("schedd.worker")
 
 Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
 
 
+class Surroundings(NamedTuple):
+    """What an application adds around each of its jobs."""
+
+    middleware: Sequence[Middleware]
+    around: Around
+    """Lets a framework wrap each coroutine."""
+    once_scope: str
+
+
 class JobHandlers:
     """Builds the handlers of one job. An async job gets async handlers, which need no thread."""
 
-    def __init__(self, job: Definition, store: Any, scope: str, around: Around) -> None:
-        """`store` deduplicates jobs with `once`. `around` lets a framework wrap each coroutine."""
+    def __init__(self, job: Definition, store: Any, surroundings: Surroundings) -> None:
+        """`store` deduplicates jobs with `once`."""
         job.signature.check()
         self._job = job
         self._store = store
-        self._scope = scope
-        self._around = around
+        self._scope = surroundings.once_scope
+        self._around = surroundings.around
+        self._invoker = Invoker(surroundings.middleware, job.may_retry)
         self._has_warned = False
 
     def by_name(self, batch_wait_max: timedelta) -> dict[str, Handler]:
@@ -56,16 +65,20 @@ class JobHandlers:
     def _build_single_handler(self, run: Callable[..., Any]) -> Handler:
         def call(task: WorkerTask, transaction: object = None) -> Any:
             task.transaction = transaction
-            if self._job.digest is not None:
-                return run(self._job.signature.decode_events(self._read_payload(task)))
-            arguments = self._job.signature.decode_arguments(self._read_payload(task))
-            return run(*arguments.args, **arguments.kwargs)
+            name, signature = self._job.name, self._job.signature
+            with self._reading(task) as payload:
+                if self._job.digest is not None:
+                    this = JobRun(name, "digest", (signature.decode_events(payload),), {}, task)
+                else:
+                    arguments = signature.decode_arguments(payload)
+                    this = JobRun(name, "run", arguments.args, arguments.kwargs, task)
+            return self._invoker.invoke(run, this)
 
         def check(returned: object) -> object:
             check_starts(current_task())
             return self._job.signature.dump_result(returned)
 
-        # The result is checked inside the store's transaction, so an invalid result rolls it back.
+        # The starts are checked inside the store's transaction, so a failed one rolls it back.
         checked = self._chain(call, check, like=run)
         if self._store is None:
             return self._chain(checked, to_content, like=run, is_outermost=True)
@@ -76,16 +89,22 @@ class JobHandlers:
         self, run: Callable[..., Any], batch: Batch, wait_max: timedelta
     ) -> Handler:
         def read(task: WorkerTask) -> object:
-            (item,) = self._job.signature.decode_arguments(
-                self._read_payload(task)
-            ).arguments.values()
+            with self._reading(task) as payload:
+                (item,) = self._job.signature.decode_arguments(payload).arguments.values()
             return item
+
+        def call(items: list[object]) -> Any:
+            this = JobRun(self._job.name, "batch", (items,), {}, current_batch()[0])
+            return self._invoker.invoke(run, this)
 
         def encode_outcome(task: WorkerTask, returned: object) -> object:
             if isinstance(returned, BaseException):
+                self._invoker.judge(task, returned)
                 return returned
             try:
                 check_starts(task)
+                if returned is None:
+                    return None
                 return to_content(self._job.signature.dump_result(returned))
             except Exception as error:
                 return error
@@ -94,19 +113,12 @@ class JobHandlers:
             tasks = current_batch()
             return list(map(encode_outcome, tasks, check_outcomes(returned, len(tasks))))
 
-        handler = self._chain(run, check, like=run, is_outermost=True)
+        handler = self._chain(call, check, like=run, is_outermost=True)
         return Batch(handler, size=batch.size, wait=min(batch.wait, wait_max), read=read)
 
     def _build_failure_handler(self, on_failure: Callable[..., Any]) -> Handler:
         def call(callback: WorkerTask) -> Any:
-            task = _parse_failed_task(callback)
-            if self._job.digest is not None:
-                events = self._job.signature.decode_events(task.payload)
-                return _call_in_order(
-                    on_failure(build_job_failure(task), event) for event in events
-                )
-            arguments = self._job.signature.decode_arguments(task.payload)
-            return on_failure(build_job_failure(task), *arguments.args, **arguments.kwargs)
+            return call_failure_handler(self._job, self._invoker, callback)
 
         return self._chain(
             call, lambda _: check_starts(current_task()), like=on_failure, is_outermost=True
@@ -138,7 +150,9 @@ class JobHandlers:
 
         return coroutine if inspect.iscoroutinefunction(like) else plain
 
-    def _read_payload(self, task: WorkerTask) -> bytes:
+    @contextlib.contextmanager
+    def _reading(self, task: WorkerTask) -> Iterator[bytes]:
+        """Yields the input to decode. If it does not fit, the task is offered to other workers."""
         job = self._job
         if job.on_failure is not None and not self._has_warned:
             targets = (one.target.worker for one in task.record.callbacks if one.target)
@@ -146,22 +160,8 @@ class JobHandlers:
                 self._has_warned = True
                 text = "task %s was enqueued without the failure handler of %s, which will not run"
                 logger.warning(text, task.task_id, job.name)
-        return task.record.payload
-
-
-def _call_in_order(calls: Iterator[Any]) -> Optional[Awaitable[None]]:
-    """Makes the calls in order. If they return coroutines, returns a coroutine that awaits each."""
-
-    async def await_remaining(first: Awaitable[Any]) -> None:
-        await await_fully(first)
-        for call in calls:
-            await await_fully(call)
-
-    return next((await_remaining(call) for call in calls if inspect.iscoroutine(call)), None)
-
-
-def _parse_failed_task(callback: WorkerTask) -> Task:
-    try:
-        return decode(Task, json.loads(callback.record.payload)["task"])
-    except (LookupError, TypeError, ValueError) as error:
-        raise InvalidPayload("the payload is not a task's callback event") from error
+        try:
+            yield task._input
+        except InvalidPayload as error:
+            task._verdict = (error, "unreadable")
+            raise

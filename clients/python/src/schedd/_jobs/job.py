@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import functools
+import inspect
+import json
 import re
 import sys
 from collections.abc import Callable, Coroutine, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Generic, Optional, TypeVar, Union, cast
 
@@ -16,7 +19,9 @@ from schedd._errors import invalid_argument
 from schedd._fields import ScheduleFields, TaskFields, TemplateFields
 from schedd._inputs import encode_schedule, encode_task
 from schedd._jobs.calls import JobFailed, Receipt
+from schedd._jobs.chained_input import CHAINED, encode_reference
 from schedd._jobs.generated_options import TaskOptions
+from schedd._jobs.middleware import build_retry_test
 from schedd._jobs.options import (
     CallOptions,
     Digest,
@@ -25,11 +30,12 @@ from schedd._jobs.options import (
     to_schedule_fields,
     to_task_fields,
 )
-from schedd._jobs.producer import JobCall, Producer
+from schedd._jobs.producer import JobCall, Producer, R_co
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
-from schedd._wire import check_names, resolve_hints
+from schedd._wire import Json, check_names, resolve_hints
 from schedd._worker.batches import Batch
+from schedd._worker.options import FAILURE_SUFFIX
 from schedd.models import Callback, Target, WorkerTarget
 
 if TYPE_CHECKING:
@@ -44,6 +50,7 @@ R = TypeVar("R")
 
 # A handler's name may have 128 characters, and the failure handler appends ":failure" to the job's.
 NAME_CHARACTERS_MAX = 120
+_VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
 
 
 @dataclass
@@ -55,13 +62,15 @@ class Definition:
     signature: Signature
     batch: Optional[Batch]
     digest: Optional[Digest]
+    may_retry: Callable[[BaseException], object]
+    """Says whether the job's `retry_on` allows a retry after an exception."""
     run: Optional[Callable[..., Any]] = None
     is_declaration: bool = True
     on_failure: Optional[Callable[..., Any]] = None
 
     @property
     def failure_handler_name(self) -> str:
-        return f"{self.name}:failure"
+        return self.name + FAILURE_SUFFIX
 
     @property
     def has_failure_handler(self) -> bool:
@@ -86,7 +95,7 @@ class Job(Generic[P, R]):
             raise invalid_argument(
                 "name", f"must be 1 to {NAME_CHARACTERS_MAX} of [A-Za-z0-9_.:~-]"
             )
-        if self.name.endswith(":failure"):
+        if self.name.endswith(FAILURE_SUFFIX):
             raise invalid_argument("name", "must not end in :failure, which marks failure handlers")
         if batch is not None and options.get("once"):
             raise invalid_argument("once", "is for one task at a time, not for a batch")
@@ -94,7 +103,8 @@ class Job(Generic[P, R]):
             self.name, function, is_batch=batch is not None, is_digest=digest is not None
         )
         self._app = app
-        self._definition = Definition(self.name, options, signature, batch, digest)
+        may_retry = build_retry_test(options.get("retry_on"))
+        self._definition = Definition(self.name, options, signature, batch, digest, may_retry)
         self._options: dict[str, Any] = {}
         self._fields: dict[str, Any] = {}
         self._merge_options(_pick_options(options, TaskOptions))
@@ -136,6 +146,14 @@ class Job(Generic[P, R]):
         signature = self._definition.signature
         fields = self._build_task(signature.name_arguments(args, kwargs))
         return JobCall(cast(TaskFields, fields), signature, self._app)
+
+    def step(self, /, **arguments: object) -> Step[R]:
+        """Returns a later step for `chain`, with these arguments.
+
+        The first parameter that is not among them gets the result of the previous step.
+        """
+        self._refuse_digest("be a step of a chain")
+        return Step(self, arguments)
 
     def handle(self, task_id: str) -> Handle[R]:
         """Returns the handle of a task of this job that was enqueued elsewhere."""
@@ -219,7 +237,7 @@ class Job(Generic[P, R]):
 
     def _build_task(self, named: Mapping[str, object]) -> dict[str, Any]:
         definition = self._definition
-        fields = {**self._fields, "worker": self.name}
+        fields = self._build_policy()
         payload = definition.signature.encode_payload(named)
         if payload:
             fields.update(payload=payload, content_type=JSON)
@@ -231,6 +249,45 @@ class Job(Generic[P, R]):
             arguments = definition.signature.decode_arguments(payload)
             key = compute_key(*arguments.args, **arguments.kwargs)
             fields["concurrency_key"] = "" if key is None else str(key)
+        return fields
+
+    def _build_step(self, named: Mapping[str, object], previous: str) -> dict[str, Any]:
+        signature = self._definition.signature
+        free = (one for key, one in signature._parameters.items() if key not in named)
+        into = next((one.name for one in free if one.kind not in _VARIADIC), None)
+        if into is None:
+            return self._build_task(signature.name_arguments((), named))
+        if callable(self._options.get("concurrency_key")):
+            why = "is computed from arguments that a step gets only later: give a string with using"
+            raise invalid_argument("concurrency_key", why)
+        if signature._takes_list and not named:
+            payload = encode_reference(previous, None, {})
+        else:
+            bound = signature.encode_payload(signature.name_arguments((), named), missing=into)
+            payload = encode_reference(previous, into, json.loads(bound))
+        return {**self._build_policy(), "payload": payload, "content_type": CHAINED}
+
+    def _build_declaration(self) -> Json:
+        """Describes the job to the server, which gives its policy to any producer's tasks."""
+        schema = None
+        # A job that is only declared here may have annotations that this process cannot resolve.
+        with contextlib.suppress(NameError):
+            schema = self._definition.signature.build_input_schema()
+        return {
+            "jobId": self.name,
+            "taskTemplate": encode_task(TemplateFields, self._fields),
+            "hasFailureHandler": self._definition.has_failure_handler,
+            "inputSchema": json.dumps(schema, separators=(",", ":")) if schema else None,
+        }
+
+    def _build_policy(self) -> dict[str, Any]:
+        """Returns the fields that do not depend on the arguments.
+
+        The server has them from the declaration too, but only if it is new enough and a worker has
+        declared the job already.
+        """
+        definition = self._definition
+        fields = {**self._fields, "worker": self.name}
         if definition.has_failure_handler:
             target = Target(worker=WorkerTarget(definition.failure_handler_name))
             callback = Callback(["DEAD_LETTER", "MISSED"], target, include_payload=True)
@@ -258,6 +315,24 @@ class Job(Generic[P, R]):
         return self._build_schedule(
             when, self._definition.signature.name_arguments((), options.get("arguments", {}))
         )
+
+
+@dataclass(frozen=True)
+class Step(Generic[R_co]):
+    """A job that waits for one of its arguments, which a chain supplies. `job.step` returns it."""
+
+    _job: Job[..., Any]
+    _arguments: Mapping[str, object]
+    _name: Optional[str] = None
+
+    def named(self, name: str) -> Step[R_co]:
+        """Names the last step, and with it the whole chain as a member of a group."""
+        return replace(self, _name=name)
+
+    def _link_to(self, previous: str) -> JobCall[R_co]:
+        job = self._job
+        fields = cast(TaskFields, job._build_step(self._arguments, previous))
+        return JobCall(fields, job._definition.signature, job._app, self._name)
 
 
 class CoroutineJob(Job[P, R]):

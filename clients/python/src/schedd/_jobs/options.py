@@ -7,13 +7,16 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any, Literal, Optional
+from typing import Any, Literal, Optional, cast
 
 from schedd import models
 from schedd._durations import parse_duration
 from schedd._errors import invalid_argument
+from schedd._fields import QueueFields, ScheduleFields, TaskFields
+from schedd._inputs import encode_queue
+from schedd._jobs.dialect import convert_fields
 from schedd._jobs.generated_options import DURATIONS, CallOnlyOptions, ScheduleOptions, TaskOptions
-from schedd._jobs.retry import Retry, to_retry_policy
+from schedd._jobs.middleware import RetryOn
 from schedd._wire import encode
 
 
@@ -55,7 +58,14 @@ class When(ScheduleOptions, total=False):
     monthly: Monthly
 
 
-class JobOptions(TaskOptions, When, total=False):
+class JobDefaults(TaskOptions, total=False):
+    """The options that an application can set for all its jobs. Each job can override them."""
+
+    retry_on: Optional[RetryOn]
+    """The exceptions that are retried, or a function that decides. By default all are."""
+
+
+class JobOptions(JobDefaults, When, total=False):
     """The options of a job's definition. The options of `When` give the job its own schedule."""
 
     name: str
@@ -92,17 +102,27 @@ def to_task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
         raise invalid_argument("at", "is None: give a time, or leave it out")
     if "timeout" in fields:
         fields["attempt_timeout"] = fields.pop("timeout")
-    if encode(bool, fields.pop("at_most_once", None), "at_most_once"):
-        fields["delivery_guarantee"] = "AT_MOST_ONCE"
+    # False is sent too. Otherwise a call could not override the job's declaration on the server.
+    at_most_once = encode(bool, fields.pop("at_most_once", None), "at_most_once")
+    if at_most_once is not None:
+        fields["delivery_guarantee"] = "AT_MOST_ONCE" if at_most_once else "AT_LEAST_ONCE"
     if isinstance(fields.get("if_exists"), str):
         fields["if_exists"] = fields["if_exists"].upper()
     if callable(fields.get("concurrency_key")):
         del fields["concurrency_key"]
-    if isinstance(fields.get("retry"), Retry):
-        fields["retry"] = to_retry_policy(fields["retry"])
-    elif not isinstance(fields.get("retry"), (models.RetryPolicy, type(None))):
-        raise invalid_argument("retry", 'give Retry(attempts=5) or Retry(after=["1d", "3d"])')
-    return fields
+    return convert_fields(TaskFields, fields)
+
+
+def to_queue_fields(name: str, options: Mapping[str, Any]) -> QueueFields:
+    """Converts the settings of one of an application's queues."""
+    fields = dict(options)
+    if "timeout" in fields:
+        if "attempt_timeout" in fields:
+            raise invalid_argument(f"queues.{name}.timeout", "is the same as attempt_timeout")
+        fields["attempt_timeout"] = parse_duration(fields.pop("timeout"), f"queues.{name}.timeout")
+    fields = convert_fields(QueueFields, fields, f"queues.{name}.")
+    encode_queue(fields)
+    return cast(QueueFields, fields)
 
 
 def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
@@ -114,7 +134,7 @@ def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
     fields = _parse_durations(when)
     if "monthly" in fields:
         fields.update(_convert_monthly(fields.pop("monthly")))
-    return fields
+    return convert_fields(ScheduleFields, fields)
 
 
 def _convert_monthly(monthly: object) -> dict[str, Any]:

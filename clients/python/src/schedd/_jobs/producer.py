@@ -6,12 +6,12 @@ Jobs and groups depend on this half only, so they need not import `App`, which i
 import functools
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
-from datetime import timedelta
 from typing import Any, Generic, Optional, TypedDict, TypeVar, Union
 
 from schedd._async import handles as async_handles
 from schedd._async.client import AsyncClient
 from schedd._async.handles import AsyncHandle
+from schedd._durations import Duration
 from schedd._errors import invalid_argument
 from schedd._fields import TaskFields
 from schedd._jobs.calls import Submission
@@ -35,7 +35,7 @@ class Connection(TypedDict, total=False):
     """The default is `SCHEDD_NAMESPACE`, or else `default`."""
     tls: Tls
     """By default, TLS is used if `SCHEDD_AUTHORITY` names a CA file, and for `https://`."""
-    timeout: timedelta
+    timeout: Duration
 
 
 @dataclass(frozen=True)

@@ -1,8 +1,8 @@
 """A short way to write a job's retry policy. Jobs also accept a full `models.RetryPolicy`."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Optional
+from typing import Any, Optional, Union, cast
 
 from schedd import models
 from schedd._durations import Duration, parse_duration
@@ -13,8 +13,8 @@ from schedd._errors import invalid_argument
 class Retry:
     """How a job is retried. The queue's policy supplies whatever is not set."""
 
-    attempts: int = 0
-    """The maximum number of attempts, including the first."""
+    attempts: Optional[int] = None
+    """The maximum number of attempts, including the first. -1 means as many as `max_age` allows."""
     after: Optional[Sequence[Duration]] = None
     """The wait before each retry, such as `["1d", "3d"]`. An empty list means no retries."""
     min_backoff: Optional[Duration] = None
@@ -23,9 +23,15 @@ class Retry:
     max_age: Optional[Duration] = None
     jitter: Optional[float] = None
     """The random share of each backoff, from 0 to 1."""
+    rules: Sequence[Union[models.RetryRule, Mapping[str, object]]] = ()
+    """The server's rules for failures, as in `{"kinds": ["timeout"], "action": "fail"}`."""
 
 
 def to_retry_policy(retry: Retry) -> models.RetryPolicy:
+    """Converts the options. The rules are left as they were written, for `dialect.py`."""
+    if retry.attempts == 0:
+        why = "0 is ambiguous: give 1 for no retries, or -1 with max_age for no limit"
+        raise invalid_argument("retry.attempts", why)
     if isinstance(retry.after, str):
         raise invalid_argument("retry.after", f'give a list, as in ["{retry.after}"]')
     spans: dict[str, Any] = {
@@ -40,5 +46,6 @@ def to_retry_policy(retry: Retry) -> models.RetryPolicy:
         ],
         backoff_multiplier=retry.backoff_multiplier,
         jitter=retry.jitter,
+        rules=cast(Sequence[models.RetryRule], retry.rules),
         **spans,
     )

@@ -1,4 +1,4 @@
-"""An application's worker, which also declares its queues and schedules to the cluster.
+"""An application's worker, which also declares its jobs, queues and schedules to the cluster.
 
 It declares them before its first poll, and then about once a minute.
 """
@@ -6,17 +6,21 @@ It declares them before its first poll, and then about once a minute.
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import functools
 import random
 from collections.abc import Mapping
 from typing import Optional
 
 from schedd._errors import SchedulerError
-from schedd._jobs.declaration import Declaration
+from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
 from schedd._retries import Retries
 from schedd._sync.client import Client
 from schedd._worker.attempt import compute_retry_pause
 from schedd._worker.handlers import Handler
-from schedd._worker.loop import AsyncWorker, WorkerOptions
+from schedd._worker.health import Health
+from schedd._worker.loop import AsyncWorker, JobSettings
+from schedd._worker.options import WorkerOptions
 
 # The interval is random within this range, so that the instances of a deploy do not call together.
 DECLARE_SECONDS = (45, 75)
@@ -29,9 +33,22 @@ class AppWorker(AsyncWorker):
         handlers: Mapping[str, Handler],
         declaration: Optional[Declaration],
         options: WorkerOptions,
+        jobs: JobSettings,
     ) -> None:
-        super().__init__(client, handlers, **options)
+        self._set_up(client, handlers, options, jobs)
         self._declaration = declaration
+        self._retries: Optional[Retries] = None
+        self._cannot_declare = False
+
+    def _check_health(self) -> Health:
+        health = super()._check_health()
+        is_cut_off = health.status == "starting" and self._cannot_declare
+        return health._replace(status="disconnected") if is_cut_off else health
+
+    async def _stop_within(self, seconds: float) -> None:
+        if self._retries is not None:
+            self._retries.is_wanted = False
+        await super()._stop_within(seconds)
 
     async def _poll_until_stopped(self, accepted: asyncio.Future[None]) -> None:
         await self._declare_first(accepted)
@@ -47,8 +64,10 @@ class AppWorker(AsyncWorker):
             self._retries = Retries(self._context.calls.settings)
             try:
                 await self._declare(self._retries)
+                self._cannot_declare = False
                 return
             except SchedulerError as error:
+                self._cannot_declare = True
                 # After `start` has returned, no caller may be left to catch the exception, so a
                 # permanent error is then reported as well.
                 if error.try_again != "no" or accepted.done():
@@ -57,10 +76,11 @@ class AppWorker(AsyncWorker):
                     raise
                 if not accepted.done():
                     accepted.set_result(None)
-                await self._wait_for_room(compute_retry_pause(error))
+                with contextlib.suppress(asyncio.TimeoutError):
+                    await asyncio.wait_for(self._stop_requested.wait(), compute_retry_pause(error))
 
     async def _keep_declaring(self) -> None:
-        """Repeats the declaration, to apply changes that had to wait for older workers to stop."""
+        """Repeats the declaration, as clusters before 0.7.0 do not apply deferred changes."""
         while True:
             await asyncio.sleep(random.uniform(*DECLARE_SECONDS))
             try:
@@ -69,7 +89,14 @@ class AppWorker(AsyncWorker):
                 self._report_error(error)
 
     async def _declare(self, retries: Optional[Retries]) -> None:
-        if self._declaration is not None:
-            calls = self._context.calls
-            call = self._declaration.call(calls.settings.namespace)
-            self._declaration.read(await calls.call(call, retries))
+        if self._declaration is None:
+            return
+        calls = self._context.calls
+        build_call = functools.partial(self._declaration.call, calls.settings.namespace)
+        try:
+            answer = await calls.call(build_call(), retries)
+        except SchedulerError as error:
+            if not is_refusal_of_jobs(error):
+                raise
+            answer = await calls.call(build_call(with_jobs=False), retries)
+        self._declaration.read(answer)

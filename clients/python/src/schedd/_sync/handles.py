@@ -1,6 +1,7 @@
 # Generated from _async/handles.py by `npm run generate`; do not edit.
 """Creates the tasks of enqueued jobs, and provides the handles that follow those tasks."""
 
+import contextlib
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -13,7 +14,7 @@ from schedd._blocking import sleep
 from schedd._clock import monotonic
 from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError
-from schedd._jobs.calls import Receipt, Submission, build_job_failure
+from schedd._jobs.calls import Receipt, Submission, WorkerTraceback, build_job_failure, job_name_of
 from schedd._jobs.codecs import TypeMismatch
 from schedd._jobs.signature import Signature
 from schedd._results import TaskUpdate
@@ -31,6 +32,10 @@ def send(client: Client, submission: Submission) -> None:
     request_id = submission.request_id or new_request_id()
     if len(submission.tasks) == 1:
         task = client.tasks.create(request_id=request_id, **submission.tasks[0])
+        # A server that does not know the job returns whichever task has the id or the key.
+        job = submission.tasks[0].get("worker", "")
+        if task.existing and job_name_of(task) != job:
+            raise _build_clash("TASK_EXISTS", task, job)
         submission.receipts[0].task_id, submission.receipts[0].stage = task.task_id, "created"
         submission.receipts[0].create_time = task.create_time
         return
@@ -43,6 +48,13 @@ def send(client: Client, submission: Submission) -> None:
         message = f"{count}; the first is calls[{at}]: {error.message}"
         metadata = {**error.metadata, "failed": ",".join(map(str, errors))}
         raise replace(error, message=message, metadata=metadata, request_id=request_id)
+
+
+def _build_clash(code: str, task: Task, job: str) -> SchedulerError:
+    holder = job_name_of(task)
+    owner = f"the job {holder}" if holder else "no job"
+    message = f"the task {task.task_id} belongs to {owner}, not to {job}"
+    return SchedulerError(code, message, metadata={"job": holder})
 
 
 class Handle(Generic[R_co]):
@@ -65,9 +77,9 @@ class Handle(Generic[R_co]):
         )
         ends = monotonic() + seconds
         self._wait_until_created(min(seconds, RELAY_SECONDS))
-        task = self._wait_until_ended(ends)
+        task = self._check_job(self._wait_until_ended(ends))
         if task.state != "COMPLETED":
-            raise build_job_failure(task)
+            raise build_job_failure(task) from self._read_traceback(task)
         try:
             value: R_co = self._signature.decode_result(task.result)
         except TypeMismatch as mismatch:
@@ -75,13 +87,16 @@ class Handle(Generic[R_co]):
             raise SchedulerError("INVALID_RESULT", message) from None
         return value
 
+    def state(self) -> TaskState:
+        """Returns the job's current state, such as "RUNNING" or "COMPLETED"."""
+        return (self._read()).state
+
     def cancel(self) -> bool:
         """Cancels the job. Returns False if it had already ended or no longer exists."""
-        self._wait_until_created(RELAY_SECONDS)
         try:
             # The response to a cancellation does not say whether the task was already cancelled, so
             # read the task first.
-            if (self._client.tasks.get(self.id)).end_time is not None:
+            if (self._read()).end_time is not None:
                 return False
             return (self._client.tasks.cancel(self.id)).task.state == "CANCELLED"
         except SchedulerError as error:
@@ -91,8 +106,7 @@ class Handle(Generic[R_co]):
 
     def progress(self) -> Optional[GroupProgress]:
         """Counts the jobs that this job has started or, if there are none, that it waits for."""
-        self._wait_until_created(RELAY_SECONDS)
-        task = self._client.tasks.get(self.id)
+        task = self._read()
         return task.started or task.awaited
 
     def children(self, states: Sequence[TaskState] = ()) -> Iterator[Task]:
@@ -108,7 +122,27 @@ class Handle(Generic[R_co]):
         """Yields the job's `state`, `progress` and new log `lines` until the job has ended."""
         self._wait_until_created(RELAY_SECONDS)
         for update in self._client.tasks.watch(self.id):
+            self._check_job(update.task)
             yield update
+
+    def _read(self) -> Task:
+        self._wait_until_created(RELAY_SECONDS)
+        return self._check_job(self._client.tasks.get(self.id))
+
+    def _read_traceback(self, task: Task) -> Optional[WorkerTraceback]:
+        """Reads the last attempt's traceback. The failure is raised without it if that fails."""
+        if task.last_error is not None and task.last_error.error_type:
+            with contextlib.suppress(SchedulerError):
+                for attempt in self._client.tasks.attempts(self.id):
+                    stack = attempt.error.stack.rstrip() if attempt.error else ""
+                    return WorkerTraceback(f"\n{stack}") if stack else None
+        return None
+
+    def _check_job(self, task: Task) -> Task:
+        """Refuses the task of another job, whose outcome must never pass for this job's."""
+        if job_name_of(task) != self._signature._name:
+            raise _build_clash("FAILED_PRECONDITION", task, self._signature._name)
+        return task
 
     def _wait_until_ended(self, ends: float) -> Task:
         """Waits for the task to end, and keeps trying while the cluster is unavailable."""

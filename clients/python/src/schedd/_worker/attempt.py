@@ -6,13 +6,13 @@ server does. A handler is therefore aborted before another worker can get its ta
 
 import asyncio
 import math
-import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any, Optional
 
 from schedd._async.calls import AsyncCalls, new_request_id
+from schedd._clock import monotonic
 from schedd._errors import SchedulerError
 from schedd._outcomes import (
     AbortCause,
@@ -24,7 +24,6 @@ from schedd._outcomes import (
 from schedd._retries import escape_id
 from schedd._wire import Json
 from schedd._worker.fallback import FALLBACKS_MAX, choose_fallback
-from schedd._worker.handlers import Handlers, run_attempt
 from schedd._worker.task import Assignment, WorkerTask
 
 # The worker learns of a cancellation only from a heartbeat's response, so it sends heartbeats at
@@ -56,9 +55,12 @@ _STOP_REASONS: dict[str, AbortCause] = {
 @dataclass(frozen=True)
 class AttemptContext:
     calls: AsyncCalls
-    handlers: Handlers
+    run: Callable[[WorkerTask], Awaitable[Outcome]]
+    """Calls the task's handler, in this process or in another one. An abort cancels it."""
     lease_seconds: float
     on_error: Callable[[SchedulerError], None]
+    kills_handlers: bool = False
+    """Whether `run` kills a handler that ignores its abort, so that none is ever overdue."""
 
 
 class WorkerAttempt:
@@ -70,7 +72,7 @@ class WorkerAttempt:
         # The attempt's `deadline_time` is not used, because it is on the server's clock and
         # includes the time for reporting.
         timeout = assignment.task.attempt_timeout
-        self._times_out = time.monotonic() + (timeout.total_seconds() if timeout else math.inf)
+        self._times_out = monotonic() + (timeout.total_seconds() if timeout else math.inf)
         self._handling: Optional[asyncio.Task[Outcome]] = None
         self._alarm: Optional[asyncio.TimerHandle] = None
         self._overdue_alarm: Optional[asyncio.TimerHandle] = None
@@ -85,13 +87,13 @@ class WorkerAttempt:
     async def run(self) -> None:
         # If the lease took long to arrive, it may already have passed to another worker. Confirm it
         # before the handler starts.
-        while time.monotonic() - self._renewed > self._context.lease_seconds / 2:
+        while monotonic() - self._renewed > self._context.lease_seconds / 2:
             await self._heartbeat()
             if self._task._stop.cause is not None:
                 if not self._is_revoked:
                     await self.release()
                 return
-        self._handling = asyncio.ensure_future(run_attempt(self._context.handlers, self._task))
+        self._handling = asyncio.ensure_future(self._context.run(self._task))
         keeping = asyncio.ensure_future(self._keep_lease())
         self._set_alarm()
         try:
@@ -113,8 +115,7 @@ class WorkerAttempt:
     def abort(self, cause: AbortCause) -> None:
         if self._task._stop.cause is not None or (self._handling and self._handling.done()):
             return
-        self._task._stop.cause = cause
-        self._task._stop.event.set()
+        self._task._stop.set(cause)
         if self._handling is not None:
             self._handling.cancel()
             loop = asyncio.get_running_loop()
@@ -125,7 +126,7 @@ class WorkerAttempt:
         self._abandoned.set_result(None)
 
     def _on_overdue(self, cause: AbortCause) -> None:
-        if self._handling is None or self._handling.done():
+        if self._handling is None or self._handling.done() or self._context.kills_handlers:
             return
         self.is_overdue = True
         message = (
@@ -140,7 +141,7 @@ class WorkerAttempt:
             self._alarm.cancel()
         trusted = self._renewed + self._context.lease_seconds * (1 - MARGIN_SHARE)
         cause: AbortCause = "LEASE_LOST" if trusted < self._times_out else "TIMED_OUT"
-        seconds = min(trusted, self._times_out) - time.monotonic()
+        seconds = min(trusted, self._times_out) - monotonic()
         self._alarm = asyncio.get_running_loop().call_later(seconds, self.abort, cause)
 
     async def _keep_lease(self) -> None:
@@ -154,10 +155,10 @@ class WorkerAttempt:
                 self._set_alarm()
 
     def _seconds_to_renewal(self, interval: float) -> float:
-        return self._renewed + interval - time.monotonic()
+        return self._renewed + interval - monotonic()
 
     async def _heartbeat(self) -> None:
-        sent, update = time.monotonic(), self._task._output.build_update()
+        sent, update = monotonic(), self._task._output.build_update()
         try:
             answer = await self._send("heartbeat", {"progress": update.json}, None)
         except SchedulerError as error:
@@ -187,7 +188,7 @@ class WorkerAttempt:
         Returns None if a cancelled task's handler is still running. A report would free the task's
         slot in the queue's limits too early.
         """
-        seconds = self._times_out + TIMEOUT_GRACE_SECONDS - time.monotonic()
+        seconds = self._times_out + TIMEOUT_GRACE_SECONDS - monotonic()
         # If the cluster allows the handler to overrun its timeout, the cluster also ends the
         # attempt when that takes too long.
         is_unbounded = self._task._may_overrun or math.isinf(seconds)

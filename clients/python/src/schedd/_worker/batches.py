@@ -7,7 +7,9 @@ from typing import Any, NamedTuple, Optional
 
 from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
+from schedd._jobs.signature import InvalidResult
 from schedd._wire import encode
+from schedd._worker.signals import is_ctrl_c
 from schedd._worker.task import WorkerTask, running_tasks
 from schedd._worker.threads import HandlerThreads, call_handler
 
@@ -17,8 +19,9 @@ SIZE_MAX = 10_000
 class Batch:
     """A worker's handler that takes a list of up to `size` tasks, collected for at most `wait`.
 
-    The handler returns a result or an exception for each task, in order. If it raises, all tasks
-    fail. `read` converts a task to its list item. If `read` raises, only that task fails.
+    The handler returns a result or an exception for each task, in order, or None if all have
+    succeeded. If it raises, all tasks fail. `read` converts a task to its list item. If `read`
+    raises, only that task fails.
     """
 
     def __init__(
@@ -111,17 +114,20 @@ class Collector:
         try:
             returned = await call_handler(self._batch.handler, items, self._threads)
             outcomes = check_outcomes(returned, len(members))
-        except (KeyboardInterrupt, GeneratorExit):
-            raise
         except BaseException as error:
+            if isinstance(error, GeneratorExit) or is_ctrl_c(error):
+                raise
             outcomes = [error] * len(members)
         for member, outcome in zip(members, outcomes):
             member.outcome.set_result(outcome)
 
 
 def check_outcomes(returned: object, count: int) -> Sequence[object]:
+    """Returns one outcome for each task. The work is done, so no return value causes a retry."""
+    if returned is None:
+        return [None] * count
     if isinstance(returned, (list, tuple)) and len(returned) == count:
         return returned
     what = f"{len(returned)} outcomes" if isinstance(returned, (list, tuple)) else "no list"
-    fix = "return a result or an exception for each"
-    raise TypeError(f"the handler returned {what} for a batch of {count} tasks: {fix}")
+    fix = "return a result or an exception for each, or None"
+    raise InvalidResult(f"the handler returned {what} for a batch of {count} tasks: {fix}")

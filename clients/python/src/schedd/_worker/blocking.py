@@ -8,12 +8,14 @@ import contextlib
 import threading
 from collections.abc import Mapping
 from contextvars import ContextVar
-from datetime import timedelta
 from typing import TYPE_CHECKING, Optional
 
+from schedd._clock import use_real_clock
+from schedd._durations import Duration
 from schedd._sync.client import Client
 from schedd._worker.handlers import Handler
-from schedd._worker.loop import AsyncWorker, WorkerOptions, _stop_seconds
+from schedd._worker.loop import AsyncWorker, _stop_seconds
+from schedd._worker.options import WorkerOptions
 from schedd._worker.signals import on_stop_signals
 
 if TYPE_CHECKING:
@@ -66,7 +68,7 @@ class Worker:
         if not self._started.done():
             self._ended.result()
 
-    def stop(self, timeout: Optional[timedelta] = None) -> None:
+    def stop(self, timeout: Optional[Duration] = None) -> None:
         """Takes no new tasks, waits for the running ones, and aborts those that take too long.
 
         In a handler or in `on_error` it does not wait, since it would wait for itself.
@@ -102,6 +104,7 @@ class Worker:
     async def _work(self) -> None:
         _calling_worker.set(self)
         self._loop = asyncio.get_running_loop()
+        use_real_clock(self._loop)
         self._is_running.set()
         async with self._worker:
             self._started.set_result(None)

@@ -52,6 +52,10 @@ def _simplify_failure(outcome: Outcome, why: str) -> Optional[Fallback]:
         change = f"its retry waits {_format_wait(wait)} or its backoff"
         message = f"{failed['message']} ({change}: {why})"
         return Fallback(build_failure({**failed, "message": message}, wait), change)
+    if failed.get("unreadable"):
+        # Nodes before 0.7.0 refuse this field.
+        final = build_failure({**failed, "unreadable": None}, outcome.wait)
+        return Fallback(final, "no other worker is asked to read its payload")
     if any(failed.get(name) for name in NEWER_FIELDS):
         older = {**failed, **dict.fromkeys(NEWER_FIELDS)}
         return Fallback(build_failure(older, outcome.wait), "it counts as an ordinary failure")

@@ -1,8 +1,10 @@
 """Calls the handler of a task: a coroutine on the event loop, a plain function in a thread."""
 
 import asyncio
-from collections.abc import Callable, Mapping
-from typing import NamedTuple, Union
+import functools
+import logging
+from collections.abc import Awaitable, Callable, Mapping
+from typing import NamedTuple, Optional, Union
 
 from schedd._content import encode_result
 from schedd._outcomes import (
@@ -14,6 +16,7 @@ from schedd._outcomes import (
 )
 from schedd._tracing import process_span
 from schedd._worker.batches import Batch, Collector
+from schedd._worker.signals import is_ctrl_c
 from schedd._worker.task import WorkerTask, running_tasks
 from schedd._worker.threads import HandlerThreads, call_handler
 from schedd.models import TraceContext
@@ -21,12 +24,50 @@ from schedd.models import TraceContext
 Handler = Union[Callable[[WorkerTask], object], Batch]
 # Inside a worker, each Batch is replaced by the Collector that gathers its tasks.
 OwnHandler = Union[Callable[[WorkerTask], object], Collector]
+ErrorHook = Callable[[BaseException, WorkerTask], None]
+# Fetches what a task's handler needs, before the handler is called or its batch is collected.
+Prepare = Callable[[WorkerTask], Awaitable[None]]
+
+logger = logging.getLogger("schedd.worker")
 
 
 class Handlers(NamedTuple):
     by_name: Mapping[str, OwnHandler]
     threads: HandlerThreads
-    on_failure: Callable[[BaseException, WorkerTask], None]
+    on_failure: ErrorHook
+    prepare: Optional[Prepare] = None
+
+    def flush(self) -> None:
+        """Runs the batches that are being collected, without waiting for more tasks."""
+        for handler in self.by_name.values():
+            if isinstance(handler, Collector):
+                handler.flush()
+
+
+def build_handlers(
+    handlers: Mapping[str, Handler],
+    on_failure: Optional[ErrorHook] = None,
+    prepare: Optional[Prepare] = None,
+) -> Handlers:
+    threads = HandlerThreads()
+    by_name: dict[str, OwnHandler] = {
+        name: Collector(one, threads) if isinstance(one, Batch) else one
+        for name, one in handlers.items()
+    }
+    hook = functools.partial(_call_error_hook, on_failure or _log_failure)
+    return Handlers(by_name, threads, hook, prepare)
+
+
+def _call_error_hook(hook: ErrorHook, error: BaseException, task: WorkerTask) -> None:
+    try:
+        hook(error, task)
+    except Exception:
+        logger.exception("on_handler_error has failed")
+
+
+def _log_failure(error: BaseException, task: WorkerTask) -> None:
+    what = (task.attempt_number, task.task_id, handler_name_of(task))
+    logger.error('attempt %d of task %s failed in handler "%s"', *what, exc_info=error)
 
 
 def handler_name_of(task: WorkerTask) -> str:
@@ -43,6 +84,8 @@ async def run_attempt(handlers: Handlers, task: WorkerTask) -> Outcome:
     try:
         with process_span(f"process {record.queue}", carrier, attributes, harmless=(Snooze,)):
             handler = _find_handler(handlers.by_name, name)
+            if handlers.prepare is not None:
+                await handlers.prepare(task)
             task._stop.raise_if_set()
             if isinstance(handler, Collector):
                 return _convert_return(task, await handler.run(task))
@@ -51,9 +94,9 @@ async def run_attempt(handlers: Handlers, task: WorkerTask) -> Outcome:
     except asyncio.CancelledError as error:
         cause = task._stop.cause
         return _convert_error(handlers, task, AttemptAborted(cause) if cause else error)
-    except (KeyboardInterrupt, GeneratorExit):
-        raise
     except BaseException as error:
+        if isinstance(error, GeneratorExit) or is_ctrl_c(error):
+            raise
         return _convert_error(handlers, task, error)
 
 
@@ -74,7 +117,8 @@ def _convert_error(handlers: Handlers, task: WorkerTask, error: BaseException) -
     has_obeyed = isinstance(error, AttemptAborted) and error.cause != "TIMED_OUT"
     if not has_obeyed and not isinstance(error, Snooze):
         handlers.on_failure(error, task)
-    return convert_error_to_outcome(error, task._stop.cause)
+    verdict = task._verdict[1] if task._verdict and task._verdict[0] is error else None
+    return convert_error_to_outcome(error, task._stop.cause, verdict)
 
 
 def _find_handler(handlers: Mapping[str, OwnHandler], name: str) -> OwnHandler:

@@ -7,7 +7,7 @@ import math
 import re
 import threading
 from datetime import datetime, timezone
-from typing import NamedTuple, Optional
+from typing import Any, NamedTuple, Optional
 
 from schedd._results import Progress
 from schedd._wire import Json, encode
@@ -16,6 +16,8 @@ from schedd._wire import Json, encode
 LINES_MAX = 200
 CHARACTERS_MAX = 16_384
 LINE_CHARACTERS_MAX = 2_048
+# Exceptions are spelled out down to this depth of lists, dicts and causes.
+NESTING_MAX = 5
 
 _LEVELS = (logging.ERROR, logging.WARNING, logging.INFO)
 
@@ -103,30 +105,48 @@ class AttemptLog:
         self._task_id = task_id
         self._output = output
 
-    def debug(self, message: object, /, **fields: object) -> None:
-        self._write(logging.DEBUG, message, fields)
+    def debug(self, message: object, /, *values: object, **fields: object) -> None:
+        self._write(logging.DEBUG, (message, *values), fields)
 
-    def info(self, message: object, /, **fields: object) -> None:
-        self._write(logging.INFO, message, fields)
+    def info(self, message: object, /, *values: object, **fields: object) -> None:
+        self._write(logging.INFO, (message, *values), fields)
 
-    def warning(self, message: object, /, **fields: object) -> None:
-        self._write(logging.WARNING, message, fields)
+    def warning(self, message: object, /, *values: object, **fields: object) -> None:
+        self._write(logging.WARNING, (message, *values), fields)
 
-    def error(self, message: object, /, **fields: object) -> None:
-        self._write(logging.ERROR, message, fields)
+    def error(self, message: object, /, *values: object, **fields: object) -> None:
+        self._write(logging.ERROR, (message, *values), fields)
 
-    def _write(self, level: int, message: object, fields: dict[str, object]) -> None:
+    def _write(self, level: int, values: tuple[object, ...], fields: dict[str, object]) -> None:
         pairs = (f"{key}={_quote(_to_string(value))}" for key, value in fields.items())
-        line = " ".join([_to_string(message), *pairs])
+        line = " ".join([*map(_to_string, values), *pairs])
         self._output.add_line(level, line)
         logger.log(level, "task %s: %s", self._task_id, line)
 
 
 def _to_string(value: object) -> str:
     try:
-        return str(value)
+        return str(_spell_out_errors(value, NESTING_MAX))
     except Exception:
         return f"<{type(value).__name__}>"
+
+
+def _spell_out_errors(value: Any, depth: int) -> object:
+    """Replaces each exception by its type, message and causes. `str` shows only the message."""
+    if depth == 0:
+        return value
+    if isinstance(value, BaseException):
+        text = f"{type(value).__name__}: {value}".removesuffix(": ")
+        cause = value.__cause__ or (None if value.__suppress_context__ else value.__context__)
+        members = getattr(value, "exceptions", None)
+        if isinstance(members, tuple):
+            text += f" {_spell_out_errors(list(members), depth - 1)}"
+        return text if cause is None else f"{text}; caused by {_spell_out_errors(cause, depth - 1)}"
+    if type(value) in (list, tuple):
+        return type(value)(_spell_out_errors(one, depth - 1) for one in value)
+    if type(value) is dict:
+        return {key: _spell_out_errors(one, depth - 1) for key, one in value.items()}
+    return value
 
 
 def _quote(text: str) -> str:

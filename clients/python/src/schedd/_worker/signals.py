@@ -51,6 +51,15 @@ def on_stop_signals(stop: Callable[[], object]) -> Iterator[None]:
             _restorers.remove(restore)
 
 
+def is_ctrl_c(error: BaseException) -> bool:
+    """Returns whether a KeyboardInterrupt may come from the terminal, and not from a handler."""
+    return (
+        isinstance(error, KeyboardInterrupt)
+        and threading.current_thread() is threading.main_thread()
+        and signal.getsignal(signal.SIGINT) is signal.default_int_handler
+    )
+
+
 def _before_fork() -> None:
     """Blocks the stop signals, which a child would lose before it has restored its handlers."""
     _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS) if _restorers else None

@@ -1,7 +1,7 @@
 """Defines WorkerTask, the argument of a worker's handler."""
 
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import timedelta
@@ -9,7 +9,8 @@ from functools import cached_property
 from typing import Any, Optional
 
 from schedd._content import encode_result, truncate_text
-from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError
+from schedd._durations import Duration, parse_duration
+from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, Verdict
 from schedd._results import Progress
 from schedd._worker.output import AttemptLog, AttemptOutput
 from schedd.models import InFlightAttempt, Task
@@ -35,6 +36,19 @@ class StopSignal:
         self.event = threading.Event()
         # A handler that has looked at the signal may have returned early because of it (CLIENT-25).
         self.was_read = False
+        self._listener: Optional[Callable[[AbortCause], None]] = None
+
+    def set(self, cause: AbortCause) -> None:
+        self.cause = cause
+        self.event.set()
+        if self._listener is not None:
+            self._listener(cause)
+
+    def listen(self, listener: Callable[[AbortCause], None]) -> None:
+        """Calls `listener` when the signal is set, or at once if it is set already."""
+        self._listener = listener
+        if self.cause is not None:
+            listener(self.cause)
 
     def raise_if_set(self) -> None:
         if self.cause is not None:
@@ -44,7 +58,8 @@ class StopSignal:
 class WorkerTask:
     """One attempt of a task. Its methods may be called from any thread."""
 
-    def __init__(self, assignment: Assignment) -> None:
+    def __init__(self, assignment: Assignment, output: Optional[AttemptOutput] = None) -> None:
+        self._assignment = assignment
         self.record: Task = assignment.task
         """The whole task, with its labels, metadata and undecoded payload."""
         self.task_id: str = assignment.task.task_id
@@ -60,7 +75,13 @@ class WorkerTask:
         self._may_overrun = bool(assignment.overrun_limit)
         self.progress: Optional[str] = None
         """The latest text of `report_progress`."""
-        self._output = AttemptOutput()
+        self._output = output or AttemptOutput()
+        # This is the job's payload. For a step of a chain, it is replaced by the previous result.
+        self._input = assignment.task.payload
+        self._has_input = True
+        # The job layer records here how an exception is to be reported, should it end the attempt.
+        # It does not wrap the exception, so that the report has its own type and traceback.
+        self._verdict: Optional[tuple[BaseException, Verdict]] = None
         self._starts: list[Any] = []
         self.log: AttemptLog = AttemptLog(self.task_id, self._output)
         """The log that is stored with the attempt, as in `task.log.info("read", rows=3)`."""
@@ -111,9 +132,9 @@ class WorkerTask:
         if self.abort_cause is not None:
             raise AttemptAborted(self.abort_cause)
 
-    def sleep(self, duration: timedelta) -> None:
+    def sleep(self, duration: Duration) -> None:
         """Blocks like `time.sleep`, but raises AttemptAborted once the handler has to stop."""
-        self.aborted.wait(duration.total_seconds())
+        self.aborted.wait(parse_duration(duration, "duration").total_seconds())
         self.raise_if_aborted()
 
 

@@ -46,6 +46,14 @@ class HandlerThreads:
             threading.Thread(target=self._work, args=(inbox,), daemon=True).start()
         inbox.put(call)
 
+    def serve_in_this_thread(self, on_idle: Callable[[], None]) -> None:
+        """Makes the calling thread one of the pool's, until the pool is closed."""
+        inbox: queue.SimpleQueue[Optional[HandlerCall]] = queue.SimpleQueue()
+        with self._lock:
+            self._idle.append(inbox)
+        on_idle()
+        self._work(inbox)
+
     def close(self) -> None:
         """Makes each thread exit as soon as it is idle."""
         with self._lock:
@@ -55,7 +63,9 @@ class HandlerThreads:
 
     def _work(self, inbox: "queue.SimpleQueue[Optional[HandlerCall]]") -> None:
         for call in iter(inbox.get, None):
-            threading.current_thread().name = call.name
+            # Some libraries recognize the main thread by its name.
+            if threading.current_thread() is not threading.main_thread():
+                threading.current_thread().name = call.name
             _release_django_connections()
             call.run()
             _release_django_connections()

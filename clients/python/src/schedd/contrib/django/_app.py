@@ -3,7 +3,6 @@
 import functools
 import warnings
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from datetime import timedelta
 from typing import Any, Optional, TypedDict, Union
 
 import django
@@ -11,11 +10,13 @@ from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, connections
-from django.utils.module_loading import autodiscover_modules
+from django.utils.module_loading import autodiscover_modules, import_string
 
-from schedd import App, QueueFields, SchedulerError
+from schedd import App, JobDefaults, Middleware, QueueFields, QueueOptions, SchedulerError
+from schedd._durations import Duration
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import Submission
+from schedd._jobs.middleware import check_middleware
 from schedd._outbox_rows import PayloadLimit, build_row
 from schedd._settings import ApiKey, Tls
 from schedd._wire import check_names
@@ -37,12 +38,17 @@ class Setting(TypedDict, total=False):
     """The keys of `settings.SCHEDD`. Those not described here are the options of `App`."""
 
     NAME: str
-    QUEUES: Mapping[str, QueueFields]
+    QUEUES: Mapping[str, Union[QueueOptions, QueueFields]]
+    DEFAULTS: JobDefaults
+    MIDDLEWARE: Sequence[Union[str, Middleware]]
+    """Functions, or their dotted paths."""
+    QUALIFIED_NAMES: bool
+    VERSION: str
     ENDPOINTS: Union[str, Sequence[str]]
     API_KEY: ApiKey
     NAMESPACE: str
     TLS: Tls
-    TIMEOUT: timedelta
+    TIMEOUT: Duration
     DATABASE: str
     """The alias of the database whose transactions `enqueue` and `once` use."""
     OUTBOX: bool
@@ -51,15 +57,30 @@ class Setting(TypedDict, total=False):
 
 class DjangoApp(App):
     def __init__(
-        self, name: str, *, database: str = DEFAULT_DB_ALIAS, outbox: bool = False, **options: Any
+        self,
+        name: str,
+        *,
+        database: str = DEFAULT_DB_ALIAS,
+        outbox: bool = False,
+        middleware: Sequence[Union[str, Middleware]] = (),
+        **options: Any,
     ) -> None:
         super().__init__(name, store=DjangoStore(database), **options)
+        if isinstance(middleware, str):
+            raise invalid_argument("MIDDLEWARE", f"give a list, as in [{middleware!r}]")
+        # The paths are imported with the jobs, because their modules may need the models or `app`.
+        self._unloaded_middleware = list(middleware)
         self._database = database
         self._has_outbox = outbox
         self._payload_limit = PayloadLimit()
 
     def _discover(self) -> None:
         autodiscover_modules(*JOB_MODULES)
+        given = self._unloaded_middleware
+        loaded = [import_string(one) if isinstance(one, str) else one for one in given]
+        for one in loaded:
+            check_middleware(one)
+        self._middleware[:0], self._unloaded_middleware = loaded, []
         if django.VERSION >= (6,):
             from django.tasks import task_backends
 

@@ -12,6 +12,9 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 
 from schedd import NonRetryableError, Snooze, WorkerTask
+from schedd._jobs.middleware import forbids_retry
+from schedd._worker.handlers import handler_name_of
+from schedd.contrib.django._app import configured_app
 from schedd.contrib.django._task_results import set_fields
 
 
@@ -79,7 +82,9 @@ class TaskRun:
         # Neither a snooze nor a worker's stop uses up an attempt.
         if isinstance(error, Snooze) or cause == "WORKER_STOPPED":
             return False
-        return self._attempt.last_attempt
+        job = configured_app()._jobs[handler_name_of(self._attempt)]._definition
+        is_ruled_out = cause is None and forbids_retry(job.may_retry, self._attempt, error)
+        return is_ruled_out or self._attempt.last_attempt
 
     def _finish(self, status: str, value: object) -> None:
         set_fields(self._result, status=status, finished_at=timezone.now(), _return_value=value)

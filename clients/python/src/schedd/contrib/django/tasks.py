@@ -143,7 +143,8 @@ class ScheddBackend(BaseTaskBackend):
     def _add_job(self, name: str, function: Any, **own: Any) -> Job[..., Any]:
         with _adding_job:
             if name not in self._app._jobs:
-                options = {"retry": Retry(attempts=1), **self.options, **own, "name": name}
+                retry = self._app._defaults.get("retry", Retry(attempts=1))
+                options = {"retry": retry, **self.options, **own, "name": name}
                 self._app.job(**options)(function)
         return self._app._jobs[name]
 

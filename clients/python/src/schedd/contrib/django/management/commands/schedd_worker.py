@@ -10,6 +10,7 @@ from django.utils.autoreload import get_child_arguments
 from schedd import SchedulerError
 from schedd._jobs.command import add_options, work
 from schedd._jobs.reloader import is_reloaded, run_with_reloads
+from schedd._worker.job_process import is_job_process
 from schedd.contrib.django._app import configured_app
 
 
@@ -18,6 +19,11 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: argparse.ArgumentParser) -> None:
         add_options(parser)
+
+    def check(self, *args: Any, **kwargs: Any) -> None:
+        # The worker has run the system checks already, so its job processes skip them.
+        if not is_job_process():
+            super().check(*args, **kwargs)
 
     def handle(self, *_: object, **options: Any) -> None:
         if options["reload"] and not is_reloaded():
@@ -28,6 +34,8 @@ class Command(BaseCommand):
         # The main thread only waits from here on, so it returns its connections to the pool.
         connections.close_all()
         try:
-            work(app, options)
+            # This fails under some launchers, so it is only asked for if it is needed.
+            command = get_child_arguments() if options["processes"] else []
+            work(app, options, command)
         except SchedulerError as error:
             raise CommandError(str(error)) from error

@@ -1,0 +1,88 @@
+"""Answers a worker's liveness and readiness probes over HTTP.
+
+The server runs on the worker's event loop. A coroutine that blocks the loop therefore fails the
+probes, as it should, because it also keeps the worker from renewing its leases.
+"""
+
+import asyncio
+import contextlib
+import json
+from collections.abc import Callable
+from http import HTTPStatus
+from typing import Literal, NamedTuple, Optional
+
+from schedd._errors import invalid_argument
+from schedd._wire import encode
+
+HEAD_BYTES_MAX = 16 * 1024
+# A load balancer keeps an idle connection for up to 600 s. If the worker closed it first, a probe
+# that is already on its way would fail.
+IDLE_SECONDS = 620
+
+Status = Literal["starting", "ready", "disconnected", "stopping", "stuck"]
+
+
+class Health(NamedTuple):
+    status: Status
+    running: int
+    concurrency: int
+
+
+class HealthServer:
+    def __init__(self, host: Optional[str], port: int, check: Callable[[], Health]) -> None:
+        if not 1 <= (encode(int, port, "health_port") or 0) <= 65_535:
+            raise invalid_argument("health_port", "must be 1 to 65535")
+        self._host, self._port = encode(str, host, "health_host"), port
+        self._check = check
+        self._server: Optional[asyncio.Server] = None
+        self._connections: set[asyncio.StreamWriter] = set()
+
+    async def start(self) -> None:
+        try:
+            self._server = await asyncio.start_server(
+                self._serve, self._host, self._port, limit=HEAD_BYTES_MAX
+            )
+        except OSError as error:
+            raise invalid_argument("health_port", f"cannot listen there: {error}") from error
+
+    def close(self) -> None:
+        if self._server is not None:
+            self._server.close()
+        for writer in self._connections:
+            writer.transport.abort()
+
+    async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._connections.add(writer)
+        ends = (OSError, EOFError, asyncio.LimitOverrunError, asyncio.TimeoutError)
+        # Before Python 3.13, asyncio logs an error if the loop's shutdown cancels this coroutine.
+        with contextlib.suppress(*ends, asyncio.CancelledError):
+            stays_open = True
+            while stays_open:
+                head = await asyncio.wait_for(reader.readuntil(b"\r\n\r\n"), IDLE_SECONDS)
+                response, stays_open = self._respond(head.decode("latin-1"))
+                writer.write(response)
+                await writer.drain()
+        self._connections.discard(writer)
+        writer.close()
+
+    def _respond(self, head: str) -> tuple[bytes, bool]:
+        """Returns the response to a request, and whether its connection can be used again."""
+        method, target, version, *_ = [*head.partition("\r\n")[0].split(" "), "", ""]
+        health = self._check()
+        verdicts = {"/healthz": health.status != "stuck", "/readyz": health.status == "ready"}
+        is_well, is_read = verdicts.get(target.partition("?")[0]), method in ("GET", "HEAD")
+        if is_well is None or not is_read:
+            status, body = HTTPStatus.NOT_FOUND, '{"error":"GET /healthz or /readyz"}'
+        else:
+            status = HTTPStatus.OK if is_well else HTTPStatus.SERVICE_UNAVAILABLE
+            body = json.dumps(health._asdict(), separators=(",", ":"))
+        stays_open = is_read and version == "HTTP/1.1" and "connection: close" not in head.lower()
+        lines = [
+            f"HTTP/1.1 {status.value} {status.phrase}",
+            "content-type: application/json",
+            f"content-length: {len(body)}",
+            f"connection: {'keep-alive' if stays_open else 'close'}",
+            "",
+            "" if method == "HEAD" else body,
+        ]
+        return "\r\n".join(lines).encode(), stays_open

@@ -1,0 +1,178 @@
+"""Defines Pool, a set of slots that polls for as many tasks as it has room for."""
+
+import asyncio
+import contextlib
+import logging
+import math
+from dataclasses import dataclass, field
+from typing import Optional
+
+from schedd._async.calls import new_request_id
+from schedd._clock import monotonic
+from schedd._errors import SchedulerError
+from schedd._retries import Call, Retries
+from schedd._wire import Json, decode
+from schedd._worker.attempt import AttemptContext, WorkerAttempt, compute_retry_pause
+from schedd._worker.options import PoolPlan
+from schedd._worker.process_pool import ProcessPool
+from schedd._worker.task import Assignment
+
+LEASE_TASKS_MAX = 100
+# A poll with this `maxTasks` leases nothing. It only reports handlers that ignore their abort.
+NO_TASKS = -1
+# Polls are short because `stop` waits for the one in flight. If it cancelled the poll, a task that
+# is already on its way would be leased to nobody.
+POLL_SECONDS = 1.5
+# The first poll only checks that a node accepts the worker. Its wait is not zero, because a test
+# cluster's clock only waits for workers that use long polls.
+FIRST_POLL_SECONDS = 0.001
+PAUSE_SECONDS_FIRST = 0.001
+PAUSE_SECONDS_MAX = 0.25
+# Nodes before 0.7.0 refuse `reportsTimeouts`. The worker sends it again after this long, in case
+# they have been upgraded.
+OLDER_NODE_SECONDS = 60.0
+
+logger = logging.getLogger("schedd.worker")
+
+
+@dataclass
+class _Poll:
+    """A request for leases. If its response is lost it is repeated, as it may have leased tasks."""
+
+    call: Call
+    asked: float = field(default_factory=monotonic)
+    may_hold_tasks: bool = False
+
+
+class Pool:
+    """To the cluster, each pool is a worker of its own."""
+
+    def __init__(
+        self,
+        plan: PoolPlan,
+        context: AttemptContext,
+        poll_fields: Json,
+        processes: Optional[ProcessPool],
+    ) -> None:
+        self.plan = plan
+        self.processes = processes
+        self.attempts: dict[asyncio.Task[None], WorkerAttempt] = {}
+        self.polling: Optional[asyncio.Task[None]] = None
+        self.is_connected: Optional[bool] = None
+        """Whether the last poll succeeded. It is None until the first poll has ended."""
+        self._context = context
+        self._poll_fields = poll_fields
+        self._is_stopping = False
+        self._retries: Optional[Retries] = None
+        self._pause = 0.0
+        self._reports_overdue = True
+        self._reports_timeouts_from = -math.inf
+
+    def start(self, accepted: "asyncio.Future[None]", pools: "list[Pool]") -> "asyncio.Task[None]":
+        """Begins to poll. It resolves `accepted` when each of `pools` has ended its first poll."""
+        self._has_room = asyncio.Event()
+        if self.processes is not None:
+            self.processes.start(self._has_room.set)
+        self.polling = asyncio.ensure_future(self._poll_until_stopped(accepted, pools))
+        return self.polling
+
+    def stop_polling(self) -> None:
+        self._is_stopping = True
+        if self.polling is not None:
+            self._has_room.set()
+        if self._retries is not None:
+            self._retries.is_wanted = False
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether the pool can run nothing, and may never recover unless the worker restarts."""
+        if self.processes is not None:
+            return self.processes.is_broken
+        return self._count_overdue() >= self.plan.concurrency
+
+    async def _poll_until_stopped(
+        self, accepted: "asyncio.Future[None]", pools: "list[Pool]"
+    ) -> None:
+        poll: Optional[_Poll] = None
+        while not self._is_stopping:
+            if self._count_free_slots() <= 0:
+                await self._wait_for_room(POLL_SECONDS)
+                if self.processes is not None:
+                    self.processes.raise_if_never_started()
+                has_news = self._reports_overdue and self._count_overdue()
+                if self._is_stopping or (self._count_free_slots() <= 0 and not has_news):
+                    continue
+            if poll is None or not poll.may_hold_tasks:
+                is_first = self.is_connected is None
+                poll = self._new_poll(FIRST_POLL_SECONDS if is_first else POLL_SECONDS)
+            try:
+                pause = await self._lease(poll)
+                poll, self.is_connected = None, True
+            except SchedulerError as error:
+                if error.code == "INVALID_ARGUMENT" and "reportsTimeouts" in error.message:
+                    self._reports_timeouts_from, poll = monotonic() + OLDER_NODE_SECONDS, None
+                    continue
+                if error.try_again == "no" and not accepted.done():
+                    raise
+                assert poll is not None
+                if error.code == "INVALID_ARGUMENT" and poll.call.fields["overdueCount"]:
+                    # Nodes before 0.6.0 refuse `overdueCount`, so stop sending it.
+                    self._reports_overdue, poll = False, None
+                    continue
+                poll.may_hold_tasks |= error.try_again == "sameRequestId"
+                self.is_connected = False
+                self._context.on_error(error)
+                pause = compute_retry_pause(error)
+            if not accepted.done() and all(one.is_connected is not None for one in pools):
+                accepted.set_result(None)
+            if pause > 0 and not self._is_stopping:
+                await self._wait_for_room(pause)
+
+    def _count_free_slots(self) -> int:
+        if self.processes is not None:
+            return self.processes.count_room(len(self.attempts))
+        return self.plan.concurrency - len(self.attempts)
+
+    def _count_overdue(self) -> int:
+        return sum(attempt.is_overdue for attempt in self.attempts.values())
+
+    async def _wait_for_room(self, seconds: float) -> None:
+        self._has_room.clear()
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(self._has_room.wait(), seconds)
+
+    def _new_poll(self, wait: float) -> _Poll:
+        request_id = new_request_id()
+        room = min(self._count_free_slots(), LEASE_TASKS_MAX)
+        if room <= 0:
+            room, wait = NO_TASKS, 0
+        body = {**self._poll_fields, "maxTasks": room, "wait": f"{wait}s", "requestId": request_id}
+        body["overdueCount"] = (self._reports_overdue and self._count_overdue()) or None
+        if monotonic() >= self._reports_timeouts_from:
+            body["reportsTimeouts"] = True
+        path = self._context.calls.path("tasks:lease")
+        return _Poll(Call("POST", path, body, True, request_id, wait))
+
+    async def _lease(self, poll: _Poll) -> float:
+        """Polls and starts the leased tasks. Returns the seconds to pause before the next poll."""
+        calls = self._context.calls
+        self._retries = Retries(calls.settings, poll.call.wait)
+        assignments = (await calls.call(poll.call, self._retries)).get("assignments", ())
+        for assignment in assignments:
+            attempt = WorkerAttempt(self._context, decode(Assignment, assignment), poll.asked)
+            work = asyncio.ensure_future(attempt.release() if self._is_stopping else attempt.run())
+            self.attempts[work] = attempt
+            work.add_done_callback(self._remove_attempt)
+        # Back off if a poll returns early and empty, as it does on a node that is stopping. The
+        # first pauses are short, because a test cluster also ends polls whenever its clock moves,
+        # and then waits for the next poll.
+        is_early = not assignments and monotonic() - poll.asked < poll.call.wait / 2
+        longer = min(max(2 * self._pause, PAUSE_SECONDS_FIRST), PAUSE_SECONDS_MAX)
+        self._pause = longer if is_early else 0
+        return self._pause
+
+    def _remove_attempt(self, work: "asyncio.Task[None]") -> None:
+        del self.attempts[work]
+        self._has_room.set()
+        if not work.cancelled() and work.exception() is not None:
+            logger.error("an attempt could not be run", exc_info=work.exception())

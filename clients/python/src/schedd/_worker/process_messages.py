@@ -1,0 +1,69 @@
+"""The messages between a worker and its job processes: pickles, each after its length.
+
+They travel over a socket pair that only those two processes have.
+"""
+
+import pickle
+import struct
+from collections.abc import Sequence
+from typing import NamedTuple, Union
+
+from schedd._outcomes import AbortCause, Outcome
+from schedd._results import Progress
+from schedd._worker.task import Assignment, WorkerTask
+
+# This variable tells a job process the number of its socket.
+SOCKET_VARIABLE = "SCHEDD_JOB_PROCESS"
+LENGTH = struct.Struct("!Q")
+
+# Messages name an attempt, not a position in the current run. A thread that an earlier job has left
+# behind may still be logging, and its lines must not end up with the next job.
+AttemptKey = tuple[str, int]
+
+
+def key_of(task: WorkerTask) -> AttemptKey:
+    return task.task_id, task.fencing_token
+
+
+class Run(NamedTuple):
+    """Asks the process to run one task, or the tasks of one batch."""
+
+    assignments: Sequence[Assignment]
+
+
+class Abort(NamedTuple):
+    key: AttemptKey
+    cause: AbortCause
+
+
+class Exit(NamedTuple):
+    """Asks an idle process to exit."""
+
+
+class Ready(NamedTuple):
+    """Says that the process has imported the application."""
+
+
+class Logged(NamedTuple):
+    key: AttemptKey
+    level: int
+    text: str
+
+
+class Progressed(NamedTuple):
+    key: AttemptKey
+    progress: Progress
+
+
+class Done(NamedTuple):
+    outcomes: Sequence[Outcome]
+    memory_bytes: int
+
+
+ToProcess = Union[Run, Abort, Exit]
+ToWorker = Union[Ready, Logged, Progressed, Done]
+
+
+def pack(message: Union[ToProcess, ToWorker]) -> bytes:
+    data = pickle.dumps(message)
+    return LENGTH.pack(len(data)) + data

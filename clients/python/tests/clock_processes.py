@@ -1,0 +1,184 @@
+"""If this fails, a job that crashes, hangs or leaks under `--processes` harms other jobs.
+
+SCHEDD_TESTING_BIN has to name the test cluster's program.
+"""
+
+import importlib.util
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import process_jobs as jobs
+from schedd import Handle, JobFailed, chain
+from schedd.testing import TestCluster
+
+WAIT = "60s"
+WAIT_SECONDS = 60
+COMMAND = [sys.executable, "-m", "schedd", "worker", "process_jobs"]
+MANAGE_PY = """
+import sys
+from django.conf import settings
+from django.core.management import execute_from_command_line
+
+SCHEDD = {"NAME": "shop", "QUALIFIED_NAMES": True, "MIDDLEWARE": ["shop.jobs.note_parent"]}
+settings.configure(INSTALLED_APPS=["schedd.contrib.django", "shop"], SCHEDD=SCHEDD)
+execute_from_command_line(sys.argv)
+"""
+DJANGO_JOBS = """
+import os
+from schedd.contrib.django import app
+
+parents = []
+
+def note_parent(run):
+    parents.append(os.getppid())
+    yield
+
+@app.job
+def find_parent() -> int:
+    return parents[0]
+"""
+
+
+class ProcessesTest(unittest.TestCase):
+    cluster: TestCluster
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = TestCluster()
+        cls.addClassCleanup(cls.cluster.close)
+
+    def setUp(self) -> None:
+        # Each test has a namespace, so that no task is leased to the worker of an earlier test.
+        namespace = self._testMethodName.replace("_", "-")[:50].rstrip("-")
+        body = {"namespace": {"namespace": namespace}}
+        self.cluster.client.request("POST", "/v1/namespaces", body)
+        jobs.app._connect({"endpoints": self.cluster.url, "namespace": namespace})
+        self.addCleanup(jobs.app.client.close)
+        self.env = {"SCHEDD_ENDPOINTS": self.cluster.url, "SCHEDD_NAMESPACE": namespace}
+        self.env.update({key: one for key, one in os.environ.items() if key not in self.env})
+        self.server = socket.create_server(("127.0.0.1", 0))
+        self.server.settimeout(WAIT_SECONDS)
+        self.addCleanup(self.server.close)
+        self.port: int = self.server.getsockname()[1]
+
+    def start(self, *command: str) -> "subprocess.Popen[bytes]":
+        here = Path(__file__).parent
+        worker = subprocess.Popen(command, cwd=here, env=self.env, stderr=subprocess.DEVNULL)
+        self.addCleanup(worker.wait)
+        self.addCleanup(worker.kill)
+        return worker
+
+    def accept_job(self) -> socket.socket:
+        connection, _ = self.server.accept()
+        connection.settimeout(WAIT_SECONDS)
+        self.addCleanup(connection.close)
+        return connection
+
+    def failure_of(self, handle: Handle[object]) -> JobFailed:
+        with self.assertRaises(JobFailed) as raised:
+            handle.result(WAIT)
+        return raised.exception
+
+    def test_a_crash_and_a_hang_cost_the_neighbour_nothing(self) -> None:
+        self.start(*COMMAND, "--processes", "2", "--kill-after", "200ms")
+        neighbour = jobs.wait_for_test.enqueue(self.port)
+        to_neighbour = self.accept_job()
+
+        crashed = jobs.crash.enqueue()
+        failure = self.failure_of(crashed)
+        self.assertRegex(f"{failure.error_type} {failure.message}", "ProcessCrashed .* SIGKILL")
+        lines = [line.message for line in jobs.app.client.tasks.log(crashed.id)]
+        self.assertEqual(lines, ["beginning crash"])
+        failure = self.failure_of(jobs.crash.using(at_most_once=True).enqueue())
+        self.assertEqual(failure.end_reason, "OUTCOME_UNKNOWN")
+
+        hung = jobs.hang.using(timeout="1s").enqueue(self.port)
+        # The connection ends only when the program that the job has started is dead too.
+        self.assertEqual(self.accept_job().recv(1), b"")
+        self.assertEqual(self.failure_of(hung).error_type, "ProcessKilled")
+        (attempt,) = jobs.app.client.tasks.attempts(hung.id)
+        self.assertEqual(attempt.outcome, "TIMED_OUT")
+
+        jobs.find_pid.enqueue().result(WAIT)
+        to_neighbour.sendall(b"unharmed")
+        self.assertEqual(neighbour.result(WAIT), "unharmed")
+        self.assertEqual(jobs.app.client.tasks.get(neighbour.id).attempt_count, 1)
+
+    def test_only_a_job_that_ignores_its_abort_loses_its_process(self) -> None:
+        self.start(*COMMAND, "--processes", "1", "--kill-after", "2s", "--lease-ttl", "5s")
+        pid = jobs.find_pid.enqueue().result(WAIT)
+        failure = self.failure_of(jobs.wait_forever.using(timeout="1s").enqueue())
+        self.assertEqual(failure.error_type, "AttemptAborted")
+        self.assertEqual(jobs.find_pid.enqueue().result(WAIT), pid)
+        hung = jobs.hang.using(timeout="1h").enqueue(self.port)
+        connection = self.accept_job()
+        hung.cancel()
+        self.assertEqual(connection.recv(1), b"")
+        self.assertNotEqual(jobs.find_pid.enqueue().result(WAIT), pid)
+
+    def test_a_process_is_replaced_after_its_jobs_or_its_memory(self) -> None:
+        self.start(*COMMAND, "--processes", "1", "--max-jobs", "3", "--max-memory", "150MB")
+        sizes = [0, 0, 0, 0, 160_000_000, 0]
+        pids = [jobs.find_pid.enqueue(size).result(WAIT) for size in sizes]
+        self.assertEqual([pids.index(pid) for pid in pids], [0, 0, 0, 3, 3, 5])
+
+    def test_batches_and_chains_work_in_processes(self) -> None:
+        self.start(*COMMAND, "--processes", "1")
+        handles = jobs.app.enqueue_many(jobs.count.prepare(item) for item in (1, 2, 3))
+        self.assertEqual([handle.result(WAIT) for handle in handles], [3, 6, 9])
+        self.assertGreater(chain(jobs.find_pid.prepare(), jobs.find_pid).enqueue().result(WAIT), 0)
+
+    def test_a_stop_waits_for_jobs_and_gives_back_those_that_hang(self) -> None:
+        worker = self.start(*COMMAND, "--processes", "2", "--stop-timeout", "3s")
+        patient = jobs.wait_for_test.enqueue(self.port)
+        to_patient = self.accept_job()
+        hung = jobs.hang.enqueue(self.port)
+        to_hung = self.accept_job()
+        worker.terminate()
+        to_patient.sendall(b"finished")
+        self.assertEqual(worker.wait(WAIT_SECONDS), 0)
+        self.assertEqual((patient.result(WAIT), to_hung.recv(1)), ("finished", b""))
+        # The job allows one attempt, so this state shows that the stop has not used it up.
+        self.assertIn(hung.state(), ("READY", "RETRYING"))
+
+    def test_jobs_do_not_outlive_a_worker_that_is_killed(self) -> None:
+        worker = self.start(*COMMAND, "--processes", "1")
+        jobs.wait_for_test.enqueue(self.port)
+        connection = self.accept_job()
+        worker.kill()
+        self.assertEqual(connection.recv(1), b"")
+
+    def test_a_worker_that_cannot_work_says_why(self) -> None:
+        self.env["BROKEN_IMPORT"] = "1"
+        for options, message in {
+            "--processes 1": "a job process exited with code 3 before it was ready",
+            "--max-jobs 5": "--max-jobs: needs --processes",
+            "--processes 1 --max-memory 500": "give a size such as",
+            "--processes 1 -c 5": "--concurrency: does not apply",
+            "--job-concurrency hang": "give NAME=N",
+        }.items():
+            command, here = [*COMMAND, *options.split()], Path(__file__).parent
+            ended = subprocess.run(
+                command, cwd=here, env=self.env, capture_output=True, timeout=WAIT_SECONDS
+            )
+            self.assertEqual(ended.returncode, 1)
+            self.assertIn(message, ended.stderr.decode().splitlines()[-1])
+
+    @unittest.skipUnless(importlib.util.find_spec("django"), "needs Django")
+    def test_the_command_of_django_has_processes_too(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        project = Path(folder.name)
+        (project / "shop").mkdir()
+        (project / "shop/jobs.py").write_text(DJANGO_JOBS)
+        (project / "manage.py").write_text(MANAGE_PY)
+        manage = [sys.executable, str(project / "manage.py")]
+        worker = self.start(*manage, "schedd_worker", "--processes", "1")
+        tasks = jobs.app.client.tasks
+        result = tasks.wait(tasks.create(worker="shop.jobs.find_parent").task_id).result
+        self.assertEqual(result and result.decoded(), worker.pid)
