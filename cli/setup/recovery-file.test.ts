@@ -12,7 +12,12 @@ import type { Output } from '../output/output.ts'
 import { planBackups } from './backup-location.ts'
 import { MachineFiles } from './machine-files.ts'
 import { attachFiles, fileSettings } from './named-files.ts'
-import { buildRecovery, readRecoveryFile, writeRecoveryFile } from './recovery-file.ts'
+import {
+  buildRecovery,
+  readBackupIdentities,
+  readRecoveryFile,
+  writeRecoveryFile,
+} from './recovery-file.ts'
 import { chooseName } from './restore.ts'
 
 const out = { note: () => {} } as unknown as Output
@@ -69,6 +74,15 @@ test("the file has the shared settings, the keys and the service's S3 variables"
     secrets: { keyFile: '/e/secrets.key', oldKeyFiles: ['/e/secrets-old-1.key'] },
     backup: { location: 's3://bucket', s3: { ...s3, secretAccessKeyFile: '/e/s3.secret' } },
   })
+})
+
+test('--identity takes a recovery file as well as a file of age-keygen', (t) => {
+  const { build, path } = setUp(t)
+  const keys = ['AGE-SECRET-KEY-1A', 'AGE-SECRET-KEY-1B']
+  writeRecoveryFile(out, path, build(...keys))
+  assert.deepEqual(readBackupIdentities(path), keys)
+  fs.writeFileSync(path, `# AGE-SECRET-KEY-1OLD\r\n${keys.join('\r\n')}\r\n`)
+  assert.deepEqual(readBackupIdentities(path), keys)
 })
 
 test('a truncated file is refused, and is not overwritten', (t) => {

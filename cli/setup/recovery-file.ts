@@ -11,7 +11,7 @@ import { Document, parse } from 'yaml'
 import { z } from 'zod'
 import { backupTools, type NodeConfig, setupTools } from '#engine'
 import type { Output } from '../output/output.ts'
-import { UsageError } from '../process/failure.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
 import { adoptS3Variables, isBucket } from './backup-location.ts'
 import { MachineFiles, readProtectedFile, writeWholeFile } from './machine-files.ts'
 import { detachFiles, isClusterKey, type Settings } from './named-files.ts'
@@ -63,12 +63,10 @@ export function readRecoveryFile(path: string): Recovery {
 /** Reads the private backup keys from a recovery file, or from a file that age-keygen wrote. */
 export function readBackupIdentities(path: string | undefined): string[] {
   if (path === undefined) return []
-  const recovery = parseRecovery(readProtectedFile(path))
   try {
-    return recovery?.backupIdentities ?? backupTools.readIdentities(path)
-  } catch {
-    const remedy = 'give an earlier recovery file, or the file that age-keygen wrote'
-    throw new UsageError(`${path} has no backup key`, 'no line starts with AGE-SECRET-KEY', remedy)
+    return backupTools.readIdentities(path)
+  } catch (error) {
+    throw new UsageError('--identity gives no backup key', errorMessage(error), 'correct it')
   }
 }
 

@@ -44,10 +44,10 @@ export async function* pipeThroughAge(
   }
 }
 
-/** Reads the private keys from a file that age-keygen wrote. */
+/** Reads the private keys from a file that age-keygen wrote, or from a recovery file's list. */
 export function readIdentities(path: string): string[] {
-  const lines = readFileSync(path, 'utf8').split('\n')
-  const keys = lines.map((line) => line.trim()).filter((line) => line.startsWith('AGE-SECRET-KEY-'))
-  if (keys.length > 0) return keys
-  throw new Error(`${path} holds no AGE-SECRET-KEY line; give the file that age-keygen wrote`)
+  const keys = readFileSync(path, 'utf8').match(/(?<=^[\s-]*)AGE-SECRET-KEY-\S+/gm)
+  if (keys !== null) return [...keys]
+  const remedy = 'give the recovery file, or the file that age-keygen wrote'
+  throw new Error(`${path} holds no AGE-SECRET-KEY line; ${remedy}`)
 }
