@@ -70,6 +70,24 @@ def test_allows_the_exception(schedd):
 @pytest.mark.schedd(start_time="2030-01-01T00:00:00Z")
 def test_has_an_empty_cluster_and_its_own_clock(schedd):
     assert (schedd.now.year, schedd.client.tasks.count().count) == (2030, 0)
+
+@freeze_time("2020-01-01")
+def test_under_freezegun(schedd):
+    now = datetime.now(timezone.utc)
+    handle = stamp.using(at=schedd.now + timedelta(days=1)).enqueue(now, date.today())
+    with pytest.raises(SchedulerError, match="DEADLINE_EXCEEDED"):
+        handle.result("300ms")
+    with pytest.raises(SchedulerError, match="has no time zone"):
+        stamp.using(at=datetime.now())
+    schedd.advance(days=1)
+    assert handle.result() == (now, date(2020, 1, 1), now.timestamp())
+
+@pytest.mark.schedd(allow_errors=BaseException)
+def test_leases_and_timeouts_follow_real_time(schedd):
+    handle = hang.enqueue()
+    schedd.client.tasks.wait(handle.id, states=["CLAIMED", "RUNNING"])
+    with freeze_time("2099-01-01"), pytest.raises(JobFailed, match="took longer"):
+        handle.result("30s")
 """
 
 
@@ -79,7 +97,7 @@ def test_tests_share_a_server_and_fail_with_their_jobs(
     starts = count_starts(pytester, monkeypatch, "")
     pytester.makepyfile(JOBS + TESTS)
     result = run(pytester)
-    result.assert_outcomes(passed=4, failed=3)
+    result.assert_outcomes(passed=6, failed=3)
     for name, key in [("in_advance", "b"), ("in_result", "c"), ("at_its_end", "d")]:
         lines = [f"*_ test_fails_{name} _*", '>*return {"a": 1}*', f"E*KeyError: '{key}'"]
         result.stdout.fnmatch_lines([*lines, "E*The job look_up has raised this*"])
