@@ -112,7 +112,7 @@ async function failedGroup(shown: DashboardFixture): Promise<void> {
     .waitFor()
   await look(shown, 'group-failed')
 
-  // Retrying the group's own task would do nothing, so only its page offers a retry, of the members.
+  // Retrying the group's own task would do nothing. Its page offers to retry the members.
   await page.goto('/#/default/failures?target=scan-library')
   await page.getByText('Their own target is not at fault').first().waitFor()
   assert.equal(await page.getByRole('button', { name: /^Retry \d/ }).count(), 0)

@@ -36,7 +36,8 @@ function outline(schema: Schema, indent: string): string {
   const inner = `${indent}  `
   const lines = required.map((name) => {
     const field = properties[name]
-    return `${inner}${JSON.stringify(name)}: ${outline(typeof field === 'object' ? field : {}, inner)}`
+    const value = outline(typeof field === 'object' ? field : {}, inner)
+    return `${inner}${JSON.stringify(name)}: ${value}`
   })
   return lines.length === 0 ? '{}' : `{\n${lines.join(',\n')}\n${indent}}`
 }

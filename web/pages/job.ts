@@ -80,7 +80,7 @@ function warnIfUnserved(route: Route, job: Job): ComponentChildren {
   const { removed, workerCount = 0, application, queue, stats } = job
   if (!removed && workerCount > 0) return null
   const text = removed
-    ? `The application ${application} has removed this job. It is listed until its last task has run or is cancelled.`
+    ? `${application} has removed this job. It is listed until its last task has ended.`
     : `No worker takes this job from the queue ${queue}, so its tasks cannot start.`
   const href = linkTo(route, { page: 'workers' })
   const tone = workerCount === 0 && stats?.waitingCount ? 'bad' : 'warn'

@@ -87,7 +87,7 @@ test('one error with different file names has one pattern', () => {
     ["ENOENT, open '/photos/My Beach.raw'", "ENOENT, open '*'"],
     ['cannot read C:\\scans\\lease.ocr: locked', 'cannot read *: locked'],
     ['{"error":"lease.PDF has no pages"}', '{"error":"* has no pages"}'],
-    ['gone: https://cdn.example.com/a/beach.jpg', 'gone: https://cdn.example.com*'],
+    ['gone: https://img.example.com/a/beach.jpg', 'gone: https://img.example.com*'],
     ['smtp.example.com has refused order.total', 'smtp.example.com has refused order.total'],
     ['no answer from https://example.com', 'no answer from https://example.com'],
   ] as const) {

@@ -143,8 +143,12 @@ const filePath =
  * Any other word counts as a file only if it has a well-known extension, because `smtp.example.com`
  * and `order.total` do tell causes apart. The group captures the origin of a URL.
  */
-const fileName =
-  /(?<![^\s'"(=])(\w+:\/\/[^\s/]+)?[^\s'"(=]+\.(?:jpe?g|png|gif|webp|hei[cf]|tiff?|svg|mp[34]|mov|wav|pdf|docx?|xlsx?|csv|txt|xml|eml|zip|gz)\b/gi
+const fileName = new RegExp(
+  String.raw`(?<![^\s'"(=])(\w+://[^\s/]+)?[^\s'"(=]+\.` +
+    String.raw`(?:jpe?g|png|gif|webp|hei[cf]|tiff?|svg|mp[34]|mov|wav|` +
+    String.raw`pdf|docx?|xlsx?|csv|txt|xml|eml|zip|gz)\b`,
+  'gi',
+)
 
 function withoutFileNames(text: string): string {
   return text.replaceAll(filePath, '*').replaceAll(fileName, '$1*')
