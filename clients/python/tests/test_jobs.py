@@ -4,7 +4,7 @@ import unittest
 from datetime import timedelta
 from typing import Any
 
-from schedd import App, Monthly, Retry, SchedulerError
+from schedd import App, JobFailed, Monthly, Retry, SchedulerError
 from schedd._worker.output import AttemptOutput
 
 
@@ -63,6 +63,14 @@ class OptionsTest(unittest.TestCase):
         app.batch_job(size=20, wait="1s", name="many")(lambda items: items)
         with self.assertRaisesRegex(SchedulerError, "no room for a batch of 20"):
             app.worker(concurrency=10)
+
+
+class JobFailedTest(unittest.TestCase):
+    def test_its_text_names_the_type_of_the_exception_if_there_was_one(self) -> None:
+        raised = JobFailed("a", "FAILED", "PERMANENT_ERROR", "'plan'", "KeyError")
+        self.assertEqual(str(raised), "task a is FAILED (PERMANENT_ERROR): KeyError: 'plan'")
+        cancelled = JobFailed("a", "CANCELLED", "CANCELLED_BY_REQUEST", "by request")
+        self.assertEqual(str(cancelled), "task a is CANCELLED (CANCELLED_BY_REQUEST): by request")
 
 
 class OutputTest(unittest.TestCase):

@@ -74,7 +74,9 @@ class JobFailed(Exception):
         self.args = (self.task_id, self.state, self.end_reason, self.message)
 
     def __str__(self) -> str:
-        return f"task {self.task_id} is {self.state} ({self.end_reason}): {self.message}"
+        # The message of an exception such as KeyError means little without its type.
+        error = f"{self.error_type}: {self.message}" if self.error_type else self.message
+        return f"task {self.task_id} is {self.state} ({self.end_reason}): {error}"
 
 
 class WorkerTraceback(Exception):
