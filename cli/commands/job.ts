@@ -52,7 +52,9 @@ export const jobCommands = [
       ...flags.requestId,
     },
     examples: [`job run send-receipt --data '{"order":7}'`],
-    notes: 'To set other options of the task, use "task create --worker JOB".',
+    notes:
+      'Only the worker checks the input. An invalid input becomes a dead letter.\n' +
+      'To set other options of the task, use "task create --worker JOB".',
     async run({ call, out, namespace }, { application = '', data, ...options }, jobId) {
       const payload = await readInput(data)
       const { task: due } = await parseTaskOptions(options, { isNew: true })

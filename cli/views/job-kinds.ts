@@ -43,6 +43,23 @@ function formatWorkers({ workerCount, removed }: Job, show: CellFormatter): stri
   return removed === true ? `${count} (job removed)` : count
 }
 
+function describeRetryPolicy(policy: Message<'RetryPolicy'>): string {
+  const parts = {
+    attempts: text(policy.maxAttempts),
+    waits: (policy.waits ?? []).map(duration).join(', '),
+    'max age': duration(policy.maxAge),
+    'min backoff': duration(policy.minBackoff),
+    'max backoff': duration(policy.maxBackoff),
+    multiplier: text(policy.backoffMultiplier),
+    jitter: text(policy.jitter),
+    'ignore Retry-After': text(policy.ignoreRetryAfter),
+    'max Retry-After': duration(policy.maxRetryAfter),
+    rules: text(policy.rules),
+  }
+  const given = Object.entries(parts).filter(([, value]) => value !== '')
+  return given.map(([name, value]) => `${name} ${value}`).join('; ')
+}
+
 function jobDetails(job: Job, show: CellFormatter): Details {
   const { taskTemplate: policy = {}, hasFailureHandler, inputSchema } = job.declaration ?? {}
   const ofQueue = "the queue's"
@@ -59,7 +76,7 @@ function jobDetails(job: Job, show: CellFormatter): Details {
     ['mean duration', duration(job.stats?.meanDuration)],
     ['schedule', text(job.scheduleId)],
     ['next run', show.time(job.nextRunTime)],
-    ['retries', text(policy.retryPolicy) || ofQueue],
+    ['retries', describeRetryPolicy(policy.retryPolicy ?? {}) || ofQueue],
     ['attempt timeout', duration(policy.attemptTimeout) || ofQueue],
     ['start deadline', duration(policy.startDeadline)],
     ['guarantee', enumName('DELIVERY_GUARANTEE_', policy.deliveryGuarantee)],

@@ -14,7 +14,8 @@ const shards = 2
 const unreadable = { failed: { unreadable: true, permanent: true, message: 'no such enum value' } }
 
 function declare(client: SchedulerClient, revision: string, seconds: number) {
-  const taskTemplate = { attemptTimeout: { seconds }, retryPolicy: { maxAttempts: 1 } }
+  const retryPolicy = { maxAttempts: 1, maxAge: { seconds: 7_200 } }
+  const taskTemplate = { attemptTimeout: { seconds }, retryPolicy }
   const jobs = [{ jobId: 'mail', taskTemplate }]
   return client.call('DeclareApplication', { application: 'shop', revision, jobs })
 }
@@ -67,7 +68,9 @@ test('a rolling deploy, across a failover and a restore', { timeout: 170_000 }, 
 
   await t.test('schedctl lists, shows and runs the job', async () => {
     assert.match((await ctl('list')).text, /\nmail +default +0 +0 +1 +5% of 21 .* 2\n/)
-    assert.match((await ctl('get', 'mail')).text, /1m40s[^]*recent failures: +bad, .*no such enum/)
+    const { text: details } = await ctl('get', 'mail')
+    assert.match(details, /retries: +attempts 1; max age 2h\n/)
+    assert.match(details, /1m40s[^]*recent failures: +bad, .*no such enum/)
     assert.match((await ctl('run', 'mail', '--data', 'oops')).text, /--data is not JSON/)
     assert.match((await ctl('run', 'nobody')).text, /there is no job default\/nobody/)
     const ran = await ctl('run', 'mail', '--data', '{}', '--id', 'by-hand', '--in', '1h')
