@@ -78,6 +78,7 @@ export async function openSource(options: SourceOptions) {
   const problem = tools.locationProblem(location)
   if (problem !== undefined)
     throw new UsageError(`--location ${problem}`, 'it is not a valid backup location', problem)
+  if (config === undefined) assertEnvironmentNamesServer(location)
   const s3 = config?.backup.s3 ?? { addressing: 'path' }
   const { identity } = options
   const identities = identity === undefined ? undefined : tools.readIdentities(identity)
@@ -85,6 +86,20 @@ export async function openSource(options: SourceOptions) {
   process.umask(0o077)
   const source = tools.openBackupStore(location, s3)
   return { tools, source, s3, identities, config }
+}
+
+/**
+ * Without a configuration, only the environment can name the S3 server. The S3 client's own error
+ * would ask for a setting that the nodes already have, instead of for the missing option.
+ */
+function assertEnvironmentNamesServer(location: string): void {
+  const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = process.env
+  if (!location.startsWith('s3:') || AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL) return
+  throw new UsageError(
+    `no S3 server is named for ${location}`,
+    'this command reads the bucket itself, so it needs the S3 settings',
+    'give --config /etc/schedd/schedd.yaml, or set AWS_ENDPOINT_URL and the other AWS_* variables',
+  )
 }
 
 /**
