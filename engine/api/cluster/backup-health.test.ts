@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeReport } from '#engine/cluster/metadata/node-status'
+import { findBackupProblems } from '../problems/backup-problems.ts'
 import { listBackupWarnings } from './backup-health.ts'
 
 const nowMs = 3_600_000
@@ -55,4 +56,15 @@ test('a broken chain is reported until an hour after it was found', () => {
   assert.equal(said({ ...replaced, lastBreak }, on), '')
   const proof = { restorableMs: 0, obstacle: 'no answer' }
   assert.equal(said(good, on, { ...on, proof }), 'the backups can not be checked')
+})
+
+test('a reload is advised while a backup is broken, but not once it has been replaced', () => {
+  const lastBreak = { backupId: 'b', reason: '', atMs: nowMs, restorableMs: 0, count: 1 }
+  const advise = (succeededId: string): string => {
+    const schedule = { ...good, succeededId, lastBreak }
+    const warnings = listBackupWarnings(new Map([[1, { backup: on }]]), schedule, nowMs)
+    return findBackupProblems(warnings)[0]?.words().remedy ?? ''
+  }
+  assert.match(advise('b'), /reload the nodes/)
+  assert.match(advise('c'), /^Find out what broke it/)
 })

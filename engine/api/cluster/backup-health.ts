@@ -23,6 +23,8 @@ export interface BackupWarning {
   readonly detail: string
   /** True if the newest changes cannot be restored at present. */
   readonly isSevere?: boolean
+  /** What the list of problems advises, if fixing the location or the settings would not help. */
+  readonly remedy?: string
 }
 
 /** Running without backups is a choice, so this is part of the health but is not a problem. */
@@ -88,7 +90,10 @@ function listChainWarnings(schedule: Schedule | undefined, nowMs: number): Backu
   } else if (lastBreak !== undefined && nowMs - lastBreak.atMs < breakShownMs) {
     const time = new Date(lastBreak.atMs).toISOString()
     const title = `a broken backup was found at ${time}, and a new one has replaced it`
-    warnings.push({ id: 'replaced', title, detail: lastBreak.reason })
+    const remedy =
+      'Find out what broke it, because older backups may be affected too. ' +
+      'This warning ends after an hour.'
+    warnings.push({ id: 'replaced', title, detail: lastBreak.reason, remedy })
   }
   return warnings
 }

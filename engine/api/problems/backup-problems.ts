@@ -4,7 +4,7 @@ import type { BackupWarning } from '../cluster/backup-health.ts'
 import type { Problem } from './problem.ts'
 
 export function findBackupProblems(warnings: readonly BackupWarning[]): Problem[] {
-  return warnings.map(({ id, title, detail, isSevere }) => ({
+  return warnings.map(({ id, title, detail, isSevere, remedy }) => ({
     namespace: '',
     id: `backups/${id}`,
     kind: 'CLUSTER_DEGRADED',
@@ -15,7 +15,7 @@ export function findBackupProblems(warnings: readonly BackupWarning[]): Problem[
     words: () => ({
       title,
       detail: `Backups: ${detail}.`,
-      remedy: 'Fix the backup location or the settings, and reload the nodes.',
+      remedy: remedy ?? 'Fix the backup location or the settings, and reload the nodes.',
       command: 'backup list',
     }),
   }))
