@@ -1,6 +1,6 @@
 // The list of queues, with the size, age and cause of each queue's backlog.
 
-import { type ComponentChildren, h } from 'preact'
+import { type ComponentChildren, Fragment, h } from 'preact'
 import { apiEvents } from '../api.ts'
 import { page, resourceLink, table, toolbar, relativeTime } from '../controls.ts'
 import { count } from '../format.ts'
@@ -77,8 +77,14 @@ const listedLimits = [
 /** Lists the limits that are set. If none is, it offers the rate, which then reads "no limit". */
 function renderLimits(queue: Queue, session: Session): ComponentChildren {
   const set = listedLimits.filter(([setting]) => toFormValues([setting], queue)[setting.name])
-  return (set.length > 0 ? set : listedLimits.slice(0, 1)).map(([setting, unit]) =>
-    h('div', { key: setting.name }, renderLimit(queue, setting, session, unit)),
+  // A limit looks like a plain value only if it is directly in its cell, so it gets no wrapper.
+  return (set.length > 0 ? set : listedLimits.slice(0, 1)).map(([setting, unit], at) =>
+    h(
+      Fragment,
+      { key: setting.name },
+      at > 0 && h('br', {}),
+      renderLimit(queue, setting, session, unit),
+    ),
   )
 }
 
