@@ -101,8 +101,10 @@ export const groupWorkerCases: Cases<WorkerCaseContext> = {
   },
 
   async 'a step takes the result as one argument, and so does its failure handler'(scene) {
+    const reference = { member: '#0', into: 'customer', with: { customer: 'nobody' } }
     const { taskId } = await scene.admin.groups.create({
-      task: chained('charge', { member: '#0', into: 'customer', with: { customer: 'nobody' } }),
+      // The applications of all languages declare this job, so only the queue can select a policy.
+      task: { ...chained('charge', reference), queue: 'billing' },
       children: [{ name: '#0', task: { worker: { handler: 'repeat' }, payload: { count: 2 } } }],
     })
     const { customer, message } = await scene.failureOf(taskId)
