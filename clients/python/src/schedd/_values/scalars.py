@@ -35,6 +35,9 @@ class TextType(NamedTuple):
 
 
 def build_text_codec(text_type: TextType) -> Codec:
+    # Any kind of path is accepted, but a refusal names the kind in the annotation.
+    name = (text_type.read if isinstance(text_type.read, type) else text_type.kind).__name__
+
     def load(data: Any, path: str) -> Any:
         # The tag is there if the producer had no annotation yet, or if this is part of a union.
         tag, text = split_tag(data)
@@ -46,7 +49,7 @@ def build_text_codec(text_type: TextType) -> Codec:
             raise TypeMismatch(path, f"must be {text_type.form}") from None
 
     def dump(value: Any, path: str) -> Any:
-        expect(isinstance(value, text_type.kind), text_type.kind.__name__, value, path)
+        expect(isinstance(value, text_type.kind), name, value, path)
         text = text_type.write(value)
         if type(value) is not str:
             check_arrival(value, load(text, path), path)
