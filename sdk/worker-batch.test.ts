@@ -60,12 +60,13 @@ test('a throw fails all, and so does a list of the wrong length', async (t) => {
 })
 
 test('returning nothing completes all, and Promise.allSettled gives each its outcome', async (t) => {
-  const settled = () => Promise.allSettled([1, Promise.reject(new Error('no')), 3])
+  const settled = () =>
+    Promise.allSettled([Promise.resolve(1), Promise.reject(new Error('no')), Promise.resolve(3)])
   const { stream, outcomes } = await start(t, ([first]) =>
     first?.task.taskId === 'a' ? undefined : settled(),
   )
   for (const id of 'abcdef') stream.assign(id)
-  assert.deepEqual(await outcomes(...'abcdef'), ['', '', '', '1', 'no', '3'])
+  assert.deepEqual(await outcomes(...'abcdef'.split('')), ['', '', '', '1', 'no', '3'])
 })
 
 test('a worker without room for a full batch is refused', () => {

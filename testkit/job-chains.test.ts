@@ -12,7 +12,7 @@ import { startRecordingCluster } from './testing/recorded-cluster.ts'
 /** `double` fails for 8 until it is `fixed`, and its failure handler records what it gets. */
 async function working(t: TestContext, ...more: Job[]) {
   const cluster = await startRecordingCluster(t)
-  const state = { isFixed: false, told: [] as unknown[] }
+  const state = { isFixed: false, told: [] as string[] }
   const double = job('double', {
     input: z.int(),
     run(n) {

@@ -136,9 +136,11 @@ async function undeleteAt(
         yield verdicts.filter(({ result }) => result !== 'exists' || out.format === 'wide')
       }
     }
-    await out
-      .list(createKind(name, isDryRun), countResults(), `no matching ${name} is missing`)
-      .finally(() => moment.close())
+    try {
+      await out.list(createKind(name, isDryRun), countResults(), `no matching ${name} is missing`)
+    } finally {
+      await moment.close()
+    }
   })
   const { undeleted, exists, skipped, failed } = counts
   const summary = isDryRun ? `dry run: ${undeleted} would be put back` : `${undeleted} put back`

@@ -96,6 +96,7 @@ async function undeleteSchedule(
   remarks.add('Runs that were missed meanwhile are not made up; "schedctl schedule backfill" can.')
   const until = endsPause ? ` until ${new Date(untilMs).toISOString()}` : ''
   const state = initialPauseReason === '' ? 'active' : `paused${until}`
-  const limit = maxRuns === 0 ? '' : `, with max_runs ${maxRuns} of originally ${built.maxRuns}`
+  const limit =
+    maxRuns === 0 ? '' : `, with max_runs ${maxRuns} of originally ${Number(built.maxRuns)}`
   return { id, result: 'undeleted', detail: state + limit }
 }

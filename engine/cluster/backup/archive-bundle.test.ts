@@ -1,6 +1,8 @@
 // Tests bundles and the reading of an archive. A failure means that bundling loses or reorders
 // entries, that a restore requests every small file, or that one cold file leaves no way to
 // restore.
+// Run: slow
+// Covers: engine/cluster/backup/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

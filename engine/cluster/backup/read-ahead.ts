@@ -18,5 +18,5 @@ export async function requestAll<Item>(
   items: readonly Item[],
   request: (item: Item) => Promise<void>,
 ): Promise<void> {
-  for await (const done of mapAhead(items, request)) void done
+  await Array.fromAsync(mapAhead(items, request))
 }
