@@ -13,6 +13,7 @@ const ids: Readonly<Record<string, string>> = {
   task_id: 'order-1',
   schedule_id: 'report',
   queue_id: 'mail',
+  job_id: 'send-receipt',
   calendar_id: 'holidays',
   connection_id: 'orders',
   channel_id: 'team',
@@ -120,7 +121,6 @@ const requests: Readonly<Record<string, object | string>> = {
     revision: '3f9a',
     resources: [{ queue: { queueId: 'mail' } }],
   },
-  GetJob: { jobId: 'send-receipt' },
   ApplyResources: { resources: [{ queue: { queueId: 'mail' } }], dryRun: true },
 
   CreateConnection: {
