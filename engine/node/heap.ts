@@ -31,7 +31,7 @@ export function tuneHeap(): void {
   setFlagsFromString('--minor-gc-task-trigger=25')
   // On a machine with much memory, V8 lets the heap grow to as much as four times its live objects
   // before it collects again. With this limit, three nodes end the `midnight` benchmark with
-  // 2.8 GiB instead of 3.3.
+  // 2.7 GiB instead of 3.2.
   setFlagsFromString('--heap-growing-percent=60')
   // When a peak begins, V8 compiles hundreds of functions. On a small machine, its helper threads
   // would take most of the CPU from the main thread, so allow only one for every four cores.
