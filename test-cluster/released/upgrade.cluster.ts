@@ -90,7 +90,7 @@ async function fill(cluster: ProcessCluster, ending: string, port: number): Prom
   const follow = async (steps: readonly Step[], at: number): Promise<void> => {
     const address = addresses[at % addresses.length] ?? ''
     for (const { call, body } of relocateSteps(steps, { ending, laterMs, port })) {
-      await untilAnswered(() => ask(address, call, body))
+      await untilAnswered(() => ask(address, call, body), call.startsWith('DELETE'))
     }
   }
   const home = { namespace: `default-${ending}`, createQueuesOnUse: true }
@@ -105,8 +105,9 @@ async function fill(cluster: ProcessCluster, ending: string, port: number): Prom
  * Retries a call as a client without an SDK must. Leaders may be changing, an earlier try may have
  * succeeded, and a task can be redriven only once it has failed.
  */
-async function untilAnswered(call: () => Promise<unknown>): Promise<void> {
+async function untilAnswered(call: () => Promise<unknown>, isDeletion = false): Promise<void> {
   let tries = 0
+  let mayHaveDeleted = false
   await eventually('an answer', async () => {
     tries += 1
     try {
@@ -114,6 +115,8 @@ async function untilAnswered(call: () => Promise<unknown>): Promise<void> {
       return true
     } catch (error) {
       if (!(error instanceof Refused)) throw error
+      if (error.status === 404 && mayHaveDeleted) return true
+      mayHaveDeleted ||= isDeletion && error.status >= 500
       return (error.status === 409 && tries > 1) || error.message
     }
   })
