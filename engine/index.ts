@@ -15,7 +15,6 @@ import { AdminPort } from '#engine/node/admin-port'
 import { createAdminRoutes } from '#engine/node/admin-server'
 import { realEnvironment } from '#engine/node/environment'
 import { HealthMonitor } from '#engine/node/health-monitor'
-import { lowerPriorityOfV8Helpers } from '#engine/kernel/thread-priority'
 import { tuneHeap } from '#engine/node/heap'
 import { createNodeLog, logEvent, type NodeLog } from '#engine/node/log'
 import type { SchedNode } from '#engine/node/node'
@@ -143,7 +142,6 @@ export async function startNode(
   start: StartOptions = {},
 ): Promise<RunningNode> {
   tuneHeap()
-  lowerPriorityOfV8Helpers()
   // State, log and backups hold secrets in task headers: keep other users out.
   process.umask(0o077)
   const log = createNodeLog(config)

@@ -1,11 +1,11 @@
 // The entry point of the webhook thread. It starts and aborts attempts as the main thread orders,
 // and posts their reports back.
 
+import { getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, defined } from '#base/assert'
 import { clockSince } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
-import { lowerOwnPriority } from '#engine/kernel/thread-priority'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { RunningAttempt } from '../attempt.ts'
 import { type LeaseDeadline, SessionDeadline } from '../lease-deadline.ts'
@@ -27,7 +27,7 @@ import { createWebhookExecutor } from './webhook.ts'
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { monotonicZeroMs, reportKey, ...settings } = workerData as ThreadOptions
 
-lowerOwnPriority()
+lowerThreadPriority()
 
 const secrets = new ReceivedSecrets()
 const deadlines = new Map<number, SessionDeadline>()
@@ -84,6 +84,20 @@ port.on('message', (message: ToThread) => {
   if (message.limits !== undefined) executor.configure(message.limits)
   if (stopWithinMs !== undefined) void stop(stopWithinMs)
 })
+
+/**
+ * Where cores are scarce, a client's call on the main thread should run before a burst of webhooks.
+ * Five steps of niceness give this thread a third of the main thread's weight, and cost nothing
+ * while a core is free. Only Linux has a priority for each thread.
+ */
+function lowerThreadPriority(): void {
+  if (process.platform !== 'linux') return
+  try {
+    setPriority(Math.min(getPriority() + 5, 19))
+  } catch {
+    // A sandbox may refuse the call. Webhooks work at any priority.
+  }
+}
 
 function start(fields: StartFields): void {
   const [run] = fields
