@@ -18,5 +18,7 @@ export async function requestAll<Item>(
   items: readonly Item[],
   request: (item: Item) => Promise<void>,
 ): Promise<void> {
-  await Array.fromAsync(mapAhead(items, request))
+  for (let at = 0; at < items.length; at += concurrentRequestsMax) {
+    await Promise.all(items.slice(at, at + concurrentRequestsMax).map(request))
+  }
 }
