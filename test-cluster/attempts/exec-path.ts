@@ -65,7 +65,19 @@ export function execPath(t: TestContext): Path {
   }
 }
 
-async function startWorker(
+let lastStart: Promise<unknown> = Promise.resolve()
+
+/**
+ * Starts one worker at a time. A dozen at once take all the CPU, so that a command with a short
+ * timeout is killed before it can report that it has begun.
+ */
+function startWorker(...given: Parameters<typeof spawnWorker>): Promise<ChildProcess> {
+  const started = lastStart.then(() => spawnWorker(...given))
+  lastStart = started.catch(() => {})
+  return started
+}
+
+async function spawnWorker(
   t: TestContext,
   { node, seen }: RowContext,
   queues: readonly string[],
