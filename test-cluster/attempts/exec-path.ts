@@ -65,19 +65,7 @@ export function execPath(t: TestContext): Path {
   }
 }
 
-let lastStart: Promise<unknown> = Promise.resolve()
-
-/**
- * Starts one worker at a time. A dozen at once take all the CPU, so that a command with a short
- * timeout is killed before it can report that it has begun.
- */
-function startWorker(...given: Parameters<typeof spawnWorker>): Promise<ChildProcess> {
-  const started = lastStart.then(() => spawnWorker(...given))
-  lastStart = started.catch(() => {})
-  return started
-}
-
-async function spawnWorker(
+async function startWorker(
   t: TestContext,
   { node, seen }: RowContext,
   queues: readonly string[],
@@ -85,7 +73,8 @@ async function spawnWorker(
 ): Promise<ChildProcess> {
   const flags = [
     ...queues.map((queue) => `--queue=${queue}`),
-    `--command=job=exec bash -c '${script}'`,
+    // When its input is a socket, bash reads the user's ~/.bashrc, which may take seconds.
+    `--command=job=exec bash --norc -c '${script}'`,
     `--concurrency=${concurrency}`,
     '--stop-timeout=1ms',
   ]
