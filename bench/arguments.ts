@@ -37,6 +37,8 @@ export interface BenchArguments {
   readonly kill: boolean
   /** Another version of schedd to run at the same time, for comparison. */
   readonly against: Release | Checkout | undefined
+  /** Whether the two versions take turns, instead of running at the same time. */
+  readonly inTurn: boolean
   /** Extra Node.js command-line arguments for the cluster's nodes. */
   readonly nodeArguments: readonly string[]
 }
@@ -50,7 +52,7 @@ export const peerIds = [
   'pg-boss',
 ] as const
 
-const comparableWithVersions = ['midnight', 'burst', 'cron', 'ingest', 'single', 'queries']
+const comparableWithVersions = ['midnight', 'burst', 'cron', 'ingest', 'single', 'single-schedules', 'queries']
 
 export const usage = `npm run bench -- [name…] [options]
 
@@ -62,6 +64,7 @@ export const usage = `npm run bench -- [name…] [options]
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
   --against VERSION  runs this earlier version, or the checkout in this folder, at the same time,
                      and prints the ratios; for ${comparableWithVersions.join(', ')}
+  --in-turn          with --against: the versions take turns, so each has the machine to itself
   --cold             midnight: the nodes have delivered nothing since they started
   --kill             midnight: kills a node for good when half of the tasks have arrived
   --no-batch         single: every createTask travels alone
@@ -101,8 +104,12 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (values.against !== undefined && peers.length > 0) {
     throw new UsageError('--against: cannot be combined with peers')
   }
+  if (values['in-turn'] && (values.against === undefined || names.includes('queries'))) {
+    throw new UsageError('--in-turn: goes with --against, and is not for "queries"')
+  }
   return {
     peers,
+    inTurn: values['in-turn'],
     cold: values.cold,
     kill: values.kill,
     against: values.against === undefined ? undefined : findVersion(values.against, names),
@@ -135,6 +142,7 @@ function parseOptions(args: readonly string[]) {
         peers: { type: 'boolean', default: false },
         peer: { type: 'string', multiple: true, default: [] },
         against: { type: 'string' },
+        'in-turn': { type: 'boolean', default: false },
         cold: { type: 'boolean', default: false },
         kill: { type: 'boolean', default: false },
         batch: { type: 'boolean', default: true },

@@ -16,6 +16,7 @@ import { queries } from './scenarios/queries.ts'
 import { reads } from './scenarios/reads.ts'
 import { schedules } from './scenarios/schedules.ts'
 import { single } from './scenarios/single.ts'
+import { singleSchedules } from './scenarios/single-schedules.ts'
 import { steady } from './scenarios/steady.ts'
 import { workers } from './scenarios/workers.ts'
 
@@ -31,6 +32,7 @@ export const scenarios: readonly Scenario[] = [
   group,
   changes,
   cron,
+  singleSchedules,
   failover,
   schedules,
   reads,

@@ -27,7 +27,7 @@ interface Repetition {
   readonly result: ScenarioResult
   readonly figures: readonly Figure[]
   readonly profile: ProfileSummary | undefined
-  /** The run of the earlier version that happened at the same time. */
+  /** The run of the earlier version that belongs to the same pair. */
   readonly earlier?: Repetition | undefined
 }
 
@@ -162,7 +162,7 @@ async function runRepetition(
   options: BenchArguments,
   position: number,
 ): Promise<Repetition> {
-  const { nodes, directory, tasks, rate, batch, archive, nodeArguments, cold, kill } = options
+  const { nodes, directory, batch, archive, nodeArguments } = options
   const profileDirectory =
     options.profile && join(options.profile, `${scenario.name}-${process.pid}-${position}`)
   if (profileDirectory !== undefined) mkdirSync(profileDirectory, { recursive: true })
@@ -174,8 +174,31 @@ async function runRepetition(
     const program = 'folder' in against ? against.folder : await unpackReleased(against)
     sides.push({ nodes, directory, batch, program })
   }
+  const runSides = (some: readonly LabOptions[]) => runTogether(scenario, some, options, position)
+  const outcomes: Outcome[] = []
+  if (options.inTurn) {
+    // The order alternates, so that a drift in the machine's speed favours neither side.
+    const isReversed = position % 2 === 1
+    for (const side of isReversed ? sides.toReversed() : sides) {
+      outcomes.push(...(await runSides([side])))
+    }
+    if (isReversed) outcomes.reverse()
+  } else {
+    outcomes.push(...(await runSides(sides)))
+  }
+  const [current, earlier] = outcomes.map((one, at) => summarise(one, sides[at]?.profileDirectory))
+  assert(current !== undefined)
+  return { ...current, earlier }
+}
+
+/** Starts a cluster for each side, and runs the scenario on all of them at the same time. */
+async function runTogether(
+  scenario: Scenario,
+  sides: readonly LabOptions[],
+  { tasks, rate, batch, cold, kill }: BenchArguments,
+  position: number,
+): Promise<Outcome[]> {
   const opening = sides.map((side) => Lab.open(side))
-  let outcomes: Outcome[]
   try {
     const labs = await Promise.all(opening)
     const earlier = scenario.drivesBothVersions === true ? labs[1] : undefined
@@ -188,14 +211,11 @@ async function runRepetition(
     }))
     // If one run fails, the other must end too before its cluster is taken away.
     await Promise.all(runs.map((run) => run.catch((error: unknown) => barrier.abort(error))))
-    outcomes = await Promise.all(runs)
+    return await Promise.all(runs)
   } finally {
     const opened = (await Promise.allSettled(opening)).filter((one) => one.status === 'fulfilled')
     await Promise.all(opened.map(({ value }) => value.close()))
   }
-  const [current, earlier] = outcomes.map((one, at) => summarise(one, sides[at]?.profileDirectory))
-  assert(current !== undefined)
-  return { ...current, earlier }
 }
 
 interface Outcome {
@@ -261,6 +281,7 @@ function reportPairs(
 function formatTitle({ name, summary }: Scenario, options: BenchArguments): string {
   const parts = [summary]
   if (name === 'single' && !options.batch) parts.push('without batching')
+  if (options.inTurn) parts.push('the versions in turn')
   if (options.cold) parts.push('on cold nodes')
   if (options.kill) parts.push('one node killed')
   const durability = describeDurability(options.nodes)

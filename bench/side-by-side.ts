@@ -1,4 +1,4 @@
-// The report of `--against`: this version and an earlier one, measured at the same time.
+// The report of `--against`: this version and an earlier one, measured in pairs.
 // A shared machine drifts by more between two runs than most changes gain. Both sides of a pair
 // suffer the same drift, so each ratio is taken within its pair, and only then is the median taken.
 

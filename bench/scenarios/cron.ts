@@ -3,8 +3,8 @@
 import { checkDeliveries } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
 import { type Lab, pause } from '../lab.ts'
-import { payload } from '../registration.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
+import { createSchedules } from './single-schedules.ts'
 
 const schedulesDefault = 10_000
 /**
@@ -15,7 +15,6 @@ const sampleSchedulesMin = 500
 const samplePart = 0.05
 /** The safety factor on that prediction. */
 const slack = 1.5
-const callers = 64
 const minuteMs = 60_000
 /** All schedules have to be there, and on disk, this long before they fire. */
 const quietBeforeMs = 5_000
@@ -33,13 +32,13 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const prefix = `cron-${options.run}-`
   // The schedules of the warm-up and the sample never fire.
   const sampleCount = Math.max(sampleSchedulesMin, Math.ceil(count * samplePart))
-  await create(lab, { prefix: 'warm-', count: sampleCount, fromMs: 0 })
+  await createSchedules(lab, { prefix: 'warm-', count: sampleCount })
   await options.barrier.wait()
-  const sample = await create(lab, { prefix: 'sample-', count: sampleCount, fromMs: 0 })
+  const sample = await createSchedules(lab, { prefix: 'sample-', count: sampleCount })
   const neededMs = (slack * sample.elapsedMs * count) / sampleCount + quietBeforeMs
   const readyMs = await options.barrier.agreeOnMax(Date.now() + neededMs)
   const fromMs = Math.ceil(readyMs / minuteMs) * minuteMs
-  const made = await create(lab, { prefix, count, fromMs })
+  const made = await createSchedules(lab, { prefix, count, fromMs })
   await lab.quiet()
   if (Date.now() > fromMs - 1_000) {
     throw new Error('the schedules were made too late: the machine is busy, or --tasks is too much')
@@ -79,36 +78,4 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
 /** Returns the time suffix of a run's task id, as in `cron-0-7@20271224T180000.000Z`. */
 export function runSuffix(atMs: number): string {
   return `@${new Date(atMs).toISOString().replaceAll(/[-:]/g, '')}`
-}
-
-interface Schedules {
-  readonly prefix: string
-  readonly count: number
-  /** The time of the first run, or 0 for schedules that must not fire during the benchmark. */
-  readonly fromMs: number
-}
-
-async function create(lab: Lab, { prefix, count, fromMs }: Schedules) {
-  const firstMs = fromMs === 0 ? Date.now() + 1_000 * minuteMs : fromMs
-  const window = { startTime: firstMs, endTime: firstMs + minuteMs }
-  const ackMs: number[] = []
-  let next = 0
-  const startedMs = performance.now()
-  const caller = async (): Promise<void> => {
-    while (next < count) {
-      const scheduleId = `${prefix}${next++}`
-      const sentMs = performance.now()
-      const task = { webhook: lab.hookUrl, payload }
-      await lab.client.createSchedule({
-        scheduleId,
-        cron: '* * * * *',
-        overlap: 'ALLOW_ALL',
-        task,
-        ...window,
-      })
-      ackMs.push(performance.now() - sentMs)
-    }
-  }
-  await Promise.all(Array.from({ length: callers }, caller))
-  return { ackMs, elapsedMs: performance.now() - startedMs }
 }
