@@ -52,7 +52,15 @@ export const peerIds = [
   'pg-boss',
 ] as const
 
-const comparableWithVersions = ['midnight', 'burst', 'cron', 'ingest', 'single', 'single-schedules', 'queries']
+const comparableWithVersions = [
+  'midnight',
+  'burst',
+  'cron',
+  'ingest',
+  'single',
+  'single-schedules',
+  'queries',
+]
 
 export const usage = `npm run bench -- [name…] [options]
 

@@ -53,7 +53,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
 interface Schedules {
   readonly prefix: string
   readonly count: number
-  /** The time of the first of two runs. Without it, the schedules do not fire during a benchmark. */
+  /** The time of the first of two runs. Without it, no schedule fires during a benchmark. */
   readonly fromMs?: number
 }
 
