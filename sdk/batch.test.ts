@@ -316,19 +316,17 @@ describe('createTask', () => {
     }
   })
 
-  test('many calls to a single node travel as two halves, both at once', async () => {
+  test('many calls to one leader travel as two halves, both at once', async () => {
     // The node works on one half while the client works on the other.
-    stop()
-    cluster = await ScriptedCluster.start(1)
-    client = new SchedulerClient({ endpoints: cluster.endpoints, batch: { growMsMax: 60_000 } })
-    await client.connect()
-    await Promise.all(inputs(31, 'few').map((input) => client.submitTask(input)))
+    await restart({ batch: { growMsMax: 60_000 } })
+    const tasks = sameLeader(31 + 65).map((taskId) => ({ taskId, webhook: hook }))
+    await Promise.all(tasks.slice(0, 31).map((input) => client.submitTask(input)))
     const { open, opened } = gate()
     cluster.on('BatchCreateTasks', async (request) => {
       await opened
       return cluster.batchCreate(request)
     })
-    const calls = Promise.all(inputs(65).map((input) => client.submitTask(input)))
+    const calls = Promise.all(tasks.slice(31).map((input) => client.submitTask(input)))
     await Promise.race([cluster.waitForCalls('BatchCreateTasks', 3), calls])
     const sizes = batches().map((call) => idsOf(call).length)
     open()

@@ -166,16 +166,15 @@ export class Batcher {
   /**
    * Returns the number of tasks at which a batch is full. The result may be fractional.
    *
-   * With a single-node cluster this is half of the open calls. If they all went into one batch, the
-   * client and the node would take turns being idle. With several nodes, splitting costs more than
-   * it gains, because every request causes messages and a write on each replica.
+   * This is half of the open calls. If they all went into one batch, the client and the nodes would
+   * take turns being idle.
    */
   private fullCount(): number {
     const { tasksMax, inFlightMax } = this.options.limits
     // Do not split ordered tasks. If the first half had to be retried, the second would overtake
     // it.
     if (this.orderedCount > 0) return tasksMax
-    const isHalved = this.openCount >= halvedCountMin && inFlightMax > 1 && this.cluster.hasOneNode
+    const isHalved = this.openCount >= halvedCountMin && inFlightMax > 1
     return isHalved ? Math.min(tasksMax, this.openCount / 2) : tasksMax
   }
 

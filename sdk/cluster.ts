@@ -71,11 +71,6 @@ export class Cluster {
     return this.map?.shardCount ?? 0
   }
 
-  /** Whether the cluster consists of one node. It is false until the shard map has been fetched. */
-  get hasOneNode(): boolean {
-    return this.map?.addresses.size === 1
-  }
-
   /** Returns the shard that stores `id`, or 0 until the shard map has been fetched. */
   shardOf(namespace: string, id: string): number {
     return this.map === undefined ? 0 : shardOf(namespace, id, this.map.shardCount)

@@ -20,7 +20,7 @@ test('tasks of one turn go to one shard, the next ones to another', async () => 
   const places = new StickyShard({ shardCount: 16 }, namespace)
   const seen = new Set<number>()
   for (let turn = 0; turn < 16; turn += 1) {
-    const shards = new Set(shardsOf(places, { count: 50, of: 16 }))
+    const shards = new Set(shardsOf(places, { count: 32, of: 16 }))
     assert.equal(shards.size, 1)
     for (const shard of shards) seen.add(shard)
     await nextTurn()
@@ -30,7 +30,7 @@ test('tasks of one turn go to one shard, the next ones to another', async () => 
 
 test('very many of one turn go to several shards', () => {
   const places = new StickyShard({ shardCount: 16 }, namespace)
-  assert.equal(new Set(shardsOf(places, { count: 640, of: 16 })).size, 10)
+  assert.equal(new Set(shardsOf(places, { count: 320, of: 16 })).size, 10)
 })
 
 test('ids are new ones, whoever chooses the shard, and with 1,024 shards as well', () => {

@@ -10,7 +10,7 @@ import { newRequestId } from './task-id.ts'
  * The maximum number of consecutive tasks for one shard. Larger bursts are spread over several
  * shards, whose leaders work in parallel.
  */
-const togetherMax = 64
+const togetherMax = 32
 
 export class StickyShard {
   private readonly cluster: Pick<Cluster, 'shardCount'>
