@@ -67,3 +67,14 @@ test('a command that prints outlives a worker that is killed', withFileTools, as
   while (!existsSync(join(home, 'ended'))) await once(watcher, 'change')
   assert.equal(readFileSync(join(home, 'ended'), 'utf8'), '0\n')
 })
+
+test('bash does not read the start-up file of the user', { skip: lacking('bash') }, async (t) => {
+  const HOME = mkdtempSync(join(tmpdir(), 'schedd-home-'))
+  t.after(() => rmSync(HOME, { recursive: true }))
+  writeFileSync(join(HOME, '.bashrc'), 'echo start-up\n')
+  const command = commandOf('echo command')
+  const environment = { ...command.environment, HOME }
+  const options = { input: '', signal: new AbortController().signal, graceMs: 5_000, onOutput() {} }
+  const { output } = await runShellCommand({ ...command, shell: 'bash', environment }, options)
+  assert.equal(output, 'command\n')
+})

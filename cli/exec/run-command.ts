@@ -5,6 +5,7 @@
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
+import { basename } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CommandProcesses } from './command-processes.ts'
 
@@ -111,7 +112,10 @@ async function start(command: ShellCommand): Promise<{ child: ChildProcess; outp
   try {
     await waitForRelay(relay)
     const stdio: StdioOptions = ['pipe', relay.stdin, relay.stdin]
-    const child = spawn(shell, ['-c', text], { cwd, env, detached: true, stdio })
+    // When its input is a socket, as ours is, bash takes the caller for a remote login and reads
+    // ~/.bashrc. It does not do so under cron.
+    const flags = basename(shell) === 'bash' ? ['--norc'] : []
+    const child = spawn(shell, [...flags, '-c', text], { cwd, env, detached: true, stdio })
     await once(child, 'spawn')
     relay.unref()
     return { child, output: relay.stdout as Socket }
