@@ -10,6 +10,7 @@ import {
   callersMs,
   fastestForMs,
   lateAfterMs,
+  rampUpMs,
   refillWaitMsMax,
   restPerLateMs,
 } from './burst-pace.ts'
@@ -33,8 +34,11 @@ function run(options: {
   /** The executor is full, and this many of its attempts end in a millisecond. */
   readonly endsPerMs?: number
   readonly areHostsFull?: boolean
+  /** The burst begins with this run. Otherwise, its ramp-up is over. */
+  readonly isNewBurst?: boolean
 }): Grant[] {
-  let nowMs = 1
+  const beginMs = -2 * rampUpMs
+  let nowMs = beginMs
   const timers = new Set<{ readonly atMs: number; readonly act: () => void }>()
   const after: Clock['after'] = (delayMs, act) => {
     const timer = { atMs: nowMs + delayMs, act }
@@ -46,6 +50,7 @@ function run(options: {
   const wakeups = new WakeupScheduler(clock, (error) => assert.fail(String(error)))
   let startedCount = 0
   const reserve = (wanted: number): number => {
+    if (nowMs < 0) return wanted
     const taken = Math.min(wanted, nowMs * (options.endsPerMs ?? Infinity) - startedCount)
     startedCount += taken
     return taken
@@ -56,9 +61,17 @@ function run(options: {
     inFlight: () => 350,
     areHostsFull: () => options.areHostsFull === true,
     slots: { reserve, release: () => {} },
-    callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity),
-    resumeAt: (atMs) => wakeups.resumeAt(atMs),
+    callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity) - beginMs + 1,
+    resumeAt: (atMs) => nowMs > 0 && wakeups.resumeAt(atMs),
   })
+  while (nowMs < (options.isNewBurst ? -rampUpMs - 1 : 0)) {
+    pace.beginStep()
+    const count = pace.reserve(batchSize)
+    pace.endStep()
+    nowMs += batchWaitMsMax
+    pace.release(count)
+  }
+  nowMs = 1
   wakeups.paceBy(pace)
   const slots = options.stepsSchedules ? pace.scheduleSteps : pace
   const grants: Grant[] = []
@@ -109,6 +122,13 @@ test('a late batch is followed by a rest that grows with the delay, within a bou
   assert.equal(gapAfter(onTimeMs), onTimeMs)
   assert.equal(gapAfter(onTimeMs + 10), onTimeMs + 10 + 10 * restPerLateMs)
   assert.equal(gapAfter(batchWaitMsMax - 1), batchWaitMsMax)
+})
+
+test('a burst rests after every slow batch while it ramps up, and no longer', () => {
+  const grants = run({ shards: alike(2, 15), forMs: rampUpMs + 500, isNewBurst: true })
+  const early = grants.filter(({ atMs }) => atMs < rampUpMs)
+  assert.deepEqual(gapsOf(early), [15 + (15 - lateAfterMs) * restPerLateMs])
+  assert.deepEqual(gapsOf(grants.slice(-10)), [15])
 })
 
 test('NODE-7: batches keep their size, however late they are', () => {

@@ -28,6 +28,12 @@ export const restPerLateMs = 4
  * refused rather than committed.
  */
 export const fastestForMs = 10_000
+/**
+ * The length of a burst's ramp-up. Its first batches run code that is not optimized yet and are all
+ * slow, so comparing them with each other would show none as late. They are compared with zero.
+ * A new burst begins when no full batch has been granted for the same time.
+ */
+export const rampUpMs = 5_000
 /** A full executor or host is refilled when this share of the attempts has ended. */
 const refillShare = 1 / 8
 /**
@@ -85,7 +91,8 @@ export class BurstPace implements Slots {
    * The fastest recent batch. It shows how long the network and the disks take when nothing else
    * keeps them busy.
    */
-  private fastest = { tookMs: Number.POSITIVE_INFINITY, atMs: 0 }
+  private fastest = { tookMs: Number.POSITIVE_INFINITY, untilMs: 0 }
+  private appliedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: BurstPaceOptions) {
     this.options = options
@@ -163,9 +170,12 @@ export class BurstPace implements Slots {
     this.isWaiting = false
     const nowMs = this.options.clock.monotonicMs()
     const tookMs = nowMs - this.steppedMs
-    if (tookMs <= this.fastest.tookMs || nowMs - this.fastest.atMs > fastestForMs) {
-      this.fastest = { tookMs, atMs: nowMs }
+    if (nowMs - this.appliedMs > rampUpMs) {
+      this.fastest = { tookMs: 0, untilMs: nowMs + rampUpMs }
+    } else if (tookMs < this.fastest.tookMs || nowMs > this.fastest.untilMs) {
+      this.fastest = { tookMs, untilMs: nowMs + fastestForMs }
     }
+    this.appliedMs = nowMs
     const lateMs = Math.max(0, tookMs - this.fastest.tookMs - lateAfterMs)
     this.options.resumeAt(nowMs + lateMs * restPerLateMs)
   }
