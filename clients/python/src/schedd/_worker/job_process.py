@@ -21,25 +21,12 @@ from typing import Optional
 
 from schedd._outcomes import Outcome
 from schedd._results import Progress
+from schedd._worker import process_messages as messages
 from schedd._worker.attempt import RELEASED
 from schedd._worker.handlers import Handler, Prepare, build_handlers, run_attempt
 from schedd._worker.log_capture import LogCapture
 from schedd._worker.output import LINE_CHARACTERS_MAX, AttemptOutput
-from schedd._worker.process_messages import (
-    LENGTH,
-    SOCKET_VARIABLE,
-    Abort,
-    AttemptKey,
-    Done,
-    Exit,
-    Logged,
-    Progressed,
-    Ready,
-    Run,
-    ToWorker,
-    key_of,
-    pack,
-)
+from schedd._worker.process_messages import AttemptKey, key_of
 from schedd._worker.signals import on_stop_signals
 from schedd._worker.task import WorkerTask
 
@@ -47,12 +34,12 @@ logger = logging.getLogger("schedd.worker")
 
 
 def is_job_process() -> bool:
-    return SOCKET_VARIABLE in os.environ
+    return messages.SOCKET_VARIABLE in os.environ
 
 
 def serve_worker(handlers: Mapping[str, Handler], prepare: Optional[Prepare]) -> None:
     """Runs tasks until the worker asks this process to exit."""
-    link = _Link(socket.socket(fileno=int(os.environ.pop(SOCKET_VARIABLE))))
+    link = _Link(socket.socket(fileno=int(os.environ.pop(messages.SOCKET_VARIABLE))))
     server = _Server(link, handlers, prepare)
     LogCapture().start()
     # After a segmentation fault, this prints where the job was.
@@ -75,11 +62,11 @@ class _Link:
         self._lock = threading.RLock()
         self._pid = os.getpid()
 
-    def send(self, message: ToWorker) -> None:
+    def send(self, message: messages.ToWorker) -> None:
         # A process that a job has forked stays silent, or its bytes would mix with ours.
         if os.getpid() == self._pid:
             with self._lock, contextlib.suppress(OSError):
-                self._connection.sendall(pack(message))
+                self._connection.sendall(messages.pack(message))
 
 
 class _ForwardedOutput(AttemptOutput):
@@ -90,11 +77,11 @@ class _ForwardedOutput(AttemptOutput):
         self._link, self._key = link, key
 
     def add_line(self, level: int, message: str) -> None:
-        self._link.send(Logged(self._key, level, message[:LINE_CHARACTERS_MAX]))
+        self._link.send(messages.Logged(self._key, level, message[:LINE_CHARACTERS_MAX]))
 
     def set_progress(self, progress: Progress) -> None:
         super().set_progress(progress)
-        self._link.send(Progressed(self._key, self._progress or Progress()))
+        self._link.send(messages.Progressed(self._key, self._progress or Progress()))
 
 
 class _Server:
@@ -109,7 +96,7 @@ class _Server:
         loop = asyncio.new_event_loop()
         asyncio.set_event_loop(loop)
         threading.Thread(target=self._read, args=(loop,), daemon=True).start()
-        self._link.send(Ready())
+        self._link.send(messages.Ready())
         try:
             loop.run_forever()
         except BaseException:
@@ -122,17 +109,17 @@ class _Server:
         incoming = self._link.incoming
         with contextlib.suppress(Exception):
             while True:
-                (length,) = LENGTH.unpack(incoming.read(LENGTH.size))
+                (length,) = messages.LENGTH.unpack(incoming.read(messages.LENGTH.size))
                 message = pickle.loads(incoming.read(length))
-                if isinstance(message, Exit):
+                if isinstance(message, messages.Exit):
                     self.handlers.threads.close()
                     return
-                receive = self._start if isinstance(message, Run) else self._abort
+                receive = self._start if isinstance(message, messages.Run) else self._abort
                 loop.call_soon_threadsafe(receive, message)
         # The worker has died. Its tasks will go to other workers, so they must not go on here.
         os.killpg(0, signal.SIGKILL)
 
-    def _start(self, run: Run) -> None:
+    def _start(self, run: messages.Run) -> None:
         self._attempts = {}
         for assignment in run.assignments:
             key = (assignment.task.task_id, assignment.attempt.lease_token)
@@ -145,7 +132,7 @@ class _Server:
         ended = asyncio.gather(*(one for _, one in self._attempts.values()), return_exceptions=True)
         ended.add_done_callback(self._report)
 
-    def _abort(self, abort: Abort) -> None:
+    def _abort(self, abort: messages.Abort) -> None:
         task, handling = self._attempts.get(abort.key, (None, None))
         if task is not None and handling is not None and not handling.done():
             task._stop.set(abort.cause)
@@ -159,7 +146,7 @@ class _Server:
                 stream.flush()
         # An attempt that was cancelled before its first step has never called its handler.
         outcomes = [RELEASED if one.cancelled() else one.result() for _, one in attempts]
-        self._link.send(Done(outcomes, _measure_memory()))
+        self._link.send(messages.Done(outcomes, _measure_memory()))
 
 
 def _measure_memory() -> int:

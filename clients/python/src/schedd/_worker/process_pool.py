@@ -24,23 +24,11 @@ from typing import Optional, cast
 
 from schedd._errors import SchedulerError
 from schedd._outcomes import AbortCause, AttemptAborted, Outcome, convert_error_to_outcome
+from schedd._worker import process_messages as messages
 from schedd._worker.attempt import RELEASED
 from schedd._worker.batches import Batch, Collector
 from schedd._worker.handlers import Handler, handler_name_of
-from schedd._worker.process_messages import (
-    LENGTH,
-    SOCKET_VARIABLE,
-    Abort,
-    AttemptKey,
-    Done,
-    Exit,
-    Logged,
-    Progressed,
-    Run,
-    ToWorker,
-    key_of,
-    pack,
-)
+from schedd._worker.process_messages import AttemptKey, key_of
 from schedd._worker.task import WorkerTask
 from schedd._worker.threads import HandlerThreads
 
@@ -199,7 +187,7 @@ class _Process:
                 self._child = await asyncio.create_subprocess_exec(
                     *self._settings.command,
                     stdin=asyncio.subprocess.DEVNULL,
-                    env={**os.environ, SOCKET_VARIABLE: str(theirs.fileno())},
+                    env={**os.environ, messages.SOCKET_VARIABLE: str(theirs.fileno())},
                     pass_fds=[theirs.fileno()],
                     start_new_session=True,
                 )
@@ -233,7 +221,7 @@ class _Process:
     def run(self, tasks: Sequence[WorkerTask]) -> "asyncio.Future[Sequence[Outcome]]":
         self.tasks = {key_of(task): task for task in tasks}
         self._outcomes = self._loop.create_future()
-        self._writer.write(pack(Run([task._assignment for task in tasks])))
+        self._writer.write(messages.pack(messages.Run([task._assignment for task in tasks])))
         grace = self._loop.time() + self._settings.kill_after.total_seconds()
         self._deadlines = {
             key: grace + (task.record.attempt_timeout or timedelta(days=1)).total_seconds()
@@ -247,7 +235,7 @@ class _Process:
     def _abort(self, key: AttemptKey, cause: AbortCause) -> None:
         if key not in self.tasks or self._is_ending:
             return
-        self._writer.write(pack(Abort(key, cause)))
+        self._writer.write(messages.pack(messages.Abort(key, cause)))
         # A lost lease is no reason to kill. The cluster may only be unreachable, and then still
         # accepts the job's success. The deadline that follows from the timeout remains.
         if cause != "LEASE_LOST":
@@ -260,7 +248,7 @@ class _Process:
     async def _read(self, reader: asyncio.StreamReader) -> None:
         with contextlib.suppress(EOFError, OSError):
             while True:
-                (length,) = LENGTH.unpack(await reader.readexactly(LENGTH.size))
+                (length,) = messages.LENGTH.unpack(await reader.readexactly(messages.LENGTH.size))
                 self._receive(pickle.loads(await reader.readexactly(length)))
 
     async def _wait_for_exit(self) -> None:
@@ -268,14 +256,14 @@ class _Process:
         # Programs that the job has left behind would go on working beside its retry.
         self._kill_group()
 
-    def _receive(self, message: ToWorker) -> None:
-        if isinstance(message, Logged):
+    def _receive(self, message: messages.ToWorker) -> None:
+        if isinstance(message, messages.Logged):
             if message.key in self.tasks:
                 self.tasks[message.key]._output.add_line(message.level, message.text)
-        elif isinstance(message, Progressed):
+        elif isinstance(message, messages.Progressed):
             if message.key in self.tasks:
                 self.tasks[message.key]._output.set_progress(message.progress)
-        elif isinstance(message, Done):
+        elif isinstance(message, messages.Done):
             self._job_count += len(self.tasks)
             self._finish(message.outcomes)
             self._retire_if_worn(message.memory_bytes)
@@ -301,7 +289,7 @@ class _Process:
 
     def _retire(self) -> None:
         self._is_ending = True
-        self._writer.write(pack(Exit()))
+        self._writer.write(messages.pack(messages.Exit()))
         self._kill_at(self._loop.time() + EXIT_SECONDS_MAX)
 
     def _kill_at(self, time: float) -> None:
