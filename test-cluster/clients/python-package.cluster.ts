@@ -151,7 +151,7 @@ describe('the Python package', { concurrency: 2 }, () => {
       runTests(installed, node),
       runTests(recent, { ...node, ...pythonEnv, DATABASE_URL }),
     ])
-    assert.match(alone, /SqliteTest[^]*\nOK \(skipped=6\)\n/)
+    assert.match(alone, /SqliteTest[^]*\nOK \(skipped=7\)\n/)
     assert.match(withAll, /DjangoTest[^]*PostgresTest[^]*\nOK\n/)
   })
 })

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import Any, Literal, NamedTuple, NewType, Optional, TypedDict, Union
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, NewType, Optional, TypedDict, Union
 from uuid import UUID, uuid4
 
 from schedd import App, InvalidPayload, Job, SchedulerError
@@ -19,6 +19,11 @@ from schedd._content import encode_result
 from schedd._jobs.codecs import TypeMismatch
 from schedd._jobs.signature import to_content
 from schedd.models import TaskResult
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from typing_extensions import NotRequired
 
 ID = UUID(int=7)
 Cents = NewType("Cents", int)
@@ -52,6 +57,49 @@ def encode_payload(job: "Job[..., Any]", *args: object, **kwargs: object) -> Any
 
 def decode_arguments(job: "Job[..., Any]", payload: bytes) -> dict[str, Any]:
     return dict(job._definition.signature.decode_arguments(payload).arguments)
+
+
+@App("test").job
+def take_unknown(ids: "Collection[UUID]", later: "Later") -> "Collection[UUID]":
+    return ids
+
+
+@dataclass
+class Later:
+    plan: "Plan"
+    ids: "Collection[UUID]"
+
+
+class Filter(TypedDict):
+    plan: Plan
+    ids: "NotRequired[Collection[UUID]]"
+
+
+class UnknownNamesTest(unittest.TestCase):
+    def test_a_key_with_an_unknown_type_is_not_demanded(self) -> None:
+        def take(where: Filter) -> None: ...
+
+        job, given = App("test").job(take), {"where": {"plan": Plan.PRO}}
+        self.assertEqual(decode_arguments(job, encode_payload(job, **given)), given)
+        self.assertRaisesRegex(SchedulerError, "plan", encode_payload, job, {"ids": [ID]})
+
+    def test_only_an_annotation_with_an_unknown_name_counts_as_missing(self) -> None:
+        given: dict[str, Any] = {"ids": [ID], "later": Later(Plan.PRO, {ID})}
+        arrived = decode_arguments(take_unknown, encode_payload(take_unknown, **given))
+        self.assertEqual(arrived, given)
+        signature = take_unknown._definition.signature
+        stored = TaskResult(data=to_content(signature.dump_result([ID])).data)
+        self.assertEqual(signature.decode_result(stored), [ID])
+        with self.assertRaisesRegex(SchedulerError, r"ids\[0\]: .*outside TYPE_CHECKING"):
+            encode_payload(take_unknown, [Line(1)], given["later"])
+
+    @unittest.skipIf(sys.version_info < (3, 14), "annotations are evaluated at once")
+    def test_an_unknown_name_needs_no_quotes(self) -> None:
+        def take(ids: Collection[UUID] | None, plan: Plan) -> None: ...
+
+        job = App("test").job(take)
+        arrived = decode_arguments(job, encode_payload(job, [ID], Plan.PRO))
+        self.assertEqual(arrived, {"ids": [ID], "plan": Plan.PRO})
 
 
 class Refund(TypedDict):

@@ -8,8 +8,9 @@ import types
 from collections import abc
 from collections.abc import Callable, Sequence
 from pathlib import PurePath
-from typing import Annotated, Any, Literal, TypeVar, Union, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, Literal, TypeVar, Union, get_args, get_origin
 
+from schedd._jobs.annotations import UNKNOWN, resolve_annotations
 from schedd._values.codec import Codec, TypeMismatch
 from schedd._values.containers import (
     build_collection_codec,
@@ -98,17 +99,17 @@ def _build_class_codec(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
         is_flag = enum.Flag in hint.__mro__
         return build_flag_codec(hint) if is_flag else build_choice_codec(list(hint))
     if hasattr(hint, "__required_keys__"):
-        hints = get_type_hints(hint, include_extras=True)
+        hints = resolve_annotations(hint)
         required = [
             key for key, one in hints.items() if _is_required(one, key in hint.__required_keys__)
         ]
         return build_record_codec({key: inner(one) for key, one in hints.items()}, required)
     if isinstance(hint, type) and issubclass(hint, tuple) and hasattr(hint, "_fields"):
-        hints = get_type_hints(hint, include_extras=True)
+        hints = resolve_annotations(hint)
         items = [inner(hints.get(name, Any)) for name in hint._fields]
         return build_tuple_codec(items, lambda values: tuple.__new__(hint, values))
     if isinstance(hint, type) and dataclasses.is_dataclass(hint):
-        hints = get_type_hints(hint, include_extras=True)
+        hints = resolve_annotations(hint)
         fields = [one for one in dataclasses.fields(hint) if one.init]
         unset = dataclasses.MISSING
         required = [
@@ -125,6 +126,9 @@ def _is_required(hint: Any, by_default: bool) -> bool:
 
     Its `__required_keys__` ignore `Required` and `NotRequired` if annotations are postponed.
     """
+    if hint is UNKNOWN:
+        # The annotation that could not be read may have said `NotRequired`.
+        return False
     origin = get_origin(hint)
     qualifier = getattr(origin, "_name", None)
     if origin is Annotated or qualifier == "ReadOnly":

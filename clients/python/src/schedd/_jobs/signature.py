@@ -10,10 +10,11 @@ import logging
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
-from typing import Any, NamedTuple, Optional, Union, get_args, get_type_hints
+from typing import Any, NamedTuple, Optional, Union, get_args
 
 from schedd._content import OMITTED_PREFIX, RESULT_BYTES_MAX, Content, omitted_result
 from schedd._errors import invalid_argument
+from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import build_codec
 from schedd._outcomes import NonRetryableError
 from schedd._values.codec import Codec, TypeMismatch, add_tag, split_tag
@@ -65,22 +66,22 @@ class Signature:
         if self._takes_list and (len(self._parameters) != 1 or is_variadic):
             raise TypeError(f"job {name}: it needs one parameter, the list of its items")
         self._has_warned = False
-        # An annotation may name a class that is defined later in the module. It is then checked
-        # when the job is first used.
+        # These codecs only check the annotations, and are not kept. An annotation may name a class
+        # that is defined later in the module, and that would count as Any for good. Pydantic raises
+        # NameError for such a class.
         with contextlib.suppress(NameError):
-            self.check()
+            self._build_codecs()
 
     def check(self) -> None:
-        """Raises if an annotation cannot be resolved, or JSON cannot represent its type."""
+        """Raises if JSON cannot represent the type of an annotation."""
         _ = self._codecs
 
     @cached_property
     def _codecs(self) -> Codecs:
-        try:
-            hints = get_type_hints(self._function, include_extras=True)
-        except NameError as error:
-            fix = "a job's annotations are read at run time, so import it outside TYPE_CHECKING"
-            raise NameError(f"job {self._name}: {error}; {fix}") from error
+        return self._build_codecs()
+
+    def _build_codecs(self) -> Codecs:
+        hints = resolve_annotations(self._function)
         if self._takes_list:
             lists = [key for key in hints if key != "return" or self._returns_list]
             hints.update({key: _find_item_type(hints[key]) for key in lists})

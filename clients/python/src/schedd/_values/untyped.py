@@ -26,7 +26,8 @@ def _dump(value: Any, path: str) -> Any:
         return add_tag(tag, _TAGGED[tag].dump(value, path))
     tagged = dump_tagged(value, path)
     if tagged is None:
-        fix = "pass its primary key" if hasattr(value, "_meta") else "annotate it with its type"
+        annotate = "annotate it with its type, and import that outside TYPE_CHECKING"
+        fix = "pass its primary key" if hasattr(value, "_meta") else annotate
         raise TypeMismatch(path, f"is {type(value).__name__}, which JSON lacks: {fix}")
     return tagged
 
