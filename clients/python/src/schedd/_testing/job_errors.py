@@ -1,6 +1,5 @@
 """Carries the exceptions of jobs from a test cluster's workers to the test."""
 
-import logging
 import threading
 from collections.abc import Callable, Sequence
 from typing import NamedTuple, Optional, Union
@@ -9,13 +8,11 @@ from schedd._errors import SchedulerError
 from schedd._jobs.calls import build_job_failure
 from schedd._outcomes import RetryAfter
 from schedd._sync.client import Client
-from schedd._worker.handlers import handler_name_of
+from schedd._worker.handlers import handler_name_of, log_failure
 from schedd._worker.task import WorkerTask, running_tasks
 from schedd.models import Task
 
 ErrorTypes = Union[type[BaseException], Sequence[type[BaseException]]]
-
-logger = logging.getLogger("schedd.worker")
 
 
 class JobError(NamedTuple):
@@ -38,11 +35,10 @@ class JobErrors:
         self._unseen: list[JobError] = []
 
     def record(self, error: BaseException, task: WorkerTask) -> None:
-        job = handler_name_of(task)
-        logger.error("the job %s has failed in task %s", job, task.task_id, exc_info=error)
+        log_failure(error, task)
         if not isinstance(error, self._allowed):
             with self._lock:
-                self._unseen.append(JobError(error, task.task_id, job))
+                self._unseen.append(JobError(error, task.task_id, handler_name_of(task)))
 
     def raise_unseen(self) -> None:
         """Raises the first exception. The others have been logged, and count as seen with it."""

@@ -10,6 +10,7 @@ from schedd._content import encode_result
 from schedd._outcomes import (
     AttemptAborted,
     Outcome,
+    RetryAfter,
     Snooze,
     build_success,
     convert_error_to_outcome,
@@ -54,7 +55,7 @@ def build_handlers(
         name: Collector(one, threads) if isinstance(one, Batch) else one
         for name, one in handlers.items()
     }
-    hook = functools.partial(_call_error_hook, on_failure or _log_failure)
+    hook = functools.partial(_call_error_hook, on_failure or log_failure)
     return Handlers(by_name, threads, hook, prepare)
 
 
@@ -65,9 +66,14 @@ def _call_error_hook(hook: ErrorHook, error: BaseException, task: WorkerTask) ->
         logger.exception("on_handler_error has failed")
 
 
-def _log_failure(error: BaseException, task: WorkerTask) -> None:
+def log_failure(error: BaseException, task: WorkerTask) -> None:
     what = (task.attempt_number, task.task_id, handler_name_of(task))
-    logger.error('attempt %d of task %s failed in handler "%s"', *what, exc_info=error)
+    # A request for a retry is no error, unless no attempt is left for it.
+    if isinstance(error, RetryAfter) and not task.last_attempt:
+        text = 'attempt %d of task %s in handler "%s" asks for a retry after %s: %s'
+        logger.info(text, *what, error.delay, error)
+    else:
+        logger.error('attempt %d of task %s failed in handler "%s"', *what, exc_info=error)
 
 
 def handler_name_of(task: WorkerTask) -> str:
