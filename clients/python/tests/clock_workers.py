@@ -3,6 +3,7 @@
 SCHEDD_TESTING_BIN has to name the cluster's program.
 """
 
+import asyncio
 import contextlib
 import contextvars
 import http.client
@@ -124,6 +125,33 @@ class WorkersTest(unittest.TestCase):
         expected = ["run blocking", "inside a", "run coroutine", "inside b"]
         expected += ["failure coroutine", "inside b", "batch batch", "inside [1, 1]"]
         self.assertEqual(seen, expected)
+
+    def test_middleware_runs_once_around_a_coroutine_that_a_plain_function_returns(self) -> None:
+        seen: list[object] = []
+        tenant = contextvars.ContextVar[str]("tenant")
+
+        @self.app.middleware
+        def enter(run: JobRun) -> Iterator[None]:
+            thread, token = threading.current_thread(), tenant.set("a")
+            try:
+                yield
+            finally:
+                tenant.reset(token)
+                seen.append(thread is threading.current_thread())
+
+        async def work(hangs: bool) -> str:
+            with contextlib.suppress(asyncio.CancelledError):
+                await (asyncio.Event().wait() if hangs else asyncio.sleep(0))
+            seen.append(tenant.get())
+            return "done"
+
+        options: Any = {"name": "hidden", "retry": Retry(attempts=1), "timeout": "1s"}
+        job: Any = self.app.job(**options)(lambda hangs: work(hangs))
+        self.work()
+        self.assertEqual(job.enqueue(False).result(WAIT), "done")
+        # The timeout cancels the coroutine, and catching that must not complete the job.
+        self.assertIn("took longer", self.failure_of(job.enqueue(True)).message)
+        self.assertEqual(seen, ["a", True, "a", True])
 
     def test_middleware_that_does_not_yield_fails_the_job(self) -> None:
         def skip(run: JobRun) -> Iterator[None]:

@@ -12,7 +12,7 @@ from schedd._dedupe import dedupe
 from schedd._errors import invalid_argument
 from schedd._jobs.failures import call_failure_handler
 from schedd._jobs.job import Definition
-from schedd._jobs.middleware import Invoker, JobRun, Middleware
+from schedd._jobs.middleware import Around, Invoker, JobRun, Middleware
 from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
 from schedd._worker.batches import Batch, check_outcomes
@@ -20,8 +20,6 @@ from schedd._worker.handlers import Handler
 from schedd._worker.task import WorkerTask, current_batch, current_task
 
 logger = logging.getLogger("schedd.worker")
-
-Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
 
 
 class Surroundings(NamedTuple):
@@ -43,7 +41,7 @@ class JobHandlers:
         self._store = store
         self._scope = surroundings.once_scope
         self._around = surroundings.around
-        self._invoker = Invoker(surroundings.middleware, job.may_retry)
+        self._invoker = Invoker(surroundings.middleware, surroundings.around, job.may_retry)
         self._has_warned = False
 
     def by_name(self, batch_wait_max: timedelta) -> dict[str, Handler]:

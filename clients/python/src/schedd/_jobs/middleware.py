@@ -8,15 +8,17 @@ import asyncio
 import contextlib
 import inspect
 import logging
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any, Literal, Union
 
 from schedd._async.runtime import await_fully
+from schedd._blocking import resolve_result
 from schedd._errors import invalid_argument
 from schedd._outcomes import AttemptAborted, RetryAfter, Snooze
 from schedd._worker.task import WorkerTask, current_batch
+from schedd._worker.threads import await_from_thread, is_in_handler_thread
 
 # `retry_on` looks at an exception and at this many of its causes.
 CAUSES_MAX = 16
@@ -39,6 +41,7 @@ class JobRun:
     """The attempt. In a batch it is that of the first item."""
 
 
+Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
 Middleware = Callable[[JobRun], Union[Iterator[object], AbstractContextManager[object]]]
 RetryOn = Union[type[BaseException], Sequence[type[BaseException]], Callable[[Any], object]]
 
@@ -95,25 +98,39 @@ class Invoker:
     """Calls the functions of one job."""
 
     def __init__(
-        self, middleware: Sequence[Middleware], may_retry: Callable[[BaseException], object]
+        self,
+        middleware: Sequence[Middleware],
+        around: Around,
+        may_retry: Callable[[BaseException], object],
     ) -> None:
         self._middleware = middleware
+        self._around = around
         self._may_retry = may_retry
 
     def invoke(self, function: Callable[..., Any], run: JobRun) -> Any:
         """Returns the function's result or, if it is async, a coroutine for it."""
 
-        async def await_inside(begin: Callable[[], Any]) -> object:
-            with self._surround(run):
+        async def await_inside(
+            manager: AbstractContextManager[object], begin: Callable[[], Any]
+        ) -> object:
+            with manager:
                 return await await_fully(begin())
 
         if inspect.iscoroutinefunction(function):
-            return await_inside(lambda: function(*run.args, **run.kwargs))
-        with self._surround(run):
+            return await_inside(self._surround(run), lambda: function(*run.args, **run.kwargs))
+        with contextlib.ExitStack() as stack:
+            stack.enter_context(self._surround(run))
             returned = function(*run.args, **run.kwargs)
-        # A decorator can make a coroutine function look like a plain one. Its work then happens on
-        # the event loop, so the middleware runs a second time there.
-        return await_inside(lambda: returned) if inspect.iscoroutine(returned) else returned
+            if not inspect.iscoroutine(returned):
+                return returned
+            # A decorator can make a coroutine function look like a plain one. The middleware has
+            # begun, and has to end after the coroutine and in the thread in which it began.
+            if not is_in_handler_thread():
+                return await_inside(stack.pop_all(), lambda: returned)
+            if run.task.transaction is not None:
+                # This refuses the coroutine, which could not use this thread's transaction.
+                resolve_result(returned)
+            return await_from_thread(returned, self._around)
 
     def judge(self, task: WorkerTask, error: BaseException) -> None:
         """Marks the error as permanent if `retry_on` rules out a retry."""

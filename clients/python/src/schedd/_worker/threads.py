@@ -8,8 +8,8 @@ import logging
 import queue
 import sys
 import threading
-from collections.abc import Callable
-from typing import NamedTuple, Optional, TypeVar
+from collections.abc import Awaitable, Callable, Coroutine
+from typing import Any, NamedTuple, Optional, TypeVar
 
 from schedd._async.runtime import await_fully
 from schedd._worker.task import current_batch
@@ -17,6 +17,9 @@ from schedd._worker.task import current_batch
 T = TypeVar("T")
 
 logger = logging.getLogger("schedd.worker")
+
+# In a handler's thread, this is a future on the worker's loop that resolves at an abort.
+_thread_abort: "contextvars.ContextVar[asyncio.Future[None]]" = contextvars.ContextVar("abort")
 
 
 class HandlerCall(NamedTuple):
@@ -107,6 +110,41 @@ async def call_handler(
     return returned
 
 
+def is_in_handler_thread() -> bool:
+    return _thread_abort.get(None) is not None
+
+
+def await_from_thread(
+    coroutine: Coroutine[Any, Any, object],
+    around: Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]],
+) -> object:
+    """Blocks a handler's thread while the worker's loop runs a coroutine that the thread has made.
+
+    The coroutine sees the thread's context variables, and is aborted like any async handler.
+    """
+    abort = _thread_abort.get()
+
+    # The error is returned, because a SystemExit that left an asyncio task would end the loop.
+    async def run() -> tuple[object, Optional[BaseException]]:
+        own = asyncio.current_task()
+        abort.add_done_callback(lambda _: own and own.cancel())
+        try:
+            if _is_aborted():
+                coroutine.close()
+                current_batch()[0].raise_if_aborted()
+            return await await_fully(around(lambda: coroutine)), None
+        except BaseException as error:
+            return None, error
+
+    returned, failure = asyncio.run_coroutine_threadsafe(run(), abort.get_loop()).result()
+    if failure is not None:
+        raise failure
+    if abort.done():
+        # The coroutine may have caught its cancellation, and returned early (CLIENT-25).
+        current_batch()[0]._stop.was_read = True
+    return returned
+
+
 def _is_aborted() -> bool:
     return all(task._stop.cause is not None for task in current_batch())
 
@@ -116,7 +154,9 @@ async def _run_in_thread(
 ) -> object:
     loop = asyncio.get_running_loop()
     ended: asyncio.Future[None] = loop.create_future()
+    abort: asyncio.Future[None] = loop.create_future()
     context = contextvars.copy_context()
+    context.run(_thread_abort.set, abort)
     # The error is passed in a variable, because a future cannot hold a StopIteration.
     returned: object = None
     failure: Optional[BaseException] = None
@@ -137,6 +177,7 @@ async def _run_in_thread(
     try:
         await asyncio.shield(ended)
     except asyncio.CancelledError:
+        abort.set_result(None)
         if not _is_aborted():
             raise
     # An abort cancels this coroutine, but the attempt lasts until the thread has ended.
