@@ -27,6 +27,7 @@ from schedd import (
     Retry,
     RetryAfter,
     SchedulerError,
+    WorkerTask,
     chain,
     current_task,
 )
@@ -152,6 +153,54 @@ class WorkersTest(unittest.TestCase):
         # The timeout cancels the coroutine, and catching that must not complete the job.
         self.assertIn("took longer", self.failure_of(job.enqueue(True)).message)
         self.assertEqual(seen, ["a", True, "a", True])
+
+    def test_a_retry_gets_new_arguments_and_stays_the_same_task(self) -> None:
+        seen, stored = [], []
+
+        @self.app.job(retry=Retry(attempts=-1, max_age="366d"))
+        async def resume(day: date, start: int = 0, **more: str) -> int:
+            seen.append((day.day, start, more))
+            if start < 2:
+                raise RetryAfter("30d", arguments={"start": start + 1})
+            return start
+
+        # This runs before the failure is reported. A crash here would keep the new arguments.
+        def look(_: BaseException, task: WorkerTask) -> None:
+            stored.append(self.app.client.tasks.get(task.task_id).decoded()["start"])
+
+        first = self.app.job(name="first")(lambda: "2030-01-07")
+        self.work(on_handler_error=look)
+        handle = chain(first.prepare(), resume.step(note="a")).enqueue()
+        self.advance("59d")
+        self.assertEqual(len(seen), 2)
+        self.advance("2d")
+        self.assertEqual(handle.result(WAIT), 2)
+        self.assertEqual((seen, stored), ([(7, at, {"note": "a"}) for at in range(3)], [1, 2]))
+
+    def test_new_arguments_are_never_ignored_and_never_come_from_a_stale_attempt(self) -> None:
+        attempts: list[WorkerTask] = []
+
+        @self.app.job
+        def single(start: int, then: Any) -> None:
+            attempts.append(current_task())
+            if current_task().attempt_number > 1:
+                stale = attempts[-2]
+                assert stale._store_arguments is not None
+                stale._store_arguments(stale, {"start": 99})
+            raise RetryAfter("1s", arguments={"start": then})
+
+        @self.app.batch_job(size=1, wait="1s")
+        def many(items: list[int]) -> None:
+            raise RetryAfter("1s", arguments={"items": 2})
+
+        self.work()
+        self.assertIn("start: must be int", self.failure_of(single.enqueue(0, "one")).message)
+        self.assertIn("cannot change the arguments", self.failure_of(many.enqueue(1)).message)
+        with self.assertLogs("schedd.worker", "INFO") as logs:
+            handle = single.enqueue(0, 1)
+            self.advance("2m")
+        self.assertEqual([record.levelname for record in logs.records], ["INFO", "ERROR"])
+        self.assertEqual(self.app.client.tasks.get(handle.id).decoded()["start"], 1)
 
     def test_middleware_that_does_not_yield_fails_the_job(self) -> None:
         def skip(run: JobRun) -> Iterator[None]:

@@ -1,11 +1,13 @@
 """Defines the exceptions that a handler may raise, and builds the reports that end an attempt."""
 
 import traceback
+from collections.abc import Mapping
 from datetime import datetime, timedelta, timezone
 from typing import Literal, NamedTuple, Optional, Union
 
 from schedd._content import Content, truncate_text
 from schedd._durations import Duration, parse_duration
+from schedd._errors import invalid_argument
 from schedd._wire import Json, encode
 
 # These are the server's limits for the parts of a stored error.
@@ -36,10 +38,22 @@ class NonRetryableError(Exception):
 
 
 class RetryAfter(Exception):
-    """Fails the attempt; the retry waits at least `delay`, up to 366 days."""
+    """Fails the attempt; the retry waits at least `delay`, up to 366 days.
 
-    def __init__(self, delay: Duration, message: str = "try again later") -> None:
+    In a job, `arguments` changes the named arguments for all later attempts, and keeps the others.
+    """
+
+    def __init__(
+        self,
+        delay: Duration,
+        message: str = "try again later",
+        *,
+        arguments: Optional[Mapping[str, object]] = None,
+    ) -> None:
         super().__init__(message)
+        if arguments is not None and not isinstance(arguments, Mapping):
+            raise invalid_argument("arguments", 'give them by name, as in {"start": 7}')
+        self.arguments = arguments
         self.delay = parse_duration(delay, "delay") if isinstance(delay, str) else delay
         encode(timedelta, self.delay, "delay")
 

@@ -27,7 +27,8 @@ def call_failure_handler(job: Definition, invoker: Invoker, callback: WorkerTask
         if callback._has_input:
             with contextlib.suppress(InvalidPayload):
                 arguments, failure.has_valid_input = job.signature.decode_arguments(payload), True
-        run = JobRun(job.name, "failure", (failure, *arguments.args), arguments.kwargs, callback)
+        args, named = (failure, *arguments.args), job.signature.flatten(arguments)
+        run = JobRun(job.name, "failure", args, arguments.kwargs, callback, named)
         return invoker.invoke(job.on_failure, run)
 
     if job.digest is None:

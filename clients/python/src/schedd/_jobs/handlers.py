@@ -1,6 +1,7 @@
 """Builds a job's worker handlers, which decode the payload, call the job and encode its result."""
 
 import contextlib
+import functools
 import inspect
 import logging
 from collections.abc import Awaitable, Callable, Iterator, Sequence
@@ -13,8 +14,10 @@ from schedd._errors import invalid_argument
 from schedd._jobs.failures import call_failure_handler
 from schedd._jobs.job import Definition
 from schedd._jobs.middleware import Around, Invoker, JobRun, Middleware
+from schedd._jobs.retry_arguments import store_arguments
 from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
+from schedd._sync.client import Client
 from schedd._worker.batches import Batch, check_outcomes
 from schedd._worker.handlers import Handler
 from schedd._worker.task import WorkerTask, current_batch, current_task
@@ -29,6 +32,7 @@ class Surroundings(NamedTuple):
     around: Around
     """Lets a framework wrap each coroutine."""
     once_scope: str
+    get_client: Callable[[], Client]
 
 
 class JobHandlers:
@@ -42,6 +46,9 @@ class JobHandlers:
         self._scope = surroundings.once_scope
         self._around = surroundings.around
         self._invoker = Invoker(surroundings.middleware, surroundings.around, job.may_retry)
+        self._store_arguments = functools.partial(
+            store_arguments, surroundings.get_client, job.signature
+        )
         self._has_warned = False
 
     def by_name(self, batch_wait_max: timedelta) -> dict[str, Handler]:
@@ -69,7 +76,9 @@ class JobHandlers:
                     this = JobRun(name, "digest", (signature.decode_events(payload),), {}, task)
                 else:
                     arguments = signature.decode_arguments(payload)
-                    this = JobRun(name, "run", arguments.args, arguments.kwargs, task)
+                    named = signature.flatten(arguments)
+                    this = JobRun(name, "run", arguments.args, arguments.kwargs, task, named)
+                    task._store_arguments = self._store_arguments
             return self._invoker.invoke(run, this)
 
         def check(returned: object) -> object:

@@ -10,7 +10,7 @@ import inspect
 import logging
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Literal, Union
 
 from schedd._async.runtime import await_fully
@@ -39,6 +39,8 @@ class JobRun:
     kwargs: Mapping[str, Any]
     task: WorkerTask
     """The attempt. In a batch it is that of the first item."""
+    arguments: Mapping[str, Any] = field(default_factory=dict)
+    """The job's arguments by name, with defaults. It is empty for a batch or a digest."""
 
 
 Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]

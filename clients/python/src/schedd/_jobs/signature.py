@@ -152,6 +152,17 @@ class Signature:
             raise invalid_argument(mismatch.path or whole, mismatch.why) from mismatch.__cause__
         return payload if self._parameters else b""
 
+    def change_payload(self, payload: bytes, changes: Mapping[str, object]) -> bytes:
+        """Replaces some arguments in a payload that fits. Omitted ones stay omitted."""
+        named = self._codecs.input.load(parse_json(payload) or {}, "")
+        return self.encode_payload({**named, **changes})
+
+    def flatten(self, arguments: inspect.BoundArguments) -> dict[str, Any]:
+        """Returns the arguments by name, with the members of `**kwargs` among them."""
+        named = dict(arguments.arguments)
+        rest = named.pop(self._var_keyword or "", {})
+        return {**named, **rest}
+
     def decode_arguments(self, payload: bytes, what: str = "the payload") -> inspect.BoundArguments:
         """Decodes a payload to the job's arguments, or raises InvalidPayload."""
         try:

@@ -9,6 +9,7 @@ from typing import NamedTuple, Optional, Union
 from schedd._content import encode_result
 from schedd._outcomes import (
     AttemptAborted,
+    NonRetryableError,
     Outcome,
     RetryAfter,
     Snooze,
@@ -93,10 +94,7 @@ async def run_attempt(handlers: Handlers, task: WorkerTask) -> Outcome:
             if handlers.prepare is not None:
                 await handlers.prepare(task)
             task._stop.raise_if_set()
-            if isinstance(handler, Collector):
-                return _convert_return(task, await handler.run(task))
-            running_tasks.set([task])
-            return _convert_return(task, await call_handler(handler, task, handlers.threads))
+            return _convert_return(task, await _call(handler, task, handlers.threads))
     except asyncio.CancelledError as error:
         cause = task._stop.cause
         return _convert_error(handlers, task, AttemptAborted(cause) if cause else error)
@@ -104,6 +102,23 @@ async def run_attempt(handlers: Handlers, task: WorkerTask) -> Outcome:
         if isinstance(error, GeneratorExit) or is_ctrl_c(error):
             raise
         return _convert_error(handlers, task, error)
+
+
+async def _call(handler: OwnHandler, task: WorkerTask, threads: HandlerThreads) -> object:
+    """Calls the handler, and stores the arguments that it wants its retry to have."""
+    try:
+        if isinstance(handler, Collector):
+            return await handler.run(task)
+        running_tasks.set([task])
+        return await call_handler(handler, task, threads)
+    except RetryAfter as retry:
+        if not retry.arguments:
+            raise
+        if task._store_arguments is None:
+            what = "a batch, a digest, a failure handler or a plain handler"
+            raise NonRetryableError(f"RetryAfter cannot change the arguments of {what}") from retry
+        await asyncio.to_thread(task._store_arguments, task, retry.arguments)
+        raise
 
 
 def _convert_return(task: WorkerTask, result: object) -> Outcome:

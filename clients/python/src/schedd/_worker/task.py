@@ -1,7 +1,7 @@
 """Defines WorkerTask, the argument of a worker's handler."""
 
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import timedelta
@@ -83,6 +83,8 @@ class WorkerTask:
         # It does not wrap the exception, so that the report has its own type and traceback.
         self._verdict: Optional[tuple[BaseException, Verdict]] = None
         self._starts: list[Any] = []
+        # A job whose arguments `RetryAfter` can change sets this blocking function.
+        self._store_arguments: Optional[Callable[[WorkerTask, Mapping[str, object]], None]] = None
         self.log: AttemptLog = AttemptLog(self.task_id, self._output)
         """The log that is stored with the attempt, as in `task.log.info("read", rows=3)`."""
         self.transaction: Any = None
