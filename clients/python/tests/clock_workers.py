@@ -23,6 +23,7 @@ from schedd import (
     Handle,
     JobFailed,
     JobRun,
+    NewJob,
     NonRetryableError,
     Retry,
     RetryAfter,
@@ -30,6 +31,7 @@ from schedd import (
     WorkerTask,
     chain,
     current_task,
+    in_job,
 )
 from schedd.testing import TestCluster
 
@@ -153,6 +155,33 @@ class WorkersTest(unittest.TestCase):
         # The timeout cancels the coroutine, and catching that must not complete the job.
         self.assertIn("took longer", self.failure_of(job.enqueue(True)).message)
         self.assertEqual(seen, ["a", True, "a", True])
+
+    def test_middleware_reads_what_a_hook_has_added(self) -> None:
+        seen: list[object] = []
+
+        @self.app.before_enqueue
+        def stamp(new: NewJob) -> None:
+            origin = f"attempt {current_task().attempt_number}" if in_job() else "web"
+            new.metadata["origin"] = origin
+
+        @self.app.middleware
+        def read(run: JobRun) -> Iterator[None]:
+            seen.append((run.task.record.metadata["origin"], dict(run.arguments)))
+            yield
+
+        @self.app.job
+        def fan_out(depth: int, unit: str = "m") -> None:
+            if depth:
+                self.app.start_jobs(fan_out.prepare(0))
+                if current_task().attempt_number == 1:
+                    raise OSError
+
+        self.work()
+        handle = fan_out.enqueue(1)
+        self.advance("2m")
+        handle.result(WAIT)
+        outer, inner = ("web", {"depth": 1, "unit": "m"}), ("attempt 1", {"depth": 0, "unit": "m"})
+        self.assertCountEqual(seen, [outer, outer, inner])
 
     def test_a_retry_gets_new_arguments_and_stays_the_same_task(self) -> None:
         seen, stored = [], []

@@ -9,6 +9,7 @@ from schedd import (
     All,
     App,
     Job,
+    NewJob,
     Retry,
     RetryAfter,
     SchedulerError,
@@ -97,6 +98,57 @@ class ApplicationTest(unittest.TestCase):
         self.assertEqual((fields["attempt_timeout"], fields["priority"]), (MINUTE, 5))
         self.assertEqual(fields["labels"], {"a": "1", "b": "2"})
         self.assertEqual(fields["delivery_guarantee"], "AT_LEAST_ONCE")
+
+    def test_a_route_overrides_the_defaults_and_a_job_overrides_its_route(self) -> None:
+        routes: Any = {
+            "shop.mail.*": {"queue": "mail", "labels": {"b": "2"}},
+            "*_report": {"queue": "reports"},
+            "shop.mail.urgent": {"queue": "exact"},
+        }
+        app = App("test", defaults={"queue": "rest", "labels": {"a": "1"}}, routes=routes)
+
+        def route(path: str, **options: Any) -> Any:
+            def function() -> None: ...
+
+            function.__module__, _, function.__name__ = path.rpartition(".")
+            return app.job(**options)(function).prepare().fields
+
+        paths = ["shop.mail.mail_report", "shop.mail.urgent", "shop.day_report", "shop.other"]
+        queues = [route(path)["queue"] for path in paths]
+        self.assertEqual(queues, ["mail", "exact", "reports", "rest"])
+        own = route("shop.mail.own", queue="own", labels={"c": "3"})
+        self.assertEqual((own["queue"], sorted(own["labels"])), ("own", ["a", "b", "c"]))
+        self.assertEqual(route("shop.renamed", name="old_report")["queue"], "reports")
+        self.assertIn("exact", app.async_worker()._pools[0].plan.queues)
+        wrong: Any = {"a.*": {"qeue": "mail"}}
+        with self.assertRaisesRegex(SchedulerError, r"routes.a.\*.qeue: .*did you mean queue"):
+            App("test", routes=wrong)
+
+    def test_the_applications_zone_is_for_schedules_with_local_times(self) -> None:
+        app = App("test", time_zone="Asia/Tokyo")
+        define(app, "a", cron="@daily")
+        define(app, "b", cron="@daily", time_zone="UTC")
+        define(app, "c", every="1d")
+        specs = [one["schedule"]["spec"] for one in declare(app)["resources"]]
+        self.assertEqual([spec.get("timeZone") for spec in specs], ["Asia/Tokyo", "UTC", None])
+
+    def test_a_hook_changes_one_call_and_no_schedule(self) -> None:
+        app = App("test")
+        job = define(app, cron="@daily", labels={"a": "1"})
+        before = declare(app)
+
+        @app.before_enqueue
+        def tag(new: NewJob) -> None:
+            new.labels[new.job] = new.arguments["value"] or "default"
+
+        self.assertEqual(job.prepare("x").fields["labels"], {"a": "1", "ping": "x"})
+        self.assertEqual(job.step()._link_to("a").fields["labels"], {"a": "1", "ping": "default"})
+        self.assertEqual(declare(app), before)
+        self.assertRaisesRegex(SchedulerError, "labels.ping: must be str", job.prepare, 7)
+
+        async def never_awaited(new: NewJob) -> None: ...
+
+        self.assertRaisesRegex(SchedulerError, "plain function", app.before_enqueue, never_awaited)
 
     def test_a_changed_signature_is_another_revision(self) -> None:
         def build(hint: type) -> Any:

@@ -20,7 +20,7 @@ from schedd._jobs.groups import All, Group
 from schedd._jobs.job import Job, Step
 from schedd._jobs.middleware import JobRun, Middleware
 from schedd._jobs.options import CallOptions, JobDefaults, JobOptions, Monthly, When
-from schedd._jobs.producer import JobCall
+from schedd._jobs.producer import JobCall, NewJob
 from schedd._jobs.retry import Retry
 from schedd._jobs.signature import InvalidPayload, InvalidResult
 from schedd._jobs.starts import InvalidGroup
@@ -46,7 +46,7 @@ from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
 from schedd._worker.loop import AsyncWorker
 from schedd._worker.options import WorkerOptions
-from schedd._worker.task import WorkerTask, current_batch, current_task
+from schedd._worker.task import WorkerTask, current_batch, current_task, in_job
 
 __all__ = [
     "AbortCause",
@@ -83,6 +83,7 @@ __all__ = [
     "MemberResult",
     "Middleware",
     "Monthly",
+    "NewJob",
     "NonRetryableError",
     "Progress",
     "QueueFields",
@@ -111,4 +112,5 @@ __all__ = [
     "current_batch",
     "current_task",
     "dedupe",
+    "in_job",
 ]

@@ -2,7 +2,12 @@
 
 INSTALLED_APPS = ["schedd.contrib.django", "depot"]
 DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres"}}
-SCHEDD = {"NAME": "depot"}
+SCHEDD = {
+    "NAME": "depot",
+    "ROUTES": {"*.mail": {"labels": {"kind": "mail"}}},
+    "BEFORE_ENQUEUE": ["depot.hooks.note_language"],
+}
+TIME_ZONE = "Europe/Prague"
 TASKS = {
     "default": {
         "BACKEND": "schedd.contrib.django.tasks.ScheddBackend",

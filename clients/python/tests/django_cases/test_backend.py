@@ -10,9 +10,12 @@ from django.db import connection, transaction
 from django.tasks import default_task_backend
 from django.tasks.exceptions import TaskResultDoesNotExist
 from django.tasks.signals import task_finished
+from django.utils import translation
 
 from schedd import SchedulerError
+from schedd._jobs.app import all_apps
 from schedd.contrib.django import app
+from schedd.contrib.django._app import DjangoApp
 
 
 @app.job
@@ -44,6 +47,23 @@ def test_a_task_is_a_job_of_its_own_if_the_worker_is_sure_to_know_it(schedd):
     own = ["depot:depot.tasks.echo", "depot:depot.exports.export"]
     assert jobs == [*own, "depot:django-tasks:default"]
     assert results[2].return_value == 4
+
+
+def test_routes_and_hooks_come_from_the_settings_and_see_the_callers_context(schedd):
+    with transaction.atomic(), translation.override("cs"):
+        handle = mail.enqueue("a")
+    task = schedd.client.tasks.get(handle.id)
+    assert (task.labels, task.metadata) == ({"kind": "mail"}, {"language": "cs"})
+
+
+@pytest.mark.parametrize("zone", [None, "UTC", "Europe/Prague"])
+def test_a_schedule_that_ignores_djangos_zone_is_warned_of_once(caplog, zone):
+    other = DjangoApp("zones", time_zone=zone)
+    for name in "ab":
+        job = other.declaration(name=name, cron="@daily")(lambda: None)
+        assert job._build_own_schedule().get("time_zone") == zone
+    assert caplog.text.count("not in Django's TIME_ZONE, Europe/Prague") == (zone is None)
+    all_apps.discard(other)
 
 
 def test_a_task_of_the_previous_release_runs(schedd):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fnmatch
 import functools
 import os
 import re
@@ -23,11 +24,11 @@ from schedd._jobs.handlers import JobHandlers, Surroundings
 from schedd._jobs.job import CoroutineJob, Job, P, R
 from schedd._jobs.middleware import Middleware, build_retry_test, check_middleware
 from schedd._jobs.options import Digest, JobDefaults, JobOptions, to_queue_fields, to_task_fields
-from schedd._jobs.producer import Connection, Producer
+from schedd._jobs.producer import Connection, EnqueueHook, Producer, check_enqueue_hook
 from schedd._jobs.starts import Start
 from schedd._jobs.worker import AppWorker
 from schedd._sync.awaited import AwaitedJobs
-from schedd._wire import check_names
+from schedd._wire import check_names, encode
 from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
 from schedd._worker.handlers import Handler
@@ -41,6 +42,7 @@ if TYPE_CHECKING:
 
 Item = TypeVar("Item")
 M = TypeVar("M", bound=Middleware)
+H = TypeVar("H", bound=EnqueueHook)
 
 VERSION_CHARACTERS_MAX = 255
 
@@ -93,6 +95,9 @@ class App(Producer):
             addition to those of its jobs.
         store: The store that deduplicates jobs with `once=True`.
         defaults: The options of every job that does not set them itself. Labels are merged.
+        routes: Options for the jobs whose name or `module.function` matches a pattern, as in
+            `{"shop.mail.*": {"queue": "mail"}}`. They override `defaults`, but not a job's own.
+        time_zone: The zone of the jobs' schedules that name none. The default is UTC.
         middleware: Functions that run around every job, the first outermost. See `middleware`.
         qualified_names: Names each job `module.function`, as Celery does, instead of `function`.
             Use it if modules have functions of the same name. Moving a function then renames a job.
@@ -108,6 +113,8 @@ class App(Producer):
         queues: Optional[Mapping[str, Union[QueueOptions, QueueFields]]] = None,
         store: object = None,
         defaults: Optional[JobDefaults] = None,
+        routes: Optional[Mapping[str, JobDefaults]] = None,
+        time_zone: Optional[str] = None,
         middleware: Sequence[Middleware] = (),
         qualified_names: bool = False,
         version: Optional[str] = None,
@@ -118,7 +125,8 @@ class App(Producer):
             raise invalid_argument("name", "must be 1 to 63 of [A-Za-z0-9_.-]")
         self.name = name
         self._queues = {key: to_queue_fields(key, one) for key, one in (queues or {}).items()}
-        self._defaults = _check_defaults(defaults or {})
+        self._defaults = _check_defaults(defaults or {}, "defaults.")
+        self._routes = _check_routes(routes or {})
         self._middleware: list[Middleware] = []
         for one in middleware:
             self.middleware(one)
@@ -132,6 +140,7 @@ class App(Producer):
         if "timeout" in connection:
             connection["timeout"] = parse_duration(connection["timeout"], "timeout")
         super().__init__(connection)
+        self._time_zone = encode(str, time_zone, "time_zone")
         all_apps.add(self)
 
     @overload
@@ -200,6 +209,15 @@ class App(Producer):
         """
         check_middleware(function)
         self._middleware.append(function)
+        return function
+
+    def before_enqueue(self, function: H, /) -> H:
+        """Decorates a function that gets a NewJob for each call, and may add labels and metadata.
+
+        It runs in the caller's thread when the arguments have been checked, which for a member of
+        a group is in `prepare`. If it raises, nothing is enqueued. Schedules do not call it.
+        """
+        self._enqueue_hooks.append(check_enqueue_hook(function))
         return function
 
     def start_jobs(self, what: Union[All, Member], task: Optional[WorkerTask] = None) -> None:
@@ -302,16 +320,27 @@ class App(Producer):
         return job
 
     def _fill_in(self, options: JobOptions, function: Callable[..., Any]) -> JobOptions:
-        """Adds what the application sets for all its jobs."""
-        filled = cast(JobOptions, {**self._defaults, **options})
-        if "labels" in self._defaults and options.get("labels"):
-            filled["labels"] = {**self._defaults["labels"], **options["labels"]}
+        """Adds the application's defaults, and the options of the job's route."""
+        filled = JobOptions()
+        for layer in (self._defaults, self._find_route(options, function), options):
+            earlier = filled.get("labels")
+            filled = cast(JobOptions, {**filled, **layer})
+            if earlier and layer.get("labels"):
+                filled["labels"] = {**earlier, **layer["labels"]}
         if self._has_qualified_names and not options.get("name"):
             if function.__module__ == "__main__":
                 why = f"the module of {function.__name__} has another name where it is imported"
                 raise invalid_argument("name", f"{why}: move the job out of the script, or name it")
             filled["name"] = f"{function.__module__}.{function.__name__}"
         return filled
+
+    def _find_route(self, options: JobOptions, function: Callable[..., Any]) -> JobDefaults:
+        """Returns the route with the job's exact name or, as in Celery, the first that fits."""
+        own = getattr(function, "__name__", "")
+        names = (options.get("name") or own, f"{function.__module__}.{own}")
+        exact = [name for name in names if name in self._routes]
+        fitting = [key for key in self._routes if any(fnmatch.fnmatchcase(n, key) for n in names)]
+        return next((self._routes[key] for key in (*exact, *fitting)), JobDefaults())
 
     def _build_declaration(self) -> Declaration:
         self._discover()
@@ -351,11 +380,17 @@ class App(Producer):
         return run()
 
 
-def _check_defaults(defaults: JobDefaults) -> JobDefaults:
-    check_names(JobDefaults, defaults, "defaults.")
+def _check_routes(routes: Mapping[str, JobDefaults]) -> dict[str, JobDefaults]:
+    if not isinstance(routes, Mapping) or not all(isinstance(key, str) for key in routes):
+        raise invalid_argument("routes", 'give a dict, as in {"shop.mail.*": {"queue": "mail"}}')
+    return {key: _check_defaults(one, f"routes.{key}.") for key, one in routes.items()}
+
+
+def _check_defaults(defaults: JobDefaults, prefix: str) -> JobDefaults:
+    check_names(JobDefaults, defaults, prefix)
     if callable(defaults.get("concurrency_key")):
         why = "cannot be a function, because each job has other arguments"
-        raise invalid_argument("defaults.concurrency_key", why)
+        raise invalid_argument(f"{prefix}concurrency_key", why)
     options = dict(defaults)
     build_retry_test(options.pop("retry_on", None))
     encode_task(TaskFields, to_task_fields(options))

@@ -30,7 +30,7 @@ from schedd._jobs.options import (
     to_schedule_fields,
     to_task_fields,
 )
-from schedd._jobs.producer import JobCall, Producer, R_co
+from schedd._jobs.producer import JobCall, NewJob, Producer, R_co
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
 from schedd._wire import Json, check_names, resolve_hints
@@ -144,8 +144,8 @@ class Job(Generic[P, R]):
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> JobCall[R]:
         """Checks the arguments, and returns a call for `app.enqueue_many` or a group."""
         signature = self._definition.signature
-        fields = self._build_task(signature.name_arguments(args, kwargs))
-        return JobCall(cast(TaskFields, fields), signature, self._app)
+        named = signature.name_arguments(args, kwargs)
+        return JobCall(self._run_hooks(self._build_task(named), named), signature, self._app)
 
     def step(self, /, **arguments: object) -> Step[R]:
         """Returns a later step for `chain`, with these arguments.
@@ -251,6 +251,18 @@ class Job(Generic[P, R]):
             fields["concurrency_key"] = "" if key is None else str(key)
         return fields
 
+    def _run_hooks(self, fields: dict[str, Any], named: Mapping[str, object]) -> TaskFields:
+        """Lets the application's `before_enqueue` hooks change a task's labels and metadata."""
+        if not self._app._enqueue_hooks:
+            return cast(TaskFields, fields)
+        signature = self._definition.signature
+        own = {key: dict(fields.get(key) or {}) for key in ("labels", "metadata")}
+        new = NewJob(self.name, signature.flatten(signature._bind(named)), **own)
+        for hook in self._app._enqueue_hooks:
+            hook(new)
+        encode_task(TaskFields, own)
+        return cast(TaskFields, {**fields, **own})
+
     def _build_step(self, named: Mapping[str, object], previous: str) -> dict[str, Any]:
         signature = self._definition.signature
         free = (one for key, one in signature._parameters.items() if key not in named)
@@ -304,6 +316,10 @@ class Job(Generic[P, R]):
             raise invalid_argument(key, "is for one task, not for a schedule")
         # The labels are set on the schedule, which passes them on to its tasks.
         fields = {**to_schedule_fields(when), "labels": task.pop("labels", None), "task": task}
+        # An interval has no time of day, so it does not follow the application's zone.
+        if not when.get("time_zone") and "every" not in when:
+            zone = self._app._choose_time_zone(self.name)
+            fields.update({"time_zone": zone} if zone else {})
         encode_schedule(fields)
         return cast(ScheduleFields, fields)
 
@@ -331,7 +347,7 @@ class Step(Generic[R_co]):
 
     def _link_to(self, previous: str) -> JobCall[R_co]:
         job = self._job
-        fields = cast(TaskFields, job._build_step(self._arguments, previous))
+        fields = job._run_hooks(job._build_step(self._arguments, previous), self._arguments)
         return JobCall(fields, job._definition.signature, job._app, self._name)
 
 

@@ -4,7 +4,8 @@ Jobs and groups depend on this half only, so they need not import `App`, which i
 """
 
 import functools
-from collections.abc import Callable, Iterable, Sequence
+import inspect
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Generic, Optional, TypedDict, TypeVar, Union
 
@@ -58,12 +59,36 @@ class JobCall(Generic[R_co]):
         return replace(self, predecessors=(*self.predecessors, *names), run_if_failed=run_if_failed)
 
 
+@dataclass(frozen=True)
+class NewJob:
+    """A job that is about to be enqueued. A `before_enqueue` hook may change its two dicts."""
+
+    job: str
+    """The job's name."""
+    arguments: Mapping[str, Any]
+    """The arguments by name, with defaults. A chain's step lacks the result that it waits for."""
+    labels: dict[str, str]
+    metadata: dict[str, str]
+
+
+EnqueueHook = Callable[[NewJob], object]
+
+
+def check_enqueue_hook(hook: EnqueueHook) -> EnqueueHook:
+    """Refuses a coroutine or generator function, whose body a call would not run."""
+    if inspect.iscoroutinefunction(hook) or inspect.isgeneratorfunction(hook) or not callable(hook):
+        raise invalid_argument("before_enqueue", "give a plain function that takes a NewJob")
+    return hook
+
+
 class Producer:
     """The base class of `App`. It creates its clients when they are first used."""
 
     def __init__(self, connection: Connection) -> None:
         self._client: Optional[Client]
         self._async_client: Optional[AsyncClient]
+        self._enqueue_hooks: list[EnqueueHook] = []
+        self._time_zone: Optional[str] = None
         self._connect(connection)
 
     @property
@@ -114,6 +139,10 @@ class Producer:
         return add_environment(self._connection)
 
     # The application of the Django integration overrides the methods below.
+
+    def _choose_time_zone(self, job: str) -> Optional[str]:
+        """Returns the zone for a schedule of the job that names none. None means UTC."""
+        return self._time_zone
 
     def _join_transaction(
         self, write: Callable[[], object], submission: Optional[Submission] = None

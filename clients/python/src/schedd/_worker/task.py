@@ -144,6 +144,11 @@ class WorkerTask:
 running_tasks: ContextVar[Sequence[WorkerTask]] = ContextVar("schedd_tasks", default=())
 
 
+def in_job() -> bool:
+    """Returns whether a worker has called this code, as part of a job or of a plain handler."""
+    return bool(running_tasks.get())
+
+
 def current_task() -> WorkerTask:
     """Returns the attempt that the calling code runs in. Raises LookupError outside a handler."""
     task, *others = current_batch()
@@ -156,5 +161,6 @@ def current_batch() -> Sequence[WorkerTask]:
     """Returns the attempts of the running batch, in the order of its items."""
     tasks = running_tasks.get()
     if not tasks:
-        raise LookupError("no task is running here: this code was not called by a worker")
+        why = "this code was not called by a worker, which in_job() tells you"
+        raise LookupError(f"no task is running here: {why}")
     return tasks

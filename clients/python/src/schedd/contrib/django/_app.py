@@ -1,6 +1,7 @@
 """The application of a Django project. It discovers jobs, and follows the ORM's transactions."""
 
 import functools
+import logging
 import warnings
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any, Optional, TypedDict, Union
@@ -17,6 +18,7 @@ from schedd._durations import Duration
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import Submission
 from schedd._jobs.middleware import check_middleware
+from schedd._jobs.producer import EnqueueHook, NewJob, check_enqueue_hook
 from schedd._outbox_rows import PayloadLimit, build_row
 from schedd._settings import ApiKey, Tls
 from schedd._wire import check_names
@@ -32,6 +34,13 @@ ONCE_WARNING = (
     "a job with once=True calls schedd after its commit. If that call fails, no retry repeats it: "
     'enqueue with "OUTBOX": True, and schedule from a job without once'
 )
+ZONE_WARNING = (
+    "the schedule of the job %s, and any other without a time_zone, runs in UTC and not in "
+    'Django\'s TIME_ZONE, %s. Add "TIME_ZONE": TIME_ZONE to the setting SCHEDD, or '
+    '"TIME_ZONE": "UTC" to keep these times'
+)
+
+logger = logging.getLogger("schedd.app")
 
 
 class Setting(TypedDict, total=False):
@@ -40,7 +49,11 @@ class Setting(TypedDict, total=False):
     NAME: str
     QUEUES: Mapping[str, Union[QueueOptions, QueueFields]]
     DEFAULTS: JobDefaults
+    ROUTES: Mapping[str, JobDefaults]
+    TIME_ZONE: str
     MIDDLEWARE: Sequence[Union[str, Middleware]]
+    """Functions, or their dotted paths."""
+    BEFORE_ENQUEUE: Sequence[Union[str, EnqueueHook]]
     """Functions, or their dotted paths."""
     QUALIFIED_NAMES: bool
     VERSION: str
@@ -63,16 +76,30 @@ class DjangoApp(App):
         database: str = DEFAULT_DB_ALIAS,
         outbox: bool = False,
         middleware: Sequence[Union[str, Middleware]] = (),
+        before_enqueue: Sequence[Union[str, EnqueueHook]] = (),
         **options: Any,
     ) -> None:
         super().__init__(name, store=DjangoStore(database), **options)
-        if isinstance(middleware, str):
-            raise invalid_argument("MIDDLEWARE", f"give a list, as in [{middleware!r}]")
+        for key, paths in (("MIDDLEWARE", middleware), ("BEFORE_ENQUEUE", before_enqueue)):
+            if isinstance(paths, str):
+                raise invalid_argument(key, f"give a list, as in [{paths!r}]")
+        for hook in before_enqueue:
+            self.before_enqueue(_import_when_called(hook) if isinstance(hook, str) else hook)
         # The paths are imported with the jobs, because their modules may need the models or `app`.
         self._unloaded_middleware = list(middleware)
         self._database = database
         self._has_outbox = outbox
         self._payload_limit = PayloadLimit()
+        self._has_warned_of_zone = False
+
+    def _choose_time_zone(self, job: str) -> Optional[str]:
+        # Django's zone cannot be the default, because that would move the schedules of projects
+        # that were written for 0.6.0.
+        is_surprising = not self._time_zone and settings.TIME_ZONE not in (None, "UTC", "Etc/UTC")
+        if is_surprising and not self._has_warned_of_zone:
+            self._has_warned_of_zone = True
+            logger.warning(ZONE_WARNING, job, settings.TIME_ZONE)
+        return self._time_zone
 
     def _discover(self) -> None:
         autodiscover_modules(*JOB_MODULES)
@@ -142,6 +169,15 @@ class DjangoApp(App):
                 return await run()
             finally:
                 await sync_to_async(connections.close_all)()
+
+
+def _import_when_called(path: str) -> EnqueueHook:
+    """Defers the import, because the hook's module may need the models or `app`."""
+
+    def call(new: NewJob) -> object:
+        return check_enqueue_hook(import_string(path))(new)
+
+    return call
 
 
 @functools.cache
