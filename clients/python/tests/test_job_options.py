@@ -150,6 +150,25 @@ class ApplicationTest(unittest.TestCase):
 
         self.assertRaisesRegex(SchedulerError, "plain function", app.before_enqueue, never_awaited)
 
+    def test_the_names_of_celery_are_answered_with_ours(self) -> None:
+        app = App("test")
+        job = define(app)
+        task = WorkerTask(Assignment(models.Task(), models.InFlightAttempt()))
+        for owner, name, fix in [
+            (app, "task", "@app.job"),
+            (job, "delay", "enqueue"),
+            (job.using(priority=1), "s", "prepare"),
+            (job.handle("a"), "get", "result"),
+            (job.async_handle("a"), "revoke", "cancel"),
+            (task, "request", "attempt_number"),
+            (job, "other", "no attribute 'other'$"),
+        ]:
+            self.assertRaisesRegex(AttributeError, fix, getattr, owner, name)
+        self.assertRaisesRegex(SchedulerError, "bind: .*current_task", define, app, "a", bind=True)
+        self.assertRaisesRegex(SchedulerError, "countdown: .*delay=", job.using, countdown=5)
+        defaults = {"max_retries": None}
+        self.assertRaisesRegex(SchedulerError, "attempts=-1", App, "test", defaults=defaults)
+
     def test_a_changed_signature_is_another_revision(self) -> None:
         def build(hint: type) -> Any:
             def ping(value: Any) -> None: ...

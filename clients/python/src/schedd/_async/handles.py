@@ -5,8 +5,9 @@ import math
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import Generic, Optional, TypeVar
+from typing import TYPE_CHECKING, Generic, Optional, TypeVar
 
+from schedd import _celery_names
 from schedd._async.calls import WAIT_MAX, new_request_id
 from schedd._async.client import AsyncClient
 from schedd._async.runtime import sleep
@@ -58,6 +59,9 @@ def _build_clash(code: str, task: Task, job: str) -> SchedulerError:
 
 class AsyncHandle(Generic[R_co]):
     """A reference to one enqueued job."""
+
+    if not TYPE_CHECKING:
+        __getattr__ = _celery_names.build_getattr(_celery_names.HANDLE)
 
     def __init__(self, client: AsyncClient, receipt: Receipt, signature: Signature) -> None:
         self._client = client

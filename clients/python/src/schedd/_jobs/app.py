@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar, Union, cast, overload
 
+from schedd import _celery_names
 from schedd._async.awaited import AsyncAwaitedJobs
 from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError, invalid_argument
@@ -106,6 +107,9 @@ class App(Producer):
             default is `SCHEDD_APP_VERSION`.
     """
 
+    if not TYPE_CHECKING:
+        __getattr__ = _celery_names.build_getattr(_celery_names.APP)
+
     def __init__(
         self,
         name: str,
@@ -120,6 +124,7 @@ class App(Producer):
         version: Optional[str] = None,
         **connection: Unpack[Connection],
     ) -> None:
+        _celery_names.refuse_celery_options(connection)
         check_names(Connection, connection)
         if not isinstance(name, str) or not re.fullmatch(r"[A-Za-z0-9_.-]{1,63}", name):
             raise invalid_argument("name", "must be 1 to 63 of [A-Za-z0-9_.-]")
@@ -387,6 +392,7 @@ def _check_routes(routes: Mapping[str, JobDefaults]) -> dict[str, JobDefaults]:
 
 
 def _check_defaults(defaults: JobDefaults, prefix: str) -> JobDefaults:
+    _celery_names.refuse_celery_options(defaults, prefix)
     check_names(JobDefaults, defaults, prefix)
     if callable(defaults.get("concurrency_key")):
         why = "cannot be a function, because each job has other arguments"

@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Generic, Optional, TypeVar, Union, cast
 
+from schedd import _celery_names
 from schedd._async.handles import AsyncHandle
 from schedd._errors import invalid_argument
 from schedd._fields import ScheduleFields, TaskFields, TemplateFields
@@ -80,6 +81,9 @@ class Definition:
 class Job(Generic[P, R]):
     """A function decorated by `@app.job`. Calling it directly runs it in the current process."""
 
+    if not TYPE_CHECKING:
+        __getattr__ = _celery_names.build_getattr(_celery_names.JOB)
+
     def __init__(
         self,
         app: Producer,
@@ -88,6 +92,7 @@ class Job(Generic[P, R]):
         batch: Optional[Batch],
         digest: Optional[Digest],
     ) -> None:
+        _celery_names.refuse_celery_options(options)
         check_names(JobOptions, options)
         functools.update_wrapper(self, function, updated=())
         self.name: str = options.get("name") or function.__name__
@@ -126,6 +131,7 @@ class Job(Generic[P, R]):
 
     def using(self, **options: Unpack[CallOptions]) -> Self:
         """Returns a copy with other options, as in `charge.using(delay="3d").enqueue(customer)`."""
+        _celery_names.refuse_celery_options(options)
         check_names(CallOptions, options)
         other = copy.copy(self)
         other._merge_options(options)

@@ -6,8 +6,9 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import cached_property
-from typing import Any, Optional
+from typing import TYPE_CHECKING, Any, Optional
 
+from schedd import _celery_names
 from schedd._content import encode_result, truncate_text
 from schedd._durations import Duration, parse_duration
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, Verdict
@@ -57,6 +58,9 @@ class StopSignal:
 
 class WorkerTask:
     """One attempt of a task. Its methods may be called from any thread."""
+
+    if not TYPE_CHECKING:
+        __getattr__ = _celery_names.build_getattr(_celery_names.TASK)
 
     def __init__(self, assignment: Assignment, output: Optional[AttemptOutput] = None) -> None:
         self._assignment = assignment
