@@ -6,8 +6,9 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import Generic, Optional, TypeVar
+from typing import TYPE_CHECKING, Generic, Optional, TypeVar
 
+from schedd import _celery_names
 from schedd._sync.calls import WAIT_MAX, new_request_id
 from schedd._sync.client import Client
 from schedd._blocking import sleep
@@ -59,6 +60,9 @@ def _build_clash(code: str, task: Task, job: str) -> SchedulerError:
 
 class Handle(Generic[R_co]):
     """A reference to one enqueued job."""
+
+    if not TYPE_CHECKING:
+        __getattr__ = _celery_names.build_getattr(_celery_names.HANDLE)
 
     def __init__(self, client: Client, receipt: Receipt, signature: Signature) -> None:
         self._client = client
