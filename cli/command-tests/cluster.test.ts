@@ -89,7 +89,8 @@ test('the cluster is paused and resumed; nodes that did not confirm are named', 
   assert.match((await run(['cluster', 'resume'])).stdout, /^cluster resumed/)
   const pause = { reason: 'bank', pauseTime: { seconds: '1' } }
   node.answers = { GetClusterStatus: { paused: true, pause } }
-  assert.match((await run(['cluster', 'health'])).stdout, /dispatch +is paused \(bank\)/)
+  const { stdout } = await run(['cluster', 'health'])
+  assert.match(stdout, /^! +dispatch +is paused \(bank\): .* "schedctl cluster resume"$/m)
 })
 
 test('an upgrade is not ended by a variable that is empty', async () => {

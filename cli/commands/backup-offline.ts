@@ -39,7 +39,7 @@ export function verifyOffline(
       backupId ?? (await findNewestBackupId(opened)),
     )
     const { backupId: id, clusterName, shards } = manifest
-    const contents = await withScratch(options.scratch ?? tmpdir(), (scratch) => {
+    const contents = await withScratch(options, (scratch) => {
       out.note(`restoring backup/${id} into a scratch node in ${scratch}`)
       const secrets = config?.secrets
       const say = (message: string): void => out.verbose(message)
@@ -121,11 +121,11 @@ async function findNewestBackupId(opened: Awaited<ReturnType<typeof openSource>>
 }
 
 /**
- * Calls `use` with a new temporary directory and removes it afterwards. The directory holds
+ * Calls `use` with a new directory inside --scratch, and removes it afterwards. The directory holds
  * decrypted data, so it is also removed if a signal ends the process.
  */
 export async function withScratch<T>(
-  parent: string,
+  { scratch: parent = tmpdir() }: { readonly scratch?: string | undefined },
   use: (scratch: string) => Promise<T>,
 ): Promise<T> {
   const scratch = mkdtempSync(join(parent, 'schedd-verify-'))

@@ -2,7 +2,6 @@
 // configured. Unlike most commands, it does not connect to a cluster, because the new cluster does
 // not exist yet. `schedd restore` (cli/setup/restore.ts) also writes the configuration.
 
-import { tmpdir } from 'node:os'
 import type { Output } from '../output/output.ts'
 import { exitOnInterrupt } from '../process/stop-requests.ts'
 import { command, type Options, required } from '../session/command.ts'
@@ -60,7 +59,7 @@ async function restore(
     const restored = await restoreBackup({ ...request, config })
     return out.line(describeResult(restored, config.cluster.nodes.length, options))
   }
-  await withScratch(options.scratch ?? tmpdir(), async (scratch) => {
+  await withScratch(options, async (scratch) => {
     const { name, shards } = config.cluster
     const alone = tools.scratchConfig({ scratch, s3, secrets: config.secrets, name, shards })
     await restoreBackup({ ...request, config: alone })

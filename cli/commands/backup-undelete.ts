@@ -2,7 +2,6 @@
 // the missing ones back into the running cluster. It reads the backup location from this machine,
 // because the nodes have no private key. The steps are in cli/undelete.
 
-import { tmpdir } from 'node:os'
 import { Option } from 'commander'
 import { parseTime, spanToMs } from '../input/times.ts'
 import {
@@ -125,7 +124,7 @@ async function undeleteAt(
   const counts = { undeleted: 0, exists: 0, skipped: 0, failed: 0 }
   const remarks = new Set<string>()
   const isDryRun = options.dryRun === true
-  await withScratch(options.scratch ?? tmpdir(), async (scratch) => {
+  await withScratch(options, async (scratch) => {
     const say = (message: string): void => out.note(message)
     const request = { source, identities, clusterName, atMs, scratch, say }
     const moment = await tools.ArchivedMoment.open(request)

@@ -138,9 +138,9 @@ function runChecks(status: Status): readonly Check[] {
     ...buildWarningCheck('machines', status.placementWarnings),
     // These are only warnings, because fixing the backups may itself require a rolling restart.
     ...buildWarningCheck('backups', status.backupWarnings),
-    // A pause does not fail the check, because --wait has to pass between the restarts of a paused
+    // A pause is only a warning, because --wait has to pass between the restarts of a paused
     // cluster.
-    ...(status.paused ? [{ about: 'dispatch', summary: describePause(status), problems: [] }] : []),
+    ...buildWarningCheck('dispatch', status.paused ? [describePause(status)] : []),
     checkDisks(status),
   ]
 }
@@ -214,7 +214,8 @@ function describeMissingReplicas({ shards }: Status, node: number): string {
 
 function describePause({ pause }: Status): string {
   const why = pause === null || pause.reason === '' ? '' : ` (${pause.reason})`
-  return `is paused${why}: nothing starts until "schedctl cluster resume" or the pause expires`
+  const expiry = pause?.until ? ' or the pause expires' : ''
+  return `is paused${why}: nothing starts until "schedctl cluster resume"${expiry}`
 }
 
 function checkMajorities(status: Status): Check {

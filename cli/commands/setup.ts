@@ -1,7 +1,6 @@
 // Declares `schedd init`, `join`, `restore` and their helpers, which set up or bring back a cluster
 // with one command on each machine. They are implemented in cli/setup/.
 
-import { tmpdir } from 'node:os'
 import { exitOnInterrupt } from '../process/stop-requests.ts'
 import { command } from '../session/command.ts'
 import {
@@ -18,6 +17,7 @@ const rerunNote =
 export const setupCommands = [
   command({
     usage: 'init',
+    program: 'schedd',
     summary: 'create a cluster on this machine, with TLS, access control and a secrets key',
     options: initOptions,
     examples: ['init --zone a --address 10.0.0.1 --backup /mnt/backups/schedd'],
@@ -29,6 +29,7 @@ export const setupCommands = [
   }),
   command({
     usage: 'join <token>',
+    program: 'schedd',
     summary: 'add this machine to a cluster; "-" reads the token from standard input',
     options: machineOptions,
     examples: ['join TOKEN --zone b'],
@@ -40,6 +41,7 @@ export const setupCommands = [
   }),
   command({
     usage: 'join-token',
+    program: 'schedd',
     summary: 'on a machine of the cluster: print a token that lets one more machine join',
     options: {
       '--expires-in <duration>': { help: 'lifetime of the token, at most 24h', default: '1h' },
@@ -52,6 +54,7 @@ export const setupCommands = [
   }),
   command({
     usage: 'recovery-file [file]',
+    program: 'schedd',
     summary: 'on a machine of the cluster: write the file with all that a restore needs',
     options: {
       '-i, --identity <file>': 'age key or earlier recovery file that opens the encrypted backups',
@@ -68,6 +71,7 @@ export const setupCommands = [
   }),
   command({
     usage: 'restore <recovery-file>',
+    program: 'schedd',
     summary: 'create a paused cluster on this machine from the backups of a lost one',
     options: clusterRestoreOptions,
     examples: ['restore recovery.yaml --zone a --stopped-at 2026-11-27T13:26:30Z'],
@@ -75,8 +79,7 @@ export const setupCommands = [
     async run({ out, signal }, options, file) {
       const { rehearseRestore, restoreCluster } = await import('../setup/restore.ts')
       if (options.dryRun === true) {
-        const parent = options.scratch ?? tmpdir()
-        return await withScratch(parent, (scratch) =>
+        return await withScratch(options, (scratch) =>
           rehearseRestore(out, options, { file, scratch }),
         )
       }

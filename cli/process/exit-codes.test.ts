@@ -120,6 +120,10 @@ describe('wrong arguments', () => {
     const help = await run(['task', 'create', '--help'])
     assert.equal(help.code, exitCodes.ok)
     assert.match(help.stdout, /--at-most-once/)
+    assert.match(
+      (await run(['init', '--help'])).stdout,
+      /^Usage: schedd init [^]*\n {2}schedd init/,
+    )
     const version = await run(['--version'])
     assert.match(version.stdout, /^\d+\.\d+\.\d+\n$/)
     assert.equal(version.code, exitCodes.ok)

@@ -69,7 +69,9 @@ interface Heading<Usage extends string> {
 
 interface CommandSpec<Usage extends string, Table> extends Heading<Usage> {
   readonly options?: Table
-  /** Command lines for --help, without the leading `schedctl`. */
+  /** The program that --help names. Both programs have all commands. The default is `schedctl`. */
+  readonly program?: 'schedd'
+  /** Command lines for --help, without the name of the program. */
   readonly examples?: readonly string[]
   /** Printed at the end of --help. */
   readonly notes?: string
@@ -87,14 +89,18 @@ export function command<Usage extends string, Table extends OptionTable>(
   spec: CommandSpec<Usage, Table>,
 ): Registration {
   return (parent) => {
-    const { examples = [], notes } = spec
+    const { examples = [], notes, program = 'schedctl' } = spec
     const added = addCommand(parent, spec)
+    if (spec.program !== undefined) {
+      const commandUsage = (): string => `${program} ${added.name()} ${added.usage()}`
+      added.configureHelp({ ...added.configureHelp(), commandUsage })
+    }
     for (const [flags, option] of Object.entries(spec.options ?? {})) {
       addOption(added, flags, typeof option === 'string' ? { help: option } : option)
     }
     if (examples.length > 0) {
       const title = examples.length === 1 ? '\nExample:' : '\nExamples:'
-      added.addHelpText('after', [title, ...examples].join('\n  schedctl '))
+      added.addHelpText('after', [title, ...examples].join(`\n  ${program} `))
     }
     if (notes !== undefined) added.addHelpText('after', `\n${notes}`)
     added.action(() => {
