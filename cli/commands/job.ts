@@ -1,10 +1,11 @@
 // `schedctl job list|get|run`.
 
+import type { MessageOutputs } from '#proto'
 import { readPayload } from '../input/values.ts'
 import { chooseNewIds } from '../options/new-id.ts'
 import { flags } from '../options/request-options.ts'
 import { parseTaskOptions } from '../options/task-options.ts'
-import { toProtoJsonList } from '../output/output.ts'
+import { type Output, toProtoJsonList } from '../output/output.ts'
 import { UsageError } from '../process/failure.ts'
 import { command } from '../session/command.ts'
 import { jobKind } from '../views/job-kinds.ts'
@@ -53,8 +54,8 @@ export const jobCommands = [
     },
     examples: [`job run send-receipt --data '{"order":7}'`],
     notes:
-      'Only the worker checks the input. An invalid input becomes a dead letter.\n' +
-      'To set other options of the task, use "task create --worker JOB".',
+      'The input has to fit the JSON Schema that the job declares, if it has one.\n' +
+      'To skip that check, or to set other options, use "task create --worker JOB".',
     async run({ call, out, namespace }, { application = '', data, ...options }, jobId) {
       const payload = await readInput(data)
       const { task: due } = await parseTaskOptions(options, { isNew: true })
@@ -63,6 +64,7 @@ export const jobCommands = [
         const why = 'its application no longer declares it'
         throw new UsageError(`the job ${jobId} cannot be run`, why, 'see "schedctl job list"')
       }
+      await checkInput(out, job, payload)
       const { requestId, id } = await chooseNewIds(options.requestId)
       const task = {
         ...due,
@@ -75,11 +77,30 @@ export const jobCommands = [
       }
       const { task: created, existing } = await call('CreateTask', { task }, { requestId })
       const outcome = existing ? 'already exists from an earlier request' : 'created'
-      await reportDue(out, created, `task/${task.taskId} ${outcome}`)
+      await reportDue(out, created, `task/${task.taskId} ${outcome} for ${job.application}`)
       if (job.workerCount === 0) out.note(`no connected worker has the job ${jobId}, so it waits`)
     },
   }),
 ]
+
+async function checkInput(
+  out: Output,
+  { jobId, declaration }: MessageOutputs['DeclaredJob'],
+  payload: Buffer,
+): Promise<void> {
+  if (!declaration?.inputSchema) return
+  const { findInputProblems } = await import('../input/job-input.ts')
+  const problems = findInputProblems(declaration.inputSchema, payload.toString())
+  if (problems === undefined) {
+    out.note("the input is not checked, because schedctl cannot use the job's schema")
+  } else if (problems.length > 0) {
+    throw new UsageError(
+      `the input does not fit the job ${jobId}`,
+      problems.join('; '),
+      `correct --data; "schedctl job get ${jobId} -o json" shows the schema`,
+    )
+  }
+}
 
 async function readInput(data: string | undefined): Promise<Buffer> {
   const payload = await readPayload(data ?? '')

@@ -91,7 +91,7 @@ async function compile(): Promise<(readonly [string, Buffer])[]> {
       minify: true,
       format: 'esm',
       charset: 'utf8',
-      banner: { js: '// Includes Preact, uPlot or yaml, each under the license in its package.' },
+      banner: { js: "// Includes Preact, uPlot, yaml or zod, each under its package's license." },
       write: false,
       logLevel: 'silent',
     })

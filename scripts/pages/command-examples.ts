@@ -59,7 +59,7 @@ const endings: Readonly<Record<string, string>> = {
 /** Returns an example command line, without the leading `schedctl`. */
 export function buildCommandExample(command: Command): string {
   const path = formatCommandPath(command)
-  const own = captureHelp(command).match(/(?<=^ {2}schedctl ).*[^\\\n]$/m)?.[0]
+  const own = captureHelp(command).match(/(?<=^ {2}sched(?:ctl|d) ).*[^\\\n]$/m)?.[0]
   if (own !== undefined) {
     return own.replace(/ +# .*/, '').replace('https://…', 'https://example.com/hook')
   }

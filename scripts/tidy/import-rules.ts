@@ -91,6 +91,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
     mayImport: [
       'proto/gen/types.ts',
       'proto/field-list.ts',
+      'cli/input/job-input.ts',
       'cli/resource-files/resource-documents.ts',
     ],
     typesOnly: ['proto/gen/types.ts'],

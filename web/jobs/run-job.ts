@@ -22,12 +22,23 @@ function readInput({ input = '' }: Values): string | undefined {
   }
 }
 
+async function checkInput(schema: string | undefined, input = ''): Promise<void> {
+  if (!schema) return
+  const { findInputProblems } = await import('./input-check.ts').catch(() => {
+    throw new Error('The part of the page that checks the input did not load. Reload the page.')
+  })
+  const problems = findInputProblems(schema, input) ?? []
+  if (problems.length === 0) return
+  throw new FieldError('input', `This does not fit the job: ${problems.join('; ')}.`)
+}
+
 export function runJobButton(route: Route, job: Job): ComponentChildren {
   const { namespace } = route
   const { jobId: handler = '', queue, declaration } = job
   const priority = declaration?.taskTemplate?.priority
   const send = async (values: Values, requestId: string): Promise<string> => {
     const input = readInput(values)
+    await checkInput(declaration?.inputSchema, input)
     const content = input && { payload: toBase64(input), contentType: 'application/json' }
     const task = {
       target: { worker: { handler } },
@@ -45,7 +56,7 @@ export function runJobButton(route: Route, job: Job): ComponentChildren {
     const options = { namespace, worker: handler, queue, priority, ...dueOptions(values['at']) }
     return buildCommandWithPayload(readInput(values), 'task create', [], options)
   }
-  const help = 'JSON, or nothing if the job takes no input. The worker checks it.'
+  const help = 'JSON, or nothing if the job takes no input.'
   return h(FormButton, {
     label: 'Run',
     isMain: true,

@@ -97,7 +97,7 @@ export function parseJobs(
   return { jobs: parsed, warnings }
 }
 
-/** A schema is only shown to people, so a bad one must not keep the application from starting. */
+/** A schema only helps people to run a job, so a bad one must not keep it from being declared. */
 function findSchemaProblem(schema: string, bytesLeft: number): string | undefined {
   const bytes = Buffer.from(schema)
   if (bytes.length === 0) return undefined
