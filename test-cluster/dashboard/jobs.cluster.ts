@@ -72,6 +72,9 @@ async function run(shown: DashboardFixture): Promise<void> {
   await form.getByRole('button', { name: 'Run' }).click()
   await form.getByText('This is not JSON').waitFor()
   await look(shown, 'job-run')
+  await form.getByLabel('Input').fill('{"file": 7}')
+  await form.getByRole('button', { name: 'Run' }).click()
+  await form.getByText('This does not fit the job: file: expected string').waitFor()
   await form.getByLabel('Input').fill('{"file": "by-hand.heic"}')
   await runShownCommand(shown, await form.locator('.command code').innerText())
   await form.getByRole('button', { name: 'Run' }).click()
@@ -111,21 +114,44 @@ async function failedGroup(shown: DashboardFixture): Promise<void> {
     .getByText(/2 of 5 .* unsupported format/)
     .waitFor()
   await look(shown, 'group-failed')
+  assert.match(await page.title(), /^(\(\d\) )?scan-library import · Tasks/)
+  await page.getByRole('link', { name: 'scan-library album' }).waitFor()
+  await page.keyboard.press('Control+k')
+  await page.getByRole('combobox', { name: 'Search' }).fill('import')
+  await page.getByRole('option', { name: /^scan-library import/, selected: true }).waitFor()
+  await page.keyboard.press('Escape')
 
-  // Retrying the group's own task would do nothing. Its page offers to retry the members.
+  const awaitRetries = (count: number) =>
+    eventually(`the members have failed after ${count} retries`, async () => {
+      const { tasks } = await client.call('ListTasks', { filter: { parentId: childIds[0] ?? '' } })
+      const retried = tasks.filter(({ redriveCount }) => redriveCount === count)
+      const { state } = await client.getTask('import')
+      return (retried.length === 2 && state === 'FAILED') || `${retried.length}, and ${state}`
+    })
+  const confirm = () =>
+    page
+      .getByRole('dialog')
+      .getByRole('button', { name: /^Retry/ })
+      .click()
+  // Retrying the group's own task would do nothing, so each page offers to retry the members.
   await page.goto('/#/default/failures?target=scan-library')
   await page.getByText('Their own target is not at fault').first().waitFor()
   assert.equal(await page.getByRole('button', { name: /^Retry \d/ }).count(), 0)
+  assert.doesNotMatch(await page.title(), /import/)
+  await page.getByRole('button', { name: /^Retry members/ }).click()
+  await page.getByText('The failed members of 1 group will be retried').waitFor()
+  await look(shown, 'retry-members')
+  await confirm()
+  await awaitRetries(1)
+  await page.goto('/#/default/dead-letters?target=scan-library')
+  await page.getByRole('button', { name: 'Retry members of import', exact: true }).click()
+  await page.getByRole('dialog').getByText('dlq redrive --parent import').waitFor()
+  await confirm()
+  await awaitRetries(2)
   await page.goto('/#/default/tasks/import')
   await page.getByRole('button', { name: /^Retry \d+ failed/ }).click()
-  await page
-    .getByRole('dialog')
-    .getByRole('button', { name: /^Retry/ })
-    .click()
-  await eventually('the members are retried', async () => {
-    const { tasks } = await client.call('ListTasks', { filter: { parentId: childIds[0] ?? '' } })
-    return tasks.filter(({ redriveCount }) => redriveCount > 0).length === 2 || 'not both'
-  })
+  await confirm()
+  await awaitRetries(3)
 }
 
 async function stalledGroups(shown: DashboardFixture): Promise<void> {

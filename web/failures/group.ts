@@ -20,6 +20,7 @@ import {
   runnableCount,
   waitText,
 } from './group-words.ts'
+import { RetryMembers } from './retry-members.ts'
 
 interface GroupProps {
   readonly route: Route
@@ -79,11 +80,15 @@ function RetryGroup({ route, group, after }: GroupProps): ComponentChildren {
   const { deadLetterFilter: filter, deadLetterCount, dependentCount = 0 } = group
   // A bulk retry leaves out the tasks that failed only because of others.
   const retriedCount = Number(deadLetterCount) - Number(dependentCount)
-  if (filter === undefined || retriedCount === 0) return null
+  if (filter === undefined) return null
+  const members =
+    Number(dependentCount) > 0 &&
+    h(RetryMembers, { route, name: `Retry members: ${groupTitle(group)}`, of: { filter }, after })
+  if (retriedCount === 0) return members
   const label = `Retry ${count(retriedCount)}`
   const subject = groupSubject(group)
   const name = `${label}: ${groupTitle(group)}`
-  return h(BulkButton, { label, name, subject, route, kind: retry, filter, after })
+  return [h(BulkButton, { label, name, subject, route, kind: retry, filter, after }), members]
 }
 
 export function GroupCard(props: CardProps): ComponentChildren {

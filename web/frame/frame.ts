@@ -17,6 +17,7 @@ import { displayZone, localZoneName } from '../zone.ts'
 import { banners, health, InNamespace } from './banner.ts'
 import { useFreeze } from './freeze.ts'
 import { Navigation, type NavigationProps } from './navigation.ts'
+import { PageSubject } from './page-subject.ts'
 import { pageNamed } from './pages.ts'
 import { Search } from './search.ts'
 import { Shortcuts } from './shortcuts.ts'
@@ -33,8 +34,8 @@ export function Frame(props: NavigationProps): ComponentChildren {
   const [menuOpenAt, setMenuOpenAt] = useState<Route>()
   const isMenuOpen = menuOpenAt === route
   const main = useRef<HTMLElement>(null)
-  const title = [route.id, pageNamed(route.page)?.title ?? 'Not found'].filter(Boolean).join(' · ')
-  useAnnouncedPage(main, title, verdict.count)
+  const setSubject = useAnnouncedPage(main, route, verdict.count)
+  const content = h(PageSubject.Provider, { value: setSubject }, renderContent(props))
   const skip = (event: Event): void => {
     // Do not follow the link, because the router would treat `#content` as a page.
     event.preventDefault()
@@ -64,7 +65,7 @@ export function Frame(props: NavigationProps): ComponentChildren {
       h(
         Frozen.Provider,
         { value: freeze.isFrozen },
-        h(Problems.Provider, { value: problems }, renderContent(props)),
+        h(Problems.Provider, { value: problems }, content),
       ),
     ),
     h(Notices, {}),
@@ -99,22 +100,27 @@ function brand({ namespace }: Route): ComponentChildren {
 
 /**
  * Sets the document's title and moves the focus to a newly opened page, as a real page load would.
- * Changing a filter does not move the focus.
+ * Changing a filter does not move the focus. Returns a function by which the page can replace its
+ * id in the title.
  */
 function useAnnouncedPage(
   main: { readonly current: HTMLElement | null },
-  title: string,
+  route: Route,
   problemCount: number,
-): void {
+): (subject: string | undefined) => void {
   const isFirst = useRef(true)
+  const [subject, setSubject] = useState<string>()
+  const pageTitle = pageNamed(route.page)?.title ?? 'Not found'
+  const title = [route.id && (subject ?? route.id), pageTitle].filter(Boolean).join(' · ')
   useLayoutEffect(() => {
     document.title = `${problemCount === 0 ? '' : `(${problemCount}) `}${title} · schedd`
   }, [title, problemCount])
   useLayoutEffect(() => {
-    main.current?.setAttribute('aria-label', title.replace(/^.* · /, ''))
+    main.current?.setAttribute('aria-label', pageTitle)
     if (!isFirst.current) main.current?.focus({ preventScroll: true })
     isFirst.current = false
-  }, [title])
+  }, [route.id, pageTitle])
+  return setSubject
 }
 
 function renderDisplaySettings(freezeButton: ComponentChildren): ComponentChildren {

@@ -4,6 +4,7 @@
 import { get, path } from '../api.ts'
 import { formatEnum } from '../format.ts'
 import type { Route } from '../route.ts'
+import { formatTaskTitle } from '../tasks/cells.ts'
 
 export interface Result {
   readonly name: string
@@ -47,6 +48,9 @@ export async function searchNamespace(
       result('schedule', one.scheduleId, formatEnum(one.state, 'SCHEDULE_STATE')),
     ),
     ...queues.map((one) => result('queue', one.queueId, formatEnum(one.state, 'QUEUE_STATE'))),
-    ...allTasks.map((one) => result('task', one.taskId, formatEnum(one.state, 'TASK_STATE'))),
+    ...allTasks.map((one) => ({
+      ...result('task', one.taskId, formatEnum(one.state, 'TASK_STATE')),
+      name: formatTaskTitle(one),
+    })),
   ]
 }

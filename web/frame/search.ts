@@ -124,6 +124,8 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
     return () => stop.abort()
   }, [wanted, searched.join()])
   const has = (name: string): boolean => name.toLowerCase().includes(text.toLowerCase())
+  const isExact = ({ name, to }: Result): boolean =>
+    name === text || (text !== '' && to.id === text)
   const answers = text === '' ? [] : searched.map((namespace) => found[`${namespace} ${text}`])
   const results = [
     ...savedViews(route.namespace)
@@ -136,7 +138,7 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
       .filter((name) => text !== '' && has(name))
       .map((name) => ({ name, kind: 'namespace', to: { namespace: name, page: 'overview' } })),
     ...answers.flatMap((answer) => (answer instanceof Error ? [] : (answer ?? []))),
-  ].sort((a, b) => Number(b.name === text) - Number(a.name === text))
+  ].sort((a, b) => Number(isExact(b)) - Number(isExact(a)))
   const failure = answers.find((answer) => answer instanceof Error)
   const where =
     all.length > searched.length

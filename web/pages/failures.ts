@@ -17,6 +17,7 @@ import {
 } from '../controls.ts'
 import { downloadButton } from '../download.ts'
 import { GroupCard, groupKey } from '../failures/group.ts'
+import { RetryMembers } from '../failures/retry-members.ts'
 import { RangeHistogram } from '../history/range-histogram.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
@@ -198,7 +199,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     none: empty('No dead letters'),
     selection: mayChange ? selection : undefined,
   }
-  const columns = [...buildColumns(route), ...(mayChange ? [retryColumn(route, reload)] : [])]
+  const columns = [...buildColumns(route), ...(mayChange ? [retryColumn(props, reload)] : [])]
   const download = downloadButton<'ListDeadLettersResponse', Task>({
     name: `dead-letters-${route.namespace}`,
     at: list.at,
@@ -236,9 +237,14 @@ function buildColumns(route: Route): Column<Row>[] {
   ]
 }
 
-function retryColumn({ namespace }: Route, after: () => Promise<void>): Column<Row> {
+function retryColumn({ route, session }: PageProps, after: () => Promise<void>): Column<Row> {
+  const { namespace } = route
   const cell = (row: Row): ComponentChildren => {
     const id = idOf(row)
+    const isDependent = row.endReason === 'END_REASON_DEPENDENCY_FAILED'
+    if (isDependent && session.mayCall(retry.all.method, namespace)) {
+      return h(RetryMembers, { route, name: `Retry members of ${id}`, of: { task: row }, after })
+    }
     // Use the same API call as the task's page, so that both buttons require the same role.
     const act = invoke(path`/v1/namespaces/${namespace}/tasks/${id}:retry`, `Retrying ${id}.`)
     const command = schedctl('task retry', [id], { namespace })

@@ -16,7 +16,7 @@ import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { toTaskState } from '../task-summary.ts'
 import { capitalized } from '../wording.ts'
-import { dueCell, idOf, stateCell, targetLine } from '../tasks/cells.ts'
+import { dueCell, idOf, stateCell, targetLine, taskTitle } from '../tasks/cells.ts'
 import { childCount, listChildGroups, policyText, type Progress } from '../tasks/family.ts'
 import { toTaskQuery } from '../tasks/filter.ts'
 
@@ -96,10 +96,13 @@ function renderProgressBar(group: Progress, isStarted: boolean): ComponentChildr
 }
 
 function buildColumns(route: Route): Column<Task>[] {
-  const link = (child: Task): ComponentChildren =>
-    h('a', { href: linkTo(route, { id: idOf(child) }) }, breakable(child.parent?.name ?? ''))
+  const nameCell = (child: Task): ComponentChildren => {
+    const href = linkTo(route, { id: idOf(child) })
+    if (child.target?.worker?.handler) return h('a', { href }, taskTitle(child))
+    return [h('a', { href }, breakable(child.parent?.name ?? '')), targetLine(child)]
+  }
   return [
-    { title: 'Child', isLong: true, cell: (child) => [link(child), targetLine(child)] },
+    { title: 'Child', isLong: true, cell: nameCell },
     { title: 'State', cell: stateCell },
     { title: 'Due or ended', cell: dueCell },
     { title: 'Last error', isLong: true, cell: ({ lastError }) => longText(lastError?.message) },

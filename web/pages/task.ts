@@ -16,6 +16,7 @@ import {
   relativeTime,
 } from '../controls.ts'
 import { durationMs, formatSpan, targetText, formatEnum } from '../format.ts'
+import { usePageSubject } from '../frame/page-subject.ts'
 import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
@@ -24,7 +25,7 @@ import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { pairLines } from '../form-input.ts'
-import { taskTitle } from '../tasks/cells.ts'
+import { formatTaskTitle, taskTitle } from '../tasks/cells.ts'
 import { listChildGroups, findActiveWait } from '../tasks/family.ts'
 import { TaskActions } from '../tasks/task-actions.ts'
 import { renderRequest, timeline } from '../tasks/timeline.ts'
@@ -46,6 +47,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     ])
     return { task: task ?? {}, attempts, explanations, log: log?.lines ?? [] }
   })
+  usePageSubject(value && formatTaskTitle(value.task))
   // If the task has been deleted, show "Not found" instead of its last known state.
   if (value === undefined || error?.status === 'NOT_FOUND') return pendingPage(error)
   const { task, attempts, explanations, log } = value

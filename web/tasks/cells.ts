@@ -37,6 +37,12 @@ export function taskTitle(task: Task): ComponentChildren {
   return [breakable(job), ' ', own]
 }
 
+/** Returns the same title as plain text. */
+export function formatTaskTitle(task: Task): string {
+  const job = task.target?.worker?.handler
+  return job ? `${job} ${task.parent?.name ?? idOf(task)}` : idOf(task)
+}
+
 /** Renders a link to a task, and below it what the title leaves out. */
 export function nameCell(route: Route, task: Task): ComponentChildren {
   const { parent, target } = task

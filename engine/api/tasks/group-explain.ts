@@ -101,7 +101,13 @@ async function explainHeldTasks(
 const unsuccessful: readonly VisibleTaskState[] = ['FAILED', 'CANCELLED', 'EXPIRED']
 const isAtBarrier = (task: TaskRecord): boolean =>
   (isBlocked(task) && stageOf(task) !== undefined) || hasFailedWaiting(task)
-const nameOf = ({ extra }: TaskRecord): string => extra?.family?.link?.name ?? ''
+
+/** Clients name a member by its position, such as `#2`, if the user does not. Its job says more. */
+function nameOf({ extra, definition }: TaskRecord): string {
+  const name = extra?.family?.link?.name ?? ''
+  const job = definition.extra?.handler
+  return job && name.startsWith('#') ? `${job} ${name}` : name
+}
 
 /**
  * Reports the unfinished children of an attempt that has not succeeded. The task starts to wait for
