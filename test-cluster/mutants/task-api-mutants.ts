@@ -36,6 +36,39 @@ export const taskApiMutants: readonly Mutant[] = [
     replace: '',
     effect: 'a dry run of a deletion counts tasks that it would not delete',
   },
+  // ----------------------------------------------------------------------------------------- jobs
+  {
+    id: 'job-overrides-creator',
+    rule: 'JOB-1',
+    file: 'engine/api/tasks/job-policy.ts',
+    find: 'task.attemptTimeout ?? declared?.attemptTimeout ?? null',
+    replace: 'declared?.attemptTimeout ?? task.attemptTimeout ?? null',
+    effect: "a task gets its job's timeout although its creator has set another",
+  },
+  {
+    id: 'job-keeps-foreign-task',
+    rule: 'JOB-2',
+    file: 'engine/api/tasks/job-policy.ts',
+    find: 'if (!created.isJob && view.jobsNamed(',
+    replace: 'if (!created.isJob || view.jobsNamed(',
+    effect: "a task is reported as accepted, but its id belongs to a job's task and it never runs",
+  },
+  {
+    id: 'unreadable-fails-at-once',
+    rule: 'JOB-4',
+    file: 'engine/scheduler/unreadable-tasks.ts',
+    find: 'others.every((one) => versions.has(one))',
+    replace: 'versions.has(own)',
+    effect: 'an old worker makes a dead letter of a payload that the new version could read',
+  },
+  {
+    id: 'unreadable-forgets-refusals',
+    rule: 'JOB-4',
+    file: 'engine/scheduler/unreadable-tasks.ts',
+    find: '    versions.add(own)\n',
+    replace: '    versions.clear()\n    versions.add(own)\n',
+    effect: 'a payload that no version can read is passed between them for a day',
+  },
   // ----------------------------------------------------------------------------------- operations
   {
     id: 'operation-counts-twice',

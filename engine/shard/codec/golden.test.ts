@@ -15,6 +15,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import {
+  failedParts,
   groupCommands,
   groupParts,
   rankedParts,
@@ -178,6 +179,14 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
       requestHash: hash,
       reservation: { ...reservation, onConflict: 'DEBOUNCE', maxWaitMs: 60_000 },
       memoryMs: 9,
+    },
+    {
+      type: 'CreateTask',
+      key: 'default/a',
+      definition,
+      requestHash: 0,
+      replaces: true,
+      isJob: true,
     },
   ],
   UpdateTask: [
@@ -424,6 +433,7 @@ const firstCases: readonly Case[] = [
   }),
   ofTask('family', { ...task, endReason: 'WAIT_TIMEOUT', extra: { ...plainTask, ...groupParts } }),
   ofTask('ranked', { ...task, extra: { ...plainTask, ...rankedParts } }),
+  ofTask('firstError', { ...task, extra: { ...plainTask, ...failedParts } }),
   { name: 'schedule', bytes: encodeSchedule(schedule), value: schedule, read: decodeSchedule },
   { name: 'schedule.lived', bytes: encodeSchedule(lived), value: lived, read: decodeSchedule },
   ...metas.map(([name, meta]) => {

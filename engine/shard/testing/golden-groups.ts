@@ -48,6 +48,11 @@ export const rankedParts: Partial<TaskExtra> = {
   },
 }
 
+/** A parent's record whose barrier remembers its first error, as from feature level 11 on. */
+export const failedParts: Partial<TaskExtra> = {
+  family: { ...groupParts.family, before: { ...barrier, firstError: 'charge: card declined' } },
+}
+
 export function redriveCommands(definition: TaskDefinition, requestHash: number): RetryTask[] {
   const redrive = { type: 'RetryTask', key: 'default/a', fireAtMs: 1_800_000_000_500 } as const
   return [
@@ -74,11 +79,15 @@ export function groupCommands(definition: TaskDefinition): {
     runsIfFailed: true,
     group: policy,
   }
+  const ofJob = { ...child, keepsExisting: true, isJob: true }
   const reservation = { key: 'default/default\nada', windowMs: 0, onConflict: 'COLLECT' } as const
   const event = { reservation, memoryMs: 4, event: Buffer.from('{}'), countMax: 5 }
   return {
     CreateGroup: [{ type: 'CreateGroup', ...creation, policy, children: [child], seals: true }],
-    AddChildren: [{ type: 'AddChildren', key, token: 3, policy, children: [], seals: false }],
+    AddChildren: [
+      { type: 'AddChildren', key, token: 3, policy, children: [], seals: false },
+      { type: 'AddChildren', key, token: 3, policy, children: [ofJob], seals: false },
+    ],
     CollectEvent: [{ type: 'CollectEvent', ...creation, ...event }],
   }
 }
