@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SchedulerError } from '#sdk'
+import { application, job, type SchedulerError } from '#sdk'
 import { forJob, openShop } from './testing/declared-shop.ts'
 
 const seconds = (count: number) => ({ seconds: count })
@@ -59,7 +59,13 @@ test("JOB-1: a task has its creator's policy, then its job's, then its queue's",
     lastTaskId,
   ]
   for (const id of ids) assert.deepEqual(await policyOf(id), declared, id)
-  assert.equal((await client.getTask(single)).priority, 0)
+  await client.call('UpdateSchedule', {
+    schedule: { scheduleId: 's', description: 'The priority outlasts an update.' },
+  })
+  await clock.advance('60s')
+  for (const id of [...ids, (await client.schedules.get('s')).lastTaskId ?? '']) {
+    assert.equal((await client.getTask(id)).priority, 5, id)
+  }
 
   const callback = {
     events: ['CALLBACK_EVENT_DEAD_LETTER' as const],
@@ -77,6 +83,63 @@ test("JOB-1: a task has its creator's policy, then its job's, then its queue's",
     await declare('1', { application: 'blog', resources: [{ queue: { queueId: 'blog' } }] })
     const foreign = await client.getTask(await create(forJob('pay', { queue: 'blog' })))
     assert.deepEqual([foreign.attemptTimeoutMs, foreign.callbacks], [30_000, []])
+  })
+
+  await t.test("a client that has the job's code can still ask for priority 0", async () => {
+    const send = job('send', { priority: 5, timeout: '1m', run() {} })
+    await application({ name: 'mailer', jobs: [send], client }).declare()
+    const { id } = await send.enqueue(undefined, { priority: 0 })
+    const others = [{ queue: 'default' }, { priority: 2 }].map((one) => create(forJob('send', one)))
+    const tasks = [id, ...(await Promise.all(others))].map((one) => client.getTask(one))
+    assert.deepEqual(
+      (await Promise.all(tasks)).map(({ priority }) => priority),
+      [0, 5, 2],
+    )
+  })
+
+  await t.test('JOB-5: of two jobs with one name, a task gets what they agree on', async () => {
+    const declareSync = (application: string, queue: string, maxAttempts: number) => {
+      const taskTemplate = { queue, retryPolicy: { maxAttempts }, attemptTimeout: seconds(600) }
+      return declare(`${queue}-${maxAttempts}`, {
+        application,
+        jobs: [{ jobId: 'sync', taskTemplate }],
+      })
+    }
+    const enqueue = async (more = {}) => {
+      const { task, warnings } = await client.call('CreateTask', { task: forJob('sync', more) })
+      const policy = (await policyOf(task?.taskId ?? '')).slice(0, 4).toSpliced(2, 1)
+      return { policy, warning: warnings.map(({ code, message }) => `${code} ${message}`).join() }
+    }
+    await declareSync('crm', 'money', 2)
+    await declareSync('erp', 'money', 2)
+    assert.deepEqual(await enqueue(), { policy: ['money', 2, 600_000], warning: '' })
+
+    await declareSync('erp', 'money', 4)
+    const shared = await enqueue()
+    assert.deepEqual(shared.policy, ['money', 2, 600_000])
+    assert.match(shared.warning, /^AMBIGUOUS_JOB .* disagree on retry_policy; .* policy of crm/)
+    assert.equal((await enqueue({ retryPolicy: { maxAttempts: 3 } })).warning, '')
+
+    await declareSync('erp', 'blog', 4)
+    const { policy, warning } = await enqueue()
+    assert.deepEqual(policy, ['default', 0, 600_000])
+    assert.match(warning, /crm \(queue money\) and erp \(queue blog\).* on queue and retry_policy/)
+    assert.deepEqual(await enqueue({ queue: 'blog' }), {
+      policy: ['blog', 4, 600_000],
+      warning: '',
+    })
+    const children = [{ name: 'a', task: forJob('sync') }]
+    const schedule = {
+      scheduleId: 'z',
+      spec: { cron: ['0 0 1 1 *'] },
+      taskTemplate: forJob('sync'),
+    }
+    for (const { warnings } of [
+      await client.call('CreateGroup', { task: forJob('pay'), children }),
+      await client.call('CreateSchedule', { schedule }),
+    ]) {
+      assert.equal(warnings[0]?.code, 'AMBIGUOUS_JOB')
+    }
   })
 
   await t.test('a wrong policy is refused, and a wrong schema only left out', async () => {
@@ -221,18 +284,29 @@ test('a failed group shows its cause', async (t) => {
     )
   })
 
-  await t.test('a chain names the error of its first link, also after a redrive', async () => {
+  await t.test('a chain names the step that failed, also after a redrive', async () => {
+    const readError = async (id: string) => (await client.getTask(id)).lastError?.message ?? ''
     const links = [
-      { name: 'a', task: forJob('fetch') },
-      { name: 'b', task: forJob('parse'), after: ['a'] },
+      { name: '#0', task: forJob('fetch') },
+      { name: '#1', task: forJob('parse'), after: ['#0'] },
     ]
     const task = forJob('store', { taskId: 'chain' })
     const { childIds } = await client.call('CreateGroup', { task, children: links })
     for (const message of ['no route', 'no such page']) {
       await work(['fetch'], () => message)
-      const { lastError } = await client.getTask('chain')
-      assert.match(lastError?.message ?? '', new RegExp(`^2 of 2 .* was in fetch: ${message}$`))
+      for (const id of ['chain', childIds[1] ?? '']) {
+        assert.equal(await readError(id), `the step fetch failed: ${message}`)
+      }
       await client.call('RetryTask', { taskId: childIds[0] ?? '' })
     }
+    await work(['fetch'], () => undefined)
+    await work(['parse'], () => 'line 3: no comma')
+    assert.equal(await readError('chain'), 'the step parse failed: line 3: no comma')
+    assert.match(JSON.stringify(await client.explainTask('chain')), /parse #1 \(FAILED\)/)
+
+    const fan = [...links, { name: '#2', task: forJob('parse'), after: ['#0'] }]
+    await client.call('CreateGroup', { task: { ...task, taskId: 'fan' }, children: fan })
+    await work(['fetch'], () => 'no route')
+    assert.match(await readError('fan'), /^3 of 3 awaited tasks did not succeed, and none may fail/)
   })
 })

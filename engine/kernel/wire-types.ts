@@ -46,4 +46,6 @@ export interface WireTask extends Unchecked<MessageOutputs['Task']> {
    * whose policy the other fields then include. It is not an API field either.
    */
   asGiven?: WireTask
+  /** A warning, if several applications declare the task's job and disagree about its policy. */
+  jobDispute?: string | undefined
 }

@@ -16,7 +16,8 @@ const unreadable = { failed: { unreadable: true, permanent: true, message: 'no s
 function declare(client: SchedulerClient, revision: string, seconds: number) {
   const retryPolicy = { maxAttempts: 1, maxAge: { seconds: 7_200 } }
   const taskTemplate = { attemptTimeout: { seconds }, retryPolicy }
-  const jobs = [{ jobId: 'mail', taskTemplate }]
+  const inputSchema = JSON.stringify({ type: 'object', properties: { to: { type: 'string' } } })
+  const jobs = [{ jobId: 'mail', taskTemplate, inputSchema }]
   return client.call('DeclareApplication', { application: 'shop', revision, jobs })
 }
 
@@ -73,8 +74,10 @@ test('a rolling deploy, across a failover and a restore', { timeout: 170_000 }, 
     assert.match(details, /1m40s[^]*recent failures: +bad, .*no such enum/)
     assert.match((await ctl('run', 'mail', '--data', 'oops')).text, /--data is not JSON/)
     assert.match((await ctl('run', 'nobody')).text, /there is no job default\/nobody/)
+    const unfit = await ctl('run', 'mail', '--data', '{"to":7}', '--id', 'by-hand')
+    assert.match(unfit.text, /does not fit the job mail[^]*to: expected string, received number/)
     const ran = await ctl('run', 'mail', '--data', '{}', '--id', 'by-hand', '--in', '1h')
-    assert.match(ran.text, /task\/by-hand created/)
+    assert.match(ran.text, /task\/by-hand created for shop/)
     assert.equal((await client.getTask('by-hand')).attemptTimeoutMs, 100_000)
   })
 

@@ -35,7 +35,9 @@ import { refresh } from '../request/resource-calls.ts'
 import { capRetryAgeAtNextRun } from '../request/retry-input.ts'
 import type { Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
+import type { Warning } from '../request/warnings.ts'
 import { withJobPolicy } from '../tasks/job-policy.ts'
+import { disputeWarnings } from '../tasks/shared-job-names.ts'
 import { connectionsOf } from '../tasks/message-input.ts'
 import {
   checkReferences,
@@ -57,6 +59,7 @@ export interface CheckedSchedule {
   readonly skippedSpec: Uint8Array
   readonly policy: SchedulePolicy
   readonly times: ScheduleTimes
+  readonly jobWarnings: readonly Warning[]
 }
 
 const noBytes = new Uint8Array(0)
@@ -125,12 +128,14 @@ export async function checkSchedule(
     skippedSpec: encodeSpec({ ...content, payload: noBytes, metadata: {} }),
     policy: buildSchedulePolicy(message, callbacks, times.evaluator.followsRuns),
     times,
+    jobWarnings: disputeWarnings(templatePath, own),
   }
 }
 
 /**
  * Builds the task that the schedule's runs start from, with the policy of their job. The stored
- * message keeps what the client has set, and gains only the job's queue, by which it is listed.
+ * message keeps what the client has set, and gains the job's queue, by which it is listed. It
+ * gains the priority with it. At the next update, a queue with priority 0 would look like a choice.
  */
 function resolveJob(
   { view }: ScheduleContext,
@@ -139,9 +144,9 @@ function resolveJob(
 ): { readonly message: ScheduleMessage; readonly own: WireTask } {
   const own = withJobPolicy(view, namespace, templateToTask(message))
   const { taskTemplate } = message
-  const { queue = '' } = own
+  const { queue = '', priority = 0 } = own
   if (taskTemplate?.queue !== '' || queue === '' || queue === defaultQueue) return { message, own }
-  return { message: { ...message, taskTemplate: { ...taskTemplate, queue } }, own }
+  return { message: { ...message, taskTemplate: { ...taskTemplate, queue, priority } }, own }
 }
 
 /**

@@ -249,7 +249,8 @@ export async function buildCreationReply(
 }
 
 function collectWarnings(key: string, checked: CheckedSchedule, nowMs: number): Warning[] {
-  return [...scheduleWarnings(key, checked.stored), ...policyWarnings(checked, nowMs)]
+  const { stored, jobWarnings } = checked
+  return [...jobWarnings, ...scheduleWarnings(key, stored), ...policyWarnings(checked, nowMs)]
 }
 
 function staysCompleted({ keepsCompleted }: ScheduleContext, { state }: ScheduleMessage): boolean {

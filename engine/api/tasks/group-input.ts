@@ -15,7 +15,7 @@ import { collectReferences } from './new-task.ts'
 import type { TaskContext } from './task-calls.ts'
 import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
 import { parseTaskDefinition, readRequestTime } from './task-input.ts'
-import { taskWarnings } from './task-warnings.ts'
+import { newTaskWarnings } from './task-warnings.ts'
 
 type WireChild = Omit<MessageOutputs['Child'], 'task'> & { readonly task: WireTask | null }
 
@@ -97,7 +97,7 @@ export function buildChildren(
     const input: InputContext = { ...rules, path: `${path}task.`, jitter }
     checkReferences(context, references[at] as TaskReferences, input)
     const definition = parseTaskDefinition(inherit(context, namespace, task), input)
-    if (!v.any) warnings.push(...taskWarnings(input.path, task.asGiven ?? task, definition))
+    if (!v.any) warnings.push(...newTaskWarnings(input.path, task, definition))
     const after = [...new Set(child.after)].map((one) => keyOfChild(parent.key, stage, one))
     const keepsExisting = task.ifExists === 'IF_EXISTS_KEEP'
     return {

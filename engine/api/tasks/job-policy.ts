@@ -11,6 +11,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { namespaceOf, type Outcome } from '#machine'
 import { wholeMessage } from '#proto'
+import { describeDispute, mergeDeclarations } from './shared-job-names.ts'
 import { mergeRetryPolicies } from './task-defaults.ts'
 
 type Callbacks = NonNullable<WireTask['callbacks']>
@@ -20,35 +21,32 @@ type Callbacks = NonNullable<WireTask['callbacks']>
  * applies if the task names none.
  */
 export function withJobPolicy(view: ResourceView, namespace: string, task: WireTask): WireTask {
-  const job = findJob(view, namespace, task)
-  return job === undefined ? task : { ...applyJobPolicy(job, task), asGiven: task }
+  const jobs = findJobs(view, namespace, task)
+  const job = mergeDeclarations(jobs)
+  if (job === undefined) return task
+  const merged = { ...applyJobPolicy(job, task), asGiven: task }
+  return jobs.length === 1 ? merged : { ...merged, jobDispute: describeDispute(jobs, task) }
 }
 
-export function findJob(
-  view: ResourceView,
-  around: string,
-  task: WireTask,
-): JobMessage | undefined {
+const noJobs: readonly JobMessage[] = []
+
+/** Finds the jobs that the task may belong to. Several are found only if they share a name. */
+function findJobs(view: ResourceView, around: string, task: WireTask): readonly JobMessage[] {
   const handler = task.target?.worker?.handler
-  if (!handler) return undefined
+  if (!handler) return noJobs
   const namespace = task.namespace || around || defaultNamespace
   const jobs = view.jobsNamed(namespace, handler)
-  const [first] = jobs
-  if (first === undefined) return undefined
+  if (jobs.length === 0) return jobs
   const { queue } = task
-  const inQueue = jobs.find((job) => job.queue === (queue || defaultQueue))
-  if (inQueue !== undefined) return inQueue
+  const inQueue = jobs.filter((job) => job.queue === (queue || defaultQueue))
+  if (inQueue.length > 0) return inQueue
   // Another application may have a handler of the same name in its own queue. Its tasks must not
   // get this job's policy, and least of all a callback to a failure handler that it does not have.
   const owner = queue ? view.queue(namespace, queue)?.message.labels[applicationLabel] : undefined
-  if (owner !== undefined) return jobs.find((job) => job.application === owner)
-  return jobs.length === 1 ? first : undefined
+  return owner === undefined ? jobs : jobs.filter((job) => job.application === owner)
 }
 
-/**
- * Fills in what the task leaves unset (JOB-1). The priority is left alone, because a creator that
- * asks for priority 0 sends the same as one that asks for nothing.
- */
+/** Fills in what the task leaves unset (JOB-1). */
 export function applyJobPolicy(job: JobMessage, task: WireTask): WireTask {
   const declared = job.declaration?.taskTemplate ?? wholeMessage('TaskTemplate')
   const { deliveryGuarantee: guarantee = unsetGuarantee } = task
@@ -56,6 +54,7 @@ export function applyJobPolicy(job: JobMessage, task: WireTask): WireTask {
     ...task,
     ...mergeAttemptPolicy(job, task),
     queue: task.queue || job.queue,
+    priority: task.priority || (bringsOwnPolicy(declared, task) ? 0 : declared.priority),
     deliveryGuarantee: guarantee === unsetGuarantee ? declared.deliveryGuarantee : guarantee,
     labels: { ...declared.labels, ...task.labels },
     metadata: { ...declared.metadata, ...task.metadata },
@@ -66,13 +65,24 @@ export function applyJobPolicy(job: JobMessage, task: WireTask): WireTask {
 }
 
 const unsetGuarantee = 'DELIVERY_GUARANTEE_UNSPECIFIED'
+const mainFields = ['queue', 'retryPolicy', 'attemptTimeout', 'startDeadline'] as const
+
+/**
+ * Decides whether a task's priority 0 is meant, since the API cannot tell 0 from no priority. A
+ * client that has the job's code sends the job's whole policy, with its priority. If such a task
+ * has 0, the caller has asked for that, for example to let a backfill run last.
+ */
+function bringsOwnPolicy(declared: WireTask, task: WireTask): boolean {
+  const fields = mainFields.filter((field) => declared[field])
+  return fields.length === 0 ? Boolean(task.queue) : fields.every((field) => task[field])
+}
 
 /**
  * Fills in the fields that revert to the job's value when an update clears them. An update that
  * removes a label or a callback means just that, so the other fields are not filled in again.
  */
 export function withJobFallbacks(view: ResourceView, namespace: string, task: WireTask): WireTask {
-  const job = findJob(view, namespace, task)
+  const job = mergeDeclarations(findJobs(view, namespace, task))
   return job === undefined ? task : { ...task, ...mergeAttemptPolicy(job, task) }
 }
 

@@ -15,7 +15,7 @@ import type { TaskContext } from './task-calls.ts'
 import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
 import { sha256Hex, parseDedupe } from './task-extras.ts'
 import { parseTaskDefinition, isJson } from './task-input.ts'
-import { taskWarnings } from './task-warnings.ts'
+import { newTaskWarnings } from './task-warnings.ts'
 import { listSecretReferences } from './webhook-references.ts'
 
 /** Describes the request that a task came from, and the task's position in it. */
@@ -85,7 +85,7 @@ export function buildNewTask(
   const isJob = task.asGiven !== undefined
   // Only a dedupe key or a replacement can change an existing task, which may be another job's.
   if (isJob && command !== plain && command.type === 'CreateTask') command = { ...command, isJob }
-  const warnings = v.any ? [] : taskWarnings(path, task.asGiven ?? task, definition)
+  const warnings = v.any ? [] : newTaskWarnings(path, task, definition)
   return { origin, name, command, keepsExisting: ifExists === 'IF_EXISTS_KEEP', isJob, warnings }
 }
 

@@ -5,8 +5,19 @@ import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
 import type { RetryPolicy, TaskDefinition } from '#machine'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
+import { disputeWarnings } from './shared-job-names.ts'
 
 type Named = Pick<WireTask, 'retryPolicy' | 'attemptTimeout' | 'callbacks'>
+
+/** Returns the warnings for a valid task that `withJobPolicy` has returned. */
+export function newTaskWarnings(
+  path: string,
+  task: WireTask,
+  definition: TaskDefinition,
+): Warning[] {
+  const warnings = taskWarnings(path, task.asGiven ?? task, definition)
+  return task.jobDispute === undefined ? warnings : [...disputeWarnings(path, task), ...warnings]
+}
 
 /**
  * Returns the warnings for a valid task. `named` holds the options that the request itself sets,
