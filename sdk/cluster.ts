@@ -37,7 +37,7 @@ export class Cluster {
   constructor(endpoints: readonly string[], options: ConnectionOptions) {
     if (endpoints.length === 0) throw new RangeError('endpoints: give at least one host:port')
     this.endpoints = endpoints.map(checkEndpoint)
-    this.options = options
+    this.options = { ...options, contact: { hasAnswered: false } }
   }
 
   /** The leader of the shard of `id`, or any node if the leader is unknown or unresponsive. */

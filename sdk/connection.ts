@@ -52,6 +52,8 @@ export interface UnaryOptions extends Pick<CallInfo, 'requestId'> {
 export interface ConnectionOptions {
   readonly security: ClientSecurity
   readonly batchesInFlightMax: number
+  /** Whether any node has answered this client. All its connections share this object. */
+  readonly contact?: { hasAnswered: boolean }
 }
 
 export class Connection {
@@ -61,6 +63,8 @@ export class Connection {
   /** When a call first found the channel without a connection. */
   private connectingSinceMs: number | undefined
   private readonly metadata: () => Metadata
+  private readonly usesTls: boolean
+  private readonly contact: { hasAnswered: boolean }
   private avoidUntilMs = -Infinity
   private isClosed = false
   readonly batchSlots: Slots
@@ -69,6 +73,8 @@ export class Connection {
     const { target, credentials, options: own } = describeChannel(address, options.security)
     this.address = address
     this.metadata = () => options.security.metadata()
+    this.usesTls = options.security.usesTls
+    this.contact = options.contact ?? { hasAnswered: false }
     this.batchSlots = new Slots(options.batchesInFlightMax)
     const direct = loopback.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}
     const all = { ...channelOptions, ...own, ...direct }
@@ -91,14 +97,12 @@ export class Connection {
     return this.client
   }
 
-  private toSchedulerError(
-    failure: { code: number; details: string },
-    callInfo: CallInfo,
-  ): SchedulerError {
+  toSchedulerError(failure: { code: number; details: string }, callInfo: CallInfo): SchedulerError {
     // With a proxy, the channel's target is the proxy's address.
     const target = this.client.getChannel().getTarget().replace(/^dns:/, '')
     const isDirect = isUrl(this.address) || target.endsWith(this.address)
-    return convertCallError(failure, callInfo, isDirect ? undefined : target)
+    const mayNeedTls = !this.usesTls && !this.contact.hasAnswered
+    return convertCallError(failure, callInfo, { proxy: isDirect ? undefined : target, mayNeedTls })
   }
 
   /** Resolves with the answer, or rejects with a SchedulerError. */
@@ -188,6 +192,7 @@ export class Connection {
 
   /** Records that the node responded, even if the response was an error. */
   markResponsive(): void {
+    this.contact.hasAnswered = true
     this.avoidUntilMs = -Infinity
   }
 

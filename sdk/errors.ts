@@ -89,18 +89,24 @@ interface GrpcFailure {
   readonly metadata?: Metadata
 }
 
-/**
- * Converts the failure of a whole gRPC call. `proxy` is the HTTP proxy that the call used, if any.
- */
+/** What the client knows about its way to a node, which decides the advice in an error. */
+interface Path {
+  /** The HTTP proxy that the call used, if any. */
+  readonly proxy?: string | undefined
+  /** True if the client does not use TLS, and no node has ever answered it. */
+  readonly mayNeedTls?: boolean
+}
+
+/** Converts the failure of a whole gRPC call. */
 export function convertCallError(
   failure: GrpcFailure,
   callInfo: CallInfo,
-  proxy?: string,
+  path: Path = {},
 ): SchedulerError {
   const bytes = failure.metadata?.get(statusDetailsKey)[0]
   const rich = Buffer.isBuffer(bytes) ? decodeStatus(bytes) : undefined
   if (rich !== undefined) return convertStatusError(rich, callInfo)
-  return convertTransportError(failure, callInfo, proxy)
+  return convertTransportError(failure, callInfo, path)
 }
 
 /**
@@ -148,7 +154,7 @@ const isTryAgain = (text: string | undefined): text is TryAgain =>
 function convertTransportError(
   failure: GrpcFailure,
   callInfo: CallInfo,
-  proxy?: string,
+  { proxy, mayNeedTls = false }: Path,
 ): SchedulerError {
   const isNeverSent = neverSent.test(failure.details)
   const maybeDone = callInfo.requestId === undefined || isNeverSent ? 'yes' : 'sameRequestId'
@@ -168,7 +174,7 @@ function convertTransportError(
     return new SchedulerError(name, message, { ...callInfo, tryAgain: maybeDone })
   }
   if (isLostConnection(failure)) {
-    const message = `no answer from ${node}: ${extractReason(failure.details)}`
+    const message = `no answer from ${node}: ${extractReason(failure.details, mayNeedTls)}`
     return new SchedulerError('UNAVAILABLE', message, { ...callInfo, tryAgain: maybeDone })
   }
   const name = status[code] ?? 'UNKNOWN'
@@ -203,16 +209,23 @@ const mistakes: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** Reduces gRPC's message to its cause, and adds the fix if the cause is a usual mistake. */
-function extractReason(details: string): string {
+function extractReason(details: string, mayNeedTls: boolean): string {
   const [, advice] = mistakes.find(([pattern]) => pattern.test(details)) ?? []
   if (advice !== undefined) return advice
   const reason =
     /\b(?:connect|read|write|getaddrinfo) E[A-Z_]+\b/.exec(details)?.[0] ??
     details.replace(/^Name resolution failed: /, '')
-  // A node that requires TLS closes a plain connection without a word.
   const wasClosed = /ECONNRESET|EPIPE|socket hang up|Failed to connect/.test(details)
   if (!wasClosed || !neverSent.test(details)) return reason
-  return `${reason}. If the node uses TLS, write https:// and give its CA file ${whereToPutCa}`
+  const closed = 'it closed the connection, as a node does while it stops'
+  if (!mayNeedTls) return closed
+  // A node that requires TLS also closes a plain connection without a word.
+  return `${closed}. If the node uses TLS, write https:// and give its CA file ${whereToPutCa}`
+}
+
+/** Returns the advice in an error that was caused by one of the usual mistakes. */
+export function findMistake({ message }: SchedulerError): string | undefined {
+  return mistakes.find(([, advice]) => message.includes(advice))?.[1]
 }
 
 /** Whether a request was sent and timed out. */

@@ -40,6 +40,7 @@ export interface TlsOptions {
 }
 
 export interface ClientSecurity {
+  readonly usesTls: boolean
   /** Returns the gRPC metadata that authenticates a call. */
   metadata(): Metadata
   /** The TLS settings for a request to a node's admin port. */
@@ -76,7 +77,9 @@ export function createClientSecurity({
       credentials: adaptCredentials(given ?? credentials.createInsecure()),
       options: {},
     }
-    return { metadata, httpsOptions: {}, channelTo: () => channel }
+    // oxlint-disable-next-line no-underscore-dangle -- grpc-js names the method so.
+    const usesTls = given?._isSecure() ?? false
+    return { usesTls, metadata, httpsOptions: {}, channelTo: () => channel }
   }
   const { authority, certificate, key } = tls === true ? ({} as TlsOptions) : tls
   const context = createSecureContext({
@@ -86,6 +89,7 @@ export function createClientSecurity({
     key: toBuffer(key),
   })
   return {
+    usesTls: true,
     metadata,
     httpsOptions: { secureContext: context },
     channelTo: (address, listOtherHosts = () => []) => {

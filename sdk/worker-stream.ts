@@ -61,7 +61,9 @@ export class WorkerStream {
     this.events = events
     this.call = connection.duplex(methodOf('PollTasks'))
     this.call.on('data', (message: MessageOutputs['PollTasksResponse']) => this.dispatch(message))
-    this.call.on('error', (error) => this.end(convertCallError(error as never, this.callInfo)))
+    this.call.on('error', (error) =>
+      this.end(connection.toSchedulerError(error as never, this.callInfo)),
+    )
     this.call.on('end', () => this.end(this.createLostError('the stream ended')))
     this.silence = setTimeout(
       () => this.end(this.createLostError('no welcome in time')),

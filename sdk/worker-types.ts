@@ -129,8 +129,9 @@ export interface WorkerSettings<Payloads extends object> {
   readonly labels?: Readonly<Record<string, string>>
   /**
    * Called for errors outside handlers, such as a lost connection or a result that came too late.
-   * The worker keeps running. By default only two cases are logged: a handler that ignores its
-   * signal, and an outcome that the server rejected as invalid.
+   * The worker keeps running. An outage is reported once, and again only if its cause changes. By
+   * default only two cases are logged: a handler that ignores its signal, and an outcome that the
+   * server rejected as invalid.
    */
   readonly onError?: (error: SchedulerError) => void
   /**

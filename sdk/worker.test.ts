@@ -2,10 +2,15 @@
 // passed to another worker, loses a result, or exceeds its concurrency.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { test, type TestContext } from 'node:test'
+import { status } from '@grpc/grpc-js'
 import { statusObject } from '../proto/index.ts'
 import {
+  application,
   AttemptAborted,
+  job,
   NonRetryableError,
   RetryAfter,
   SchedulerClient,
@@ -13,9 +18,11 @@ import {
   Worker,
 } from './index.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
+import { methodOf } from './methods.ts'
 import { FakeNode, Refusal } from './testing/fake-node.ts'
 import { type ScriptedStream, until } from './testing/scripted-stream.ts'
-import type { WorkerContext, WorkerOptions, WorkerTask } from './worker-types.ts'
+import { overdueAfterMs } from './worker-attempt.ts'
+import type { WorkerContext, WorkerHealth, WorkerOptions, WorkerTask } from './worker-types.ts'
 
 interface Fixture {
   readonly gateway: FakeNode
@@ -205,14 +212,99 @@ test('a task that names no handler is run by the only one', async (t) => {
 })
 
 test('a lost node is tried again with pauses that grow, however long it was there', async (t) => {
-  let tries = 0
-  const { gateway, worker } = await start(t, () => {}, { onError: () => (tries += 1) })
+  let reportCount = 0
+  const { gateway, worker } = await start(t, () => {}, { onError: () => (reportCount += 1) })
   // Simulate a stream that has been open for many hours.
   worker['welcomedMs'] = Number.NEGATIVE_INFINITY
   gateway.stop()
-  await until(() => tries >= 5)
   // The reconnection backoff grows with this count.
-  assert.equal(worker['failures'], tries)
+  await until(() => worker['failures'] >= 5)
+  assert.equal(reportCount, 1)
+})
+
+/** Starts an application with two pools of one slot, and with a health endpoint. */
+async function startApplication(t: TestContext, run: () => unknown) {
+  const gateway = await new FakeNode().start()
+  const jobs = [job('mail', { run }), job('other', { run })]
+  const app = application({ name: 'shop', jobs, client: { endpoints: [gateway.address] } })
+  const codes: string[] = []
+  const starting = app.start({
+    declare: false,
+    concurrency: 1,
+    jobConcurrency: { other: 1 },
+    health: { port: 0, host: '127.0.0.1' },
+    onError: ({ code }) => void codes.push(code),
+  })
+  const findStreams = (at: number) => Promise.all([gateway.stream(at), gateway.stream(at + 1)])
+  const streams = await findStreams(0)
+  for (const stream of streams) stream.welcome()
+  const running = await starting
+  t.after(async () => {
+    await running.stop({ deadlineMs: 0, graceMs: 0 })
+    app.close()
+    gateway.stop()
+  })
+  const ask = async (path: string): Promise<string> => {
+    const response = await fetch(`http://127.0.0.1:${running.healthPort}${path}`)
+    return `${response.status} ${((await response.json()) as WorkerHealth).status}`
+  }
+  const probe = async () => [await ask('/healthz'), await ask('/readyz')]
+  return { streams, findStreams, codes, probe }
+}
+
+test('a disconnected application is alive but not ready, and reports each outage once', async (t) => {
+  const { streams, findStreams, codes, probe } = await startApplication(t, () => {})
+  for (const stream of streams) stream.cut()
+  for (const stream of await findStreams(2)) stream.cut()
+  for (const stream of await findStreams(4)) stream.refuse(status.UNAUTHENTICATED)
+  const last = await findStreams(6)
+  assert.deepEqual(await probe(), ['200 disconnected', '503 disconnected'])
+  assert.deepEqual(codes, ['UNAVAILABLE', 'UNAUTHENTICATED'])
+  for (const stream of last) stream.welcome()
+  await until(() => last.every(({ credits }) => credits > 0))
+  assert.deepEqual(await probe(), ['200 ready', '200 ready'])
+  for (const stream of last) stream.cut()
+  for (const stream of await findStreams(8)) stream.welcome()
+  assert.deepEqual(codes, ['UNAVAILABLE', 'UNAUTHENTICATED', 'UNAVAILABLE'])
+})
+
+test('an application is stuck while handlers that ignore their signal fill a pool', async (t) => {
+  const { handler, contexts, end } = held()
+  const { streams, probe } = await startApplication(t, handler as () => unknown)
+  const stream = streams.find(({ hello }) => hello?.handlers.includes('mail'))
+  assert.ok(stream)
+  stream.assign('a')
+  await until(() => contexts.length === 1)
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const revocation = { taskId: 'a', leaseToken: '7', reason: 'REVOCATION_REASON_CANCELLED' }
+  stream.send({ revocation })
+  await until(() => contexts[0]?.signal.aborted === true)
+  t.mock.timers.tick(overdueAfterMs)
+  t.mock.timers.reset()
+  assert.deepEqual(await probe(), ['503 stuck', '503 stuck'])
+  end(undefined)
+  await until(() => stream.credits === 2)
+  assert.deepEqual(await probe(), ['200 ready', '200 ready'])
+})
+
+test('a closed connection suggests TLS only until a node has answered', async (t) => {
+  const gateway = await new FakeNode().start()
+  const closing = createServer((socket) => socket.once('data', () => socket.resetAndDestroy()))
+  await once(closing.listen(0, '127.0.0.1'), 'listening')
+  const address = `127.0.0.1:${(closing.address() as AddressInfo).port}`
+  const client = new SchedulerClient({ endpoints: [address, gateway.address] })
+  t.after(() => {
+    client.close()
+    closing.close()
+    gateway.stop()
+  })
+  const callClosingNode = () =>
+    client['cluster']
+      ['connection'](address)
+      .unary(methodOf('GetShardMap'), {}, { timeoutMs: 5_000 })
+  await assert.rejects(callClosingNode(), /closed the connection.*If the node uses TLS/)
+  await assert.rejects(client.getTask('a'), { code: 'UNIMPLEMENTED' })
+  await assert.rejects(callClosingNode(), /closed the connection, as a node does while it stops$/)
 })
 
 test('it asks for as much as it can do at the same time (CLIENT-11)', async (t) => {

@@ -22,6 +22,7 @@ import { createWarningEmitter, type Warning } from './warnings.ts'
 import { shortName, wireDuration } from './wire-values.ts'
 import { type Handlers, logFailure, overdueAfterMs, WorkerAttempt } from './worker-attempt.ts'
 import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
+import { Outage } from './worker-outage.ts'
 import { buildAbandonedOutcome, type AttemptAborted } from './worker-outcomes.ts'
 import {
   type Assignment,
@@ -96,6 +97,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     string,
     { readonly attempt: WorkerAttempt; kind: ReportKind }
   >()
+  /** An application replaces this with one that all its pools share. */
+  private outage = new Outage()
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
@@ -232,6 +235,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     connection.markResponsive()
     this.welcomedMs = monotonicMs()
     this.wasWelcomed = true
+    this.outage.end()
     this.started?.resolve()
     for (const { taskId, leaseToken } of lost) {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
@@ -256,7 +260,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       this.fail(error)
       return
     }
-    this.options.onError?.(error)
+    if (this.outage.record(error)) this.options.onError?.(error)
     if (monotonicMs() - this.welcomedMs >= steadyMs) this.failures = 0
     this.welcomedMs = Number.POSITIVE_INFINITY
     this.failures += 1

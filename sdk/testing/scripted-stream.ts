@@ -70,6 +70,11 @@ export class ScriptedStream {
     return this.heard.flatMap(({ report }) => (report?.report?.taskId === taskId ? [report] : []))
   }
 
+  /** Ends the stream with this gRPC status code. */
+  refuse(code: number): void {
+    this.call.emit('error', { code, details: 'refused' })
+  }
+
   cut(): void {
     this.call.end()
   }

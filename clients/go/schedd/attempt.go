@@ -268,6 +268,7 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		sentAt = tries.sentAt
 		switch {
 		case err == nil:
+			a.worker.outage.end(tries)
 			a.job.output.confirm(version)
 			expiry.Reset(a.leaseLeft(sentAt))
 			if cause := stopReasons[answer.StopReason]; cause != nil || answer.CancelRequested {
@@ -278,7 +279,7 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		case isOver(err):
 			a.isRevoked.Store(true)
 			abort(cmp.Or(stopReasons["REVOCATION_REASON_"+err.Metadata["stop_reason"]], ErrLeaseLost))
-		case ctx.Err() == nil:
+		case ctx.Err() == nil && a.worker.outage.record(err):
 			a.worker.config.OnError(fmt.Errorf("renewing the lease of task %s: %w", a.taskID, err))
 		}
 		if a.isRevoked.Load() {
@@ -337,9 +338,12 @@ func (a *attempt) deliver(handling context.Context, outcome report) {
 				continue
 			}
 		}
-		w.config.OnError(fmt.Errorf("reporting on task %s: %w", a.taskID, err))
 		// Any other error, such as an expired API key, may be temporary and is retried.
-		if err.Code == ErrInvalidArgument || isOver(err) || !sleep(w.reporting, backoffMax) {
+		isFinal := err.Code == ErrInvalidArgument || isOver(err)
+		if isFinal || w.outage.record(err) {
+			w.config.OnError(fmt.Errorf("reporting on task %s: %w", a.taskID, err))
+		}
+		if isFinal || !sleep(w.reporting, backoffMax) {
 			return
 		}
 	}

@@ -69,6 +69,24 @@ func TestEnvironmentNamesTheNodesAndTheirAuthority(t *testing.T) {
 	contains(t, get(plainAddress, authority).Message, "the node does not use TLS")
 }
 
+func TestClosedConnectionSuggestsTLSOnlyUntilANodeHasAnswered(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/close") {
+			panic(http.ErrAbortHandler)
+		}
+		_, _ = w.Write([]byte(`{}`))
+	}))
+	defer server.Close()
+	client := must(NewClient(Config{Endpoints: []string{server.URL}}))
+	defer client.Close()
+	get := func(path string) *Error {
+		return client.newTries().next(t.Context(), client.newRequest(http.MethodGet, path, nil), &struct{}{})
+	}
+	contains(t, get("close").Message, "if the node uses TLS")
+	equal(t, get("tasks"), nil)
+	equal(t, strings.HasSuffix(get("close").Message, "as a node does while it stops"), true)
+}
+
 func TestServerThatIsNoNode(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/elsewhere" {

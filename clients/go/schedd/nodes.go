@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,6 +16,8 @@ const avoidFor = 5 * time.Second
 // nodes spreads calls over the endpoints. It needs no shard map, since nodes forward calls.
 type nodes struct {
 	endpoints []string
+	// hasAnswered means that some node has answered this client at some time.
+	hasAnswered atomic.Bool
 
 	mu           sync.Mutex
 	turn         int

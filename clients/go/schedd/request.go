@@ -76,6 +76,14 @@ func (c *Client) try(ctx context.Context, r *request, node int, answer any) *Err
 	if err != nil {
 		err.RequestID, err.Endpoint = r.requestID, endpoint
 	}
+	// A node that requires TLS closes a plain connection without a word, but so does one that stops.
+	// Once a node has answered this client, TLS cannot be the reason.
+	switch {
+	case err == nil || err.Answered:
+		c.nodes.hasAnswered.Store(true)
+	case isHungUp(err.cause) && strings.HasPrefix(endpoint, "http:") && !c.nodes.hasAnswered.Load():
+		err.Message += "; if the node uses TLS, write https:// and set SCHEDD_AUTHORITY to its CA file"
+	}
 	return err
 }
 
@@ -151,7 +159,10 @@ func (r *request) newNoAnswerError(ctx context.Context, endpoint string, maybeSe
 	}
 	switch {
 	case ctx.Err() == nil:
-		err.Message = fmt.Sprintf("no answer from %s: %v%s", endpoint, cause, suggestEndpointFix(endpoint, cause))
+		err.Message = fmt.Sprintf("no answer from %s: %v%s", endpoint, cause, suggestEndpointFix(cause))
+		if isHungUp(cause) {
+			err.Message += "; it closed the connection, as a node does while it stops"
+		}
 		return err
 	case errors.Is(ctx.Err(), context.Canceled):
 		err.Code, err.Message = ErrCancelled, "the call was cancelled by its caller"
@@ -164,10 +175,13 @@ func (r *request) newNoAnswerError(ctx context.Context, endpoint string, maybeSe
 	return err
 }
 
+func isHungUp(cause error) bool {
+	return errors.Is(cause, io.EOF) || errors.Is(cause, syscall.ECONNRESET)
+}
+
 // suggestEndpointFix returns advice for an error that points to a mistake in the configuration.
-func suggestEndpointFix(endpoint string, cause error) string {
+func suggestEndpointFix(cause error) string {
 	text := fmt.Sprint(cause)
-	isHungUp := errors.Is(cause, io.EOF) || errors.Is(cause, syscall.ECONNRESET)
 	switch {
 	case errors.As(cause, &x509.UnknownAuthorityError{}):
 		return "; the node's certificate is not signed by a CA that this client trusts: set SCHEDD_AUTHORITY to the cluster's CA file"
@@ -175,8 +189,6 @@ func suggestEndpointFix(endpoint string, cause error) string {
 		return "; the node does not use TLS: write http://"
 	case strings.Contains(text, "malformed HTTP") || strings.Contains(text, "no application protocol"):
 		return "; this looks like a gRPC port: give the admin port's URL, such as http://HOST:7402"
-	case isHungUp && strings.HasPrefix(endpoint, "http:"):
-		return "; if the node uses TLS, write https:// and set SCHEDD_AUTHORITY to its CA file"
 	}
 	return ""
 }

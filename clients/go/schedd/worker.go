@@ -66,8 +66,8 @@ type WorkerConfig struct {
 	// Logger also gets what handlers write to [Job.Log]. Default: [slog.Default].
 	Logger *slog.Logger
 	// OnError receives errors that do not stop the worker, such as a lost node or a handler that
-	// ignores its context. It is called from several goroutines. By default it logs a warning to
-	// Logger.
+	// ignores its context. An outage is reported once, and again only if its cause changes. It is
+	// called from several goroutines. By default it logs a warning to Logger.
 	OnError func(error)
 	// OnHandlerError receives each error or panic that fails an attempt. The error of a panic has a
 	// method Stack() []byte. It is called from several goroutines. By default it logs an error to
@@ -91,6 +91,8 @@ type Worker struct {
 	runningCount atomic.Int32
 	// hasConnected means that a node has answered a poll, and isConnected that it was the latest.
 	hasConnected, isConnected atomic.Bool
+	// outage is shared by all pools of an application.
+	outage *outage
 	// hasOtherHandlers means that the application has handlers that this worker lacks.
 	hasOtherHandlers bool
 	// overdueCount is the number of handlers that keep running although their context has ended.
@@ -165,7 +167,7 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	}
 	config.Handlers = handlers
 	return &Worker{
-		client: c, config: config, slots: make(chan struct{}, config.Concurrency),
+		client: c, config: config, slots: make(chan struct{}, config.Concurrency), outage: &outage{},
 		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
 	}, nil
 }
@@ -312,6 +314,7 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 		switch {
 		case err == nil:
 			w.hasConnected.Store(true)
+			w.outage.end(tries)
 			return answer.Assignments, tries.sentAt, nil
 		case w.leasing.Err() != nil:
 			return nil, sentAt, nil
@@ -324,7 +327,9 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 			w.hasOlderNodes = true
 			return nil, sentAt, nil
 		}
-		w.config.OnError(fmt.Errorf("asking for tasks: %w", err))
+		if w.outage.record(err) {
+			w.config.OnError(fmt.Errorf("asking for tasks: %w", err))
+		}
 		delay := tries.delay(err)
 		if err.TryAgain == TryAgainSameRequestID {
 			// Wait out the lost poll. Until it ends, its node may still lease a task that an

@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -139,6 +141,46 @@ func TestWorkerWithAWrongKeyFails(t *testing.T) {
 	handlers := map[string]Handler{"job": func(context.Context, *Job) (any, error) { return nil, nil }}
 	worker := must(must(NewClient(config)).NewWorker(WorkerConfig{Handlers: handlers}))
 	check(t, worker.Run(t.Context()), ErrUnauthenticated)
+}
+
+func TestAnOutageIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var pollCount, reportCount atomic.Int32
+	// The fourth poll succeeds, between two outages of three polls each.
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		count := pollCount.Add(1)
+		if count == 4 {
+			_, _ = w.Write([]byte(`{}`))
+			return
+		}
+		if count == 8 {
+			cancel()
+		}
+		w.WriteHeader(http.StatusServiceUnavailable)
+		_, _ = w.Write([]byte(`{"error": {"code": 503, "status": "UNAVAILABLE", "message": "not now", "details": [
+			{"@type": "type.googleapis.com/google.rpc.ErrorInfo", "reason": "NO_LEADER", "metadata": {"try_again": "yes"}}]}}`))
+	}))
+	defer server.Close()
+	worker := must(must(NewClient(Config{Endpoints: []string{server.URL}})).NewWorker(WorkerConfig{
+		Handlers: map[string]Handler{"*": func(context.Context, *Job) (any, error) { return nil, nil }},
+		OnError:  func(error) { reportCount.Add(1) },
+	}))
+	check(t, worker.Run(ctx), nil)
+	equal(t, reportCount.Load(), 2)
+}
+
+func TestANodeThatStaysDownIsReportedOnce(t *testing.T) {
+	down, up := "http://down.invalid", "http://up.invalid"
+	client, state := must(NewClient(Config{Endpoints: []string{down, up}})), &outage{}
+	isReported := func(endpoint string) bool { return state.record(&Error{Endpoint: endpoint}) }
+	equal(t, isReported(down), true)
+	state.end(&tries{client: client, node: 1})
+	equal(t, isReported(down), false)
+	equal(t, isReported(up), true)
+	state.end(&tries{client: client, node: 0})
+	equal(t, isReported(down), true)
 }
 
 func TestWebhookReportsLater(t *testing.T) {
