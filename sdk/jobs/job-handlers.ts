@@ -66,7 +66,8 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
     const value = await run({ ...task, payload: await readInput(job, task, context) }, context)
     if (value instanceof OmittedResult) {
       const what = `the job ${name} (${task.taskId}) has completed, but its result was left out`
-      warnOnce('result', `${what}: ${value.reason}. Return JSON, or nothing`)
+      const wanted = declaration.output ? 'JSON that fits its output schema' : 'JSON, or nothing'
+      warnOnce('result', `${what}: ${value.reason}. Return ${wanted}`)
     }
     // A job's result is always JSON. Wrap a string, which the worker would otherwise send as plain
     // text.
@@ -107,8 +108,8 @@ function buildRunner(job: ServedJob): WorkerHandler {
   if (declaration.runBatch) throw invalidArgument(`${name}.runBatch`, 'needs batch: { size, wait }')
   if (run === undefined) throw createMissingHandlerError(name, digest ? 'runDigest' : 'run')
   // `once` is the job's dedupe store, which may run the handler in a database transaction. Before
-  // that commits, wait until the child jobs from `context.start` are created, and validate the
-  // result. A failure of either then rolls back the handler's writes.
+  // that commits, wait until the child jobs from `context.start` are created. If that fails, the
+  // handler's writes are rolled back.
   const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
     const attempt = createAttempt(job, task, plain)
     const context = extendContext(attempt.context, { transaction })

@@ -158,9 +158,13 @@ test('CLIENT-22: without a schema, JSON arrives equal and nothing arrives altere
   await fc.assert(property, runs)
 })
 
-test('CLIENT-13: a result that its schema accepts completes, and is read or said to be missing', async () => {
+test('CLIENT-13: any result completes, and is read or said to be missing', async () => {
+  const unfit = fc
+    .tuple(cases, anything)
+    .map(([{ schema }, value]) => ({ schema, value, isSafe: false }))
   const plain = anything.map((value) => ({ schema: undefined, value, isSafe: false }))
-  const property = fc.asyncProperty(fc.oneof(cases, plain), async ({ schema, value, isSafe }) => {
+  const all = fc.oneof(cases, plain, unfit)
+  const property = fc.asyncProperty(all, async ({ schema, value, isSafe }) => {
     const declaration = schema === undefined ? {} : { output: schema }
     const stored = await toStoredResult({ name: 'a', declaration }, value)
     const result = await encodeResult(

@@ -3,7 +3,7 @@
 // under the same names.
 
 import { OmittedResult, omissionPrefix } from '../base/handler-result.ts'
-import { InvalidResult, NonRetryableError } from '../worker-outcomes.ts'
+import { NonRetryableError } from '../worker-outcomes.ts'
 import { parseAndValidate, serializeResult, violationsText } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
@@ -64,24 +64,20 @@ export async function decodeDigestEvents(job: Schemas, payload: Uint8Array): Pro
 
 /**
  * Converts what a handler returned to the JSON value to store. The work is done by now, so a value
- * that JSON cannot hold is only left out (CLIENT-13). The job fails only if the value breaks the
- * job's own output schema, and then without retries.
+ * that JSON cannot hold, or that breaks the job's output schema, is only left out (CLIENT-13).
  */
 export async function toStoredResult(
-  { name, declaration: { output } }: Schemas,
+  { declaration: { output } }: Schemas,
   returned: unknown,
 ): Promise<unknown> {
-  let why: string
   try {
     const checked = await serializeResult(returned, output)
     if (checked.ok) return checked.json === '' ? undefined : JSON.parse(checked.json)
-    why = violationsText(checked.violations)
-    const { issues } = (await output?.['~standard'].validate(returned)) ?? {}
-    if (issues === undefined) return new OmittedResult(why)
+    return new OmittedResult(violationsText(checked.violations))
   } catch (error) {
-    why = `its schema has thrown: ${error instanceof Error ? error.message : 'not an Error'}`
+    const why = error instanceof Error ? error.message : 'not an Error'
+    return new OmittedResult(`its schema has thrown: ${why}`)
   }
-  throw new InvalidResult(`the result does not fit the job ${name}: ${why}`)
 }
 
 type StoredResult = { readonly data: Uint8Array; readonly truncated: boolean } | undefined

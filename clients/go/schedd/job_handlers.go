@@ -8,7 +8,6 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -36,9 +35,8 @@ type listFunction[In, Out any] func(ctx context.Context, job *Job, tx *sql.Tx, i
 // [Handler]. Handle panics if app already has a handler for this name.
 //
 // A payload that does not fit In is left to workers of other versions. If there are none, the task
-// becomes a dead letter with the error type InvalidPayload. A result that JSON cannot hold is left
-// out, and the task completes. Only a result that its own Validate method refuses makes a dead
-// letter, with the error type InvalidResult.
+// becomes a dead letter with the error type InvalidPayload. A result that JSON cannot hold, or that
+// its own Validate method refuses, is left out, and the task completes.
 func (d *Definition[In, Out]) Handle(app *Application, handle func(ctx context.Context, job *Job, input In) (Out, error)) {
 	d.expectDigest(false)
 	d.register(app, nil, func(ctx context.Context, job *Job, _ *sql.Tx, inputs []In) (Out, error) {
@@ -91,7 +89,7 @@ func (d *Definition[In, Out]) HandleBatch(app *Application, batch BatchHandler[I
 			if err != nil {
 				return nil, applyRetryOn(ctx, job, setup.retryOn, err)
 			}
-			return d.encodeResult(job, setup, result)
+			return d.encodeResult(job, setup, result), nil
 		}, nil
 	})
 }
@@ -123,7 +121,7 @@ func (d *Definition[In, Out]) register(app *Application, transact transactor, ha
 	app.implement(d, 1, func(setup jobSetup) (Handler, error) {
 		return func(ctx context.Context, job *Job) (any, error) {
 			// The payload is read inside the transaction, so that an attempt which only repeats
-			// a stored result does not depend on it. An invalid result rolls the transaction back.
+			// a stored result does not depend on it.
 			work := func(tx *sql.Tx) (any, error) {
 				inputs, err := d.readInputs(ctx, job)
 				if err != nil {
@@ -139,7 +137,7 @@ func (d *Definition[In, Out]) register(app *Application, transact transactor, ha
 				if err != nil {
 					return nil, applyRetryOn(ctx, job, setup.retryOn, err)
 				}
-				return d.encodeResult(job, setup, result)
+				return d.encodeResult(job, setup, result), nil
 			}
 			if transact == nil {
 				return work(nil)
@@ -180,24 +178,21 @@ func (d *Definition[In, Out]) decodeInput(payload []byte, what string) (In, erro
 	return input, nil
 }
 
-// encodeResult converts the result of finished work for a plain handler. It fails only if the
-// result's own Validate method says that the work has gone wrong.
-func (d *Definition[In, Out]) encodeResult(job *Job, setup jobSetup, result Out) (any, error) {
+// encodeResult converts the result of finished work for a plain handler. A result that is invalid
+// or that JSON cannot hold is left out, because failing the task would invite a second run.
+func (d *Definition[In, Out]) encodeResult(job *Job, setup jobSetup, result Out) any {
 	data, err := marshalResult(result)
-	if invalid := (*strictjson.ValidationError)(nil); errors.As(err, &invalid) {
-		return nil, d.newMismatchError("InvalidResult", "the result", err)
-	}
 	if err != nil {
 		setup.leftOutWarning.Do(func() {
 			const message = "schedd: the job completes without its result, which cannot be stored"
 			job.processLogger().Warn(message, "job", d.name, "task", job.Task.ID, "why", err.Error())
 		})
-		return leftOutResult(err.Error()), nil
+		return leftOutResult(err.Error())
 	}
 	if len(data) == 0 {
-		return nil, nil
+		return nil
 	}
-	return json.RawMessage(data), nil
+	return json.RawMessage(data)
 }
 
 // marshalResult also returns an error if one of the result's methods panics.

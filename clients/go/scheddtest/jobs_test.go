@@ -121,8 +121,9 @@ func misfits(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application)
 	infinite := must(divide.Enqueue(ctx, client, newer{1, 0}, schedd.EnqueueOptions{ID: "d"}))
 	expect(t, errorOf(infinite.Result(ctx)),
 		"schedd: INVALID_RESULT: the job divide (d) has completed, but its result was left out: json: unsupported value: +Inf")
-	errors.As(errorOf(must(divide.Enqueue(ctx, client, newer{-1, 2})).Result(ctx)), &failed)
-	expect(t, []any{failed.ErrorType, failed.AttemptCount}, "[InvalidResult 1]")
+	negative := must(divide.Enqueue(ctx, client, newer{-1, 2}, schedd.EnqueueOptions{ID: "n"}))
+	expect(t, errorOf(negative.Result(ctx)),
+		"schedd: INVALID_RESULT: the job divide (n) has completed, but its result was left out: is negative")
 	err := errorOf(must(schedd.Define[newer, string]("divide").Enqueue(ctx, client, newer{1, 2})).Result(ctx))
 	expect(t, errors.Is(err, schedd.ErrInvalidResult), "true")
 }

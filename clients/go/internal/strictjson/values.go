@@ -11,12 +11,6 @@ import (
 
 type validator interface{ Validate() error }
 
-// ValidationError wraps the error of a Validate method. Any other [Mismatch] means that JSON cannot
-// hold the value, or that the value does not have the right shape.
-type ValidationError struct{ error }
-
-func (e *ValidationError) Unwrap() error { return e.error }
-
 // validate calls the Validate methods from the inside out, so that each can rely on valid parts.
 func validate(value reflect.Value, path string) *Mismatch {
 	for value.Kind() == reflect.Pointer {
@@ -39,7 +33,7 @@ func validate(value reflect.Value, path string) *Mismatch {
 		value = copied
 	}
 	if err := value.Addr().Interface().(validator).Validate(); err != nil {
-		return &Mismatch{path, &ValidationError{err}}
+		return &Mismatch{path, err}
 	}
 	return nil
 }
