@@ -109,6 +109,15 @@ export { type Implementation, type Job, job } from './jobs/job.ts'
 export { JobFailed } from './jobs/job-failed.ts'
 export type { JobHandle, JobUpdate, ResultOptions } from './jobs/job-handle.ts'
 export type {
+  JobBulkOptions,
+  JobCounts,
+  JobFilter,
+  JobQueue,
+  JobState,
+  JobTasks,
+  StoredJob,
+} from './jobs/job-tasks.ts'
+export type {
   EnqueueOptions,
   FailureHandler,
   JobBatch,

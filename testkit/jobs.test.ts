@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
-import { application, type Job, job, JobFailed, unchecked } from '#sdk'
+import { application, chain, type Job, job, JobFailed, unchecked } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
 import { startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
 
@@ -46,11 +46,85 @@ test('the handler gets the output form, the producer the result, with the clock 
   assert.equal(result.count, 20)
 })
 
-test('a result that breaks its schema is a dead letter', async (t) => {
+test('CLIENT-13: a result that breaks its schema is left out, and its job completes', async (t) => {
   const unfit = job('unfit', { output: z.object({ n: z.int() }), run: () => ({ n: 0.5 }) })
-  await working(t, [unfit])
-  const error = { name: 'JobFailed', errorType: 'InvalidResult', attemptCount: 1 }
-  await assert.rejects((await unfit.enqueue()).result(), { ...error, message: /job unfit: n: / })
+  const { said } = await working(t, [unfit])
+  const error = {
+    code: 'INVALID_RESULT',
+    message: /has completed, but its result was left out: n: /,
+  }
+  await assert.rejects((await unfit.enqueue()).result(), error)
+  assert.match(said.join('\n'), /WARNING .* fits its output schema/)
+})
+
+test("a queue's and a job's tasks are counted, listed and changed, and no others", async (t) => {
+  const settings = { queue: 'mail', retry: { attempts: 1 } }
+  const send = job('mail.send', {
+    ...settings,
+    run: (to: string, { attemptNumber }) =>
+      to === 'eve' && attemptNumber === 1 ? Promise.reject(new Error('no')) : to,
+  })
+  const [bounce, other] = [job('bounce', { ...settings, run() {} }), job('other', { run() {} })]
+  const { app, client } = await working(t, [send, bounce, other])
+  const mail = app.queue('mail')
+  const later = { in: '1d' }
+  const [ada, eve] = await send.enqueueMany(['ada', 'eve'], later)
+  assert.ok(ada && eve)
+  await bounce.enqueue(undefined, { ...later, id: 'b' })
+  const { id: otherId } = await other.enqueue(undefined, later)
+  await client.queues.create({ queueId: 'foreign' })
+  await send.enqueue('of another application', { ...later, queue: 'foreign' })
+  assert.partialDeepStrictEqual(await mail.count(), { pending: 3, failed: 0, total: 3 })
+  assert.deepEqual([await mail.get(otherId), await send.tasks.get('b')], [undefined, undefined])
+
+  await mail.pause()
+  assert.equal(await send.tasks.runNow(), 2)
+  assert.deepEqual([await mail.isPaused(), (await mail.count()).ready], [true, 2])
+  await mail.resume()
+  await ada.result()
+  await assert.rejects(eve.result(), JobFailed)
+  const failed = await Array.fromAsync(mail.list({ states: ['failed'] }))
+  assert.partialDeepStrictEqual(failed, [{ job: 'mail.send', input: 'eve', taskId: eve.id }])
+  assert.equal((await Array.fromAsync(mail.list({}, { limit: 2 }))).length, 2)
+  assert.equal(await mail.retry(), 1)
+  assert.equal(await failed[0]?.handle.result(), 'eve')
+
+  await assert.rejects(mail.delete({}, { maxAffected: 1 }), /delete\(\) has changed 0 tasks/)
+  assert.equal(await mail.cancel({}, { dryRun: true }), 1)
+  assert.equal(await mail.cancel(), 1)
+  assert.equal(await mail.delete({ states: ['cancelled'] }), 1)
+  assert.deepEqual([await mail.get('b'), (await mail.count()).total], [undefined, 2])
+  assert.equal((await client.countTasks({ states: ['PENDING'] })).count, 2)
+})
+
+test('a handle promotes, retries, repeats and deletes its job', async (t) => {
+  const half = job('half', {
+    run: (n: number, { attemptNumber }) =>
+      n === 1 && attemptNumber === 1 ? Promise.reject(new Error('odd')) : n / 2,
+    onFailure() {},
+  })
+  const { client } = await working(t, [half])
+  const options = { priority: 3, labels: { a: 'b' }, timeout: '5m', retry: { after: ['1d'] } }
+  const first = await half.enqueue(4, { ...options, id: 'h', in: '1d' })
+  await assert.rejects(first.runAgain(), { code: 'TASK_NOT_ENDED' })
+  await first.runNow()
+  await first.result()
+  await assert.rejects(first.retry(), /call runAgain/)
+  const again = await first.runAgain()
+  assert.deepEqual([again.id === 'h', await again.result()], [false, 2])
+  const { priority, labels, attemptTimeoutMs, retry, callbacks } = await client.getTask('h')
+  const copy = await client.getTask(again.id)
+  assert.partialDeepStrictEqual(copy, { priority, labels, attemptTimeoutMs, retry })
+  assert.deepEqual(copy.callbacks, callbacks)
+  assert.deepEqual([await first.delete(), await first.delete()], [true, false])
+
+  const odd = await half.enqueue(1, { id: 'h', retry: { attempts: 1 } })
+  await assert.rejects(odd.result(), JobFailed)
+  await odd.retry()
+  assert.equal(await odd.result(), 0.5)
+  const last = await chain(half.with(8), half).enqueue()
+  await last.result()
+  await assert.rejects(last.runAgain(), /has waited for other jobs/)
 })
 
 test('handlers are attached by name, and one that is missing ends the start', async (t) => {

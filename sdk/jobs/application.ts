@@ -13,12 +13,16 @@ import { elsewhere, flag, listOf, shape, text, whole } from '../shape.ts'
 import { pick, withoutUnset } from '../wire-values.ts'
 import type { StopOptions, WorkerSettings } from '../worker-types.ts'
 import { newWorkerId, Worker } from '../worker.ts'
+import { Outage } from '../worker-outage.ts'
+import { refuseBullmqOptions } from './bullmq-names.ts'
 import { type ApplicationLog, type Declarable, Declarer, type DeclareResult } from './declarer.ts'
 import { type Duration, optionalMs } from './durations.ts'
 import { type HealthOptions, serveHealth } from './health.ts'
+import { JobHandle } from './job-handle.ts'
 import type { ServedJob } from './job-handlers.ts'
 import { callable, checkDefaults, duration, handlerFields } from './job-options.ts'
 import { type JobStyle, toPlainStyle } from './job-style.ts'
+import { createJobQueue, type JobQueue } from './job-tasks.ts'
 import type { Handlers, JobDefaults, Middleware } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
 import { buildPoolId, planPools, type PoolSettings } from './pools.ts'
@@ -156,6 +160,26 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     return this.ownClient
   }
 
+  /** The names of the queues that the application's jobs use, or that its options list. */
+  get queueNames(): string[] {
+    const { jobs, queues } = this.declarable
+    return [...new Set([...jobs.map(({ queue }) => queue), ...Object.keys(queues)])].sort()
+  }
+
+  /** Returns one of the application's queues, to pause it or to count, list and change its jobs. */
+  queue(name: string): JobQueue {
+    if (!this.queueNames.includes(name)) {
+      const names = this.queueNames.join(', ')
+      throw invalidArgument('name', `${name} is not a queue of ${this.name}; these are: ${names}`)
+    }
+    const client = (): SchedulerClient => this.client
+    // A queue also holds tasks that are none of these jobs, such as calls of failure handlers.
+    const handle = (job: string, id: string): JobHandle =>
+      this.declarable.jobs.find((one) => one.name === job)?.handle(id) ??
+      new JobHandle({ name: job, output: undefined, client }, id)
+    return createJobQueue(name, { client, handle })
+  }
+
   /**
    * Makes the application's jobs use this client from now on. The caller remains responsible for
    * closing it.
@@ -214,6 +238,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
    * cluster.
    */
   private async launch(options: WorkOptions, signal: AbortSignal): Promise<RunningApplication> {
+    refuseBullmqOptions(options, checkWork, '')
     checkWork(options, '')
     const { declare = true, log = this.logToConsole } = options
     const deadlineMs = optionalMs(options.stopTimeout, 'stopTimeout')
@@ -261,10 +286,14 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       labels: version === undefined ? labels : { ...labels, 'schedd/version': version },
     })
     const { jobs, queues } = this.selectJobsAndQueues(options, log)
-    return planPools(jobs, queues, options).map(
+    const workers = planPools(jobs, queues, options).map(
       ({ suffix, ...pool }) =>
         new Worker({ ...common, ...pool, client, workerId: buildPoolId(workerId, suffix) }),
     )
+    // The pools lose their connections together, which is one outage to the user.
+    const outage = new Outage()
+    for (const worker of workers) worker['outage'] = outage
+    return workers
   }
 
   private selectJobsAndQueues(options: WorkOptions, log: ApplicationLog) {
@@ -331,10 +360,10 @@ function warnOnce(log: ApplicationLog): ServedJob['warnOnce'] {
 }
 
 function convertQueues(queues: Readonly<Record<string, unknown>>): Declarable['queues'] {
-  const plain = Object.entries(queues).map(([name, settings]) => [
-    name,
-    toPlainStyle(settings, checkQueueSettings, `queues.${name}`),
-  ])
+  const plain = Object.entries(queues).map(([name, settings]) => {
+    refuseBullmqOptions(settings, checkQueueSettings, `queues.${name}`)
+    return [name, toPlainStyle(settings, checkQueueSettings, `queues.${name}`)]
+  })
   return Object.fromEntries(plain)
 }
 
@@ -373,6 +402,7 @@ const checkNames = shape<ApplicationOptions<Job[]>>({
 })
 
 function checkApplication(options: ApplicationOptions<readonly Job[]>): void {
+  refuseBullmqOptions(options, checkNames, '')
   checkNames(options, '')
   const { name, jobs } = options
   if (!name || !/^[\w.-]{1,63}$/.test(name))

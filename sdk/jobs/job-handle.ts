@@ -1,11 +1,13 @@
-// The handle of an enqueued job: its result, its cancellation and its progress.
+// The handle of an enqueued job: its result, its progress, and the changes to this one job.
 
 import { monotonicMs } from '../base/clock.ts'
 import type { SchedulerClient } from '../client.ts'
-import { SchedulerError } from '../errors.ts'
+import { answered, SchedulerError } from '../errors.ts'
+import { taskOf } from '../generated/from-wire.ts'
 import type { GroupProgress, LogLine, Task, TaskState } from '../generated/types.ts'
 import { retryThroughOutages } from '../call-retry-state.ts'
 import { elsewhere, shape } from '../shape.ts'
+import { pick } from '../wire-values.ts'
 import { type Duration, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
 import { type JobStyle, toUpperCaseChoice } from './job-style.ts'
@@ -41,6 +43,25 @@ const checkResultOptions = shape<ResultOptions>({ timeout: elsewhere, signal: el
 /** If the cluster does not respond, a wait overruns its timeout by at most this long. */
 const answerMsMax = 2_000
 const callMsMax = 10_000
+/** The fields that a job which runs again takes from its earlier task. */
+const copiedFields = [
+  'namespace',
+  'target',
+  'payload',
+  'contentType',
+  'queue',
+  'priority',
+  'labels',
+  'metadata',
+  'retryPolicy',
+  'attemptTimeout',
+  'startDeadline',
+  'deliveryGuarantee',
+  'callbacks',
+  'concurrencyKey',
+  'orderingKey',
+  'fairness',
+] as const
 const endStates: readonly TaskState[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
 
 /** Describes what a task is, unless it is a task of the job `name`. */
@@ -117,6 +138,61 @@ export class JobHandle<Result = unknown> {
       if ((error as SchedulerError).code === 'TASK_NOT_FOUND') return false
       throw error
     }
+  }
+
+  /** Makes the job due now, if it is delayed or is waiting for a retry. */
+  async runNow(): Promise<void> {
+    const client = this.#owner.client()
+    this.#checkJob(await client.getTask(this.id))
+    await client.runTask(this.id)
+  }
+
+  /** Restarts a failed job under the same id, with a fresh set of retries. */
+  async retry(): Promise<void> {
+    const client = this.#owner.client()
+    if (this.#checkJob(await client.getTask(this.id)).state === 'COMPLETED') {
+      const message = `the job ${this.id} has completed: call runAgain() to repeat it as a new job`
+      throw new SchedulerError('TASK_NOT_FAILED', message, { tryAgain: 'no' })
+    }
+    await client.retryTask(this.id)
+  }
+
+  /**
+   * Enqueues a finished job again, with the same input and options. That creates a new task with a
+   * new id, whose handle is returned. The finished task keeps its state and its result.
+   */
+  async runAgain(): Promise<JobHandle<Result>> {
+    const client = this.#owner.client()
+    const request = { namespace: client['namespace'], taskId: this.id }
+    const stored = answered((await client.call('GetTask', request)).task, 'GetTask')
+    const { state, awaited } = this.#checkJob(taskOf(stored))
+    if (!endStates.includes(state)) {
+      const message = `the job ${this.id} is still ${state}: only a finished job can run again`
+      throw new SchedulerError('TASK_NOT_ENDED', message, { tryAgain: 'no' })
+    }
+    if (awaited !== undefined) {
+      const why = 'has waited for other jobs, whose results a new job would not get'
+      const message = `the job ${this.id} ${why}: enqueue its group or chain again`
+      throw new SchedulerError('FAILED_PRECONDITION', message, { tryAgain: 'no' })
+    }
+    const { task } = await client.call('CreateTask', { task: pick(stored, ...copiedFields) })
+    return new JobHandle(this.#owner, answered(task, 'CreateTask').taskId)
+  }
+
+  /**
+   * Deletes the job, which frees its id. An unfinished job is cancelled first. Returns false if the
+   * job no longer exists.
+   */
+  async delete(): Promise<boolean> {
+    const client = this.#owner.client()
+    try {
+      this.#checkJob(await client.getTask(this.id))
+    } catch (error) {
+      if ((error as SchedulerError).code === 'TASK_NOT_FOUND') return false
+      throw error
+    }
+    await client.deleteTask(this.id, { force: true, allowMissing: true })
+    return true
   }
 
   /** Yields the log so far, and then each change of state, progress or log until the end. */

@@ -17,6 +17,7 @@ import {
   whole,
 } from '../shape.ts'
 import { withoutUnset } from '../wire-values.ts'
+import { explainBullmqOptions } from './bullmq-names.ts'
 import { callOnlyOptions, scheduleOptions, taskOptions } from './generated-options.ts'
 import type { EnqueueOptions, Handlers, JobBatch, JobDefaults, JobDigest } from './job-types.ts'
 import type { JobScheduleOptions, JobSettings, Monthly, When } from './job-types.ts'
@@ -61,7 +62,7 @@ const retryOn: Check = (value, field) => {
 const { concurrencyKey: _, ...taskFields } = codecs.collectChecks(taskOptions)
 const defaultFields = { ...taskFields, retryOn }
 
-export const checkDefaults: Check = shape<JobDefaults>(defaultFields)
+export const checkDefaults: Check = explainBullmqOptions(shape<JobDefaults>(defaultFields))
 
 /** A job's own option replaces the application's default as a whole, but labels are merged. */
 export function applyDefaults(defaults: JobDefaults, own: Declaration): Declaration {
@@ -81,7 +82,7 @@ export const handlerFields = {
   onFailure: callable,
 }
 
-export const checkDeclaration: Check = shape<Declaration>({
+const checkDeclarationFields = shape<Declaration>({
   input: schema,
   output: schema,
   ...handlerFields,
@@ -95,17 +96,20 @@ export const checkDeclaration: Check = shape<Declaration>({
   scheduleInput: elsewhere,
 })
 
-export const checkScheduleOptions: Check = shape<JobScheduleOptions>({
-  ...whenFields,
-  labels: texts,
-})
+export const checkDeclaration: Check = explainBullmqOptions(checkDeclarationFields)
+
+export const checkScheduleOptions: Check = explainBullmqOptions(
+  shape<JobScheduleOptions>({ ...whenFields, labels: texts }),
+)
 
 const enqueueOptions: codecs.OptionTable<EnqueueOptions, TaskInput> = {
   ...callOnlyOptions,
   ...taskOptions,
 }
 
-const checkEnqueueOptions = shape<EnqueueOptions>(codecs.collectChecks(enqueueOptions))
+const checkEnqueueOptions = explainBullmqOptions(
+  shape<EnqueueOptions>(codecs.collectChecks(enqueueOptions)),
+)
 
 /** Returns the fields that all tasks of a job share. A computed concurrency key is not one. */
 export function buildTaskTemplate(declaration: Declaration): TaskInput {

@@ -3,7 +3,7 @@
 // error has to occur.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import * as v from 'valibot'
 import { z } from 'zod'
 import {
@@ -13,9 +13,11 @@ import {
   type Implementation,
   job,
   type JobContext,
+  SchedulerClient,
   unchecked,
 } from '../index.ts'
 import type { DedupeStore } from '../receiver/index.ts'
+import { FakeNode } from '../testing/fake-node.ts'
 
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
 
@@ -186,6 +188,53 @@ test('a mistake in a declaration is refused at once, by its field', () => {
   ]
   for (const [options, message] of refusals) assert.throws(() => job('a', options), message)
   for (const name of ['', 'two words', 'a:failure']) assert.throws(() => job(name), /name: /)
+})
+
+/** A call that should have been refused must not reach a cluster that runs on this machine. */
+async function connectToFakeNode(t: TestContext): Promise<SchedulerClient> {
+  const node = await new FakeNode().start()
+  const client = new SchedulerClient({ endpoints: [node.address] })
+  t.after(() => {
+    client.close()
+    node.stop()
+  })
+  return client
+}
+
+test("BullMQ's name for an option is refused with ours", async (t) => {
+  const [mail, client] = [job('mail'), await connectToFakeNode(t)]
+  const create = (options: object) => application({ name: 'a', jobs: [mail], client, ...options })
+  create({})
+  for (const [call, message] of [
+    [() => job('a', { attempts: 3 } as object), /a\.attempts: .*retry: { attempts/],
+    [() => job('a', { retry: { backoff: 1 } as object }), /retry\.backoff: .*minBackoff/],
+    [() => mail.toTask(undefined, { jobId: 'a' } as object), /jobId: .*pass id/],
+    [() => mail.toTask(undefined, { delay: 1 } as object), /delay: .*in: '5s'/],
+    [() => mail.schedule('a', { pattern: '@daily' } as object), /pattern: .*write cron/],
+    [() => create({ defaults: { removeOnComplete: true } }), /removeOnComplete: .*retention/],
+    [() => create({ queues: { q: { limiter: {} } } }), /queues\.q\.limiter: .*perSecond/],
+    [() => create({ connection: {} }), /connection: .*endpoints/],
+    [() => create({}).start({ lockDuration: 1 } as object), /lockDuration: .*leaseTtl/],
+  ] as const) {
+    await assert.rejects(async () => await call(), message)
+  }
+})
+
+test('a filter that would select other tasks than were meant is refused', async (t) => {
+  const client = await connectToFakeNode(t)
+  const app = application({ name: 'a', jobs: [job('mail', { queue: 'mail' })], client })
+  assert.throws(() => app.queue('mial'), /mial is not a queue of a; these are: mail/)
+  for (const [filter, message] of [
+    [{ states: ['delayed'] }, /write 'pending' and 'retrying'/],
+    [{ states: ['complete'] }, /states\[0\]: .* is not known/],
+    [{ states: ['pending'] }, /delete\(\) does not affect pending tasks/],
+    [{ states: [] }, /says nothing/],
+    [{ states: undefined }, /says nothing/],
+    [{ labelSelector: undefined }, /says nothing/],
+    [{ queues: ['other'] }, /queues: is not a field/],
+  ] as const) {
+    await assert.rejects(app.queue('mail').delete(filter as object), message)
+  }
 })
 
 test('a job belongs to one application, under a name of its own', async () => {

@@ -21,6 +21,7 @@ import {
   toScheduleSettings,
   convertEnqueueOptions,
 } from './job-options.ts'
+import { createJobTasks, type JobTasks } from './job-tasks.ts'
 import type {
   EnqueueOptions,
   FailureHandler,
@@ -39,6 +40,7 @@ import { toJsonSchema } from './standard-schema.ts'
 export interface JobOwner {
   readonly name: string
   readonly client: SchedulerClient
+  readonly queueNames: readonly string[]
 }
 
 export const toFailureHandlerName = (job: string): string => `${job}:failure`
@@ -90,6 +92,19 @@ export class Job<
 
   get queue(): string {
     return this.declaration.queue || 'default'
+  }
+
+  /**
+   * The job's stored tasks in all queues of its application, to count, list and change them.
+   * Another application may have a job of the same name in other queues.
+   */
+  get tasks(): JobTasks<Result> {
+    return createJobTasks({
+      client: this.handles.client,
+      queues: this.getOwner().queueNames,
+      job: this.name,
+      handle: (_, id) => this.handle(id),
+    })
   }
 
   /** Checks the input, and resolves once the job is stored. */
@@ -293,7 +308,11 @@ export class Job<
   }
 
   private client(): SchedulerClient {
-    if (this.owner !== undefined) return this.owner.client
+    return this.getOwner().client
+  }
+
+  private getOwner(): JobOwner {
+    if (this.owner !== undefined) return this.owner
     const advice = 'list it in application({ name, jobs }), and import that module first'
     throw invalidArgument('job', `${this.name} belongs to no application: ${advice}`)
   }
@@ -416,9 +435,9 @@ export function job<
      */
     readonly input?: In & (StandardSchema<unknown, Input> | undefined)
     /**
-     * A Standard Schema for the job's result. The result is validated after the handler returns,
-     * and again by `result()`. Without a schema, its type is the handler's return type after
-     * conversion to JSON.
+     * A Standard Schema for the job's result. If a result does not fit, the job completes without
+     * it, and `result()` throws. Without a schema, the result's type is the handler's return type
+     * after conversion to JSON.
      */
     readonly output?: Out
     /** The handler, which a worker calls with the validated input. It returns the result. */

@@ -4,6 +4,7 @@
 
 import type { Catchup, RetryInput } from '../generated/types.ts'
 import { type Check, type Fields, flag, listOf, oneOf, shape, whole } from '../shape.ts'
+import { explainBullmqOptions } from './bullmq-names.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
 import { refuseZeroAttempts, toPlainStyle, toUpperCaseChoice } from './job-style.ts'
 
@@ -88,7 +89,7 @@ export const atMostOnce: Codec = {
 
 export function retry<Options extends object>(table: OptionTable<Options, RetryInput>): Codec {
   return {
-    check: shape<Options>(collectChecks(table)),
+    check: explainBullmqOptions(shape<Options>(collectChecks(table))),
     convert(options: Options): RetryInput {
       const policy = convertOptions(table, options)
       // An empty list of waits means "no retries". The server cannot distinguish it from an unset

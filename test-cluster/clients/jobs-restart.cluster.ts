@@ -71,8 +71,11 @@ test('with once, only the writes of the attempt that succeeds are committed', as
     const [good, unfit] = [await pay.enqueue(900), await pay.enqueue(0.5)]
     await schedd.clock.advance('1m')
     assert.equal(await good.result(), 900)
-    await assert.rejects(unfit.result(), { errorType: 'InvalidResult' })
-    assert.deepEqual((await pool.query('select * from paid')).rows, [{ cents: 900, attempt: 2 }])
+    await assert.rejects(unfit.result(), { code: 'INVALID_RESULT' })
+    assert.deepEqual((await pool.query('select * from paid order by cents')).rows, [
+      { cents: 0.5, attempt: 2 },
+      { cents: 900, attempt: 2 },
+    ])
   } finally {
     await pool.end()
   }
