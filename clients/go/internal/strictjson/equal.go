@@ -47,8 +47,9 @@ type comparison struct {
 }
 
 var (
-	errNotUTF8    = errors.New("is not valid UTF-8, so JSON would change it: use []byte")
-	errBecomesNil = errors.New("would arrive as nil, because what it points to is omitted or sent as null")
+	errNotUTF8       = errors.New("is not valid UTF-8, so JSON would change it: use []byte")
+	errBecomesNil    = errors.New("would arrive as nil, because what it points to is omitted or sent as null")
+	errArrivesQuoted = errors.New(`has the option "string" in an interface, and would arrive as text: give the interface's field that type`)
 )
 
 // compare finds the first part of sent that differs in decoded. Both have the same type.
@@ -154,6 +155,9 @@ func (c comparison) compareFields(sent, decoded reflect.Value, path string) *Mis
 		before, err := sent.FieldByIndexErr(field.index)
 		if err != nil {
 			continue // The field belongs to an embedded pointer that is nil.
+		}
+		if c.isInInterface && field.isQuoted {
+			return &Mismatch{join(path, field.name), errArrivesQuoted}
 		}
 		after, err := decoded.FieldByIndexErr(field.index)
 		if err != nil {

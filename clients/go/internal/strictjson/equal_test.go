@@ -48,6 +48,9 @@ func TestMarshalExactlyNamesWhatWouldChange(t *testing.T) {
 		time.Time
 		Note string
 	}
+	type quoted struct {
+		Count int `json:",string"`
+	}
 	text := func(data []byte, mismatch *Mismatch) string { return fmt.Sprintf("%s|%v", data, mismatch) }
 	for _, pair := range [][2]string{
 		{text(MarshalExactly(account{Name: "a", Cached: 1})), `{"Name":"a"}|<nil>`},
@@ -57,6 +60,8 @@ func TestMarshalExactlyNamesWhatWouldChange(t *testing.T) {
 		{text(MarshalExactly(stamped{Note: "a"})), "|Note: would change"},
 		{text(MarshalExactly(map[string]any{"at": time.Time{}})), "|at: is a time.Time in an interface"},
 		{text(MarshalExactly(map[string]any{"a": json.RawMessage(`[1]`), "n": 1})), `{"a":[1],"n":1}|<nil>`},
+		{text(MarshalExactly([]any{quoted{7}})), `|[0].Count: has the option "string" in an interface`},
+		{text(MarshalExactly(quoted{7})), `{"Count":"7"}|<nil>`},
 		{text(MarshalExactly(new(*int))), "|would arrive as nil"},
 		{text(MarshalExactly(big.NewInt(7))), "7|<nil>"},
 		{text(MarshalExactly(netip.IPv6Loopback())), `"::1"|<nil>`},
