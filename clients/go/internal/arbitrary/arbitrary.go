@@ -180,6 +180,8 @@ func dump(value reflect.Value, isPlain bool) string {
 	value = expose(value)
 	var parts []string
 	switch kind := value.Kind(); {
+	case isPlain && value.Type() == reflect.TypeFor[time.Time]() && value.IsZero(), isPlain && kind == reflect.Slice && value.Len() == 0:
+		return "" // A struct may omit these, as it may omit other zero values.
 	case value.Type() == reflect.TypeFor[time.Time]():
 		return value.Interface().(time.Time).UTC().String()
 	case value.Type() == reflect.TypeFor[[]byte]():
