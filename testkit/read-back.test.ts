@@ -63,5 +63,5 @@ test('the SDK reads back progress, errors and templates, and knows the admin por
 
   const endpoints = [new URL(schedd.url).host]
   using misled = new SchedulerClient({ endpoints, retry: { attemptsMax: 1 } })
-  await assert.rejects(misled.getTask('a'), /not its admin port \(7402\)/)
+  await assert.rejects(misled.getTask('a'), /does not speak gRPC; .*admin port \(7402\)/)
 })
