@@ -11,6 +11,12 @@ import { application, chain, type Job, job, JobFailed, unchecked } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
 import { startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
 
+async function collect<T>(items: AsyncIterable<T>) {
+  const all: T[] = []
+  for await (const item of items) all.push(item)
+  return all
+}
+
 async function working(t: TestContext, jobs: Job[], more: object = {}) {
   const { schedd, client, clock } = await startRecordingCluster(t)
   const said: string[] = []
@@ -83,9 +89,9 @@ test("a queue's and a job's tasks are counted, listed and changed, and no others
   await mail.resume()
   await ada.result()
   await assert.rejects(eve.result(), JobFailed)
-  const failed = await Array.fromAsync(mail.list({ states: ['failed'] }))
+  const failed = await collect(mail.list({ states: ['failed'] }))
   assert.partialDeepStrictEqual(failed, [{ job: 'mail.send', input: 'eve', taskId: eve.id }])
-  assert.equal((await Array.fromAsync(mail.list({}, { limit: 2 }))).length, 2)
+  assert.equal((await collect(mail.list({}, { limit: 2 }))).length, 2)
   assert.equal(await mail.retry(), 1)
   assert.equal(await failed[0]?.handle.result(), 'eve')
 

@@ -214,7 +214,7 @@ test("BullMQ's name for an option is refused with ours", async (t) => {
     [() => create({ defaults: { removeOnComplete: true } }), /removeOnComplete: .*retention/],
     [() => create({ queues: { q: { limiter: {} } } }), /queues\.q\.limiter: .*perSecond/],
     [() => create({ connection: {} }), /connection: .*endpoints/],
-    [() => create({}).start({ lockDuration: 1 } as object), /lockDuration: .*leaseTtl/],
+    [() => create({}).start({ lockDuration: 1 } as never), /lockDuration: .*leaseTtl/],
   ] as const) {
     await assert.rejects(async () => await call(), message)
   }
