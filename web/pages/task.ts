@@ -16,7 +16,7 @@ import {
   relativeTime,
 } from '../controls.ts'
 import { durationMs, formatSpan, targetText, formatEnum } from '../format.ts'
-import { usePageSubject } from '../frame/page-subject.ts'
+import { usePageSubject } from '../page-subject.ts'
 import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'

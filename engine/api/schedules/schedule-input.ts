@@ -37,7 +37,7 @@ import type { Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { withJobPolicy } from '../tasks/job-policy.ts'
-import { disputeWarnings } from '../tasks/shared-job-names.ts'
+import { disputeWarnings } from '../tasks/ambiguous-jobs.ts'
 import { connectionsOf } from '../tasks/message-input.ts'
 import {
   checkReferences,

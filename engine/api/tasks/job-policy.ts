@@ -11,7 +11,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { namespaceOf, type Outcome } from '#machine'
 import { wholeMessage } from '#proto'
-import { describeDispute, mergeDeclarations } from './shared-job-names.ts'
+import { describeDispute, mergeDeclarations } from './ambiguous-jobs.ts'
 import { mergeRetryPolicies } from './task-defaults.ts'
 
 type Callbacks = NonNullable<WireTask['callbacks']>

@@ -5,7 +5,7 @@ import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
 import type { RetryPolicy, TaskDefinition } from '#machine'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
-import { disputeWarnings } from './shared-job-names.ts'
+import { disputeWarnings } from './ambiguous-jobs.ts'
 
 type Named = Pick<WireTask, 'retryPolicy' | 'attemptTimeout' | 'callbacks'>
 

@@ -70,7 +70,8 @@ export function describeDispute(jobs: readonly JobMessage[], task: WireTask): st
     const fix = 'declare the job alike in each, or rename one'
     return `${cause}; the task gets the policy of ${first.application}, so ${fix}`
   }
-  const effect = `the task goes to the queue ${task.queue || 'default'} with only what they agree on`
+  const queue = task.queue || 'default'
+  const effect = `the task goes to the queue ${queue} with only what they agree on`
   return `${cause}; ${effect}, so name the queue of the job that you mean`
 }
 
