@@ -34,6 +34,15 @@ export class RetentionCounts {
     return Number(ofNamespace ?? 0) || Number.POSITIVE_INFINITY
   }
 
+  /**
+   * Returns whether a queue's limit on finished tasks leaves out its dead letters. It does if they
+   * have a limit of their own, because a run of successes would otherwise push them all out.
+   */
+  sparesDeadLetters({ namespace, id }: RetentionScope): boolean {
+    const policy = this.view.queue(namespace, id)?.message.deadLetterPolicy
+    return Boolean(policy?.retention) || Number(policy?.maxCount ?? 0) > 0
+  }
+
   /** Returns whether the queue stops at its dead-letter limit, instead of dropping the oldest. */
   stopsWhenFull({ type, namespace, id }: RetentionScope): boolean {
     const policy = this.view.queue(namespace, id)?.message.deadLetterPolicy

@@ -133,7 +133,26 @@ test('dead letters that are too many go, the oldest first; what was redriven sta
   assert.notEqual(fixture.shard.replica.machine.readTask('default/a'), undefined)
 })
 
-test('so do dead letters that ended together, and share a page of their index', async (t) => {
+test("dead letters with a limit of their own do not count for the queue's", async (t) => {
+  const { fixture, letters } = await startDeadLetters(t, { maxCount: '9' })
+  const queue = { queueId: 'mail', retention: { maxCount: '1' } }
+  await fixture.ask('QueueService/UpdateQueue', { queue, updateMask: { paths: ['retention'] } })
+  for (const taskId of ['e', 'f']) {
+    const task = { taskId, queue: 'mail', target: { webhook } }
+    await fixture.ask('TaskService/CreateTask', { task })
+    await fixture.run(taskId, 'SUCCEEDED')
+    fixture.shard.clock.pass(10)
+  }
+  await fixture.pass(minuteMs)
+  await fixture.shard.replica.flush()
+  await fixture.trim()
+  assert.deepEqual(await letters(), ['d', 'c', 'b', 'a'])
+  const { machine } = fixture.shard.replica
+  const isStored = (id: string) => machine.readTask(`default/${id}`) !== undefined
+  assert.deepEqual(['e', 'f'].filter(isStored), ['f'])
+})
+
+test('excess dead letters that ended together go too, although they share a page', async (t) => {
   const { fixture, letters } = await startDeadLetters(t, { maxCount: '1' }, 0)
   await fixture.trim()
   assert.equal((await letters()).length, 1)

@@ -119,7 +119,7 @@ export class RetainedScan {
     for (const { namespace, queue: id, counts } of machine.counts()) {
       for (const type of types) {
         const scope = { type, namespace, id }
-        const count = countFinished(counts, type)
+        const count = countInStates(counts, this.statesOf(scope))
         // A scope cannot be full unless some shard holds at least an equal share of its limit.
         if (count > 0 && count * shardCount >= this.bounds.getLimit(scope)) found.push(scope)
       }
@@ -136,6 +136,13 @@ export class RetainedScan {
       if (found.length >= retainedLimits.crowdsMax) return found
     }
     return found
+  }
+
+  /** Returns the states of the tasks that count towards the limit of a queue's scope. */
+  private statesOf(scope: RetentionScope): readonly TaskState[] {
+    if (scope.type === 'dead') return ['FAILED']
+    if (!this.bounds.sparesDeadLetters(scope)) return terminalStates
+    return terminalStates.filter((state) => state !== 'FAILED')
   }
 
   private readScheduleLimit(machine: Machine, scope: RetentionScope): number {
@@ -162,7 +169,7 @@ export class RetainedScan {
       this.runs.add(joinKey(namespace, id), count - max - oldest.length)
       return { count, oldest, max }
     }
-    const count = countFinished(machine.countsOf(namespace, id) ?? [], type)
+    const count = countInStates(machine.countsOf(namespace, id) ?? [], this.statesOf(scope))
     const found = type === 'dead' ? await findOldestDeadLetters(source, scope, limit) : []
     if (type === 'queue') {
       for (const term of termsOfQueue(scope)) {
@@ -179,6 +186,7 @@ export class RetainedScan {
   ): Promise<RetainedTask[]> {
     const { store, group } = source
     const { term, scope, limit } = query
+    const states = this.statesOf(scope)
     const found: RetainedTask[] = []
     const { rowsMax: limitRows, rememberedMax } = retainedLimits
     const range = keys.indexTermRange(group, term, this.cursors.get(term) ?? 0)
@@ -190,7 +198,7 @@ export class RetainedScan {
         rows += 1
         last = key.number
         const task = readFinishedTask(source, row.value, scope)
-        if (task === undefined || task.number !== key.number) continue
+        if (task?.number !== key.number || !states.includes(task.state)) continue
         first ??= key.number
         if (found.length < limit && isRemovable(source, task)) found.push(toRetainedTask(task))
       }
@@ -286,7 +294,6 @@ function toRetainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): Retai
   return { key, version, endedMs }
 }
 
-function countFinished(counts: readonly number[], type: 'dead' | 'queue'): number {
-  const states: readonly TaskState[] = type === 'dead' ? ['FAILED'] : terminalStates
+function countInStates(counts: readonly number[], states: readonly TaskState[]): number {
   return states.reduce((sum, state) => sum + (counts[taskStates[state].record] ?? 0), 0)
 }
