@@ -18,6 +18,7 @@ const quotedCharsMax = 60
 
 /** Quotes a value for an error message, truncating long ones. */
 export function quoteInput(value: unknown): string {
-  const text = JSON.stringify(value) ?? String(value)
+  // JSON would write NaN and Infinity as null.
+  const text = typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value))
   return text.length <= quotedCharsMax ? text : `${text.slice(0, quotedCharsMax)}…`
 }

@@ -194,9 +194,9 @@ export interface RetryInput {
    */
   readonly backoffMultiplier?: number
   /**
-   * The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
-   * of the computed time. It is stored with two decimal places. If unset, it is inherited, and is
-   * by default 0.2.
+   * How far each wait varies at random, from 0 to 1. With 0.2, the task waits 80 % to 120 % of the
+   * computed time. It is stored with two decimal places. If unset, it is inherited, and is by
+   * default 0.2.
    */
   readonly jitter?: number
   /** If true, ignores `Retry-After` and `task-snooze-until` in the response. */
@@ -609,7 +609,8 @@ export interface ScheduleRetentionInput {
   readonly retentionMs?: number
   /**
    * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-   * most 10,000,000.
+   * most 10,000,000. A queue's dead letters do not count if its `deadLetterPolicy` sets `retention`
+   * or `retentionMaxCount`.
    */
   readonly retentionMaxCount?: number
   /** Overrides `retentionMs` for tasks in particular states. At most one per state. */
@@ -725,7 +726,8 @@ export interface Retention {
   readonly maxAgeMs?: number
   /**
    * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-   * most 10,000,000.
+   * most 10,000,000. A queue's dead letters do not count if its `deadLetterPolicy` sets `retention`
+   * or `maxCount`.
    */
   readonly maxCount?: number
   /** Overrides `maxAgeMs` for tasks in particular states. At most one per state. */
@@ -1559,9 +1561,9 @@ export interface RetryPolicyOfTask {
    */
   readonly backoffMultiplier: number
   /**
-   * The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
-   * of the computed time. It is stored with two decimal places. If unset, it is inherited, and is
-   * by default 0.2.
+   * How far each wait varies at random, from 0 to 1. With 0.2, the task waits 80 % to 120 % of the
+   * computed time. It is stored with two decimal places. If unset, it is inherited, and is by
+   * default 0.2.
    */
   readonly jitter: number | undefined
   /** If true, ignores `Retry-After` and `task-snooze-until` in the response. */
@@ -2282,7 +2284,8 @@ export interface ScheduleRetention {
   readonly retentionMs: number | undefined
   /**
    * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-   * most 10,000,000.
+   * most 10,000,000. A queue's dead letters do not count if its `deadLetterPolicy` sets `retention`
+   * or `retentionMaxCount`.
    */
   readonly retentionMaxCount: number
   /** Overrides `retentionMs` for tasks in particular states. At most one per state. */

@@ -48,9 +48,9 @@ export interface JobRetry {
    */
   readonly backoffMultiplier?: RetryInput['backoffMultiplier'] | undefined
   /**
-   * The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
-   * of the computed time. It is stored with two decimal places. If unset, it is inherited, and is
-   * by default 0.2.
+   * How far each wait varies at random, from 0 to 1. With 0.2, the task waits 80 % to 120 % of the
+   * computed time. It is stored with two decimal places. If unset, it is inherited, and is by
+   * default 0.2.
    */
   readonly jitter?: RetryInput['jitter'] | undefined
   /** If true, ignores `Retry-After` and `task-snooze-until` in the response. */

@@ -1,6 +1,7 @@
 // Counts, lists and changes the stored tasks of one queue or of one job, for an application's own
 // admin pages and scripts. Each change is a bulk operation of the server, which the call waits for.
 
+import { namePatterns } from '../../proto/index.ts'
 import { checkDeadLetterFilter } from '../bulk-checks.ts'
 import { retryThroughOutages } from '../call-retry-state.ts'
 import type { SchedulerClient } from '../client.ts'
@@ -14,6 +15,8 @@ import { withoutUnset } from '../wire-values.ts'
 import { refuseBullmqState } from './bullmq-names.ts'
 import type { JobHandle } from './job-handle.ts'
 import { toUpperCaseChoice } from './job-style.ts'
+import { parseAndValidate } from './json-values.ts'
+import type { StandardSchema } from './standard-schema.ts'
 
 export type JobState = Lowercase<TaskState>
 
@@ -38,11 +41,13 @@ export interface JobCounts extends Readonly<Record<JobState, number>> {
   readonly lowerBound: boolean
 }
 
-export interface StoredJob<Result = unknown> extends Task {
+export interface StoredJob<Result = unknown, Input = unknown> extends Task {
   /** The name of the task's job. */
   readonly job: string
-  /** The input as the JSON that is stored, or undefined if the payload is not JSON. */
-  readonly input: unknown
+  /** The job's input, or undefined if the stored payload does not fit. */
+  readonly input: Input | undefined
+  /** What the job has returned, or undefined if it has not completed with a result that fits. */
+  readonly output: Result | undefined
   readonly handle: JobHandle<Result>
 }
 
@@ -53,16 +58,16 @@ export type JobBulkOptions = Omit<BulkOptions, 'namespace' | 'deadlineMs'>
 type BulkChange = (filter?: JobFilter, options?: JobBulkOptions) => Promise<number>
 
 /** The stored tasks of a queue or of a job. */
-export interface JobTasks<Result = unknown> {
+export interface JobTasks<Result = unknown, Input = unknown> {
   /** Counts the tasks in each state. */
   readonly count: (filter?: JobFilter) => Promise<JobCounts>
   /** Iterates over the tasks, newest first, and fetches pages on demand. */
   readonly list: (
     filter?: JobFilter,
     options?: { readonly limit?: number },
-  ) => AsyncGenerator<StoredJob<Result>, void>
+  ) => AsyncGenerator<StoredJob<Result, Input>, void>
   /** Returns the task with this id, or undefined if it is not one of these tasks. */
-  readonly get: (id: string) => Promise<StoredJob<Result> | undefined>
+  readonly get: (id: string) => Promise<StoredJob<Result, Input> | undefined>
   /** Makes the tasks due now that are delayed or are waiting for a retry. */
   readonly runNow: BulkChange
   /** Restarts the failed tasks with a fresh set of retries, by default ten per second. */
@@ -86,6 +91,8 @@ export interface TaskScope<Result> {
   readonly queues: readonly string[]
   /** Restricts the scope to the tasks of this job. */
   readonly job?: string
+  /** Without schemas, inputs and results are read as plain JSON. */
+  readonly schemas?: { readonly [Part in 'input' | 'output']?: StandardSchema | undefined }
   readonly handle: (job: string, id: string) => JobHandle<Result>
 }
 
@@ -104,7 +111,7 @@ const changes = {
 
 const pageSizeMax = 100
 
-export function createJobTasks<Result>(scope: TaskScope<Result>): JobTasks<Result> {
+export function createJobTasks<Result, Input>(scope: TaskScope<Result>): JobTasks<Result, Input> {
   return {
     count: (filter) => countTasks(scope, filter),
     list: (filter, options) => listTasks(scope, filter, options),
@@ -133,28 +140,29 @@ async function countTasks(scope: TaskScope<unknown>, filter: JobFilter = {}): Pr
   return { ...(Object.fromEntries(counts) as Record<JobState, number>), total: count, lowerBound }
 }
 
-async function* listTasks<Result>(
+async function* listTasks<Result, Input>(
   scope: TaskScope<Result>,
   filter: JobFilter = {},
   options: { readonly limit?: number } = {},
-): AsyncGenerator<StoredJob<Result>, void> {
+): AsyncGenerator<StoredJob<Result, Input>, void> {
   checkListOptions(options, 'options')
   let { limit: left = Infinity } = options
   const page = { full: true, orderBy: 'create_time desc' } as const
   const pageSize = Math.min(left, pageSizeMax)
   for await (const task of scope.client().tasks({ ...convert(scope, filter), ...page, pageSize })) {
-    yield toStoredJob(scope, task)
+    yield await toStoredJob<Result, Input>(scope, task)
     left -= 1
     if (left === 0) return
   }
 }
 
-async function findTask<Result>(
+async function findTask<Result, Input>(
   scope: TaskScope<Result>,
   id: string,
-): Promise<StoredJob<Result> | undefined> {
+): Promise<StoredJob<Result, Input> | undefined> {
+  if (!namePatterns.existingTaskId.test(id)) return undefined
   try {
-    const found = toStoredJob(scope, await scope.client().getTask(id))
+    const found = await toStoredJob<Result, Input>(scope, await scope.client().getTask(id))
     const isInScope = scope.queues.includes(found.queue) && (scope.job ?? found.job) === found.job
     return isInScope ? found : undefined
   } catch (error) {
@@ -163,17 +171,23 @@ async function findTask<Result>(
   }
 }
 
-function toStoredJob<Result>(scope: TaskScope<Result>, task: Task): StoredJob<Result> {
+async function toStoredJob<Result, Input>(
+  { schemas, handle }: TaskScope<Result>,
+  task: Task,
+): Promise<StoredJob<Result, Input>> {
   const job = task.worker?.handler ?? ''
-  return { ...task, job, input: parseJson(task.payload), handle: scope.handle(job, task.taskId) }
+  const hasResult = task.state === 'COMPLETED' && task.result?.truncated === false
+  const input = (await readValue(task.payload, schemas?.input)) as Input | undefined
+  const output = hasResult ? await readValue(task.result.data, schemas?.output) : undefined
+  return { ...task, job, input, output: output as Result, handle: handle(job, task.taskId) }
 }
 
-function parseJson(payload: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(payload))
-  } catch {
-    return undefined
-  }
+/** Never throws, because one task that does not fit must not end a list. */
+async function readValue(json: Uint8Array, schema: StandardSchema | undefined): Promise<unknown> {
+  const checked = await parseAndValidate(Buffer.from(json).toString(), schema).catch(
+    () => undefined,
+  )
+  return checked?.ok ? checked.value : undefined
 }
 
 async function changeTasks(

@@ -98,11 +98,12 @@ export class Job<
    * The job's stored tasks in all queues of its application, to count, list and change them.
    * Another application may have a job of the same name in other queues.
    */
-  get tasks(): JobTasks<Result> {
+  get tasks(): JobTasks<Result, Input> {
     return createJobTasks({
       client: this.handles.client,
       queues: this.getOwner().queueNames,
       job: this.name,
+      schemas: this.declaration,
       handle: (_, id) => this.handle(id),
     })
   }

@@ -145,7 +145,10 @@ async function failedGroup(shown: DashboardFixture): Promise<void> {
   await awaitRetries(1)
   await page.goto('/#/default/dead-letters?target=scan-library')
   await page.getByRole('button', { name: 'Retry members of import', exact: true }).click()
-  await page.getByRole('dialog').getByText('dlq redrive --parent import').waitFor()
+  await page
+    .getByRole('dialog')
+    .getByText('dlq redrive --namespace default --parent import')
+    .waitFor()
   await confirm()
   await awaitRetries(2)
   await page.goto('/#/default/tasks/import')

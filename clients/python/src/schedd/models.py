@@ -233,8 +233,8 @@ class RetryPolicy:
     """The factor by which each wait grows, from 1.0 (a constant wait) to 10.0. It is stored with
     two decimal places. If 0, it is inherited, and is by default 2."""
     jitter: Optional[float] = None
-    """The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
-    of the computed time. It is stored with two decimal places. If unset, it is inherited, and is by
+    """How far each wait varies at random, from 0 to 1. With 0.2, the task waits 80 % to 120 % of
+    the computed time. It is stored with two decimal places. If unset, it is inherited, and is by
     default 0.2."""
     ignore_retry_after: bool = False
     """If true, ignores `Retry-After` and `task-snooze-until` in the response."""
@@ -967,7 +967,8 @@ class RetentionPolicy:
     days. The range is 0 seconds to 366 days."""
     max_count: int = 0
     """The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-    most 10,000,000."""
+    most 10,000,000. A queue's dead letters do not count if its `dead_letter_policy` sets
+    `retention` or `max_count`."""
     by_state: Sequence[StateRetention] = field(default_factory=list)
     """Overrides `max_age` for tasks in particular states. At most one per state."""
 
