@@ -43,7 +43,6 @@ PLAIN = {
 }
 
 # The messages that carry content, and the field that holds it.
-CONTENT = {"Task": "payload", "TaskTemplate": "payload", "TaskResult": "data"}
 
 MODELS_HEAD = '''"""The API's resources and policies. A field's default means "not set"."""
 
@@ -52,15 +51,23 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Annotated, Any, Literal, Optional, TypedDict
 
-from schedd._content import decode_content
+from schedd._content import decode_content, decode_result
 from schedd._errors import SchedulerError
 '''
 
-DECODED = '''
+DECODED_PAYLOAD = '''
     def decoded(self) -> Any:
-        """Decodes `{0}` by its content type, to a JSON value, a string or bytes."""
-        return decode_content(self.{0}, self.content_type)
+        """Decodes `payload` by its content type, to a JSON value, a string or bytes."""
+        return decode_content(self.payload, self.content_type)
 '''
+
+DECODED_RESULT = '''
+    def decoded(self) -> Any:
+        """Decodes `data` by its content type. Raises ValueError if it could not be stored."""
+        return decode_result(self.data, self.content_type, self.truncated)
+'''
+
+METHODS = {"Task": DECODED_PAYLOAD, "TaskTemplate": DECODED_PAYLOAD, "TaskResult": DECODED_RESULT}
 
 FIELDS_HEAD = '''"""The keyword arguments that define tasks, schedules and queues."""
 
@@ -113,7 +120,7 @@ JOB_OPTIONS_HEAD = '''"""The options of jobs that stand for fields of tasks and 
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from typing import Literal, TypedDict, Union
+from typing import Literal, Optional, TypedDict, Union
 
 from schedd import models
 from schedd._durations import Duration
@@ -198,7 +205,7 @@ class Models:
             if not is_filter:
                 hint = f"Optional[{hint}] = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"
-        return text + (DECODED.format(CONTENT[name]) if name in CONTENT else "")
+        return text + METHODS.get(name, "")
 
     def hint_and_default(self, spec: dict[str, Any], module: str = "") -> tuple[str, str]:
         name = spec["type"]
@@ -295,6 +302,8 @@ def render_job_options(models: Models) -> str:
         hint = JOB_HINTS.get(name) or build_dialect_hint(models, message, field)
         if hint == "Duration":
             durations.append(name)
+        if name in ("cron", "every", "rrule"):
+            hint = f"Optional[{hint}]"
         comment = option.get("doc", models.comments[f"sched.v1.{message}.{field}"])
         comment += " " + JOB_NOTES.get(name, "")
         classes[option["scope"]] += f"    {name}: {hint}\n{docstring(comment)}"

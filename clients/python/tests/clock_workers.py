@@ -23,6 +23,7 @@ from schedd import (
     Handle,
     JobFailed,
     JobRun,
+    JobStatus,
     NewJob,
     NonRetryableError,
     Retry,
@@ -230,6 +231,69 @@ class WorkersTest(unittest.TestCase):
             self.advance("2m")
         self.assertEqual([record.levelname for record in logs.records], ["INFO", "ERROR"])
         self.assertEqual(self.app.client.tasks.get(handle.id).decoded()["start"], 1)
+
+    def test_the_application_hears_of_each_failure_that_no_job_handles(self) -> None:
+        heard: queue.Queue[object] = queue.Queue()
+
+        @self.app.job(retry=Retry(attempts=1))
+        def lock(name: str) -> None:
+            raise RetryAfter("1s") from TimeoutError("still locked")
+
+        @self.app.on_failure
+        def report(failure: JobFailed) -> None:
+            heard.put((failure.job, failure.arguments, failure.error_type, failure.message))
+
+        @self.app.job(retry_on=())
+        def handled(number: int) -> None:
+            raise KeyError(number)
+
+        handled.on_failure(lambda _, number: heard.put(number))
+        with self.app.worker():
+            lock.enqueue("a")
+            expected = ("lock", {"name": "a"}, "TimeoutError", "still locked")
+            self.assertEqual(heard.get(timeout=WAIT_SECONDS), expected)
+            handled.enqueue(7)
+            self.assertEqual(heard.get(timeout=WAIT_SECONDS), 7)
+
+    def test_a_status_needs_only_an_id(self) -> None:
+        go_on = threading.Event()
+
+        @self.app.job(retry_on=(), metadata={"owner": "ada"})
+        def load(kind: str) -> object:
+            current_task().report_progress(done=1, total=2)
+            go_on.wait(WAIT_SECONDS)
+            return {"small": [1], "large": ["x" * 70_000], "odd": object()}[kind]
+
+        def read(handle: Handle[object]) -> JobStatus:
+            status = self.app.status(handle.id)
+            assert status is not None
+            return status
+
+        with self.app.worker():
+            small = load.enqueue("small")
+            next(update for update in small.watch() if update.progress)
+            now = read(small)
+            self.assertEqual((now.job, now.ended, now.progress), ("load", False, (1, 2, "")))
+            self.assertEqual(
+                (now.result, now.failure, now.metadata), (None, None, {"owner": "ada"})
+            )
+            go_on.set()
+            large, odd, failed = (load.enqueue(kind) for kind in ("large", "odd", "unknown"))
+            for handle in (small, large, odd, failed):
+                list(handle.watch())
+        self.assertEqual((read(small).ended, read(small).result), (True, [1]))
+        self.assertRaisesRegex(ValueError, "truncated|left out", lambda: read(large).result)
+        self.assertRaisesRegex(ValueError, "left out", lambda: read(odd).result)
+        self.assertIn("KeyError", str(read(failed).failure))
+        self.assertEqual([self.app.status(one) for one in ("none", "a b/", "")], [None] * 3)
+
+    def test_a_schedule_that_is_none_is_removed(self) -> None:
+        for cron in ("@daily", None):
+            app = self.new_app()
+            app.job(name="backup", cron=cron, time_zone="Europe/Paris")(lambda: None)
+            app.declare()
+            ids = [one.schedule_id for one in app.client.schedules.list()]
+            self.assertEqual(f"{self.name}:backup" in ids, cron is not None)
 
     def test_middleware_that_does_not_yield_fails_the_job(self) -> None:
         def skip(run: JobRun) -> Iterator[None]:

@@ -24,6 +24,7 @@ from schedd._jobs.producer import JobCall, NewJob
 from schedd._jobs.retry import Retry
 from schedd._jobs.signature import InvalidPayload, InvalidResult
 from schedd._jobs.starts import InvalidGroup
+from schedd._jobs.status import JobStatus
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze
 from schedd._results import (
     BatchResult,
@@ -79,6 +80,7 @@ __all__ = [
     "JobFailed",
     "JobOptions",
     "JobRun",
+    "JobStatus",
     "MemberFailure",
     "MemberResult",
     "Middleware",

@@ -46,7 +46,7 @@ _PROGRESS = "call current_task().report_progress(done=…, total=…)"
 _CONFIGURE = "pass defaults=, routes= and time_zone= to App, or use Django's setting SCHEDD"
 
 APP = {
-    "AsyncResult": "write job.handle(id), or app.client.tasks.get(id) for a task of any job",
+    "AsyncResult": "write job.handle(id), or app.status(id) for a task of any job",
     "add_periodic_task": "write @app.job(cron=…), or job.schedule(id, when, …)",
     "autodiscover_tasks": "name the modules to schedd-worker; in Django they are found for you",
     "conf": _CONFIGURE,

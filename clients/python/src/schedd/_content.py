@@ -59,6 +59,18 @@ def truncate_text(text: str, bytes_max: int) -> str:
     return text.encode(errors="replace")[:bytes_max].decode(errors="ignore")
 
 
+def decode_result(data: bytes, content_type: str, truncated: bool) -> Any:
+    """Raises ValueError if the result was left out, or is JSON that has lost its end."""
+    if truncated and data.startswith(OMITTED_PREFIX.encode()):
+        raise ValueError(data.decode(errors="replace"))
+    try:
+        return decode_content(data, content_type)
+    except ValueError:
+        if truncated:
+            raise ValueError("the result was truncated at 64 KiB; store it elsewhere") from None
+        raise
+
+
 def decode_content(data: bytes, content_type: str) -> Any:
     """Decodes data by its content type. Raises ValueError if JSON is malformed."""
     media_type = content_type.partition(";")[0].strip().lower()

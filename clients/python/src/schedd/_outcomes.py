@@ -32,6 +32,8 @@ _ABORT_MESSAGES: dict[AbortCause, str] = {
     "WORKER_STOPPED": "the worker stopped before the handler had ended",
 }
 
+_RETRY_MESSAGE = "try again later"
+
 
 class NonRetryableError(Exception):
     """Fails the task without retries, which makes it a dead letter."""
@@ -46,7 +48,7 @@ class RetryAfter(Exception):
     def __init__(
         self,
         delay: Duration,
-        message: str = "try again later",
+        message: str = _RETRY_MESSAGE,
         *,
         arguments: Optional[Mapping[str, object]] = None,
     ) -> None:
@@ -117,9 +119,12 @@ def convert_error_to_outcome(
         cause = None
     stack = "".join(traceback.format_exception(type(error), error, error.__traceback__))
     delay = error.delay if isinstance(error, RetryAfter) else None
+    # `raise RetryAfter(delay) from error` says only when to retry. What went wrong is its cause.
+    is_bare = isinstance(error, RetryAfter) and error.args == (_RETRY_MESSAGE,)
+    named = error.__cause__ if is_bare and error.__cause__ is not None else error
     failed = {
-        "message": truncate_text(_format_error(error), MESSAGE_BYTES_MAX),
-        "errorType": truncate_text(type(error).__name__, ERROR_TYPE_BYTES_MAX),
+        "message": truncate_text(_format_error(named), MESSAGE_BYTES_MAX),
+        "errorType": truncate_text(type(named).__name__, ERROR_TYPE_BYTES_MAX),
         # The most useful lines of a traceback come last, so its beginning is cut off.
         "stack": truncate_text(stack[::-1], STACK_BYTES_MAX)[::-1],
         "permanent": isinstance(error, NonRetryableError) or (verdict is not None and not cause),

@@ -118,7 +118,10 @@ class AsyncTasks:
                 return
 
     async def watch(self, task_id: str) -> AsyncIterator[TaskUpdate]:
-        """Yields the task's state, progress and log now and at each change, until it has ended."""
+        """Yields the task's state, progress and log now and at each change, until it has ended.
+
+        The task comes without its payload, metadata and result, which `get` returns.
+        """
         path = f"{self._path(task_id)}/log"
         fields: Json = {}
         seen = None

@@ -17,6 +17,7 @@ from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import QueueFields, TaskFields
 from schedd._inputs import encode_task
+from schedd._jobs.calls import JobFailed
 from schedd._jobs.chained_input import fetch_input
 from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
 from schedd._jobs.generated_options import QueueOptions
@@ -44,6 +45,7 @@ if TYPE_CHECKING:
 Item = TypeVar("Item")
 M = TypeVar("M", bound=Middleware)
 H = TypeVar("H", bound=EnqueueHook)
+F = TypeVar("F", bound=Callable[[JobFailed], object])
 
 VERSION_CHARACTERS_MAX = 255
 
@@ -141,6 +143,7 @@ class App(Producer):
             why = f"must be a string of at most {VERSION_CHARACTERS_MAX} characters"
             raise invalid_argument("SCHEDD_APP_VERSION" if version is None else "version", why)
         self._store = store
+        self._on_failure: Optional[Callable[[JobFailed], object]] = None
         self._jobs: dict[str, Job[..., Any]] = {}
         if "timeout" in connection:
             connection["timeout"] = parse_duration(connection["timeout"], "timeout")
@@ -214,6 +217,18 @@ class App(Producer):
         """
         check_middleware(function)
         self._middleware.append(function)
+        return function
+
+    def on_failure(self, function: F, /) -> F:
+        """Decorates the failure handler of all jobs that have none of their own.
+
+        It gets only the JobFailed, which has the `job` and its `arguments`.
+        """
+        if self._on_failure is not None:
+            raise TypeError(f"the application {self.name} has a failure handler already")
+        self._on_failure = function
+        for job in self._jobs.values():
+            job._definition.default_on_failure = function
         return function
 
     def before_enqueue(self, function: H, /) -> H:
@@ -321,6 +336,7 @@ class App(Producer):
             raise invalid_argument("name", f"{modules} each have a job {job.name}: {fix}")
         if is_implemented:
             job._definition.run, job._definition.is_declaration = function, False
+        job._definition.default_on_failure = self._on_failure
         self._jobs[job.name] = job
         return job
 

@@ -1,7 +1,7 @@
 """The data types that describe enqueued jobs and their outcomes."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Generic, Literal, Optional, TypeVar
 
@@ -68,6 +68,10 @@ class JobFailed(Exception):
     """The class name of the exception that the last attempt raised."""
     has_valid_input: bool = True
     """False if a failure handler gets plain JSON values, because they do not fit the job."""
+    job: str = ""
+    """The job's name."""
+    arguments: Mapping[str, Any] = field(default_factory=dict)
+    """In a failure handler, the job's arguments by name."""
 
     def __post_init__(self) -> None:
         # Pickle rebuilds an exception from `args`.
@@ -90,4 +94,5 @@ def job_name_of(task: Task) -> str:
 def build_job_failure(task: Task) -> JobFailed:
     error = task.last_error or AttemptError()
     message = error.message or task.end_reason.lower().replace("_", " ")
-    return JobFailed(task.task_id, task.state, task.end_reason, message, error.error_type)
+    job = job_name_of(task)
+    return JobFailed(task.task_id, task.state, task.end_reason, message, error.error_type, job=job)

@@ -27,8 +27,9 @@ def call_failure_handler(job: Definition, invoker: Invoker, callback: WorkerTask
         if callback._has_input:
             with contextlib.suppress(InvalidPayload):
                 arguments, failure.has_valid_input = job.signature.decode_arguments(payload), True
-        args, named = (failure, *arguments.args), job.signature.flatten(arguments)
-        run = JobRun(job.name, "failure", args, arguments.kwargs, callback, named)
+        failure.arguments = job.signature.flatten(arguments)
+        args, kwargs = (arguments.args, arguments.kwargs) if job.own_on_failure else ((), {})
+        run = JobRun(job.name, "failure", (failure, *args), kwargs, callback, failure.arguments)
         return invoker.invoke(job.on_failure, run)
 
     if job.digest is None:

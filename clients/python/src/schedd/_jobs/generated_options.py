@@ -3,7 +3,7 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from typing import Literal, TypedDict, Union
+from typing import Literal, Optional, TypedDict, Union
 
 from schedd import models
 from schedd._durations import Duration
@@ -76,11 +76,11 @@ class CallOnlyOptions(TypedDict, total=False):
 class ScheduleOptions(TypedDict, total=False):
     """The options of a job's schedule."""
 
-    cron: Union[str, Sequence[str]]
+    cron: Optional[Union[str, Sequence[str]]]
     """One or more cron expressions, such as "0 3 * * *"."""
-    every: Duration
+    every: Optional[Duration]
     """The fixed interval between runs."""
-    rrule: str
+    rrule: Optional[str]
     """An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR"."""
     start_time: datetime
     """The earliest possible time. The default is the time of creation."""

@@ -28,6 +28,7 @@ from schedd._jobs.options import (
     Digest,
     JobOptions,
     When,
+    is_schedule_off,
     to_schedule_fields,
     to_task_fields,
 )
@@ -67,7 +68,14 @@ class Definition:
     """Says whether the job's `retry_on` allows a retry after an exception."""
     run: Optional[Callable[..., Any]] = None
     is_declaration: bool = True
-    on_failure: Optional[Callable[..., Any]] = None
+    own_on_failure: Optional[Callable[..., Any]] = None
+    default_on_failure: Optional[Callable[..., Any]] = None
+    """The application's failure handler, which gets only the JobFailed."""
+
+    @property
+    def on_failure(self) -> Optional[Callable[..., Any]]:
+        # A job that another program implements is left to that program's failure handler.
+        return self.own_on_failure or (self.default_on_failure if self.run else None)
 
     @property
     def failure_handler_name(self) -> str:
@@ -116,7 +124,7 @@ class Job(Generic[P, R]):
         if batch is not None and batch.wait >= self._fields.get("attempt_timeout", timedelta.max):
             raise invalid_argument("wait", "counts towards the timeout, so it has to be shorter")
         when = _pick_options(options, When)
-        if when or "arguments" in options:
+        if (when or "arguments" in options) and not is_schedule_off(when):
             self._refuse_digest("have a schedule")
             encode_schedule(to_schedule_fields(when))
 
@@ -219,12 +227,12 @@ class Job(Generic[P, R]):
         is retried if it raises.
         """
         definition = self._definition
-        if definition.on_failure is not None:
+        if definition.own_on_failure is not None:
             raise TypeError(f"the job {self.name} has a failure handler already")
-        if definition.is_declaration and not definition.has_failure_handler:
+        if definition.is_declaration and not definition.options.get("has_failure_handler"):
             fix = "give its declaration has_failure_handler=True"
             raise TypeError(f"producers of {self.name} would not ask for this handler: {fix}")
-        definition.on_failure = function
+        definition.own_on_failure = function
         return function
 
     def _refuse_digest(self, what: str) -> None:
@@ -323,7 +331,7 @@ class Job(Generic[P, R]):
         # The labels are set on the schedule, which passes them on to its tasks.
         fields = {**to_schedule_fields(when), "labels": task.pop("labels", None), "task": task}
         # An interval has no time of day, so it does not follow the application's zone.
-        if not when.get("time_zone") and "every" not in when:
+        if not when.get("time_zone") and when.get("every") is None:
             zone = self._app._choose_time_zone(self.name)
             fields.update({"time_zone": zone} if zone else {})
         encode_schedule(fields)
@@ -332,7 +340,7 @@ class Job(Generic[P, R]):
     def _build_own_schedule(self) -> Optional[ScheduleFields]:
         options = self._definition.options
         when = _pick_options(options, When)
-        if not when:
+        if not when or is_schedule_off(when):
             return None
         return self._build_schedule(
             when, self._definition.signature.name_arguments((), options.get("arguments", {}))

@@ -55,7 +55,7 @@ class Digest:
 class When(ScheduleOptions, total=False):
     """When a schedule runs. It needs exactly one of `cron`, `every`, `monthly` and `rrule`."""
 
-    monthly: Monthly
+    monthly: Optional[Monthly]
 
 
 class JobDefaults(TaskOptions, total=False):
@@ -125,9 +125,19 @@ def to_queue_fields(name: str, options: Mapping[str, Any]) -> QueueFields:
     return cast(QueueFields, fields)
 
 
+_RECURRENCES = ("cron", "every", "monthly", "rrule")
+
+
+def is_schedule_off(when: Mapping[str, Any]) -> bool:
+    """Returns whether a job has turned its schedule off, as in `cron="@daily" if on else None`."""
+    given = [when[key] for key in _RECURRENCES if key in when]
+    return bool(given) and all(one is None for one in given)
+
+
 def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
     """Converts the options of `When` to the fields of a schedule."""
-    ways = [key for key in ("cron", "every", "monthly", "rrule") if key in when]
+    when = {key: one for key, one in when.items() if one is not None or key not in _RECURRENCES}
+    ways = [key for key in _RECURRENCES if key in when]
     if len(ways) != 1:
         name = ways[1] if ways else next(iter(when), "when")
         raise invalid_argument(name, "a schedule needs one of cron, every, monthly and rrule")

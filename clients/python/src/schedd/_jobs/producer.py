@@ -13,10 +13,11 @@ from schedd._async import handles as async_handles
 from schedd._async.client import AsyncClient
 from schedd._async.handles import AsyncHandle
 from schedd._durations import Duration
-from schedd._errors import invalid_argument
+from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskFields
 from schedd._jobs.calls import Submission
 from schedd._jobs.signature import Signature
+from schedd._jobs.status import NO_SUCH_TASK, JobStatus
 from schedd._settings import ApiKey, Tls, add_environment
 from schedd._sync.client import Client
 from schedd._sync.handles import Handle, send
@@ -128,6 +129,24 @@ class Producer:
             await async_handles.send(self.async_client, submission)
         pairs = zip(submission.receipts, given)
         return [AsyncHandle(self.async_client, receipt, call.signature) for receipt, call in pairs]
+
+    def status(self, task_id: str) -> Optional[JobStatus]:
+        """Reads the task of any job, without waiting. Returns None if no task has this id."""
+        try:
+            return JobStatus(self.client.tasks.get(task_id))
+        except SchedulerError as error:
+            if error.code not in NO_SUCH_TASK:
+                raise
+            return None
+
+    async def astatus(self, task_id: str) -> Optional[JobStatus]:
+        """The asyncio version of `status`."""
+        try:
+            return JobStatus(await self.async_client.tasks.get(task_id))
+        except SchedulerError as error:
+            if error.code not in NO_SUCH_TASK:
+                raise
+            return None
 
     def _connect(self, connection: Connection, test_id: Optional[str] = None) -> None:
         """Sets the connection. `test_id` prefixes `once` keys, so tests can share a database."""

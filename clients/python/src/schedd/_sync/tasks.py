@@ -119,7 +119,10 @@ class Tasks:
                 return
 
     def watch(self, task_id: str) -> Iterator[TaskUpdate]:
-        """Yields the task's state, progress and log now and at each change, until it has ended."""
+        """Yields the task's state, progress and log now and at each change, until it has ended.
+
+        The task comes without its payload, metadata and result, which `get` returns.
+        """
         path = f"{self._path(task_id)}/log"
         fields: Json = {}
         seen = None
