@@ -122,7 +122,7 @@ test("JOB-1: a task has its creator's policy, then its job's, then its queue's",
 
     await declareSync('erp', 'blog', 4)
     const { policy, warning } = await enqueue()
-    assert.deepEqual(policy, ['default', 0, 600_000])
+    assert.deepEqual(policy, ['default', -1, 600_000])
     assert.match(warning, /crm \(queue money\) and erp \(queue blog\).* on queue and retry_policy/)
     assert.deepEqual(await enqueue({ queue: 'blog' }), {
       policy: ['blog', 4, 600_000],
