@@ -43,6 +43,7 @@ PLAIN = {
 }
 
 # The messages that carry content, and the field that holds it.
+CONTENT = {"Task": "payload", "TaskTemplate": "payload", "TaskResult": "data"}
 
 MODELS_HEAD = '''"""The API's resources and policies. A field's default means "not set"."""
 
@@ -51,23 +52,15 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Annotated, Any, Literal, Optional, TypedDict
 
-from schedd._content import decode_content, decode_result
+from schedd._content import decode_content
 from schedd._errors import SchedulerError
 '''
 
-DECODED_PAYLOAD = '''
+DECODED = '''
     def decoded(self) -> Any:
-        """Decodes `payload` by its content type, to a JSON value, a string or bytes."""
-        return decode_content(self.payload, self.content_type)
+        """Decodes `{0}` by its content type, to a JSON value, a string or bytes."""
+        return decode_content(self.{0}, self.content_type)
 '''
-
-DECODED_RESULT = '''
-    def decoded(self) -> Any:
-        """Decodes `data` by its content type. Raises ValueError if it could not be stored."""
-        return decode_result(self.data, self.content_type, self.truncated)
-'''
-
-METHODS = {"Task": DECODED_PAYLOAD, "TaskTemplate": DECODED_PAYLOAD, "TaskResult": DECODED_RESULT}
 
 FIELDS_HEAD = '''"""The keyword arguments that define tasks, schedules and queues."""
 
@@ -205,7 +198,7 @@ class Models:
             if not is_filter:
                 hint = f"Optional[{hint}] = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"
-        return text + METHODS.get(name, "")
+        return text + (DECODED.format(CONTENT[name]) if name in CONTENT else "")
 
     def hint_and_default(self, spec: dict[str, Any], module: str = "") -> tuple[str, str]:
         name = spec["type"]

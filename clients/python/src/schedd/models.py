@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Annotated, Any, Literal, Optional, TypedDict
 
-from schedd._content import decode_content, decode_result
+from schedd._content import decode_content
 from schedd._errors import SchedulerError
 
 
@@ -547,8 +547,8 @@ class TaskResult:
     """When the result was returned."""
 
     def decoded(self) -> Any:
-        """Decodes `data` by its content type. Raises ValueError if it could not be stored."""
-        return decode_result(self.data, self.content_type, self.truncated)
+        """Decodes `data` by its content type, to a JSON value, a string or bytes."""
+        return decode_content(self.data, self.content_type)
 
 
 @dataclass(frozen=True)

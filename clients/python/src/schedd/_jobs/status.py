@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Optional
 
+from schedd._content import decode_result
 from schedd._jobs.calls import JobFailed, build_job_failure, job_name_of
 from schedd._results import Progress, TaskUpdate
 from schedd.models import Task, TaskState
@@ -46,7 +47,9 @@ class JobStatus:
         Raises ValueError if the result could not be stored.
         """
         stored = self.task.result
-        return stored.decoded() if stored and self.state == "COMPLETED" else None
+        if stored is None or self.state != "COMPLETED":
+            return None
+        return decode_result(stored.data, stored.content_type, stored.truncated)
 
     @property
     def failure(self) -> Optional[JobFailed]:
