@@ -12,6 +12,7 @@ import {
   buildSettingOptions,
 } from './setting.ts'
 import { type Setting, toFormValues } from './setting.ts'
+import { syntaxes } from './syntaxes.ts'
 
 const settings: readonly Setting[] = [
   { name: 'limit.rate', label: 'Rate', option: 'rate', codec: codecs.number },
@@ -49,6 +50,15 @@ test('an emptied field is unset by the command', () => {
     })
   assert.deepEqual(optionsFor({ 'limit.rate': '', tls: '' }), { rate: 0, 'no-tls': true })
   assert.deepEqual(optionsFor({ 'limit.age': '' }), { clear: 'age' })
+})
+
+test('the command removes only those entries of a map that were there', () => {
+  const map = [{ name: 'options', label: 'Options', option: 'option', ...syntaxes.longMap }]
+  const optionsFor = (old: string, options: string) =>
+    buildSettingOptions(map, { options }, { options: old })
+  assert.deepEqual(optionsFor('', 'db=3'), { option: ['db=3'] })
+  assert.deepEqual(optionsFor('db=3\ntls=1', 'db=4'), { option: ['db=4', 'tls-'] })
+  assert.deepEqual(optionsFor('db=3', ''), { option: ['db-'] })
 })
 
 test('durations are shown exactly', () => {

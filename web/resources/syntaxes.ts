@@ -45,7 +45,7 @@ export const weekdays: Codec = {
  * Splits text into `name=value` pairs, one per line. A line that does not start with `name=`
  * continues the previous value, such as a PEM block.
  */
-const splitPairs = (text: string): string[] => text.split(/\n+(?=[a-z]{1,16}=)/)
+const splitPairs = (text: string): string[] => text.split(/\n+(?=[a-z]{1,16}=)/).filter(Boolean)
 const pairs: Codec = {
   show: (all: Record<string, string>) =>
     Object.entries(all)
