@@ -63,5 +63,6 @@ test('the history outlives a failover and a restart of all nodes, and admits its
     [steps.slice(0, -1).every((one) => one.incomplete), total?.createdCount],
     [true, '0'],
   )
-  assert.match(await runShownCommand(fixture, 'schedctl history'), /^created +0 {2}\?{48,}$/m)
+  // The last bar is complete if it began after the restart.
+  assert.match(await runShownCommand(fixture, 'schedctl history'), /^created +0 {2}\?{48,}·?$/m)
 })
