@@ -28,6 +28,14 @@ export const schedulerMutants: readonly Mutant[] = [
     effect: 'a queue has a tenth of its rate whenever its home is handed over',
   },
   {
+    id: 'tokens-saved-up',
+    rule: 'LIMIT-20',
+    file: 'engine/scheduler/limits/rate-limiter.ts',
+    find: 'Math.max(0, part - unspent)',
+    replace: 'part',
+    effect: 'a limited queue sends its backlog at once when a busy node has free slots again',
+  },
+  {
     id: 'tokens-not-taken',
     rule: 'LIMIT-4',
     file: 'engine/scheduler/limits/grant-limits.ts',

@@ -42,8 +42,8 @@ test('concurrency: never more at the receiver than the queue allows', async (t) 
   assert.ok(most <= concurrentMax + repeated, `${most} at once, ${repeated} repeated`)
 })
 
-// If this broke, a limit of a receiver's provider would be passed, or never reached.
-test('rate: starts keep to the queue within five percent, whoever leads', async (t) => {
+// If this broke, a limit of a receiver's provider would be passed.
+test('rate: starts keep to the rate of the queue, whoever leads', async (t) => {
   const ratePerSecond = 40
   const burst = 10
   const fixture = await startFixture(t, { cluster: { shards: 8 } })
@@ -57,16 +57,36 @@ test('rate: starts keep to the queue within five percent, whoever leads', async 
     webhook: receiver.url,
     queue: 'slow',
   }))
+  const createdMs = Date.now()
   await client.batchCreateTasks(inputs)
   await within(60_000, 'all came', receiver.waitForCount(count))
-  const cameMs = [...receiver.arrivals].map(({ wallMs }) => wallMs).sort((a, b) => a - b)
-  for (const spanMs of [1_000, 3_000]) {
-    const most = mostAtOnce(cameMs, spanMs)
-    const allowed = ((ratePerSecond * spanMs) / 1_000) * 1.05 + burst
-    // Delivery times vary, so a window at the receiver may contain slightly more than the limit.
-    assert.ok(most <= allowed + ratePerSecond * 0.25, `${most} within ${spanMs} ms`)
-  }
+  const cameMs = [...receiver.arrivals].map(({ wallMs }) => wallMs)
+  assertRateSince(createdMs, cameMs, { ratePerSecond, burst })
   assert.equal(cameMs.length, count)
+})
+
+// If this broke, a provider would get a queue's whole backlog at once after a busy period.
+test('rate: a queue does not save up its rate while the node has no free slot', async (t) => {
+  const [ratePerSecond, burst, shards, concurrency, busyMs] = [20, 4, 2, 8, 6_000]
+  const { client, receiver } = await startFixture(t, {
+    cluster: { nodes: 1, shards, webhook: { concurrency } },
+    receiver: { respond: ({ path }) => (path === '/busy' ? { delayMs: busyMs } : undefined) },
+  })
+  const rateLimit = { maxDispatchesPerSecond: ratePerSecond, maxBurstSize: burst }
+  const slowStart = { seconds: '0' }
+  await client.call('CreateQueue', { queue: { queueId: 'slow', rateLimit, slowStart } })
+  const create = (count: number, input: { webhook: string; queue?: string }) =>
+    client.batchCreateTasks(Array.from({ length: count }, () => input))
+  const count = 150
+  await create(count, { webhook: receiver.url, queue: 'slow' })
+  await within(30_000, 'some came', receiver.waitForCount(2 * burst))
+  const freeMs = Date.now() + busyMs
+  await create(concurrency, { webhook: `${receiver.url}busy` })
+  await within(60_000, 'all came', receiver.waitForCount(count + concurrency))
+  const cameMs = [...receiver.arrivals].map(({ wallMs }) => wallMs).filter((ms) => ms >= freeMs)
+  assert.ok(cameMs.length > count / 3, `only ${cameMs.length} tasks waited for a slot`)
+  // The home has a full bucket, and each shard may hold one.
+  assertRateSince(freeMs, cameMs, { ratePerSecond, burst: burst * (1 + shards) })
 })
 
 // If this broke, a provider's limit would be passed as soon as two queues, or two nodes, send
@@ -114,6 +134,22 @@ test('a host: its limit holds over queues, nodes and leaders', async (t) => {
   const allowed = concurrentMax - taken + repeated
   assert.ok(most <= allowed, `${most} at once, ${repeated} repeated`)
 })
+
+/**
+ * Asserts that no arrival is earlier than a token bucket allows that was full at `sinceMs`. A
+ * sliding window would not do here, because a slow commit or a busy receiver bunches arrivals. The
+ * simulation in grant-limits.test.ts checks such windows.
+ */
+function assertRateSince(
+  sinceMs: number,
+  cameMs: readonly number[],
+  { ratePerSecond, burst }: { ratePerSecond: number; burst: number },
+): void {
+  for (const [before, ms] of cameMs.toSorted((a, b) => a - b).entries()) {
+    const allowed = burst + Math.ceil((ratePerSecond * (ms - sinceMs)) / 1_000)
+    assert.ok(before < allowed, `${before + 1} within ${ms - sinceMs} ms`)
+  }
+}
 
 /** Returns the largest number of times within any window of `spanMs`. */
 function mostAtOnce(timesMs: readonly number[], spanMs: number): number {

@@ -88,6 +88,29 @@ test('a rate begins with a tenth and grows', async () => {
   assert.ok(within(10_500, 11_500) >= 90, `${within(10_500, 11_500)} at the end`)
 })
 
+test('a shard that cannot start its tasks saves up no more than a bucket (LIMIT-20)', async () => {
+  const clock = new FrozenClock()
+  const limit = { ratePerSecond: 20, burst: 4, concurrentMax: free, slowStartMs: 0 }
+  const view = createSingleLimitView(limit)
+  const limiterHome = new RateLimiterHome(view, clock)
+  const limits = new GrantLimits({
+    view,
+    clock,
+    used: () => 0,
+    waiting: () => 1_000,
+    homeOf: () => home,
+    request: async (_, asks) => limiterHome.answer({ shard: 1, asks }),
+    onAllowance: () => {},
+  })
+  limits.findBlockingLimit(place)
+  for (let round = 0; round < 200; round += 1) {
+    limits.requestAllowances()
+    await new Promise((resolve) => setImmediate(resolve))
+    clock.pass(allowanceLimits.intervalMs)
+  }
+  assert.equal(limits.roomAt(place), limit.burst)
+})
+
 test('another leadership of the home gives no share that the one before may have given', () => {
   const clock = new FrozenClock()
   const limit = { ratePerSecond: free, burst: 1, concurrentMax: 5, slowStartMs: 0 }

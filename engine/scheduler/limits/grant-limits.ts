@@ -201,12 +201,19 @@ export class GrantLimits {
       }
       const demands = byHome.get(home) ?? []
       if (demands.length === 0) byHome.set(home, demands)
-      const share = nowMs < balance.untilMs ? balance.share : 0
+      const { share, tokens } = nowMs < balance.untilMs ? balance : noAllowance
       // Do not send old slow-start progress, because the scope may have been idle since.
       const isRecent = nowMs - balance.reportedMs < allowanceLimits.idleMs
       const growsForMs = isRecent ? nowMs - balance.growsFromMs : 0
       if (demands.length < allowanceLimits.scopesMax) {
-        demands.push({ place: scope, wanted, used, share, growsForMs })
+        demands.push({
+          place: scope,
+          wanted,
+          used,
+          share,
+          unspent: Math.max(0, tokens),
+          growsForMs,
+        })
       }
     }
     for (const [home, demands] of byHome) {

@@ -9,6 +9,8 @@
 //       flight before the limit was lowered or the home's leader changed.
 //   LIMIT-3. A new limiter issues no share while shares of its predecessor may still be valid.
 //   LIMIT-14. A slow start continues across a failover of the home: shards remember its progress.
+//   LIMIT-20. A shard's unspent tokens count towards its part of the bucket, so a shard that cannot
+//       start its tasks does not save up the rate.
 
 import type { Clock } from '#base/clock'
 import type { LimitScope, LimitView, ScopeLimit } from './limit-view.ts'
@@ -49,6 +51,8 @@ export interface AllowanceDemand {
   readonly used: number
   /** The shard's current share. */
   readonly share: number
+  /** The number of tokens that the shard still holds. Nodes of 0.6.0 do not send it. */
+  readonly unspent?: number
   /** The time since the slow start began, or 0 or absent if the shard does not know (LIMIT-14). */
   readonly growsForMs?: number
 }
@@ -107,13 +111,13 @@ export class DistributedRateLimiter {
     const { validMs, graceMs } = allowanceLimits
     for (const [id, { untilMs }] of bucket.shards) if (untilMs <= nowMs) bucket.shards.delete(id)
     const untilMs = nowMs + validMs + graceMs
-    const { wanted, used } = request
+    const { wanted, used, unspent = 0 } = request
     const requester = { wanted, used, mayStart: 0, share: Math.max(request.share, used), untilMs }
     bucket.shards.set(shard, requester)
     const share = this.allocateShare(bucket, shard, limit, nowMs)
     const mayStart = share === -1 ? wanted : Math.max(0, Math.min(wanted, share - used))
     requester.mayStart = mayStart
-    const tokens = this.allocateTokens(bucket, mayStart, limit, nowMs)
+    const tokens = this.allocateTokens(bucket, { mayStart, unspent }, limit, nowMs)
     const isIdle = nowMs - bucket.wantedMs >= allowanceLimits.idleMs
     return { tokens, share, growsForMs: isIdle ? 0 : nowMs - bucket.rampFromMs }
   }
@@ -190,10 +194,10 @@ export class DistributedRateLimiter {
     return share
   }
 
-  /** Refills the bucket and takes the shard's part of the tokens out of it (LIMIT-1). */
+  /** Refills the bucket and takes the shard's part of the tokens out of it (LIMIT-1, 20). */
   private allocateTokens(
     bucket: Bucket,
-    mayStart: number,
+    { mayStart, unspent }: { readonly mayStart: number; readonly unspent: number },
     limit: ScopeLimit,
     nowMs: number,
   ): number {
@@ -212,7 +216,7 @@ export class DistributedRateLimiter {
     // Tokens are divided in proportion to demand. Rounding up gives a leftover token to the shard
     // that asks first.
     const part = Math.ceil((bucket.tokens * mayStart) / Math.max(1, demand))
-    const tokens = Math.min(mayStart, part, Math.floor(bucket.tokens))
+    const tokens = Math.min(mayStart, Math.max(0, part - unspent), Math.floor(bucket.tokens))
     bucket.tokens -= tokens
     const lackingMs = ((capacityOf(limit) - bucket.tokens) * 1_000) / limit.ratePerSecond
     bucket.fullAtMs = nowMs + lackingMs + limit.slowStartMs
