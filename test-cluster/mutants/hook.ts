@@ -8,9 +8,10 @@
 //       this hook.
 
 import { appendFileSync, readFileSync } from 'node:fs'
-import { registerHooks } from 'node:module'
+import { registerHooks, syncBuiltinESMExports } from 'node:module'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import threads, { type WorkerOptions } from 'node:worker_threads'
 import type { Mutant } from './mutant.ts'
 import { plant } from './plant.ts'
 
@@ -29,6 +30,18 @@ if (json !== undefined) {
     },
   })
   process.on('uncaughtExceptionMonitor', (error) => note(String(error)))
+  passHookToThreads()
+}
+
+/** The test kit starts its nodes in a thread without the process's hooks. This one must follow. */
+function passHookToThreads(): void {
+  threads.Worker = class extends threads.Worker {
+    constructor(file: string | URL, options: WorkerOptions = {}) {
+      const execArgv = options.execArgv && [...options.execArgv, '--import', import.meta.url]
+      super(file, execArgv ? { ...options, execArgv } : options)
+    }
+  }
+  syncBuiltinESMExports()
 }
 
 function note(line: string): void {
