@@ -67,6 +67,23 @@ test('starts in any span stay within the rate and one bucket (LIMIT-1)', async (
   await fc.assert(fc.asyncProperty(worlds, rates, run), { numRuns: 60 })
 })
 
+test('no window has more starts than five percent over the rate, and one bucket', async () => {
+  const limit = { ratePerSecond: 40, burst: 10, concurrentMax: free, slowStartMs: 0 }
+  for (let seed = 1; seed <= 10; seed += 1) {
+    const world = { shards: 8, tasks: 400, seed, lost: 0, homeChangesAt: 0, runMs: 15_000 }
+    const play = new LimitSimulation({ ...world, view: createSingleLimitView(limit) })
+    await play.run()
+    assert.equal(play.startedMs.length, world.tasks)
+    for (const spanMs of [1_000, 3_000]) {
+      const allowed = ((limit.ratePerSecond * spanMs) / 1_000) * 1.05 + limit.burst
+      for (const fromMs of play.startedMs) {
+        const { length } = play.startedMs.filter((ms) => ms >= fromMs && ms < fromMs + spanMs)
+        assert.ok(length <= allowed, `seed ${seed}: ${length} starts within ${spanMs} ms`)
+      }
+    }
+  }
+})
+
 test('a rate is used up while there is enough to start', async () => {
   const limit = { ratePerSecond: 100, burst: 10, concurrentMax: free, slowStartMs: 0 }
   const world = { shards: 16, tasks: 5_000, seed: 1, lost: 0, homeChangesAt: 0, runMs: 20_000 }
