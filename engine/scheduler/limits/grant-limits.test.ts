@@ -128,6 +128,18 @@ test('a shard that cannot start its tasks saves up no more than a bucket (LIMIT-
   assert.equal(limits.roomAt(place), limit.burst)
 })
 
+test('a scope without a rate saves up no tokens for a rate that is set later (LIMIT-20)', () => {
+  const clock = new FrozenClock()
+  const limit = { ratePerSecond: free, burst: 1, concurrentMax: 5, slowStartMs: 0 }
+  const limiterHome = new RateLimiterHome({ limitOf: () => limit }, clock)
+  limiterHome.reset()
+  clock.pass(allowanceLimits.validMs + allowanceLimits.graceMs)
+  const tokensWith = (unspent: number): number | undefined =>
+    limiterHome.answer({ shard: 1, asks: [{ place, wanted: 9, used: 0, share: 5, unspent }] })[0]
+      ?.tokens
+  assert.deepEqual([0, 3, 5, 8].map(tokensWith), [5, 2, 0, 0])
+})
+
 test('another leadership of the home gives no share that the one before may have given', () => {
   const clock = new FrozenClock()
   const limit = { ratePerSecond: free, burst: 1, concurrentMax: 5, slowStartMs: 0 }

@@ -201,7 +201,7 @@ export class DistributedRateLimiter {
     limit: ScopeLimit,
     nowMs: number,
   ): number {
-    if (limit.ratePerSecond === Number.POSITIVE_INFINITY) return mayStart
+    if (limit.ratePerSecond === Number.POSITIVE_INFINITY) return Math.max(0, mayStart - unspent)
     bucket.tokens = Math.min(
       capacityOf(limit),
       bucket.tokens + computeAccruedTokens(bucket, limit, nowMs),
