@@ -155,7 +155,11 @@ export class WorkerGateway {
   private leasesAt(raftGroup: RaftGroupId): WorkerLease[] {
     const found: WorkerLease[] = []
     for (const { leases } of this.workers.values()) {
-      for (const lease of leases.values()) if (lease.shard === raftGroup) found.push(lease)
+      for (const lease of leases.values()) {
+        // `revokeGone` ignores a lease whose result is being reported. If a poll asked about it,
+        // the shard would answer "gone" at once, again and again.
+        if (lease.shard === raftGroup && !lease.isReporting) found.push(lease)
+      }
     }
     return found
   }
