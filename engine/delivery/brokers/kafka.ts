@@ -69,7 +69,11 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
       : {}),
     ...(sasl === undefined ? {} : { sasl }),
   })
-  producer.connections.on('connecting', ({ connection }) => closeWhenSilent(connection))
+  producer.connections.on('connecting', ({ connection }) => {
+    // After a reset during the login, the library emits `error` twice but listens only once.
+    connection.on('error', ignore)
+    closeWhenSilent(connection)
+  })
   const guard = new BrokerGuard(producer, options.isRefused)
   const timer = setTimeout(() => void producer.close().catch(ignore), openTimeoutMs)
   try {
