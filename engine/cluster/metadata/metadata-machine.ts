@@ -71,7 +71,8 @@ function toSnapshotMeta({ index, term, membership }: Stored): SnapshotMeta {
 }
 
 export function encodeMetadataCommand(command: MetadataCommand): Uint8Array {
-  return pack(command)
+  // `pack` returns a view of a large shared buffer, which the log's entry would keep alive.
+  return new Uint8Array(pack(command))
 }
 
 export interface MetadataMachineOptions {
