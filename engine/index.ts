@@ -188,6 +188,8 @@ export async function startNode(
     health.stop()
     calls.setServing(false)
     calls.setServing(false, 'serving')
+    // The API stays open meanwhile, because a webhook's receiver may call it before it answers.
+    await node.finishAttempts()
     await calls.close()
     await node.stop()
     await Promise.all([adminPort.close(), tracer?.close()])

@@ -43,7 +43,15 @@ async function dev(options: DevOptions): Promise<number> {
   const { ProcessCluster } = await import('../local-cluster/index.ts')
   const directory = resolve(options.directory)
   const known = existsSync(join(directory, 'node-1', 'data', 'node.json'))
-  const cluster = await ProcessCluster.create({ nodes, directory, basePort: port, name: 'dev' })
+  // Ctrl-C should not wait long for a receiver that sits at a breakpoint.
+  const timing = { stopTimeoutMs: 3_000 }
+  const cluster = await ProcessCluster.create({
+    nodes,
+    directory,
+    basePort: port,
+    name: 'dev',
+    timing,
+  })
   const say = (text: string): void => {
     process.stdout.write(`${text}\n`)
   }

@@ -16,9 +16,10 @@ interface ServeOptions {
 const packagedConfig = '/etc/schedd/schedd.yaml'
 const needsConfig = 'error: a node needs -c, --config <file>; "schedd dev" runs a local cluster'
 /**
- * The process exits if a graceful shutdown takes longer than this, or if another signal arrives.
+ * The process exits if a graceful shutdown takes this much longer than `timing.stopTimeoutMs`, or
+ * if another signal arrives.
  */
-const stopMaxMs = 30_000
+const stopMarginMs = 30_000
 
 export function registerServe(program: Command): void {
   program
@@ -65,7 +66,8 @@ async function serve(path: string): Promise<number> {
     let running: Awaited<ReturnType<typeof startNode>> | undefined
     const requestStop = createStopListener({
       first: () => {
-        setTimeout(() => process.exit(1), stopMaxMs).unref()
+        const waitMs = running?.node.config.timing.stopTimeoutMs ?? 0
+        setTimeout(() => process.exit(1), waitMs + stopMarginMs).unref()
         running?.stop()
       },
       later: () => process.exit(1),

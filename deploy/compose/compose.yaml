@@ -10,8 +10,8 @@ x-node: &node
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # A node has 30 s to hand over and finish its attempts.
-  stop_grace_period: 40s
+  # A node ends by itself at most 30 s after timing.stopTimeoutMs. This allows for its largest value.
+  stop_grace_period: 31m
   configs:
     - { source: schedd, target: /etc/schedd/schedd.yaml }
   healthcheck:

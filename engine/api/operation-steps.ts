@@ -3,7 +3,7 @@
 
 import { createCalendarLookup } from '#engine/scheduler/schedules/schedule-times'
 import { createBackupStep, type BackupStepContext } from './backup/backup-steps.ts'
-import { drainNodeStep } from './cluster/drain-step.ts'
+import { type DrainContext, drainNodeStep } from './cluster/drain-step.ts'
 import { moveReplicasStep, removeNodeStep } from './cluster/move-steps.ts'
 import { scrubStep } from './cluster/scrub-step.ts'
 import type { OperationSteps } from './operations/operation-runner.ts'
@@ -13,7 +13,9 @@ import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
 import { backfillStep } from './schedules/schedule-backfill.ts'
 import { taskSteps } from './tasks/task-steps.ts'
 
-export function operationSteps(context: ServiceContext & BackupStepContext): OperationSteps {
+export function operationSteps(
+  context: ServiceContext & BackupStepContext & DrainContext,
+): OperationSteps {
   const calendars = createCalendarLookup(() => context.view)
   return {
     ...taskSteps(context),

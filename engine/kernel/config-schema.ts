@@ -156,6 +156,15 @@ const timing = z.strictObject({
     .max(600_000)
     .default(6_000)
     .describe('A node that is silent this long loses its leases, and its attempts are repeated.'),
+  stopTimeoutMs: z
+    .int()
+    .min(0)
+    .max(1_800_000)
+    .default(30_000)
+    .describe(
+      'How long a stop or a drain waits for running webhooks and messages. A stop then ' +
+        'interrupts the rest. Set it to your longest attempt timeout.',
+    ),
 })
 
 const raft = z.strictObject({
@@ -361,7 +370,11 @@ const log = z.strictObject({
 export const configSchema = z.strictObject({
   node: node.describe('These settings differ from node to node.'),
   cluster: cluster.describe('These settings must be the same on all nodes.'),
-  timing: timing.prefault({}).describe('These settings control how quickly a failure is detected.'),
+  timing: timing
+    .prefault({})
+    .describe(
+      'These settings control how quickly a failure is detected, and how long a stop waits.',
+    ),
   raft: raft.prefault({}).describe('This section configures the replicated log.'),
   tasks: tasks.prefault({}).describe('This section limits the tasks that the API accepts.'),
   webhook: webhook.prefault({}).describe('These settings control outgoing requests.'),

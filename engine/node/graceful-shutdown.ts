@@ -1,35 +1,47 @@
-// Graceful shutdown: a stopping node must neither lose nor repeat an attempt or its result.
+// A node that is asked to stop must neither lose nor repeat an attempt or its result. It therefore
+// stops in two phases. While it finishes its attempts, which can take minutes, it starts no new
+// ones and sheds its leaderships, but is otherwise a full member of the cluster. Then it stops
+// serving, and stays only until the last results are recorded.
 
 import { pause } from '#base/clock'
 import { handOverAll } from './leaderships.ts'
 import type { NodeParts } from './shard-set.ts'
 
-/** Running attempts get this long to finish. */
-const handOverMs = 1_500
 /** After the last attempt ends, its result gets this long to be recorded. */
-const reportMs = 3_000
+const reportMs = 10_000
+/** Other nodes get this long to take the last leaderships. */
+const handOverMs = 3_000
 const pollMs = 20
 
 /**
- * Transfers leaderships, lets attempts finish, and waits until a leader has recorded each result.
+ * Waits for the running webhooks and messages, and interrupts those that outlast
+ * `timing.stopTimeoutMs`.
+ */
+export async function finishAttempts(node: NodeParts): Promise<void> {
+  const { self, executor, shards, config } = node
+  const { stopTimeoutMs } = config.timing
+  node.emit({ type: 'stopping', attempts: executor.inFlight, stopTimeoutMs })
+  handOverAll(self, [...shards.handles(), node.metadata.handle])
+  await executor.stop(stopTimeoutMs)
+}
+
+/**
+ * Transfers the remaining leaderships, and waits until a leader has recorded each result.
  * `isHealthy` turns false after a fatal error, when the node's state must no longer be acted on.
  */
-export async function shutDownGracefully(node: NodeParts, isHealthy: () => boolean): Promise<void> {
+export async function leaveShards(node: NodeParts, isHealthy: () => boolean): Promise<void> {
   const isAlone = node.nodeIds().length === 1
-  const { self, clock, executor, shards } = node
+  const { self, clock, shards } = node
   handOverAll(self, shards.handles())
-  let executing = true
-  let untilMs = Number.POSITIVE_INFINITY
-  const stopped = executor.stop(handOverMs).then(() => {
-    executing = false
-    untilMs = clock.monotonicMs() + reportMs
-  })
-  const leads = (): boolean => !isAlone && shards.handles().some(({ isLeader }) => isLeader)
-  const isBusy = (): boolean => executing || shards.executing.hasWork || leads()
-  while (isBusy() && isHealthy() && clock.monotonicMs() < untilMs) {
+  const sinceMs = clock.monotonicMs()
+  const isBusy = (): boolean => {
+    const waitedMs = clock.monotonicMs() - sinceMs
+    if (shards.executing.hasWork && waitedMs < reportMs) return true
+    return !isAlone && waitedMs < handOverMs && shards.handles().some(({ isLeader }) => isLeader)
+  }
+  while (isBusy() && isHealthy()) {
     shards.sweepLeases()
     shards.driveSessions()
     await pause(clock, pollMs)
   }
-  await stopped
 }

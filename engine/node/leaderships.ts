@@ -40,7 +40,7 @@ export interface LeadershipsOptions {
   readonly replicas: () => readonly Replica[]
   /** Whether a peer is alive and takes leaderships. */
   readonly isFit: (peer: NodeId) => boolean
-  /** An operator wants this node to lead nothing. */
+  /** An operator has drained this node or is stopping it, so it should lead nothing. */
   readonly isDrained: () => boolean
   /** Whether the node's event loop lags. */
   readonly isLagging?: () => boolean

@@ -134,6 +134,13 @@ export function logEvent(logger: Logger, event: NodeEvent): void {
         `shard ${event.group}: ${event.leading ? 'leads' : 'does not lead'}`,
       )
       return
+    case 'stopping':
+      logger.info(
+        { event: type, ...fields },
+        `the node waits up to ${event.stopTimeoutMs / 1_000} s for ${event.attempts} running ` +
+          'attempts, and then stops',
+      )
+      return
     case 'members':
       logger.info({ event: type, ...fields }, `group ${event.group}: ${event.step}`)
       return

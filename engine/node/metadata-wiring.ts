@@ -101,6 +101,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
   const mayBundle = () => isKnown(raftGroup.levels, 'archiveBundles')
   const steps = operationSteps({
     ...context,
+    stopTimeoutMs: node.config.timing.stopTimeoutMs,
     clock: node.quorumBoundedClock,
     onCompleted: (backupId, location) => {
       backups.noteCompleted(backupId, location)

@@ -24,6 +24,8 @@ export type NodeEvent =
       readonly term: number
     }
   | { readonly type: 'ready' }
+  /** The node was asked to stop, and waits for this many running attempts. */
+  | { readonly type: 'stopping'; readonly attempts: number; readonly stopTimeoutMs: number }
   /** This node, as the leader, changed a Raft group's membership. `step` describes the change. */
   | { readonly type: 'members'; readonly group: number; readonly step: string }
   | { readonly type: 'peerRestarted'; readonly peer: number }

@@ -44,7 +44,7 @@ import type { DataDirectory, StateStore } from '#storage'
 import { createArchiver } from './backup-wiring.ts'
 import { ClockHealth } from './clock-health.ts'
 import type { NodeEnvironment } from './environment.ts'
-import { shutDownGracefully } from './graceful-shutdown.ts'
+import { finishAttempts, leaveShards } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
 import { MemberFile } from './member-file.ts'
 import { createLeaderWork, type LeaderWork, startMetadataGroup } from './metadata-wiring.ts'
@@ -106,6 +106,8 @@ export class SchedNode implements NodeParts {
   private wasBootstrapped = false
   private ready = false
   private failed = false
+  /** The first phase of a graceful stop, once it has begun. `stopping` marks the second. */
+  private finishing: Promise<void> | undefined
   stopping = false
 
   constructor(options: {
@@ -264,7 +266,7 @@ export class SchedNode implements NodeParts {
       ],
       isFit: (peer) =>
         this.isAlive(peer) && !this.isDrained(peer) && this.peers.get(peer)?.isDraining === false,
-      isDrained: () => this.isDrained(),
+      isDrained: () => this.isDrained() || this.finishing !== undefined,
       isLagging: () => this.host.stats().tickDelayMs > 2 * config.timing.tickMs,
       hasPeakWork: () =>
         this.background.postpones('move leaderships') ||
@@ -394,7 +396,7 @@ export class SchedNode implements NodeParts {
   }
 
   get isReady(): boolean {
-    return this.ready && !this.failed && !this.stopping
+    return this.ready && !this.failed && this.finishing === undefined
   }
 
   private topologyChanged(state: Topology): void {
@@ -443,12 +445,19 @@ export class SchedNode implements NodeParts {
     this.emit({ type: 'fatal', error })
   }
 
+  /** Begins a graceful stop. The node still answers calls, but starts no further attempt. */
+  finishAttempts(): Promise<void> {
+    this.finishing ??= this.failed ? Promise.resolve() : finishAttempts(this)
+    return this.finishing
+  }
+
   /** Transfers leaderships, finishes running attempts, flushes and closes. */
   async stop(): Promise<void> {
+    await this.finishAttempts()
     if (this.stopping) return
     this.stopping = true
     this.background.stop()
-    if (!this.failed) await shutDownGracefully(this, () => !this.failed)
+    if (!this.failed) await leaveShards(this, () => !this.failed)
     if (!this.failed) await this.archiver.stop()
     this.wakeups.stop()
     this.leaderWork?.abortRequests()

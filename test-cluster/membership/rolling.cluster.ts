@@ -2,6 +2,9 @@
 // Covers: engine/node/graceful-shutdown cli/commands/serve
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import test from 'node:test'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
@@ -9,12 +12,13 @@ import { Load } from '../rig/load.ts'
 import { checkTasksEnded } from '../checkers/records-check.ts'
 
 const taskCount = 9_000
-const perSecond = 500
+const perSecond = 200
 
 // If this broke, every upgrade would repeat deliveries, or end tasks that may be tried only once.
 test('a rolling restart: nothing lost, nothing repeated, nothing tried in vain', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, {
-    receiver: { respond: (_, at) => (at % 3 === 0 ? { delayMs: 40 } : undefined) },
+    // Some attempts outlast a session, so the stopping node has to keep renewing its leases.
+    receiver: { respond: (_, at) => ({ delayMs: at % 100 === 0 ? 8_000 : at % 40 }) },
   })
   const load = new Load({
     client,
@@ -66,4 +70,33 @@ test('a rolling restart: nothing lost, nothing repeated, nothing tried in vain',
   const { p50, p99, max } = receiver.stats().dispatchDelayMs
   t.diagnostic(`dispatch delay in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
   t.diagnostic(`slowest answer ${Math.round(load.slowestMs)} ms`)
+})
+
+test('a stopping node answers calls while it waits, and interrupts attempts at its timeout', async (t) => {
+  const { cluster, client } = await startFixture(t, {
+    cluster: { nodes: 1, timing: { stopTimeoutMs: 5_000 } },
+  })
+  const open = new Map<string | undefined, ServerResponse>()
+  const server = createServer((request, response) => open.set(request.url, response))
+  t.after(() => server.close().closeAllConnections())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const create = (taskId: string) =>
+    client.createTask({ taskId, webhook: `${url}/${taskId}`, deliveryGuarantee: 'AT_MOST_ONCE' })
+  await Promise.all([create('answered'), create('hanging')])
+  await eventually('both attempts run', async () => open.size === 2 || `${open.size} run`)
+
+  const node = cluster.process(1)
+  const stopped = node.stop()
+  assert.equal((await node.event('stopping'))['attempts'], 2)
+  assert.equal((await fetch(`http://${cluster.nodes[0]?.admin}/readyz`)).status, 503)
+  await create('later')
+  open.get('/answered')?.end()
+  assert.equal(await stopped, 0)
+  assert.equal(open.has('/later'), false)
+
+  await cluster.restart(1)
+  assert.equal((await client.getTask('answered')).state, 'COMPLETED')
+  assert.equal((await client.getTask('hanging')).endReason, 'OUTCOME_UNKNOWN')
+  await eventually('the later task starts', async () => open.has('/later') || 'it has not')
 })

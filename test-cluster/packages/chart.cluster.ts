@@ -79,9 +79,10 @@ test('the values for one node, for OpenShift and for the Prometheus Operator', a
   if (helm === undefined) return
   const ids = ['runAsUser', 'runAsGroup', 'fsGroup'].map((id) => `podSecurityContext.${id}=null`)
   const more = 'replicas=1,podLabels.team=ops,serviceAccountName=own,serviceMonitor.enabled=true'
-  const values = [secure, more, ...ids].join()
+  const values = [secure, more, ...ids, 'config.timing.stopTimeoutMs=1200000'].join()
   const rendered = await helm('template', 'prod', chart, '--is-upgrade', '--set', values)
   assert.doesNotMatch(rendered, /preStop|65532/)
+  assert.match(rendered, /terminationGracePeriodSeconds: 1275\n/)
   const template = { metadata: { labels: { team: 'ops' } }, spec: { serviceAccountName: 'own' } }
   for (const kind of ['StatefulSet', 'Job']) {
     assert.partialDeepStrictEqual(parseObjects(rendered, kind), [{ spec: { template } }])

@@ -262,7 +262,8 @@ export class Simulation {
           replicationFactor: plan.replicationFactor,
           replaceAfterMs: plan.replaceAfterMs,
         },
-        timing: plan.timing,
+        // A stop must be over before the fault injector starts the node again.
+        timing: { ...plan.timing, stopTimeoutMs: 4_000 },
         backup: this.location?.config,
         raft: { retainedBytes: plan.retainedBytes },
         webhook: { concurrency: plan.concurrency },

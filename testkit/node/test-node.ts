@@ -178,6 +178,8 @@ function buildConfig(addresses: { readonly client: string; readonly admin: strin
     // Private networks are allowed, because webhook-routes.ts limits webhooks by host name.
     webhook: { allowNetworks: ['127.0.0.0/8', '::1/128', ...privateNetworks] },
     secrets: { keyFile: 'memory' },
+    // A receiver that hangs must not hold up the end of a test.
+    timing: { stopTimeoutMs: 1_500 },
   }
   const parsed = parseConfig(config, 'the test cluster')
   return { ...parsed, timing: { ...parsed.timing, sessionTtlMs } }

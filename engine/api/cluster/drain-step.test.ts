@@ -27,7 +27,9 @@ async function looksUntilDone(
 ): Promise<number> {
   let looks = 0
   const step = drainNodeStep({
-    clock,
+    // Each poll takes a second.
+    clock: { ...clock, monotonicMs: () => looks * 1_000 },
+    stopTimeoutMs: 10_000,
     cluster: { tryCall: async () => answers[Math.min(looks++, answers.length - 1)] } as never,
     isAlive: () => isAlive,
     topology: () => ({ ...emptyTopology, drains: [{ node: 1, reason: '', sinceMs: 1 }] }),
@@ -48,4 +50,10 @@ test('a node is drained when it was seen twice to lead nothing', async () => {
 test('a node that is too busy to answer may lead; one that is gone does not', async () => {
   assert.equal(await looksUntilDone([undefined, undefined, leads(0)], true), 4)
   assert.equal(await looksUntilDone([undefined], false), 2)
+})
+
+test('a drain waits for running attempts, but no longer than the stop timeout', async () => {
+  const busy = { ...leads(0), attempts: { running: 1, forOthers: 1, slots: 10 } }
+  assert.equal(await looksUntilDone([leads(1), busy, busy, busy, leads(0)], true), 5)
+  assert.equal(await looksUntilDone([leads(1), busy], true), 12)
 })

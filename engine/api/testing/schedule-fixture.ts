@@ -47,6 +47,7 @@ const clusterStubs = {
   },
   topology: () => emptyTopology,
   isAlive: () => true,
+  stopTimeoutMs: 0,
   propose: () => Promise.resolve('refused' as const),
 }
 

@@ -28,8 +28,8 @@ spec:
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "schedd.podSpec" . | nindent 6 }}
-      # The hook's question (10 s), its drain, and the 30 s that a node has to stop.
-      terminationGracePeriodSeconds: {{ add .Values.drainSeconds 45 }}
+      # The hook's question (10 s), its drain, the node's wait for its attempts, and 30 s to close.
+      terminationGracePeriodSeconds: {{ add .Values.drainSeconds (div (int (dig "timing" "stopTimeoutMs" 30000 (.Values.config | default dict))) 1000) 45 }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: {{ .Values.zones.topologyKey }}
