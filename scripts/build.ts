@@ -71,6 +71,7 @@ function emptyDist(): string {
 const entries = [
   'cli/main.js',
   'engine/cluster/backup/age-thread-main.js',
+  'engine/delivery/brokers/driver-thread-main.js',
   'engine/delivery/webhook/webhook-thread-main.js',
   ...libraries.flatMap(listEntryPoints),
 ]

@@ -19,6 +19,7 @@ import type { Executor } from '#engine/delivery/attempt'
 import { AttemptRouter } from '#engine/delivery/attempt-router'
 import type { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
+import type { Warn } from '#engine/delivery/thread-crash'
 import type { Route } from '#engine/delivery/webhook/connector'
 import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
 import type { NodeConfig } from '#engine/kernel/config'
@@ -85,7 +86,7 @@ export interface NodeEnvironment {
     config: NodeConfig,
     clock: Clock,
     secrets: NodeSecrets,
-    connections: ConnectionRegistry,
+    node: { readonly connections: ConnectionRegistry; readonly warn: Warn },
   ): Executor
 }
 
@@ -101,13 +102,14 @@ export const realEnvironment: NodeEnvironment = {
   measure: (directory) => measureDisk(directory.path),
   connectPeers: (options) => new PeerTransport(options),
   readKeyFile: (path) => readFileSync(path, 'utf8'),
-  createExecutor: (config, clock, secrets, source) =>
+  createExecutor: (config, clock, secrets, { connections: source, warn }) =>
     new AttemptRouter({
       webhooks: new WebhookThread({
         ...config.webhook,
         clock,
         secrets,
         reportTokens: secrets.reportTokens,
+        warn,
       }),
       messages: new MessageExecutor({ source, clock }),
     }),

@@ -156,6 +156,7 @@ export class SchedNode implements NodeParts {
       resources: () => this.resources.table,
       allowNetworks: () => this.config.webhook.allowNetworks,
       secrets,
+      warn: this.warn,
     })
     this.executor = this.createExecutor(secrets)
     this.records = new MemberRecords(store)
@@ -192,8 +193,8 @@ export class SchedNode implements NodeParts {
   }
 
   private createExecutor(secrets: StoredSecrets): Executor {
-    const { config, environment, connections, quorumBoundedClock: clock } = this
-    const executor = environment.createExecutor(config, clock, secrets, connections)
+    const { config, environment, quorumBoundedClock: clock } = this
+    const executor = environment.createExecutor(config, clock, secrets, this)
     return restrictToAllowedHosts(executor, { resources: () => this.resources, clock })
   }
 
@@ -470,6 +471,7 @@ export class SchedNode implements NodeParts {
     }
     await this.host.stop()
     await this.transport.close()
+    this.connections.close()
     await this.log.close()
     await this.store.close()
     await this.memberFile.close()

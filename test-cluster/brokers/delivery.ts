@@ -1,9 +1,11 @@
 // Publishes messages through the real `MessageExecutor`, without a node, to a broker that the test
 // has started.
 
+import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
 import type { AttemptReport, MessageAttempt, MessageDestination } from '#engine/delivery/attempt'
+import { DriverThreads } from '#engine/delivery/brokers/driver-threads'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
 import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
@@ -30,6 +32,7 @@ export interface Delivery {
 }
 
 let token = 0
+const threads = new DriverThreads({ clock: systemClock, warn: (message) => assert.fail(message) })
 
 export function deliveryTo(
   t: Pick<TestContext, 'after'>,
@@ -39,7 +42,8 @@ export function deliveryTo(
   const endpoints = ports.map((port) => ({ host: 'localhost', port, address: '127.0.0.1' }))
   const settings = {
     name: 'connection default/a',
-    driver: () => loadDriver(kind),
+    // A test that moves the clock also moves the driver's timers, which it can do only here.
+    driver: () => (clock === systemClock ? threads.load(kind, ['127.0.0.0/8']) : loadDriver(kind)),
     endpoints: { list: async () => endpoints, isRefused: () => false },
     tls: false,
     credential,

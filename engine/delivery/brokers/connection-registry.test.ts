@@ -32,6 +32,7 @@ function bookOf(credentials: Record<string, DecryptedCredential> = {}) {
     resources: () => store.table,
     allowNetworks: () => allowed.networks,
     secrets: { credential: (_, id) => credentials[id] },
+    warn: () => {},
   })
   return { store, book, allowed }
 }

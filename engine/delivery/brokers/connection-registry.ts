@@ -11,9 +11,10 @@ import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { joinKey, type QualifiedName } from '#machine'
 import { type AddressGuard, createReloadingGuard } from '../address-guard.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
+import type { Warn } from '../thread-crash.ts'
 import { matchesHostPattern } from '../webhook/authentication.ts'
 import { ignore } from './driver-support.ts'
-import { loadDriver } from './drivers.ts'
+import { DriverThreads } from './driver-threads.ts'
 import { createEndpoints, openFirst } from './endpoints.ts'
 import type { SettingsSource } from './message-executor.ts'
 import type { PublishQueueSettings } from './publish-queue.ts'
@@ -25,6 +26,7 @@ interface ConnectionRegistryOptions {
   /** Returns the private networks, in CIDR notation, that brokers may be in. */
   readonly allowNetworks: () => readonly string[]
   readonly secrets: Pick<SecretSource, 'credential'>
+  readonly warn: Warn
   readonly resolve?: Resolve
 }
 
@@ -50,6 +52,7 @@ export class ConnectionRegistry implements SettingsSource {
   private readonly known = new Map<string, CachedSettings>()
   private readonly guard: AddressGuard
   private readonly resolve: Resolve
+  private readonly drivers: DriverThreads
 
   constructor(options: ConnectionRegistryOptions) {
     this.options = options
@@ -59,6 +62,7 @@ export class ConnectionRegistry implements SettingsSource {
         return resources()
       },
     })
+    this.drivers = new DriverThreads(options)
     this.guard = createReloadingGuard(options.allowNetworks)
     this.resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
   }
@@ -100,7 +104,7 @@ export class ConnectionRegistry implements SettingsSource {
     }
     const settings: PublishQueueSettings = {
       name: `connection ${key}`,
-      driver: () => loadDriver(kind),
+      driver: () => this.drivers.load(kind, networks),
       endpoints: createEndpoints({ addresses, resolve: this.resolve, guard: this.guard }),
       tls,
       credential,
@@ -124,6 +128,11 @@ export class ConnectionRegistry implements SettingsSource {
     )
     publisher.close()
     return publisher
+  }
+
+  /** Ends the drivers' threads, and with them all connections. */
+  close(): void {
+    this.drivers.close()
   }
 }
 

@@ -39,19 +39,7 @@ const driverLoaders: Readonly<Record<BrokerKind, DriverLoader>> = {
   },
 }
 
-const loaded = new Map<BrokerKind, Promise<Driver>>()
-
-export function loadDriver(kind: BrokerKind): Promise<Driver> {
-  const known = loaded.get(kind)
-  if (known !== undefined) return known
-  const loading = load(kind)
-  loaded.set(kind, loading)
-  // Do not cache a failure, because the package may be installed before the next message.
-  loading.catch(() => loaded.delete(kind))
-  return loading
-}
-
-async function load(kind: BrokerKind): Promise<Driver> {
+export async function loadDriver(kind: BrokerKind): Promise<Driver> {
   const { packages, load: loadPackages } = driverLoaders[kind]
   try {
     return await loadPackages()

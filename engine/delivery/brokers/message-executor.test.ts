@@ -12,10 +12,15 @@ import { until } from '../testing/test-servers.ts'
 import { MessageExecutor, messageLimits } from './message-executor.ts'
 import { publishQueueLimits, type PublishQueueSettings } from './publish-queue.ts'
 import { disconnectedError, PublishError } from './publisher.ts'
+import { SendGate } from './send-gate.ts'
 
-function executorFor(t: TestContext, lines: Record<string, PublishQueueSettings | string>) {
+function executorFor(
+  t: TestContext,
+  lines: Record<string, PublishQueueSettings | string>,
+  clock = systemClock,
+) {
   const source = { settingsOf: (_: string, id: string) => lines[id] ?? `there is no ${id}` }
-  const executor = new MessageExecutor({ source, clock: systemClock })
+  const executor = new MessageExecutor({ source, clock })
   t.after(() => executor.stop(0))
   return executor
 }
@@ -329,4 +334,37 @@ test('a node that stops says of each message whether it may have arrived', async
   const outcomes = await Promise.all(runs.map(async ({ report }) => (await report).outcome))
   assert.deepEqual(outcomes, ['TIMED_OUT', 'NOT_SENT'])
   assert.equal(broker.opened[0]?.isClosed, true)
+})
+
+test('a lease that expires within the driver costs no attempt (BROKER-12)', async (t) => {
+  const broker = new ScriptedBroker()
+  broker.holds = true
+  let nowMs = 0
+  const clock = { ...systemClock, monotonicMs: () => nowMs }
+  const executor = executorFor(t, { a: broker.settings() }, clock)
+  const session = new SessionDeadline()
+  session.extend(0, 100)
+  const { report } = run(executor, attemptThrough('a', { trust: session.lease() }))
+  await until(() => broker.published.length === 1)
+  const { message, fail } = broker.published[0] ?? assert.fail()
+  const posted = structuredClone(message.gate?.toShared() ?? assert.fail())
+  nowMs = 100
+  assert.equal(SendGate.fromShared(posted).tryPass(nowMs), false)
+  fail(new PublishError('UNSENT', 'the gate is closed'))
+  assert.equal((await report).outcome, 'NOT_SENT')
+})
+
+test("after a stall, the driver's thread has time to pass a confirmation on", async (t) => {
+  const broker = new ScriptedBroker()
+  let nowMs = 0
+  const clock = { ...systemClock, monotonicMs: () => nowMs }
+  const executor = executorFor(t, { a: broker.settings() }, clock)
+  const [answered, lost] = [run(executor, attemptThrough('a')), run(executor, attemptThrough('a'))]
+  await until(() => broker.published.length === 2)
+  nowMs += 100_000
+  await until(() => broker.published.every(({ message }) => !message.isWanted()))
+  broker.published[0]?.confirm()
+  assert.equal((await answered.report).outcome, 'SUCCEEDED')
+  nowMs += 100_000
+  assert.equal((await lost.report).outcome, 'TIMED_OUT')
 })

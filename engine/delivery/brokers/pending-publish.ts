@@ -10,6 +10,7 @@ import type { AttemptReport, MessageAttempt, RunningAttempt } from '../attempt.t
 import { mayBeSent } from '../lease-deadline.ts'
 import { isReservedHeader } from '../webhook/request-headers.ts'
 import type { OutgoingMessage, PublishOutcome, Receipt } from './publisher.ts'
+import { SendGate } from './send-gate.ts'
 
 interface Owner {
   /** Called once, when the attempt has its report. */
@@ -44,11 +45,10 @@ const failures: Record<PublishOutcome, { outcome: AttemptReport['outcome']; pref
 }
 const noBytes = new Uint8Array(0)
 
-/**
- * How far a message has come. The broker can have it only at LEFT, because a driver may buffer a
- * message before sending it.
- */
-type Stage = 'WAITING' | 'IN_DRIVER' | 'LEFT'
+/** A deadline that is noticed this late shows that the process stood still. */
+const stallMs = 200
+/** After a stall, the driver's thread gets this long to pass on the confirmations that it finds. */
+const catchUpMs = 1_000
 
 export class PendingPublish implements RunningAttempt {
   readonly attempt: MessageAttempt
@@ -65,12 +65,17 @@ export class PendingPublish implements RunningAttempt {
   private readonly done: Done
   private holder: Holder | undefined
   private startedAtMs: number
-  private stage: Stage = 'WAITING'
+  /** A driver may buffer a message, so the broker can have it only once it has passed the gate. */
+  private readonly gate: SendGate
+  private isInDriver = false
+  private hasStalled = false
   private report: AttemptReport | undefined
 
   constructor(attempt: MessageAttempt, clock: Clock, owner: Owner, done: Done) {
     const { namespace, taskId, token, timeoutMs } = attempt
     const { destination, contentType, body } = attempt.message
+    const gate = new SendGate(attempt.trust)
+    this.gate = gate
     this.attempt = attempt
     this.message = {
       taskId,
@@ -85,8 +90,9 @@ export class PendingPublish implements RunningAttempt {
       body,
       timeoutMs,
       headers: buildMessageHeaders(attempt),
-      isWanted: () => !this.isReported,
-      tryLeave: () => this.tryLeave(),
+      isWanted: () => gate.isOpen,
+      tryLeave: () => gate.tryPass(clock.monotonicMs()),
+      gate,
     }
     this.clock = clock
     this.owner = owner
@@ -96,7 +102,7 @@ export class PendingPublish implements RunningAttempt {
   }
 
   get awaitsAnswer(): boolean {
-    return this.stage === 'LEFT' && !this.isReported
+    return this.gate.hasPassed && !this.isReported
   }
 
   get isReported(): boolean {
@@ -118,34 +124,24 @@ export class PendingPublish implements RunningAttempt {
    */
   begin(): boolean {
     assert(!this.isReported, 'a reported attempt is not published (DELIVERY-2)')
-    if (!this.checkLease()) return false
-    this.stage = 'IN_DRIVER'
+    if (!mayBeSent(this.attempt, this.clock.monotonicMs())) {
+      this.releaseExpiredLease()
+      return false
+    }
+    this.isInDriver = true
     this.startedAtMs = this.clock.wallMs()
     this.deadlineMs = this.clock.monotonicMs() + this.attempt.timeoutMs
     return true
   }
 
-  private tryLeave(): boolean {
-    assert(this.stage !== 'WAITING', 'only a driver lets a message leave')
-    // Check again, because the lease may have ended while the message was buffered in the driver.
-    if (this.isReported || !this.checkLease()) return false
-    this.stage = 'LEFT'
-    return true
-  }
-
-  /**
-   * Reports the attempt and returns false if this node's session with the shard, and with it the
-   * lease, may have expired.
-   */
-  private checkLease(): boolean {
-    if (mayBeSent(this.attempt, this.clock.monotonicMs())) return true
-    this.finish('NOT_SENT', 'never sent: its session was not renewed in time', 'NONE')
-    return false
+  /** Reports that this node's session with the shard, and with it the lease, may have expired. */
+  private releaseExpiredLease(): void {
+    this.release('its session was not renewed in time')
   }
 
   reportSuccess(receipt: Receipt): void {
     if (this.isReported) return
-    assert(this.stage === 'LEFT', 'a driver asks before it sends a message (BROKER-10)')
+    assert(this.gate.hasPassed, 'a driver asks before it sends a message (BROKER-10)')
     const isEmpty = Object.keys(receipt).length === 0
     const response = isEmpty ? noBytes : Buffer.from(JSON.stringify(receipt))
     this.finish('SUCCEEDED', '', 'NONE', { response })
@@ -153,8 +149,10 @@ export class PendingPublish implements RunningAttempt {
 
   reportFailure(outcome: PublishOutcome, why: string, kind: FailureKind): void {
     if (this.isReported) return
+    this.gate.close()
+    if (outcome === 'UNSENT' && this.gate.hasLeaseExpired) return this.releaseExpiredLease()
     // A message that has not left the driver never will (DELIVERY-2), so its outcome is known.
-    const isUnsent = outcome === 'UNSENT' || (outcome === 'UNKNOWN' && this.stage !== 'LEFT')
+    const isUnsent = outcome === 'UNSENT' || (outcome === 'UNKNOWN' && !this.gate.hasPassed)
     const failure = failures[isUnsent ? 'UNSENT' : outcome]
     // An unsent message must not be reported with the kind BROKER. That kind means that the broker
     // answered, which would end an AT_MOST_ONCE task.
@@ -165,10 +163,17 @@ export class PendingPublish implements RunningAttempt {
   /** Reports the attempt because its deadline has passed. */
   expire(): void {
     const { timeoutMs } = this.attempt
-    if (this.stage === 'LEFT') {
+    const nowMs = this.clock.monotonicMs()
+    this.gate.close()
+    if (this.gate.hasPassed && nowMs > this.deadlineMs + stallMs && !this.hasStalled) {
+      // The confirmation may have been waiting in the driver's socket for a long time. Timing out
+      // before the driver's thread has read it would send the message again.
+      this.hasStalled = true
+      this.deadlineMs = nowMs + catchUpMs
+    } else if (this.gate.hasPassed) {
       const why = `no confirmation from the broker within ${timeoutMs} ms`
       this.finish('TIMED_OUT', `outcome unknown: ${why}`, 'TIMEOUT')
-    } else if (this.stage === 'IN_DRIVER') {
+    } else if (this.isInDriver) {
       this.reportFailure(
         'UNSENT',
         `it was still queued for the broker after ${timeoutMs} ms`,
@@ -195,7 +200,8 @@ export class PendingPublish implements RunningAttempt {
 
   /** Reports the attempt because the node is shutting down and its grace period is over. */
   stop(): void {
-    if (this.stage !== 'LEFT') this.release('the node stops')
+    this.gate.close()
+    if (!this.gate.hasPassed) this.release('the node stops')
     else {
       this.finish('TIMED_OUT', 'outcome unknown: cut off, since the node stops', 'TIMEOUT')
       if (this.report) this.report = { ...this.report, isInterrupted: true }
@@ -213,6 +219,7 @@ export class PendingPublish implements RunningAttempt {
     more: { readonly response?: Uint8Array; readonly backoffMs?: number } = {},
   ): void {
     assert(!this.isReported, 'an attempt is reported once (DELIVERY-1)')
+    this.gate.close()
     const { response = noBytes, backoffMs } = more
     const report: AttemptReport = {
       outcome,

@@ -12,6 +12,7 @@
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { FailureKind } from '#machine'
 import type { MessageDestination } from '../attempt.ts'
+import type { SendGate } from './send-gate.ts'
 
 type Material = NonNullable<ReturnType<SecretSource['credential']>>['material']
 
@@ -63,6 +64,8 @@ export interface OutgoingMessage {
    * must not be sent, now or later.
    */
   tryLeave(): boolean
+  /** The state behind these two functions, from which another thread can rebuild them. */
+  readonly gate?: SendGate
   /** The task's id, which is unique within the connection's namespace. */
   readonly taskId: string
   /**

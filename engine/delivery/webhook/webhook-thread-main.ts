@@ -72,6 +72,9 @@ let reports: ReportFields[] = []
 const gatherMs = 2
 let gathering: NodeJS.Timeout | undefined
 
+// Reports that were gathered before a crash are still passed on, to avoid duplicates.
+process.on('uncaughtExceptionMonitor', () => emitReports(false))
+
 port.on('message', (message: ToThread) => {
   const { orders, deadlines: newDeadlines, secrets: updates, stopWithinMs } = message
   wallZeroMs = message.wallZeroMs

@@ -19,6 +19,7 @@ import {
   type TestServer,
   until,
 } from '../testing/test-servers.ts'
+import { allowThreadFaults } from '../testing/thread-faults.ts'
 import { fromStartFields, toStartFields } from './thread-messages.ts'
 import { WebhookThread } from './webhook-thread.ts'
 
@@ -50,6 +51,7 @@ function startThread(
     clock,
     secrets,
     reportTokens: { currentKey: Buffer.alloc(32, 7) },
+    warn: () => {},
   })
   t.after(() => thread.stop(0))
   return thread
@@ -245,4 +247,26 @@ test("the message to the thread has the host's limit of connections (DELIVERY-3)
     const fields = toStartFields(attempt, { run: 1, trust: 0 })
     assert.equal(fromStartFields(fields, undefined).connectionsMax, connectionsMax)
   }
+})
+
+test('a stray error breaks off the attempts in flight, and a new thread takes over', async (t) => {
+  const inject = allowThreadFaults(t)
+  const crashing = await httpServer(t, () => inject('throw new Error("stray")'))
+  const healthy = await receiver(t)
+  const material = { type: 'bearer', token: 'example' } as const
+  const secrets = { ...noSecrets, credential: () => credential }
+  const credential = { allowedHosts: [], material }
+  const thread = startThread(t, { secrets })
+  const session = new SessionDeadline()
+  session.extend(systemClock.monotonicMs(), systemClock.monotonicMs() + 600_000)
+  const more = { trust: session.lease(), webhook: { credential: 'login' } }
+  const { outcome, error } = await report(thread, attemptOn(crashing.url, more))
+  assert.equal(outcome, 'BROKEN_OFF')
+  assert.match(error, /^outcome unknown: .* has crashed \(stray\)$/)
+  assert.equal((await report(thread, attemptOn(healthy.url, more))).outcome, 'SUCCEEDED')
+  assert.equal(healthy.seen[0]?.headers.authorization, 'Bearer example')
+
+  const last = report(thread, attemptOn(crashing.url))
+  await thread.stop(600_000)
+  assert.equal((await last).outcome, 'BROKEN_OFF', 'a crash does not hold up a stop')
 })

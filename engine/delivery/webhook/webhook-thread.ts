@@ -1,5 +1,6 @@
 // The main thread's proxy for the webhook executor, which runs in a worker thread. Signatures,
 // handshakes and responses are two fifths of a webhook's cost, and would delay clients and timers.
+// If a response makes the HTTP library throw, the thread is replaced and the node keeps running.
 
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -16,6 +17,7 @@ import type {
   WebhookLimits,
 } from '../attempt.ts'
 import type { SessionDeadline } from '../lease-deadline.ts'
+import { describeCrash, type Warn } from '../thread-crash.ts'
 import {
   type FromThread,
   type Order,
@@ -34,16 +36,18 @@ export interface WebhookThreadOptions extends WebhookLimits {
   readonly clock: Clock
   readonly secrets: SecretSource
   readonly reportTokens: Pick<ReportTokens, 'currentKey'>
+  readonly warn: Warn
 }
 
 type Done = (report: AttemptReport) => void
 
 export class WebhookThread implements Executor<StoredWebhookAttempt> {
-  private concurrency: number
+  private readonly options: WebhookThreadOptions
+  private limits: WebhookLimits
   private readonly clock: Clock
-  private readonly updates: SecretSender
-  private readonly worker: Worker
-  private readonly running = new SlotMap<number, Done>()
+  private updates: SecretSender
+  private worker: Worker
+  private running = new SlotMap<number, Done>()
   private lastRun = 0
   private orders: Order[] = []
   /** The last attempt that was added to the unsent orders. */
@@ -58,31 +62,64 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private readonly ended = Promise.withResolvers<void>()
 
   constructor(options: WebhookThreadOptions) {
-    const { concurrency, connectionsPerOrigin, allowNetworks, clock } = options
-    this.concurrency = concurrency
-    this.clock = clock
+    const { concurrency, connectionsPerOrigin, allowNetworks } = options
+    this.options = options
+    this.limits = { concurrency, connectionsPerOrigin, allowNetworks }
+    this.clock = options.clock
     this.updates = new SecretSender(options.secrets)
+    this.worker = this.startWorker()
+  }
+
+  private startWorker(): Worker {
     // Read the kernel's clock before the node's. The thread's clock then runs slightly ahead, so
     // deadlines pass early and never late.
     const nowMs = kernelMs()
     const workerData: ThreadOptions = {
-      concurrency,
-      connectionsPerOrigin,
-      allowNetworks,
-      reportKey: options.reportTokens.currentKey,
-      monotonicZeroMs: nowMs - clock.monotonicMs(),
+      ...this.limits,
+      reportKey: this.options.reportTokens.currentKey,
+      monotonicZeroMs: nowMs - this.clock.monotonicMs(),
     }
     // Use this module's extension, so that the path works both in the sources (.ts) and in the
     // build (.js).
     const file = new URL(`./webhook-thread-main${extname(import.meta.url)}`, import.meta.url)
-    this.worker = new Worker(file, { workerData, name: 'webhooks' })
-    this.worker.on('message', this.receive)
-    this.worker.on('error', raise)
-    this.worker.on('exit', () => {
-      assert(this.state !== 'RUNS', 'the webhook thread exits only after stop()')
+    const worker = new Worker(file, { workerData, name: 'webhooks' })
+    const runsBefore = this.lastRun
+    let cause: unknown
+    worker.on('message', this.receive)
+    worker.on('error', (error: unknown) => {
+      // No receiver can have caused the crash of a thread that never had an attempt, so a new
+      // thread would crash too. That ends the node, and so does a failed assertion of our own.
+      const isOurs = error instanceof Error && error.name === 'AssertionFailure'
+      if (isOurs || this.lastRun === runsBefore) throw error
+      cause = error
+    })
+    // The thread's last reports may arrive after `error`, but always before `exit`.
+    worker.on('exit', () => {
+      if (this.state !== 'ENDED') this.recover(cause)
     })
     // A node that is never closed must not keep the process alive.
-    this.worker.unref()
+    worker.unref()
+    return worker
+  }
+
+  /** Replaces a crashed thread. Any of its attempts may have been sent. */
+  private recover(cause: unknown): void {
+    const { error, stack } = describeCrash(cause)
+    const what = 'the thread that sends webhooks has crashed'
+    const lost = [...this.running.values()]
+    this.options.warn(what, { error, stack, attempts: lost.length })
+    // The new thread must get none of these attempts, and knows no secrets or deadlines yet.
+    this.running = new SlotMap()
+    this.orders = []
+    this.previous = undefined
+    this.updates = new SecretSender(this.options.secrets)
+    this.deadlines = []
+    this.deadlineNumbers.clear()
+    if (this.state === 'RUNS') this.worker = this.startWorker()
+    else this.ended.resolve()
+    const report = this.buildReport('BROKEN_OFF', `outcome unknown: ${what} (${error})`)
+    const details = { kind: 'CONNECT', errorType: '', contentType: '', truncated: false } as const
+    for (const done of lost) done({ ...report, details })
   }
 
   get inFlight(): number {
@@ -90,13 +127,13 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   }
 
   get room(): number {
-    return this.state === 'RUNS' ? this.concurrency - this.running.size : 0
+    return this.state === 'RUNS' ? this.limits.concurrency - this.running.size : 0
   }
 
   start(attempt: StoredWebhookAttempt, done: Done): RunningAttempt {
     const run = ++this.lastRun
     if (this.state !== 'RUNS') {
-      queueMicrotask(() => done(this.buildNotSentReport()))
+      queueMicrotask(() => done(this.buildReport('NOT_SENT', 'never sent: the node stops')))
       return { cut: () => {} }
     }
     this.running.set(run, done)
@@ -115,8 +152,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
 
   configure({ concurrency, connectionsPerOrigin, allowNetworks }: WebhookLimits): void {
     if (this.state !== 'RUNS') return
-    this.concurrency = concurrency
-    this.post({ limits: { concurrency, connectionsPerOrigin, allowNetworks } })
+    this.limits = { concurrency, connectionsPerOrigin, allowNetworks }
+    this.post({ limits: this.limits })
   }
 
   /**
@@ -167,12 +204,10 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.ended.resolve()
   }
 
-  private buildNotSentReport(): AttemptReport {
+  private buildReport(outcome: AttemptReport['outcome'], error: string): AttemptReport {
     const nowMs = this.clock.wallMs()
-    const error = 'never sent: the node stops'
-    const head = { outcome: 'NOT_SENT', status: 0, error } as const
     const times = { startedAtMs: nowMs, endedAtMs: nowMs, retryAfterMs: 0 }
-    return { ...head, response: new Uint8Array(0), ...times }
+    return { outcome, status: 0, error, response: new Uint8Array(0), ...times }
   }
 
   async stop(graceMs: number): Promise<void> {
@@ -196,11 +231,4 @@ function usesSameSecrets(
 ): boolean {
   const isSameTarget = one.webhook.encodedTarget === other?.webhook.encodedTarget
   return isSameTarget && one.namespace === other.namespace
-}
-
-/**
- * Rethrows a crash of the thread to stop the node, which must not keep running without webhooks.
- */
-function raise(error: Error): never {
-  throw error
 }

@@ -1,0 +1,90 @@
+// The entry point of a driver's thread. It loads the driver for one kind of broker, and makes the
+// calls that the main thread requests. An uncaught error ends this thread and nothing else.
+
+import { parentPort, workerData } from 'node:worker_threads'
+import { defined } from '#base/assert'
+import { clockSince } from '#base/clock'
+import { createAddressGuard } from '../address-guard.ts'
+import {
+  type DriverEvent,
+  type DriverRequest,
+  type DriverThreadData,
+  type OpenRequest,
+  type PublishRequest,
+  toPostedError,
+} from './driver-messages.ts'
+import { loadDriver } from './drivers.ts'
+import { disconnectedError, type Driver, type Publisher } from './publisher.ts'
+import { SendGate } from './send-gate.ts'
+
+const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
+const { kind, monotonicZeroMs } = workerData as DriverThreadData
+const clock = clockSince(monotonicZeroMs)
+const publishers = new Map<number, Publisher>()
+const events: DriverEvent[] = []
+
+// Confirmations that arrived just before a crash are still passed on, to avoid duplicates.
+process.on('exit', flush)
+loadDriver(kind).then(serve, (error: unknown) => {
+  emit({ type: 'unloadable', error: toPostedError(error) })
+})
+
+function serve(driver: Driver): void {
+  emit({ type: 'loaded', windowMax: driver.windowMax })
+  port.on('message', (requests: readonly DriverRequest[]) => {
+    for (const request of requests) {
+      if (request.type === 'open') void open(driver, request)
+      else if (request.type === 'publish') void publish(request)
+      else {
+        publishers.get(request.publisher)?.close()
+        publishers.delete(request.publisher)
+      }
+    }
+  })
+}
+
+async function open(driver: Driver, request: OpenRequest): Promise<void> {
+  const { publisher } = request
+  const guard = createAddressGuard(request.allowNetworks)
+  const onLost = (error: unknown): void =>
+    emit({ type: 'lost', publisher, error: toPostedError(error) })
+  try {
+    const opened = await driver.open({
+      ...request.options,
+      isRefused: (address) => guard.refuses(address),
+      onLost,
+      onLeaving: () => emit({ type: 'leaving', publisher }),
+      onBlocked: (reason) => emit({ type: 'blocked', publisher, reason }),
+    })
+    publishers.set(publisher, opened)
+    emit({ type: 'opened', publisher, serverVersion: opened.serverVersion })
+  } catch (error) {
+    onLost(error)
+  }
+}
+
+async function publish(request: PublishRequest): Promise<void> {
+  const { publisher, call } = request
+  const gate = SendGate.fromShared(request.gate)
+  try {
+    const opened = publishers.get(publisher)
+    if (opened === undefined) throw disconnectedError()
+    const receipt = await opened.publish({
+      ...request.message,
+      isWanted: () => gate.isOpen,
+      tryLeave: () => gate.tryPass(clock.monotonicMs()),
+    })
+    emit({ type: 'confirmed', publisher, call, receipt })
+  } catch (error) {
+    emit({ type: 'failed', publisher, call, error: toPostedError(error) })
+  }
+}
+
+/** The events of one turn share a message, because each message wakes the main thread. */
+function emit(event: DriverEvent): void {
+  if (events.push(event) === 1) setImmediate(flush)
+}
+
+function flush(): void {
+  port.postMessage(events.splice(0))
+}
