@@ -153,4 +153,5 @@ export const metadataSince = {
   job: 11,
   declaration: 11,
   archiveBundles: 11,
+  catalogRows: 12,
 } as const

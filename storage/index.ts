@@ -26,7 +26,7 @@ export {
 export { chunkBytesMax, encodeRange, RangeReader, RangeStreamError } from './range-stream.ts'
 export { type RecordFile, recordFile } from './record-file.ts'
 export { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
-export type { StateBatch } from './state-batch.ts'
+export { type StateBatch, stateLimits } from './state-batch.ts'
 export {
   openStateStore,
   type ReadView,

@@ -28,6 +28,7 @@ const anyKey: fc.Arbitrary<keys.StateKey> = fc
     }),
     fc.record({ type: fc.constant('reservation' as const), group, key: text }),
     fc.record({ type: fc.constant('lease' as const), group, number: u53 }),
+    fc.record({ type: fc.constant('catalog' as const), group, number: u53 }),
     fc.record({ type: fc.constant('meta' as const), group }),
     fc.record({ type: fc.constant('schedule' as const), group, key: text }),
     fc.record({ type: fc.constant('task' as const), group, key: text }),
@@ -56,6 +57,8 @@ function build(key: keys.StateKey): Uint8Array {
       return keys.reservationKey(key.group, key.key)
     case 'lease':
       return keys.leaseKey(key.group, key.number)
+    case 'catalog':
+      return keys.catalogKey(key.group, key.number)
     case 'meta':
       return keys.metaKey(key.group)
     case 'schedule':
@@ -96,6 +99,8 @@ function tupleOf(key: keys.StateKey): readonly Field[] {
       return [key.group, 'l', key.number]
     case 'meta':
       return [key.group, 'm']
+    case 'catalog':
+      return [key.group, 'r', key.number]
     case 'schedule':
       return [key.group, 's', key.key]
     case 'task':

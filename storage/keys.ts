@@ -12,6 +12,7 @@
 //             |         | left u48, number u64  | time left = 2^48 - 1 - ms of the end
 //   g         | 'l'     | number u64            | lease by number: task key
 //   g         | 'm'     |                       | meta record: applied index, state hash, clock
+//   g         | 'r'     | number u64            | catalog: a resource or a remembered request
 //   g         | 's'     | key utf-8             | schedule record
 //   g         | 't'     | key utf-8             | task record; key = namespace "/" id
 //   g         | 'v'     | index u64, atMs u48, count u32 | events up to this index
@@ -61,6 +62,7 @@ const kinds = {
   dead: 0x65,
   lease: 0x6c,
   meta: 0x6d,
+  catalog: 0x72,
   schedule: 0x73,
   task: 0x74,
   events: 0x76,
@@ -83,7 +85,7 @@ type RaftGroupKeyFields =
   | { type: 'events'; index: number; atMs: number; count: number }
   | { type: 'index'; term: number; number: number }
   | { type: 'install' }
-  | { type: 'lease'; number: number }
+  | { type: 'lease' | 'catalog'; number: number }
   | { type: 'meta' }
   | { type: 'page'; row: Uint8Array }
   | { type: 'staged'; row: Uint8Array }
@@ -156,6 +158,12 @@ export function dueKey(group: RaftGroupId, dueMs: number, number: number): Uint8
 
 export function leaseKey(group: RaftGroupId, number: number): Uint8Array {
   const key = allocateKey(group, kinds.lease, 8)
+  writeNumber(key, headBytes, number)
+  return key
+}
+
+export function catalogKey(group: RaftGroupId, number: number): Uint8Array {
+  const key = allocateKey(group, kinds.catalog, 8)
   writeNumber(key, headBytes, number)
   return key
 }
@@ -310,6 +318,10 @@ export function dueRange(group: RaftGroupId, span: { fromMs: number; untilMs: nu
   return { from: buildDueBound(group, span.fromMs), until: buildDueBound(group, span.untilMs) }
 }
 
+export function catalogRange(group: RaftGroupId): KeyRange {
+  return rangeOfKind(group, kinds.catalog)
+}
+
 export function leaseRange(group: RaftGroupId): KeyRange {
   return rangeOfKind(group, kinds.lease)
 }
@@ -386,9 +398,10 @@ function parseRaftGroupKey(key: Buffer, group: RaftGroupId, kind: number): State
     return { type: 'page', group, row: rowOfKey(key) }
   }
   if (kind === kinds.due) return parseDueKey(key, group)
-  if (kind === kinds.lease) {
+  if (kind === kinds.lease || kind === kinds.catalog) {
+    const type = kind === kinds.lease ? 'lease' : 'catalog'
     const number = key.length === headBytes + 8 ? readNumber(key, headBytes) : undefined
-    return number === undefined ? undefined : { type: 'lease', group, number }
+    return number === undefined ? undefined : { type, group, number }
   }
   if (kind === kinds.index) return parseIndexEntryKey(key, group)
   if (kind === kinds.events) return parseEventsKey(key, group)

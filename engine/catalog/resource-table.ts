@@ -262,7 +262,9 @@ export class ResourceTable {
     if (before !== undefined) this.#remove(before)
     if (value === undefined) return this.#lastVersion
     const createdMs = before?.createdMs ?? atMs
-    this.#put({ kind, key, version: this.#lastVersion, createdMs, updatedMs: atMs, value })
+    // The value is a view of its log entry, and would keep the set's other values in memory.
+    const own = Buffer.from(new Uint8Array(value).buffer)
+    this.#put({ kind, key, version: this.#lastVersion, createdMs, updatedMs: atMs, value: own })
     return this.#lastVersion
   }
 

@@ -23,7 +23,7 @@ import { mixCutoffIntoHash } from '#engine/cluster/backup/overdue-tasks'
 import { MemberRecords, createMembership } from '#engine/cluster/membership/member-record'
 import { writeValues } from '#engine/cluster/membership/node-identity'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
-import { buildRestoredMetadata } from '#engine/cluster/metadata/metadata-machine'
+import { writeRestoredMetadata } from '#engine/cluster/metadata/metadata-machine'
 import { initialTopology } from '#engine/cluster/metadata/placement'
 import {
   metadataGroupId,
@@ -398,14 +398,15 @@ async function bootstrapRaftGroup(
     term: (term + indexRaise) as Term,
     membership,
   }
-  const head = isMetadata
-    ? buildRestoredMetadata(stored, { meta, state }, (old) =>
-        adjustResourcesForRestore(old, point, { isPaused }),
-      )
-    : buildRestoredShardMeta(stored, meta, restore)
-  const batch = store.batch()
-  batch.put(key, head)
-  await store.write(batch)
+  if (isMetadata) {
+    await writeRestoredMetadata(store, { meta, state }, (old) =>
+      adjustResourcesForRestore(old, point, { isPaused }),
+    )
+  } else {
+    const batch = store.batch()
+    batch.put(key, buildRestoredShardMeta(stored, meta, restore))
+    await store.write(batch)
+  }
   const hardState = { term: meta.term, vote: 0, commit: meta.index } as const
   await log.write([{ group: id, snapshot: meta, entries: [], hardState }])
   await new MemberRecords(store).begin(id, 0, membership)

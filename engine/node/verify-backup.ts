@@ -232,15 +232,12 @@ function compare(what: string, found: unknown, expected: unknown): void {
   throw new Error(`the restored node differs in ${what}${values}`)
 }
 
-/**
- * A checksum over all rows of a Raft group except its meta row (`head`), which a restore rewrites.
- */
+/** A checksum over a Raft group's rows, except for those that a restore rewrites. */
 class RowChecksum {
   value = 0
-  private head: Uint8Array | undefined
 
   add(raftGroup: RaftGroupId, { key, value }: Row): void {
-    this.head ??= keys.rowOfKey(keys.metaKey(raftGroup))
-    if (Buffer.compare(key, this.head) !== 0) this.value = crc32(value, crc32(key, this.value))
+    const type = keys.parseKey(keys.liveKey(raftGroup, key))?.type
+    if (type !== 'meta' && type !== 'catalog') this.value = crc32(value, crc32(key, this.value))
   }
 }

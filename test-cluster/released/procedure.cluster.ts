@@ -188,17 +188,16 @@ async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<vo
 }
 
 /**
- * Rolls a node back after finalization. The others must reject it, because it would apply their
- * entries differently.
+ * Rolls a node back after finalization. It must not take part, because it can neither read its
+ * catalog nor apply the others' entries.
  */
 async function assertLateRollbackIsReported(mixed: MixedCluster): Promise<void> {
   await mixed.install(3, 'released')
-  const problem = `runs ${lastRelease.version}, but the cluster uses ${version}`
+  await eventually('its exit', async () => !mixed.cluster.process(3).running || 'it still runs')
   await eventually('the health check names node 3', async () => {
     const { code, output } = await schedctl(mixed, 1, 'schedctl cluster health')
-    return (code === 1 && output.includes(problem)) || output
+    return (code === 1 && /node 3\b/.test(output)) || output
   })
-  await mixed.cluster.process(3).kill()
   await mixed.install(3, 'new')
   await assertReplicasAgree(mixed.client)
 }

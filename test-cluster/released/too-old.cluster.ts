@@ -16,7 +16,7 @@ test('a node that is too old is refused until it is upgraded', { timeout: 240_00
   if (released === undefined) return
   const current = join(import.meta.dirname, '../..')
   let program = current
-  const { cluster, client } = await startFixture(t, {
+  const { cluster } = await startFixture(t, {
     cluster: { shards: 1, of: (id) => (id === 3 ? { program: () => program } : {}) },
   })
   const [first, third] = [cluster.process(1), cluster.process(3)]
@@ -24,19 +24,9 @@ test('a node that is too old is refused until it is upgraded', { timeout: 240_00
   await third.stop()
   program = released
   third.start()
-  await eventually('the refusal', async () => {
-    const { warnings, nodes } = await client.call('GetClusterStatus', {})
-    const isRefused = nodes[2]?.alive === false && nodes[2].version === lastRelease.version
-    return (isRefused && warnings.includes(why)) || warnings.join()
-  })
-  await first.event('peerLost', ({ error }) => error === why)
-  assert.equal(
-    third.count('ready', () => true),
-    0,
-    'it has heard from no leader',
-  )
+  // It cannot read the catalog's rows, and must not run without them.
+  await eventually('its exit', async () => !third.running || 'it still runs')
 
-  await third.kill()
   rmSync(join(third.directory, 'data'), { recursive: true })
   third.start()
   await third.event('warning', ({ msg }) => String(msg).includes(why))

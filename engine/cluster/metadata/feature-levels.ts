@@ -35,6 +35,7 @@ export type Known =
   | 'auditedFields'
   | 'newNodeId'
   | 'archiveBundles'
+  | 'catalogRows'
 
 /** A name in the table that is not `Known` would never be looked up, so the compiler refuses it. */
 type Misspelt = Record<Exclude<keyof typeof metadataSince, Known>, never>

@@ -1,12 +1,13 @@
 // The state machine of the metadata group (Raft group 0). It holds the cluster's topology,
-// resources such as queues, node health, cluster events and the audit log. Events and audit records
-// have their own rows. The rest is small and rarely written, so it is stored as one value.
+// resources such as queues, node health, cluster events and the audit log. Resources, events and
+// audit records have their own rows. The rest is small, so it is stored as one value, the meta row.
 
 import { pack, unpack } from 'msgpackr'
+import { defined } from '#base/assert'
 import type { LogIndex, Term } from '#base/brand'
+import { metadataSince } from '#base/feature-levels'
 import {
   type ChangeResources,
-  noResources,
   type ResourceOutcome,
   ResourceTable,
   type StoredResources,
@@ -17,11 +18,13 @@ import { installStream, openShardSnapshot, stageStream } from '#engine/shard/sha
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
-import { keys, stagedChunks, type StateStore } from '#storage'
+import { keys, stagedChunks, type StateBatch, stateLimits, type StateStore } from '#storage'
 import { AuditLog, type AuditTotals } from './audit-log.ts'
+import { type CatalogHead, CatalogRows } from './catalog-rows.ts'
 import { allHealthy, type NodeHealth, type Note, derivePauseEvents } from './journal.ts'
 import { applyTopology, type TopologyCommand } from './topology-commands.ts'
 import { type AdmissionOutcome, emptyTopology, metadataGroupId, type Topology } from './topology.ts'
+import { versionInForce } from './version-in-force.ts'
 
 export type MetadataCommand =
   | TopologyCommand
@@ -34,21 +37,25 @@ export type Propose = (command: MetadataCommand, timeoutMs: number) => Promise<M
 
 interface Stored extends SnapshotMeta {
   readonly state: Topology
-  readonly resources?: StoredResources
+  readonly resources?: CatalogHead
   /** The health of the nodes. The property name is a stored format. */
   readonly signs?: NodeHealth
   readonly audits?: AuditTotals
 }
 
-/** Builds the stored state of a restored cluster. Only resources and the audit log are kept. */
-export function buildRestoredMetadata(
-  bytes: Uint8Array,
+/** Rewrites the stored state for a restored cluster. Only resources and the audit log are kept. */
+export async function writeRestoredMetadata(
+  store: StateStore,
   { meta, state }: { readonly meta: SnapshotMeta; readonly state: Topology },
   change: (resources: StoredResources) => StoredResources,
-): Uint8Array {
-  const { resources = noResources, audits } = unpack(bytes) as Stored
-  const kept = { resources: change(resources), ...(audits && { audits }) }
-  return pack({ ...meta, state, ...kept } satisfies Stored)
+): Promise<void> {
+  const { resources: head, audits } = defined(load(store), 'a restored state has a meta row')
+  const { rows, resources } = await CatalogRows.load(store, head)
+  const batch = store.batch()
+  // A restored cluster has the features of this build, so it needs no older form.
+  const kept = { resources: rows.flushInto(batch, change(resources)), ...(audits && { audits }) }
+  batch.put(keys.metaKey(metadataGroupId), pack({ ...meta, state, ...kept } satisfies Stored))
+  await store.write(batch)
 }
 
 /** Returns the stored state with its log position and membership replaced by `meta`. */
@@ -93,7 +100,10 @@ export class MetadataMachine implements StateMachine {
   private current: Stored
   private durableIndex = 0
   private flushing: Promise<void> | undefined
-  // `reload` sets these three fields, at startup and after a snapshot is installed.
+  /** The catalog's generation when its rows were last written, and the meta row's part of it. */
+  private written: { readonly generation: number; readonly head: CatalogHead } | undefined
+  // `reload` sets these four fields, at startup and after a snapshot is installed.
+  private catalogRows!: CatalogRows
   resources!: ResourceTable
   events!: EventLog
   audits!: AuditLog
@@ -113,8 +123,12 @@ export class MetadataMachine implements StateMachine {
 
   private async reload(): Promise<void> {
     const { store, auditKeptDays: keptDays } = this.options
-    this.current = load(store) ?? this.current
-    const { index, resources = noResources, audits: totals } = this.current
+    const { resources: head, ...current } = load(store) ?? this.current
+    const { rows, resources } = await CatalogRows.load(store, head)
+    const { index, audits: totals } = current
+    // The index and the catalog change in one turn, because readers judge one by the other.
+    this.current = current
+    this.catalogRows = rows
     this.resources = new ResourceTable(resources, this.resources)
     this.durableIndex = index
     this.events = await EventLog.open(store, metadataGroupId, index)
@@ -212,15 +226,29 @@ export class MetadataMachine implements StateMachine {
     const { membership } = meta
     const audits = this.audits.flushInto(batch, { outdated, hidden }, this.current.index)
     this.events.flushInto(batch, this.current.index)
-    const resources = this.resources.toStored()
-    const stored: Stored = { ...this.current, membership, resources, audits }
-    batch.put(keys.metaKey(metadataGroupId), pack(stored))
+    const stored: Stored = { ...this.current, membership, audits }
+    batch.put(keys.metaKey(metadataGroupId), this.flushCatalog(batch, stored))
     await this.store.write(batch)
     this.durableIndex = stored.index
     this.audits.flushed()
     this.events.flushed()
     handle.flushed(meta)
     onDurable()
+  }
+
+  /** Adds the catalog's changes to the batch, and returns the value of the meta row. */
+  private flushCatalog(batch: StateBatch, stored: Stored): Uint8Array {
+    const { resources: table, catalogRows: rows } = this
+    if (rows.isEmpty && versionInForce(stored.state, table).level < metadataSince.catalogRows) {
+      const whole = pack({ ...stored, resources: table.toStored() } satisfies Stored)
+      // An older version could not store a larger catalog either, so rows rule out no rollback.
+      if (whole.length <= stateLimits.valueBytesMax) return whole
+    }
+    const { generation } = table
+    if (this.written?.generation !== generation) {
+      this.written = { generation, head: rows.flushInto(batch, table.toStored()) }
+    }
+    return pack({ ...stored, resources: this.written.head } satisfies Stored)
   }
 
   async cutSnapshot(): Promise<SnapshotCut | undefined> {

@@ -303,7 +303,8 @@ function remembersHolder(command: CommandFields): boolean {
 }
 
 export function encodeBatch(atMs: number, commands: readonly CommandFields[]): Uint8Array {
-  return packr.pack([chooseBatchFormat(commands), atMs, commands])
+  // `pack` returns a view of a large shared buffer, which the log's entry would keep alive.
+  return Buffer.from(packr.pack([chooseBatchFormat(commands), atMs, commands]))
 }
 
 export function decodeBatch(payload: Uint8Array): CommandBatch {
