@@ -2,7 +2,6 @@
 // Otherwise it would crash on newer entries, or apply them differently.
 // Covers: engine/cluster/transport/peer-transport.ts engine/cluster/metadata/version-in-force.ts
 
-import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
