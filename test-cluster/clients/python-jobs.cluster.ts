@@ -12,7 +12,7 @@ import { after, test, type TestContext } from 'node:test'
 import { Pool } from 'pg'
 import { freePorts } from '#engine/kernel/free-ports'
 import { createOutboxRelay } from '#sdk'
-import { lastRelease, unpackReleased } from '../released/released-program.ts'
+import { lastBeforeLevel11, unpackReleased } from '../released/released-program.ts'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { startPostgres } from '../servers/postgresql.ts'
@@ -94,9 +94,10 @@ for (const [title, module, version] of workerTests) {
   })
 }
 
-test('jobs and chains work on a node of the last release', async (t) => {
+test('jobs and chains work on a node that does not store jobs', async (t) => {
   const python = await pythonFor(t, 'oldest')
-  const released = python === undefined ? undefined : await orSkip(t, unpackReleased(lastRelease))
+  const released =
+    python === undefined ? undefined : await orSkip(t, unpackReleased(lastBeforeLevel11))
   if (python === undefined || released === undefined) return
   const of = () => ({ program: () => released })
   const cluster = await clusterFor(t, { nodes: 1, shards: 2, of })

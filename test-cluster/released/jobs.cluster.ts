@@ -1,4 +1,4 @@
-// Declares jobs during and after an upgrade from the last release. A failure means that a new
+// Declares jobs during and after an upgrade from 0.6.0. A failure means that a new
 // client rules out the rollback, or that the upgrade forgets a dedupe window and repeats a job.
 // Covers: engine/api/config/ engine/machine/tasks/job-keys
 
@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import test from 'node:test'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { lastRelease, unpackReleased } from './released-program.ts'
+import { lastBeforeLevel11, unpackReleased } from './released-program.ts'
 
 test('jobs wait for the finalization, and keep open windows', { timeout: 240_000 }, async (t) => {
-  const released = await orSkip(t, unpackReleased(lastRelease))
+  const released = await orSkip(t, unpackReleased(lastBeforeLevel11))
   if (released === undefined) return
   const current = join(import.meta.dirname, '../..')
   let program = released

@@ -16,10 +16,11 @@ import { signingSecret } from './fill/resources.ts'
 import { receiverPort, webhook } from './fill/step.ts'
 import { lateTasks } from './fill/tasks.ts'
 import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
+import { finishDeploy, finishWaitingRuns } from './level-11-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
 import { fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
-import { hasLevel10, type Release, recordedVersions } from './released-program.ts'
+import { hasLevel10, hasLevel11, type Release, recordedVersions } from './released-program.ts'
 import { ask, type JsonObject, Refused, asString } from './rest.ts'
 import { readRecording, type Recording, unpackData } from './stored.ts'
 
@@ -64,6 +65,10 @@ async function open(t: TestContext, release: Release): Promise<void> {
     await t.test('finishes its groups and digests', () =>
       finishGroupsAndDigest(later.address, requests, [[1, 2, 3]]),
     )
+  }
+  if (hasLevel11(release)) {
+    await t.test('finishes its deploy', () => finishDeploy(later.address))
+    await t.test('starts its waiting runs', () => finishWaitingRuns(later.address, requests))
   }
   await t.test('keeps held what was held', () => assertHeld(later, requests))
 }

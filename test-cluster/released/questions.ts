@@ -15,6 +15,7 @@ const namespacePaths = [
   'connections',
   'disabledTargets',
   'hostLimits',
+  'jobs',
   'notificationChannels',
   'notificationRules',
   'resources',

@@ -3,7 +3,7 @@
 // SIGKILL, and archives its data directory.
 
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { globSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readBackupMetric } from '../backup/operator.ts'
@@ -14,6 +14,13 @@ import { readStoredShards } from '../rig/stored-state.ts'
 import { startAnswering } from './answering.ts'
 import { differences } from './differences.ts'
 import { digests, fanOutSteps, level10Home, level10Steps } from './fill/level-10.ts'
+import {
+  announceWorker,
+  declareShop,
+  level11FridaySteps,
+  level11Home,
+  level11MondaySteps,
+} from './fill/level-11.ts'
 import { editorKey, resources } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import { receiverPort, type Step } from './fill/step.ts'
@@ -27,6 +34,7 @@ import {
 } from './fill/tasks.ts'
 import { type NodeAt, shardCount, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, askEverything, getList } from './questions.ts'
+import { recordRecovery } from './record-recovery.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
 import { ask, type JsonObject, asString } from './rest.ts'
 import { backupFolder, writeRecording } from './stored.ts'
@@ -55,13 +63,39 @@ async function awaitStableAnswers(address: string): Promise<void> {
   await eventually('nothing changes any more', isSettled, { everyMs: 1_000 })
 }
 
-async function fanOut(address: string): Promise<void> {
-  const lease = { workerId: 'splitter', queues: ['default'], maxTasks: 1 }
-  const { attempt } = await eventually('a worker has the task that fans out', async () => {
-    const answer = await ask(address, `POST ${level10Home}/tasks:lease`, lease)
+/** Leases one task of the queue `default`, and returns its lease token. */
+async function lease(address: string, home: string, request: object): Promise<string> {
+  const { attempt } = await eventually('a worker has the task', async () => {
+    const body = { queues: ['default'], ...request }
+    const answer = await ask(address, `POST ${home}/tasks:lease`, body)
     return getList(answer, 'assignments')[0] ?? 'not yet'
   })
-  await runSteps(address, fanOutSteps(asString((attempt as JsonObject)['leaseToken'])))
+  return asString((attempt as JsonObject)['leaseToken'])
+}
+
+async function fanOut(address: string): Promise<void> {
+  await runSteps(address, fanOutSteps(await lease(address, level10Home, { workerId: 'splitter' })))
+}
+
+/** Reports one success after its task has timed out, and keeps a lease that may overrun. */
+async function workPastTimeout(address: string): Promise<void> {
+  const worker = { workerId: 'slow', leaseTtl: '43200s' }
+  await lease(address, level11Home, { ...worker, handlers: ['may-overrun'], reportsTimeouts: true })
+  const leaseToken = await lease(address, level11Home, { ...worker, handlers: ['succeeds-late'] })
+  const path = `${level11Home}/tasks/succeeds-late`
+  await eventually('the attempt has timed out', async () => {
+    const task = JSON.stringify(await ask(address, `GET ${path}`))
+    return task.includes('TASK_STATE_FAILED') || task
+  })
+  const success = { report: { leaseToken }, completed: { acceptLate: true } }
+  await assert.rejects(ask(address, `POST ${path}:complete`, success), /STALE_LEASE/)
+}
+
+/** Resolves when the node has merged Friday's archive files. */
+async function awaitBundle(location: string): Promise<void> {
+  const hasBundle = async (): Promise<true | string> =>
+    globSync('*/*bundle*', { cwd: location }).length > 0 || 'there is none'
+  await eventually('a bundle', hasBundle, { timeoutMs: 180_000, everyMs: 1_000 })
 }
 
 /** Resolves when the archive holds all that has happened so far. */
@@ -107,20 +141,25 @@ async function record(): Promise<void> {
     return running
   }
   try {
+    await recordRecovery(directory, program)
     const friday = await start(fridayMs)
     // The base backup is taken while the node is empty, so a restore must replay everything.
     await friday.cluster.process(1).event('backupCompleted')
     await runSteps(friday.address, resources)
     const { key } = await ask(friday.address, editorKey.call, editorKey.body)
-    await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps])
+    await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps, ...level11FridaySteps])
     await fanOut(friday.address)
     await awaitStableAnswers(friday.address)
+    // The second revision waits for the first one's worker, and by Monday for its own.
+    await runSteps(friday.address, [announceWorker(1), declareShop(2)])
     await awaitArchive(friday)
     await friday.cluster.killAll()
 
     const monday = await start(mondayMs)
     await awaitStableAnswers(monday.address)
-    await runSteps(monday.address, workerTasks)
+    await awaitBundle(backup.location)
+    await runSteps(monday.address, [...workerTasks, ...level11MondaySteps])
+    await workPastTimeout(monday.address)
     await work(monday.address)
     await runSteps(monday.address, [...lateTasks, ...digests])
     await awaitStableAnswers(monday.address)

@@ -23,9 +23,16 @@ export interface Release {
 export const firstRelease: Release = { version: '0.1.0', commit: 'c888b94' }
 /** The last release without groups, the list of problems and continuous backup. */
 export const lastBeforeLevel10: Release = { version: '0.5.0', commit: 'd5d725b3' }
-export const lastRelease: Release = { version: '0.6.0', commit: 'cc34c0ef' }
+/** The last release without declared jobs, late successes and the recovery file. */
+export const lastBeforeLevel11: Release = { version: '0.6.0', commit: 'cc34c0ef' }
+export const lastRelease: Release = { version: '0.7.0', commit: '251eac93' }
 /** Rolling upgrades and rollbacks are tested from these. */
-export const releases: readonly Release[] = [firstRelease, lastBeforeLevel10, lastRelease]
+export const releases: readonly Release[] = [
+  firstRelease,
+  lastBeforeLevel10,
+  lastBeforeLevel11,
+  lastRelease,
+]
 
 /** The last version that writes state format 2. */
 export const lastWithoutCreationIndex: Release = { version: '0.3.0', commit: '8f05284e' }
@@ -36,12 +43,18 @@ export const recordedVersions: readonly Release[] = [
   lastWithoutCreationIndex,
   { version: '0.4.0', commit: '25fb9698' },
   lastBeforeLevel10,
+  lastBeforeLevel11,
   lastRelease,
 ]
 
 /** Returns true if the release's fixture has a log archive and the data of `fill/level-10.ts`. */
 export function hasLevel10({ version }: Release): boolean {
   return isOlder(lastBeforeLevel10.version, version)
+}
+
+/** Returns true if the release's fixture has a recovery file and the data of `fill/level-11.ts`. */
+export function hasLevel11({ version }: Release): boolean {
+  return isOlder(lastBeforeLevel11.version, version)
 }
 
 /**

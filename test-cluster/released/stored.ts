@@ -22,6 +22,8 @@ export const schemaFile = (release: Release): string => fileOf(release, 'schema.
 
 /** The folder beside the node's data that holds its base backup and its log archive. */
 export const backupFolder = 'backups'
+/** The folder that holds the recovery file and the encrypted backups of a second cluster. */
+export const recoveryFolder = 'recovery'
 
 export interface Recording {
   /** The time on the node's clock when the responses were recorded. */
@@ -50,7 +52,7 @@ export function writeRecording(release: Release, directory: string, recording: R
   mkdirSync(dirname(dataFile(release)), { recursive: true })
   copyFileSync(join(import.meta.dirname, '../../proto/baseline.binpb'), schemaFile(release))
   // The log's preallocated space is all zeros, so it compresses to almost nothing.
-  const parts = ['secrets.key', 'node-1/data', backupFolder]
+  const parts = ['secrets.key', 'node-1/data', backupFolder, recoveryFolder]
   const names = ['--sort=name', '--owner=0', '--group=0', '--exclude=schedd.pid']
   execFileSync('tar', ['-C', directory, ...names, '-czf', dataFile(release), ...parts])
   writeFileSync(answersFile(release), gzipSync(JSON.stringify(recording, null, 2)))

@@ -5,7 +5,6 @@ import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { NodeProcess } from '#cli/local-cluster'
 import { setupTools } from '#engine'
@@ -13,12 +12,20 @@ import { freePorts } from '#engine/kernel/free-ports'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually } from './cluster-fixture.ts'
 
-const main = join(import.meta.dirname, '..', '..', 'cli', 'main.ts')
+const checkout = join(import.meta.dirname, '..', '..')
 /** A whole block of free ports, so that those of two nodes lie ten apart. */
 const portCount = 31
 
-/** A folder that stands for a machine, with its own /etc/schedd, data and schedctl context. */
-export async function machineFor(t: TestContext, name: string) {
+/**
+ * A folder that stands for a machine, with its own /etc/schedd, data and schedctl context.
+ * `program` is the source folder of the version that is installed on it.
+ */
+export async function machineFor(
+  t: { after(cleanUp: () => Promise<void>): void },
+  name: string,
+  program = checkout,
+) {
+  const main = join(program, 'cli', 'main.ts')
   const root = fs.mkdtempSync(join(tmpdir(), `schedd-join-${name}-`))
   const [etc, data] = [join(root, 'etc'), join(root, 'data')]
   const [port = 0] = await freePorts(portCount)
@@ -49,6 +56,7 @@ export async function machineFor(t: TestContext, name: string) {
         id: config.node.id,
         directory: join(root, file),
         config,
+        program: () => program,
         env: compileCache,
       })
       processes.push(node)
