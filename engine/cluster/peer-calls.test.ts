@@ -7,6 +7,7 @@ import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { NodeCalls } from './node-calls.ts'
 import { createRemoteShardCaller, serveCall } from './peer-calls.ts'
+import { answerBytesMax as bytesMax } from './shard-answers.ts'
 import type { WireCall } from './transport/wire.ts'
 
 const [one, two] = [1, 2] as [NodeId, NodeId]
@@ -44,9 +45,9 @@ test('shard calls keep their released names, and every answer has both record li
     )
   }
   assert.deepEqual(wire.flat(), [
-    { type: 'takeSurplus', takeSurplus: { count: 1 } }, // released name
+    { type: 'takeSurplus', takeSurplus: { count: 1 }, bytesMax }, // released name
     { tasks: [], schedules: [], rest: { hasMore: true } },
-    { type: 'kept', kept: { count: 1 } },
+    { type: 'kept', kept: { count: 1 }, bytesMax },
     { tasks: [], schedules: [], rest: {} },
   ])
 })

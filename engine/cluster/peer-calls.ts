@@ -1,31 +1,20 @@
 // Dispatches the calls that arrive from other nodes, and encodes calls to a remote shard
-// (`ShardCalls`) and their responses.
+// (`ShardCalls`).
 
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
-import { SchedulerError } from '#engine/kernel/errors'
-import type {
-  AnswerOf,
-  LocalShard,
-  ShardCallName,
-  WriteRequest,
-} from '#engine/scheduler/local-shard'
-import {
-  decodeSchedule,
-  decodeTask,
-  encodeSchedule,
-  encodeTask,
-} from '#engine/shard/codec/record-codec'
-import type { ScheduleRecord, TaskRecord } from '#machine'
+import { afterWrite, SchedulerError } from '#engine/kernel/errors'
+import type { LocalShard, ShardCallName, WriteRequest } from '#engine/scheduler/local-shard'
 import { serveCheckIn } from './membership/admission-handler.ts'
 import type { MetadataClient } from './metadata/metadata-client.ts'
 import { type NodeCalls, createUnknownCallError } from './node-calls.ts'
 import { answerLocally, type RemoteCall, type ShardRequest } from './router.ts'
+import { answerBytesMax, decodeAnswer, encodeAnswer } from './shard-answers.ts'
 import { callPeer, errorToWire } from './transport/peer-call.ts'
 import type { PeerNetwork } from './transport/peer-transport.ts'
 import type { WireCall, WireCallAnswer } from './transport/wire.ts'
 
-/** A request travels as `{ type: wireName, [wireName]: request }`. */
+/** A request travels as `{ type: wireName, [wireName]: request, bytesMax }`. */
 const wireNames: Readonly<Record<ShardCallName, string>> = {
   write: 'write',
   read: 'read',
@@ -52,21 +41,6 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
 }
 const namesByWire = new Map(Object.entries(wireNames).map(([name, wire]) => [wire, name]))
 
-/**
- * A response on the wire. Records are in their stored encoding, with 0 for a missing one. Both
- * lists are always sent.
- */
-interface WireAnswer {
-  readonly tasks: (Uint8Array | 0)[]
-  readonly schedules: (Uint8Array | 0)[]
-  readonly rest: object
-}
-
-interface Records {
-  readonly tasks?: readonly (TaskRecord | undefined)[]
-  readonly schedules?: readonly (ScheduleRecord | undefined)[]
-}
-
 /** The handlers of incoming calls. A node that is stopping offers only `node`. */
 interface Services {
   readonly node: NodeCalls
@@ -86,7 +60,8 @@ export async function serveCall(call: WireCall, services: Services): Promise<Wir
     }
     const local = shards?.get(call.shard as RaftGroupId)
     if (local === undefined) throw createNotServedError(`shard ${call.shard}`)
-    return { body: encodeAnswer(await answerLocally(local, decodeRequest(body), deadlineMs)) }
+    const request = decodeRequest(body)
+    return { body: encodeAnswer(await answerLocally(local, request, deadlineMs), request.bytesMax) }
   } catch (error) {
     return { error: errorToWire(error) }
   }
@@ -97,13 +72,18 @@ export function createNotServedError(raftGroup: string): SchedulerError {
 }
 
 export function createRemoteShardCaller(transport: PeerNetwork, from: NodeId): RemoteCall {
-  return async (to, shard, { name, request }, timeoutMs) => {
-    const kind = wireNames[name]
-    const body = pack({ type: kind, [kind]: request })
-    const isBrief = name === 'write' && returnsAtMostOneRecord(request as WriteRequest)
-    const call = { kind, from, to, shard, body, timeoutMs, isBrief }
+  return async (to, shard, call, timeoutMs) => {
+    const send = ({ name, request }: ShardRequest): Promise<Uint8Array> => {
+      const kind = wireNames[name]
+      const body = pack({ type: kind, [kind]: request, bytesMax: answerBytesMax })
+      const isBrief = name === 'write' && returnsAtMostOneRecord(request as WriteRequest)
+      return callPeer(transport, { kind, from, to, shard, body, timeoutMs, isBrief })
+    }
     try {
-      return decodeAnswer(await callPeer(transport, call))
+      return await decodeAnswer(await send(call), (request) => {
+        const read = send({ name: 'read', request })
+        return call.name === 'write' ? afterWrite(read) : read
+      })
     } catch (error) {
       throw isUnknownToFirstRelease(error) ? createUnknownCallError() : error
     }
@@ -123,25 +103,11 @@ function isUnknownToFirstRelease(error: unknown): boolean {
   return error.message.startsWith("Cannot destructure property 'tasks' of 'answer'")
 }
 
-export function decodeRequest(body: Uint8Array): ShardRequest {
-  const wire = unpack(body) as { type: string; [wireName: string]: unknown }
-  const name = namesByWire.get(wire.type)
+/** Callers before 0.8.0 send no `bytesMax`, and need all records in one response. */
+export function decodeRequest(body: Uint8Array): ShardRequest & { readonly bytesMax: number } {
+  const wire = unpack(body) as { type: string; bytesMax?: number; [wireName: string]: unknown }
+  const name = namesByWire.get(wire.type) as ShardCallName | undefined
   if (name === undefined) throw createUnknownCallError()
-  return { name, request: wire[wire.type] } as ShardRequest
-}
-
-export function encodeAnswer(answer: AnswerOf<ShardCallName>): Uint8Array {
-  const { tasks = [], schedules = [], ...rest } = answer as Records
-  return pack({
-    tasks: tasks.map((task) => (task === undefined ? 0 : encodeTask(task))),
-    schedules: schedules.map((schedule) => (schedule === undefined ? 0 : encodeSchedule(schedule))),
-    rest,
-  } satisfies WireAnswer)
-}
-
-export function decodeAnswer(body: Uint8Array): AnswerOf<ShardCallName> {
-  const wire = unpack(body) as WireAnswer
-  const tasks = wire.tasks.map((bytes) => (bytes === 0 ? undefined : decodeTask(bytes)))
-  const schedules = wire.schedules.map((bytes) => (bytes === 0 ? undefined : decodeSchedule(bytes)))
-  return { ...wire.rest, tasks, schedules } as unknown as AnswerOf<ShardCallName>
+  const request = wire[wire.type] as ShardRequest['request']
+  return { name, request, bytesMax: wire.bytesMax ?? Infinity }
 }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { RaftGroupId, NodeId } from '#base/brand'
-import { decodeAnswer, encodeAnswer } from '#engine/cluster/peer-calls'
+import { decodeAnswer, encodeAnswer } from '#engine/cluster/shard-answers'
 import { answerLocally, Router } from '#engine/cluster/router'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
@@ -170,11 +170,12 @@ async function start(t: TestContext): Promise<Fixture> {
         fixture.losses -= 1
         await new Promise(() => {})
       }
-      const answer = encodeAnswer(await answerLocally(local, request, timeoutMs))
-      if (request.name === 'steal' && !fixture.onAnswer(decodeAnswer(answer))) {
+      const body = encodeAnswer(await answerLocally(local, request, timeoutMs))
+      const answer = await decodeAnswer(body, () => assert.fail('every record fits'))
+      if (request.name === 'steal' && !fixture.onAnswer(answer)) {
         throw new SchedulerError('OUTCOME_UNKNOWN', 'the answer was lost')
       }
-      return decodeAnswer(answer)
+      return answer
     },
   })
   const elsewhere = new HeldExecutor(8)
