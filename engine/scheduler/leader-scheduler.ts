@@ -19,6 +19,7 @@ import { type NodeId, nodeOf } from '#base/brand'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   type Command,
+  contentBytes,
   type Machine,
   hasMissedStartDeadline,
   namespaceOf,
@@ -58,6 +59,8 @@ const entryTimeoutMs = 5_000
  * the step blocks the event loop.
  */
 export const holdsPerStepMax = 5_000
+/** A step also stops taking ready tasks once their payloads add up to this. */
+const bytesPerStepMax = 16 << 20
 /**
  * The size of a step's first batch of ready tasks. It is small because each task costs a read,
  * which is wasted if no task may start.
@@ -495,7 +498,8 @@ export class LeaderScheduler {
     const isOverBudget = (): boolean => this.options.hosts?.isOverBudget === true
     let batchSize = firstBatchSize
     let examined = 0
-    while (taken.length < slots && examined < holdsPerStepMax && !isOverBudget()) {
+    let bytes = 0
+    while (taken.length < slots && fitsStep(examined, bytes) && !isOverBudget()) {
       const count = Math.min(batchSize, slots - taken.length)
       const some = machine.takeReady(count, asOfMs, this.agingMsOf)
       if (some.length === 0) return taken
@@ -503,6 +507,7 @@ export class LeaderScheduler {
       batchSize *= 2
       const behind: string[] = []
       for (const task of some) {
+        bytes += contentBytes(task)
         // A task released from a wait list has capacity reserved, and must not queue again.
         if (isOverBudget() && !machine.wasReleased(task.key)) {
           behind.push(task.key)
@@ -528,8 +533,10 @@ export class LeaderScheduler {
     const { machine } = this.options.replica
     const { work, holds, clock } = this.options
     if (work === undefined) return
-    const tasks = machine.takeWork(holdsPerStepMax, asOfMs)
-    for (const task of tasks) {
+    for (let count = 0, bytes = 0; fitsStep(count, bytes); count += 1) {
+      const [task] = machine.takeWork(1, asOfMs)
+      if (task === undefined) return
+      bytes += contentBytes(task)
       const { queue, extra } = task.definition
       const held =
         holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
@@ -537,7 +544,7 @@ export class LeaderScheduler {
       this.hold(task, held ?? work.waitListFor(task))
       if (held !== undefined) this.waitTimeouts?.note(task, held, asOfMs)
     }
-    if (tasks.length === holdsPerStepMax) this.options.wakeAt(clock.wallMs() + 1)
+    this.options.wakeAt(clock.wallMs() + 1)
   }
 
   private readonly agingMsOf = ({ key, definition }: TaskRecord): number =>
@@ -566,4 +573,8 @@ export class LeaderScheduler {
     if (againMs === Number.POSITIVE_INFINITY) return
     wakeAt(clock.wallMs() + Math.max(1, againMs - clock.monotonicMs()))
   }
+}
+
+function fitsStep(count: number, bytes: number): boolean {
+  return count < holdsPerStepMax && bytes < bytesPerStepMax
 }

@@ -8,6 +8,7 @@
 import { type Clock, nextTurn } from '#base/clock'
 import { parseScheduleKeyOfRun } from '#engine/shard/ended-runs'
 import type { DueTally } from '#engine/shard/query/due-tally'
+import { ReadBudget } from '#engine/shard/query/read-budget'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
 import {
@@ -278,8 +279,10 @@ function findOldestDue(machine: Machine, isWatched: (queue: string) => boolean) 
   const { dueReadsMax } = conditionLimits
   const { keys, cutAt } = machine.longestWaiting(isWatched, dueReadsMax)
   const byQueue = new Map<string, number>()
+  const budget = new ReadBudget()
   for (const key of keys) {
-    const task = machine.readTask(key)
+    if (budget.isSpent) return { byQueue, unseenFromMs: 0 }
+    const task = budget.charge(machine.readTask(key))
     if (task === undefined || machine.stateOf(task) !== 'READY') continue
     const queue = siblingKey(key, task.definition.queue)
     byQueue.set(queue, Math.min(byQueue.get(queue) ?? Infinity, task.nextAttemptAtMs))

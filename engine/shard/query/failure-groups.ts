@@ -22,6 +22,7 @@ import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
 import type { TaskSource } from './task-scan.ts'
 import type { WaitForFlush } from './task-search.ts'
 import { readEntriesBefore, numberCeiling } from './term-entries.ts'
+import { ReadBudget } from './read-budget.ts'
 
 /** The maximum number of groups in one answer. The smallest groups are left out. */
 export const failureGroupsMax = 200
@@ -108,7 +109,7 @@ export function groupName(group: FailureGroup): string {
   return `${group.cause?.hash ?? ''} ${formatSymptom(group)}`
 }
 
-/** Visits the matching dead letters. Returns false if it stopped at `scanMax`. */
+/** Visits the matching dead letters. Returns false if it stopped at a limit. */
 async function visitDead(
   source: TaskSource,
   { namespace, filter, scanMax }: FailureQuery,
@@ -118,17 +119,18 @@ async function visitDead(
   const queue = filter.queues?.length === 1 ? (filter.queues[0] ?? '') : ''
   const size = Math.min(scanMax, readSizeMax)
   const query = { namespace, queue, filter, scanMax: size, limit: size, bytesMax: Infinity }
+  const budget = new ReadBudget()
   let from: DeadCursor | undefined
-  for (let scanned = 0; scanned < scanMax; scanned += size) {
+  for (let scanned = 0; scanned < scanMax && !budget.isSpent; scanned += size) {
     const { tasks, next } = await findDeadLetters(source, { ...query, from }, written)
-    for (const task of tasks) visit(task)
+    for (const task of tasks) visit(budget.charge(task))
     if (next === undefined) return true
     from = next
   }
   return false
 }
 
-/** Visits the matching tasks in one state. Returns false if it stopped at `scanMax`. */
+/** Visits the matching tasks in one state. Returns false if it stopped at a limit. */
 async function visitState(
   source: TaskSource,
   { namespace, filter, scanMax }: FailureQuery,
@@ -140,12 +142,15 @@ async function visitState(
   const matches = createTaskMatcher(state === 'RETRYING' ? others : filter, machine)
   const term = indexTermOf.state(namespace, state)
   const limit = Math.min(scanMax, readSizeMax)
+  const budget = new ReadBudget()
   let before = numberCeiling
   for (let scanned = 0; scanned < scanMax; scanned += limit) {
     const entries = await readEntriesBefore(source, term, { before, limit })
     for (const { key, number } of entries) {
+      if (budget.isSpent) return false
       before = number
       const task = key.startsWith(keyPrefix(namespace)) ? machine.readTask(key) : undefined
+      budget.charge(task)
       if (task?.number !== number || task.state !== state) continue
       if (matches(task, { state: machine.stateOf(task), nowMs: machine.clockMs })) visit(task)
     }

@@ -8,6 +8,7 @@ import { decodeDueRow } from '../codec/due-codec.ts'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import type { TaskSource } from './task-scan.ts'
 import { type IndexEntry, numberCeiling, readEntriesBefore } from './term-entries.ts'
+import { ReadBudget } from './read-budget.ts'
 
 /** The number of records that are read in one turn of the event loop. */
 const readSizeMax = 250
@@ -101,6 +102,7 @@ class CountingPass {
   /** The numbers of the tasks that were counted, since a task can be in several indexes. */
   readonly #counted = new Set<number>()
   readonly #countsByQueue = new Map<string, number>()
+  readonly #budget = new ReadBudget()
   readonly #source: TaskSource
   readonly #namespace: string
 
@@ -111,8 +113,8 @@ class CountingPass {
 
   /** Counts a task. If it is in the queue `recentOf`, it also counts as one of the recent tasks. */
   visit({ key, number }: IndexEntry, recentOf?: string): void {
-    if (!key.startsWith(keyPrefix(this.#namespace))) return
-    const task = this.#source.machine.peekTask(key)
+    if (this.#budget.isSpent || !key.startsWith(keyPrefix(this.#namespace))) return
+    const task = this.#budget.charge(this.#source.machine.peekTask(key))
     if (task?.number !== number) return
     const { queue, extra } = task.definition
     const counts = extra?.handler ? this.#findCounts(extra.handler, queue) : undefined
@@ -137,7 +139,7 @@ class CountingPass {
     return false
   }
 
-  /** Reads the tasks that are due first. Returns false if it stopped at `scanMax`. */
+  /** Reads the tasks that are due first. Returns false if it stopped at a limit. */
   async readTimers(scanMax: number): Promise<boolean> {
     const { store, group } = this.#source
     const range = keys.dueRange(group, { fromMs: 0, untilMs: Number.MAX_SAFE_INTEGER })
@@ -146,7 +148,7 @@ class CountingPass {
       count += rows.length
       for (const row of rows.map(decodeDueRow)) if (row.kind === 'FIRE') this.visit(row)
     }
-    return count < scanMax
+    return count < scanMax && !this.#budget.isSpent
   }
 
   hasMissed(queue: string): boolean {

@@ -7,6 +7,7 @@ import type { TaskFilter } from './task-filter.ts'
 import { waitingStates } from './task-plan.ts'
 import type { TaskSource } from './task-scan.ts'
 import { searchTasks } from './task-search.ts'
+import { ReadBudget } from './read-budget.ts'
 
 /** The maximum number of due tasks that are read to distinguish READY from PENDING and RETRYING. */
 export const dueLookedAtMax = 10_000
@@ -58,10 +59,14 @@ function countFromCounters({ machine }: TaskSource, query: TaskCountQuery): Coun
     if (namespace !== query.namespace || queues?.includes(queue) === false) continue
     for (const [position, state] of countedStates.entries()) add(state, ofQueue[position] ?? 0)
   }
-  const due = machine.dueSample(dueLookedAtMax)
+  // Due tasks beyond the sample count under their stored state, which affects only these states.
+  const isAffected = states?.some((state) => waitingStates.includes(state)) ?? true
+  const due = isAffected ? machine.dueSample(dueLookedAtMax) : { free: [], held: [] }
+  const budget = new ReadBudget()
   const prefix = keyPrefix(query.namespace)
   for (const key of [...due.free, ...due.held]) {
-    const task = key.startsWith(prefix) ? machine.readTask(key) : undefined
+    if (budget.isSpent) break
+    const task = key.startsWith(prefix) ? budget.charge(machine.readTask(key)) : undefined
     if (task === undefined || queues?.includes(task.definition.queue) === false) continue
     if (machine.stateOf(task) !== 'READY') continue
     add(task.state, -1)
@@ -72,9 +77,7 @@ function countFromCounters({ machine }: TaskSource, query: TaskCountQuery): Coun
     if (count > 0 && states?.includes(state) !== false) byState[state] = count
   }
   const isSampled = due.free.length + due.held.length === dueLookedAtMax
-  // Due tasks beyond the sample count under their stored state, which affects only these states.
-  const isAffected = states?.some((state) => waitingStates.includes(state)) ?? true
-  return { byState, lowerBound: isSampled && isAffected }
+  return { byState, lowerBound: isSampled || budget.isSpent }
 }
 
 async function countBySearch(

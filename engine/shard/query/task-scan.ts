@@ -8,6 +8,7 @@ import { decodeTask } from '../codec/record-codec.ts'
 import type { TaskSource } from '../state-rows.ts'
 import { recordBytes } from './record-bytes.ts'
 import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
+import { ReadBudget } from './read-budget.ts'
 
 export type { TaskSource }
 
@@ -86,6 +87,7 @@ export class TaskPage {
   /** The number of rows read, matching or not. The caller increments it. */
   scanned = 0
   private bytes = 0
+  private readonly budget = new ReadBudget()
   private readonly machine: Machine
   private readonly query: Omit<TaskQuery, 'after'>
   private readonly matches: ReturnType<typeof createTaskMatcher>
@@ -98,6 +100,7 @@ export class TaskPage {
 
   get isFull(): boolean {
     const { limit, scanMax, bytesMax = apiLimits.pageBytesMax } = this.query
+    if (this.budget.isSpent) return true
     return this.tasks.length >= limit || this.scanned >= scanMax || this.bytes >= bytesMax
   }
 
@@ -113,6 +116,7 @@ export class TaskPage {
 
   addIfMatches(task: TaskRecord): boolean {
     const { machine } = this
+    this.budget.charge(task)
     if (!this.matches(task, { state: machine.stateOf(task), nowMs: machine.clockMs })) return false
     this.tasks.push(task)
     this.bytes += recordBytes(task)

@@ -5,6 +5,7 @@ import { indexTermOf } from '../index-terms.ts'
 import type { TaskSource } from '../query/task-scan.ts'
 import { keyPrefix } from '#machine'
 import { keys, scanIndex } from '#storage'
+import { ReadBudget } from '../query/read-budget.ts'
 
 /** The maximum number of tasks scanned per shard. Beyond it, the result is marked incomplete. */
 export const keyedTasksMax = 50_000
@@ -50,11 +51,13 @@ export async function countQueueKeys(
   const { namespace, queue } = query
   const counts = new Map<string, KeyCounts>()
   const range = keys.indexTermRange(group, indexTermOf.keyed(namespace, queue), 0)
+  const budget = new ReadBudget()
   let looked = 0
   for await (const page of scanIndex(store, { ...range, limitRows: keyedTasksMax })) {
     looked += page.length
     for (const row of page) {
-      const task = machine.readTask(keys.decodeLeaseValue(row.value))
+      if (budget.isSpent) break
+      const task = budget.charge(machine.readTask(keys.decodeLeaseValue(row.value)))
       const key = task?.definition.extra?.concurrencyKey
       // Check the record, because an index row may be stale or belong to a queue with the same
       // hash.
@@ -70,7 +73,7 @@ export async function countQueueKeys(
     }
   }
   const sorted = [...counts.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
-  const isIncomplete = looked >= keyedTasksMax
+  const isIncomplete = looked >= keyedTasksMax || budget.isSpent
   return { found: sorted.slice(0, query.limit), isCut: sorted.length > query.limit, isIncomplete }
 }
 
