@@ -78,6 +78,11 @@ export const apiLimits = {
   // --------------------------------------------------------------------------------------- groups
   childNameBytesMax: 200,
   predecessorCountMax: 100,
+  /**
+   * The stored size of one call's children, with all that they inherit. They are one log entry,
+   * which must fit into a message between nodes.
+   */
+  childrenBytesMax: 60 * 1024 * 1024,
   groupTimeoutMsMin: secondMs,
   groupTimeoutMsMax: 366 * dayMs,
 

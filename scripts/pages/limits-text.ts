@@ -46,6 +46,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | | limit |
 |---|---|
 | Children | {batchCountMax} in one call, {machine/limits#childrenMax} in one group |
+| Children of one call, with what they inherit from their jobs | {childrenBytesMax} |
 | Levels below the root | {machine/limits#familyDepthMax} |
 | Name of a child | {childNameBytesMax} |
 | Predecessors (siblings to run after) | {predecessorCountMax} of one child |
@@ -158,6 +159,7 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | levels of JSON in a REST request, as in \`payloadJson\` | {jsonDepthMax} | |
 | tasks in a batch | {batchCountMax} | |
 | page | {pageSizeMax} items, about {pageBytesMax} | {pageSizeDefault} items |
+| payloads over 4 KiB that a count reads in a shard before it gives a lower bound | 32 MiB | |
 | values of a filter field | {filterValueCountMax} | |
 | label selector | {labelSelectorCharsMax} | |
 | deadline | {api/request/status#deadlineMaxMs} | {api/request/status#defaultDeadlineMs} |

@@ -8,6 +8,7 @@ import type { Output } from '#engine/kernel/wire-types'
 import { batchBytesMax } from '#engine/scheduler/proposer'
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
+import { splitBySize } from '../request/entry-size.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { deadlineOf, buildWriteRequest } from '../request/shard-calls.ts'
 import { checkNamespace, checkRequestId, tooMany } from '../request/validate.ts'
@@ -112,15 +113,8 @@ function toSingleRequest(
   return { schedule, requestId, validateOnly: false, allowExisting }
 }
 
-/**
- * Splits the items into chunks of about `batchBytesMax`, one per log entry. The request's size
- * limit is not enough, since a command may be several times as large as the submitted schedule.
- */
 function splitIntoEntries(items: readonly Item[]): Iterable<Item[]> {
-  let bytes = 0
-  const entryOf = ({ creation }: Item): number =>
-    Math.floor((bytes += estimateCommandBytes(creation.command)) / batchBytesMax)
-  return Map.groupBy(items, entryOf).values()
+  return splitBySize(items, batchBytesMax, ({ creation }) => estimateCommandBytes(creation.command))
 }
 
 interface Batch {

@@ -24,6 +24,7 @@ import {
 } from '#machine'
 import { namePatterns } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
+import { estimateDefinitionBytes } from '../request/entry-size.ts'
 import type { Methods } from '../request/methods.ts'
 import {
   type Accepted,
@@ -132,7 +133,8 @@ export function estimateCommandBytes(command: Command): number {
     return commandBytes + (command.definition?.spec.length ?? 0) + command.runs.length * runBytes
   }
   if (command.type !== 'DefineSchedule') return commandBytes
-  const specBytes = command.spec.length + command.template.spec.length + command.skippedSpec.length
+  const specBytes =
+    command.spec.length + estimateDefinitionBytes(command.template) + command.skippedSpec.length
   return 512 + specBytes + (command.step?.items.length ?? 0) * runBytes
 }
 

@@ -1,11 +1,12 @@
 // Validates the children and the policy of a group, which is a parent task that waits for its child
 // tasks.
 
-import type { Violations } from '#engine/kernel/violations'
+import { invalid, type Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { hashContent } from '#engine/kernel/hash'
 import { limits, type NewChild, type Stage, type WaitPolicy } from '#machine'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
+import { estimateDefinitionBytes } from '../request/entry-size.ts'
 import type { Located } from '../request/shard-calls.ts'
 import { checkSpan, type InputContext, required, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
@@ -85,6 +86,7 @@ export function buildChildren(
   const rules = { violations: v, ...readRequestTime(context), ...inputRules(context, namespace) }
   const warnings: Warning[] = []
   const names = new Set<string>()
+  let bytes = 0
   const made = children.map((child, at): NewChild => {
     const { name, group, runIfFailed: runsIfFailed } = child
     const path = `children[${at}].`
@@ -97,6 +99,8 @@ export function buildChildren(
     const input: InputContext = { ...rules, path: `${path}task.`, jitter }
     checkReferences(context, references[at] as TaskReferences, input)
     const definition = parseTaskDefinition(inherit(context, namespace, task), input)
+    bytes += estimateDefinitionBytes(definition)
+    if (bytes > apiLimits.childrenBytesMax) throw invalid('children', describeExcess(at))
     if (!v.any) warnings.push(...newTaskWarnings(input.path, task, definition))
     const after = [...new Set(child.after)].map((one) => keyOfChild(parent.key, stage, one))
     const keepsExisting = task.ifExists === 'IF_EXISTS_KEEP'
@@ -116,6 +120,13 @@ export function buildChildren(
   })
   v.check()
   return { children: made, warnings }
+}
+
+function describeExcess(fittingCount: number): string {
+  return (
+    `are larger than ${apiLimits.childrenBytesMax >> 20} MiB with what they inherit from their ` +
+    `jobs; send at most ${fittingCount} in this call, and the others with AddChildren`
+  )
 }
 
 function checkChild(v: Violations, path: string, child: WireChild, namespace: string): void {

@@ -44,8 +44,8 @@ import { parseDueTime, readRequestTime } from './task-input.ts'
  */
 const unnamedMemoryMs = 60_000
 
-/** The maximum number of tasks to read from a shard in one call. */
-const readPerCallMax = 100
+/** The maximum number of tasks to read or cancel in one call to a shard. Each may be large. */
+const tasksPerCallMax = 100
 
 export const taskActionMethods: Methods<'TaskService', TaskContext> = {
   async RescheduleTask(context, request, call) {
@@ -106,28 +106,27 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
     const { namespace, byShard } = locateBatch(context, v, request)
     context.quotas.admitChanges(namespace, request.taskIds.length)
     const results: Output<'BatchCancelTasksResult'>[] = []
-    const commandFor = ({ id, key, position }: Located & { position: number }): Command => {
+    type Name = Located & { position: number }
+    const commandFor = ({ id, key, position }: Name): Command => {
       const ownId = requestId === '' ? '' : `${requestId} ${position}`
       const requestHash = computeRequestHash(context, 'cancel', ownId, hashContent(id, reason))
       return buildCancelCommand(key, { expectedVersion: 0, requestHash }, reason)
     }
+    const cancel = async (shard: Name['shard'], names: readonly Name[]): Promise<void> => {
+      const keys = names.map(({ key }) => key)
+      const write = { ...buildWriteRequest(names.map(commandFor)), returnTasks: keys }
+      const answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
+      for (const [at, name] of names.entries()) {
+        const written = extractWrittenTask(answer, at, name)
+        results[name.position] = cancelResult(name.id, written, returnTasks)
+      }
+    }
     const writes = [...byShard].map(async ([shard, names]) => {
       try {
-        const group = await sortForCancel(context, names, call)
-        const write = {
-          ...buildWriteRequest(group.map(commandFor)),
-          returnTasks: group.map(({ key }) => key),
-        }
-        const answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
-        for (const [at, name] of group.entries()) {
-          results[name.position] = cancelResult(
-            name.id,
-            extractWrittenTask(answer, at, name),
-            returnTasks,
-          )
-        }
+        const sorted = await sortForCancel(context, names, call)
+        while (sorted.length > 0) await cancel(shard, sorted.splice(0, tasksPerCallMax))
       } catch (error) {
-        for (const { position, id } of names) results[position] = buildCancelFailure(id, error)
+        for (const { position, id } of names) results[position] ??= buildCancelFailure(id, error)
       }
     })
     await Promise.all(writes)
@@ -149,7 +148,7 @@ async function sortForCancel<Name extends Located>(
   const passes = new Map<string, number>()
   while (children[0] !== undefined) {
     const { shard } = children[0]
-    const keys = children.splice(0, readPerCallMax).map(({ key }) => key)
+    const keys = children.splice(0, tasksPerCallMax).map(({ key }) => key)
     const { tasks } = await readShard(context, shard, { tasks: keys }, call)
     for (const task of tasks) if (task !== undefined) passes.set(task.key, waitersFirst(task))
   }

@@ -11,6 +11,7 @@ import { formatEtag, executorName, inFlightToWire, taskToWire } from '#engine/sh
 import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
 import { apiLimits, statusObject, wholeMessage } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
+import { estimateDefinitionBytes } from '../request/entry-size.ts'
 import { toGroupError } from '../request/group-refusals.ts'
 import {
   type Accepted,
@@ -107,11 +108,15 @@ export async function writeTask(
 }
 
 export function estimateCommandBytes(command: Command): number {
-  let bytes = commandBytes + ('definition' in command ? (command.definition?.spec.length ?? 0) : 0)
+  let bytes = commandBytes
+  if ('definition' in command && command.definition) {
+    bytes += estimateDefinitionBytes(command.definition)
+  }
   if (command.type === 'CollectEvent') bytes += command.event.length
   if (!('children' in command)) return bytes
   for (const { key, name, definition, after } of command.children) {
-    bytes += commandBytes + key.length * (1 + after.length) + name.length + definition.spec.length
+    bytes += commandBytes + key.length * (1 + after.length) + name.length
+    bytes += estimateDefinitionBytes(definition)
   }
   return bytes
 }

@@ -12,6 +12,7 @@ import { taskToWire } from '#engine/shard/task-output'
 import { idOf, buildInitialTask, type TaskDefinition, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
+import { splitBySize } from '../request/entry-size.ts'
 import type { Methods } from '../request/methods.ts'
 import {
   deadlineOf,
@@ -121,9 +122,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     await admit(context, valid, call)
     const byShard = Map.groupBy(valid, ({ name }) => name.shard)
     const writes = [...byShard].map(async ([shard, group]) => {
-      const written = await create(context, { shard, tasks: group, returnTasks }, call).catch(
-        (error: unknown) => group.map(() => ({ error })),
-      )
+      const written = await createInParts(context, { shard, tasks: group, returnTasks }, call)
       for (const [at, { origin, name }] of group.entries()) {
         const result = defined(written[at], 'each task has a result')
         results[origin.position] =
@@ -211,6 +210,21 @@ async function admit(context: TaskContext, tasks: NewTask[], call: CallContext):
     if (fresh.filter(({ isDuplicate }) => !isDuplicate).length === tasks.length) throw error
     await admitAll(fresh)
   }
+}
+
+/** Writes the tasks of one shard, in several log entries if they are very large. */
+async function createInParts(
+  context: TaskContext,
+  creations: Creations,
+  call: CallContext,
+): Promise<Result[]> {
+  const results: Result[] = []
+  const estimateBytes = ({ command }: NewTask): number => estimateCommandBytes(command)
+  for (const tasks of splitBySize(creations.tasks, apiLimits.requestBytesMax, estimateBytes)) {
+    const failAll = (error: unknown): Result[] => tasks.map(() => ({ error }))
+    results.push(...(await create(context, { ...creations, tasks }, call).catch(failAll)))
+  }
+  return results
 }
 
 /** Writes the tasks of one shard in one call. Rejects if that call fails as a whole. */
