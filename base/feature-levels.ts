@@ -126,6 +126,8 @@ export const shardsSince = {
   updatesRecordExcludedTimes: 11,
   /** Applications declare jobs, and leaders count the tasks of each. */
   jobs: 11,
+  /** Replicas may write a flush in several batches, with undo rows (STORAGE-30). */
+  largeWrites: 12,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -19,7 +19,7 @@ import type { StateBatch, StateStore } from './state-store.ts'
 export const pageEntriesMin = 4
 /**
  * The limit on the bytes of pages that one index adds to a batch. Removing one entry rewrites up to
- * 31 others, so scattered removals could otherwise exceed the size limit of a batch.
+ * 31 others, so scattered removals could otherwise make the batch very large.
  */
 export const pageBytesPerBatchMax: number = 8 << 20
 

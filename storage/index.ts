@@ -14,6 +14,7 @@ export { visitDueEntries } from './due-entries.ts'
 export { scanIndex } from './index-scan.ts'
 export { IndexWriter } from './index-writer.ts'
 export * as keys from './keys.ts'
+export { LargeWrite, undoLargeWrite } from './large-write.ts'
 export { MemoryStateStore } from './memory-state-store.ts'
 export {
   discardStaged,

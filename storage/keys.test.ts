@@ -27,8 +27,7 @@ const anyKey: fc.Arbitrary<keys.StateKey> = fc
       number: u53,
     }),
     fc.record({ type: fc.constant('reservation' as const), group, key: text }),
-    fc.record({ type: fc.constant('lease' as const), group, number: u53 }),
-    fc.record({ type: fc.constant('catalog' as const), group, number: u53 }),
+    fc.record({ type: fc.constantFrom('lease', 'catalog', 'undo'), group, number: u53 }),
     fc.record({ type: fc.constant('meta' as const), group }),
     fc.record({ type: fc.constant('schedule' as const), group, key: text }),
     fc.record({ type: fc.constant('task' as const), group, key: text }),
@@ -55,6 +54,8 @@ function build(key: keys.StateKey): Uint8Array {
       return keys.deadKey(key.group, key)
     case 'reservation':
       return keys.reservationKey(key.group, key.key)
+    case 'undo':
+      return keys.undoKey(key.group, key.number)
     case 'lease':
       return keys.leaseKey(key.group, key.number)
     case 'catalog':
@@ -95,6 +96,8 @@ function tupleOf(key: keys.StateKey): readonly Field[] {
       return [key.group, 'e', key.queueHash, 2 ** 48 - 1 - key.endedMs, key.number]
     case 'reservation':
       return [key.group, 'c', key.key]
+    case 'undo':
+      return [key.group, 'u', key.number]
     case 'lease':
       return [key.group, 'l', key.number]
     case 'meta':

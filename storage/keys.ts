@@ -15,6 +15,7 @@
 //   g         | 'r'     | number u64            | catalog: a resource or a remembered request
 //   g         | 's'     | key utf-8             | schedule record
 //   g         | 't'     | key utf-8             | task record; key = namespace "/" id
+//   g         | 'u'     | number u64            | old value of a row (large-write.ts)
 //   g         | 'v'     | index u64, atMs u48, count u32 | events up to this index
 //   g         | 'x'     | term u64, number u64  | secondary index: task key
 //   g         | d, e, x | as above, then 00     | a page of that index (index-pages.ts)
@@ -65,6 +66,7 @@ const kinds = {
   catalog: 0x72,
   schedule: 0x73,
   task: 0x74,
+  undo: 0x75,
   events: 0x76,
   index: 0x78,
 } as const
@@ -85,7 +87,7 @@ type RaftGroupKeyFields =
   | { type: 'events'; index: number; atMs: number; count: number }
   | { type: 'index'; term: number; number: number }
   | { type: 'install' }
-  | { type: 'lease' | 'catalog'; number: number }
+  | { type: 'lease' | 'catalog' | 'undo'; number: number }
   | { type: 'meta' }
   | { type: 'page'; row: Uint8Array }
   | { type: 'staged'; row: Uint8Array }
@@ -153,6 +155,12 @@ export function dueKey(group: RaftGroupId, dueMs: number, number: number): Uint8
   const key = allocateKey(group, kinds.due, 14)
   writeDueMs(key, dueMs)
   writeNumber(key, headBytes + 6, number)
+  return key
+}
+
+export function undoKey(group: RaftGroupId, number: number): Uint8Array {
+  const key = allocateKey(group, kinds.undo, 8)
+  writeNumber(key, headBytes, number)
   return key
 }
 
@@ -326,6 +334,10 @@ export function leaseRange(group: RaftGroupId): KeyRange {
   return rangeOfKind(group, kinds.lease)
 }
 
+export function undoRange(group: RaftGroupId): KeyRange {
+  return rangeOfKind(group, kinds.undo)
+}
+
 /** Tasks with an index term, by ascending number, from `fromNumber` on. */
 export function indexTermRange(group: RaftGroupId, term: number, fromNumber: number = 0): KeyRange {
   const until = allocateKey(group, kinds.index, 8)
@@ -398,10 +410,10 @@ function parseRaftGroupKey(key: Buffer, group: RaftGroupId, kind: number): State
     return { type: 'page', group, row: rowOfKey(key) }
   }
   if (kind === kinds.due) return parseDueKey(key, group)
-  if (kind === kinds.lease || kind === kinds.catalog) {
-    const type = kind === kinds.lease ? 'lease' : 'catalog'
+  const numbered = numberedKinds.get(kind)
+  if (numbered !== undefined) {
     const number = key.length === headBytes + 8 ? readNumber(key, headBytes) : undefined
-    return number === undefined ? undefined : { type, group, number }
+    return number === undefined ? undefined : { type: numbered, group, number }
   }
   if (kind === kinds.index) return parseIndexEntryKey(key, group)
   if (kind === kinds.events) return parseEventsKey(key, group)
@@ -411,6 +423,12 @@ function parseRaftGroupKey(key: Buffer, group: RaftGroupId, kind: number): State
   const text = type === undefined ? undefined : readText(key)
   return type === undefined || text === undefined ? undefined : { type, group, key: text }
 }
+
+const numberedKinds: ReadonlyMap<number, 'lease' | 'catalog' | 'undo'> = new Map([
+  [kinds.lease, 'lease'],
+  [kinds.catalog, 'catalog'],
+  [kinds.undo, 'undo'],
+])
 
 const textKinds: ReadonlyMap<number, 'reservation' | 'schedule' | 'task'> = new Map([
   [kinds.reservation, 'reservation'],

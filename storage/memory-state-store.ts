@@ -36,7 +36,6 @@ class MemoryBatch implements StateBatch {
     assert(change.key.length > 0, 'a key is not empty')
     this.changes.push(change)
     this.bytes += change.key.length + (change.value?.length ?? 0)
-    assert(this.bytes <= stateLimits.batchBytesMax, 'a batch stays within batchBytesMax')
   }
 }
 

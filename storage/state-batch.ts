@@ -16,8 +16,6 @@ export type Database = Level<Uint8Array, Uint8Array>
 
 export const stateLimits = {
   valueBytesMax: 16 * 1024 * 1024,
-  /** One batch is one record of LevelDB's log and sits in memory twice while it is written. */
-  batchBytesMax: 256 * 1024 * 1024,
   /** The limit on queued batches. They are written one at a time (STORAGE-6). */
   writesQueuedMax: 256,
   pageRowsMax: 1_000,
@@ -32,6 +30,10 @@ export const stateLimits = {
   viewsOpenMax: 2_048,
 } as const
 
+/**
+ * A batch sits in memory twice while it is written, so callers must keep it small. The store does
+ * not refuse a large one: it holds committed changes, so the refusal would recur at every start.
+ */
 export interface StateBatch {
   /** Adds a row. Key and value are copied at once, so the caller may reuse their bytes. */
   put(key: Uint8Array, value: Uint8Array): void
@@ -131,6 +133,5 @@ export class LevelBatch implements StateBatch {
     assert(keyBytes <= keyBytesMax, 'a key stays within keyBytesMax', () => keyBytes)
     this.size += 1
     this.bytes += bytes
-    assert(this.bytes <= stateLimits.batchBytesMax, 'a batch stays within batchBytesMax')
   }
 }

@@ -3,6 +3,8 @@
 // long as memory allows. The Raft log keeps every change durable meanwhile.
 //   PEAK-2. A flush waits only while the unflushed records, events and log fit the budgets of the
 //       shard and of the node. That also bounds the replay after a crash.
+//   FLUSH-1. No entry is applied while the changed records exceed those budgets. A small command
+//       can change large records, so the bounds of the log do not limit them.
 
 import type { Clock } from '#base/clock'
 import type { Machine, MachineEvent } from '#machine'
@@ -34,6 +36,8 @@ export class FlushPolicy {
   readonly #isPostponed: () => boolean
   /** Statistics of the entries that were applied since the last flush began. */
   #since = createEmptyStats()
+  /** The size of the records of the flush in progress. */
+  #writingBytes = 0
 
   constructor(clock: Clock, node: FlushScheduler, isPostponed: () => boolean) {
     this.#isPostponed = isPostponed
@@ -55,11 +59,24 @@ export class FlushPolicy {
     const heldBytes = since.bytes + dirty.dirtyBytes + dirty.dirtyCount * weights.record
     this.#node.heldBytes += heldBytes - since.heldBytes
     since.heldBytes = heldBytes
+    this.#node.unwrittenBytes += dirty.dirtyBytes - since.recordBytes
+    since.recordBytes = dirty.dirtyBytes
     if (this.#isPostponed() && this.#fitsBudgets()) since.deferredCount = dirty.dirtyCount
+  }
+
+  /** Whether applying must pause until a flush has freed memory (FLUSH-1). */
+  get isOverBudget(): boolean {
+    const { recordBytes, heldBytes, wideCount } = this.#since
+    const { shardBytesMax } = deferralLimits
+    if (this.#node.unwrittenBytes >= this.#node.budgetBytes) return true
+    // A postponed flush of small records begins at half of these bounds, and so causes no pause.
+    if (heldBytes >= 2 * shardBytesMax || wideCount >= 2 * wideChangesMax) return true
+    return recordBytes >= shardBytesMax
   }
 
   /** Returns whether a flush must begin now. A postponed flush is left to the background job. */
   isFull(dirty: Dirty): boolean {
+    if (this.isOverBudget && this.#since.entryCount > 0) return true
     if (this.#since.deferredCount > 0 && this.#fitsBudgets()) return false
     return isLarge(dirty)
   }
@@ -85,10 +102,18 @@ export class FlushPolicy {
    * Starts over after a flush or a snapshot has taken all changes. Returns how many were postponed.
    */
   reset(): number {
-    const { deferredCount, heldBytes } = this.#since
+    const { deferredCount, heldBytes, recordBytes } = this.#since
     this.#node.heldBytes -= heldBytes
+    this.#writingBytes += recordBytes
     this.#since = createEmptyStats()
     return deferredCount
+  }
+
+  /** Notes that the changes taken at `reset` have been written or discarded. */
+  release(): void {
+    const bytes = this.#writingBytes
+    this.#writingBytes = 0
+    this.#node.free(bytes)
   }
 
   /**
@@ -113,6 +138,7 @@ function createEmptyStats() {
     entryCount: 0,
     bytes: 0,
     heldBytes: 0,
+    recordBytes: 0,
     wideCount: 0,
     deferredCount: 0,
     isRead: false,

@@ -1,7 +1,7 @@
 // A shard's replica: applies entries to the pure machine, flushes behind them (write-behind), keeps
 // the timing wheel filled, and cuts and installs snapshots. Leaders and followers run it alike;
 // everything that only a leader does is in engine/scheduler.
-//   STORAGE-3. A flush is one atomic, synced batch of records, timers, applied index and state
+//   STORAGE-3. A flush is one atomic, synced write of records, timers, applied index and state
 //       hash, so the state and the applied index cannot disagree after a crash.
 //   FORMAT-1. A replica writes a newer state format only once no node can roll back to an older
 //       build, or after it has installed such a state, and never returns to an older format.
@@ -26,7 +26,7 @@ import {
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
-import { keys, stagedChunks, type StateBatch, type StateStore } from '#storage'
+import { keys, stagedChunks, type StateBatch, type StateStore, undoLargeWrite } from '#storage'
 import {
   decodeMeta,
   decodeTask,
@@ -143,6 +143,7 @@ export class ShardReplica implements StateMachine {
 
   static async open(options: ReplicaOptions): Promise<ShardReplica> {
     const replica = new ShardReplica(options)
+    await undoLargeWrite(options.store, options.group)
     await replica.restore(options.bootstrap)
     return replica
   }
@@ -227,6 +228,10 @@ export class ShardReplica implements StateMachine {
   apply(entries: readonly Entry[], results: unknown[]): number {
     let taken = 0
     for (const entry of entries) {
+      if (this.flushPolicy.isOverBudget) {
+        this.flushScheduler.onceFreed(this.resumeSoon)
+        break
+      }
       const batch = this.entries.decode(entry)
       const needed = this.current.loadNeeded(batch)
       if (needed !== undefined) {
@@ -264,6 +269,13 @@ export class ShardReplica implements StateMachine {
     return taken
   }
 
+  /** Resumes in a later turn, so that the flush that has freed the memory can finish first. */
+  private readonly resumeSoon = (): void => {
+    this.clock.soon(() => {
+      if (!this.stopped && this.handle?.appliedMeta() !== undefined) this.resume()
+    })
+  }
+
   /** Loads the next window of the timing wheel, if the current one is about to run out. */
   loadAhead(): Promise<void> | undefined {
     return this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs()))
@@ -287,7 +299,7 @@ export class ShardReplica implements StateMachine {
     this.treatFailureAsFatal(this.flush().finally(() => (this.isFlushingFull = false)))
   }
 
-  /** Writes the changes and the applied index as one batch, as fast as possible. */
+  /** Writes the changes and the applied index atomically, as fast as possible. */
   async flush(onDurable?: () => void): Promise<void> {
     await this.awaitUrgently(this.flushInBackground(onDurable))
   }
@@ -367,6 +379,7 @@ export class ShardReplica implements StateMachine {
       await nextTurn(this.clock)
     }
     await this.store.write(batch)
+    this.flushPolicy.release()
     if (machine !== this.current) return
     for (const listener of this.listeners) listener.flushed?.(flush.changes)
     machine.changesWritten()
@@ -437,6 +450,7 @@ export class ShardReplica implements StateMachine {
     // The entries that the snapshot covers were never counted here, so the statistics start now.
     this.rates.activity.sinceMs = this.clock.wallMs()
     this.flushPolicy.reset()
+    this.flushPolicy.release()
     await this.restore(meta.membership)
     assert(this.appliedIndex === meta.index, 'the installed state is the announced one')
     this.onApplied()
@@ -453,6 +467,7 @@ export class ShardReplica implements StateMachine {
     await this.flush()
     this.stopped = true
     this.flushPolicy.reset()
+    this.flushPolicy.release()
     this.window.close()
     while (this.flushing !== undefined) await this.flushing
   }

@@ -1,6 +1,7 @@
 // Maps a shard's records to rows of the state store: reads them, and encodes change sets.
 
 import type { RaftGroupId } from '#base/brand'
+import { shardsSince } from '#base/feature-levels'
 import {
   type ChangeSet,
   holdsLeaseOrOrderingKey,
@@ -8,7 +9,7 @@ import {
   type RecordChange,
   type RecordReader,
 } from '#machine'
-import { IndexWriter, keys, type StateBatch, type StateStore } from '#storage'
+import { IndexWriter, keys, LargeWrite, type StateBatch, type StateStore } from '#storage'
 import { encodeDueHead } from './codec/due-codec.ts'
 import { packTask } from './codec/packed-task.ts'
 import {
@@ -60,6 +61,13 @@ const blocksPerTurnMin = 250
  * meanwhile go into the next flush.
  */
 const flushTurnsMax = 16
+/** A slice ends early when it has encoded this many bytes. */
+const sliceBytesMax = 8 << 20
+/**
+ * Records that do not fit into a batch of this size are written ahead of it. Applying pauses before
+ * a flush gets so large (FLUSH-1), unless a single entry changes very many large records.
+ */
+export const flushBatchBytesMax: number = 80 << 20
 
 interface FlushOptions {
   readonly group: RaftGroupId
@@ -79,6 +87,8 @@ interface FlushOptions {
 /** Where the changes of one flush go. */
 interface Flush {
   readonly batch: StateBatch
+  /** This is absent while the node may be rolled back to a build that ignores undo rows. */
+  readonly overflow: LargeWrite | undefined
   readonly group: RaftGroupId
   readonly format: StateFormat
   readonly due: IndexWriter
@@ -86,7 +96,10 @@ interface Flush {
   readonly dead: DeadLetterWriter
 }
 
-/** Encodes a change set into one atomic batch, yielding between slices to keep latency low. */
+/**
+ * Encodes a change set, yielding between slices to keep latency low. It takes effect atomically
+ * when the caller writes `batch`.
+ */
 export async function encodeChanges(
   batch: StateBatch,
   { changes }: ChangeSet,
@@ -98,13 +111,17 @@ export async function encodeChanges(
   const index = (keyOf: typeof keys.dueKey): IndexWriter =>
     new IndexWriter({ store, makesPages: format > 1, keyOf: (at, n) => keyOf(group, at, n) })
   const [due, terms] = [index(keys.dueKey), index(keys.indexEntryKey)]
-  const to = { batch, group, format, due, terms, dead: new DeadLetterWriter(store, group, format) }
+  const dead = new DeadLetterWriter(store, group, format)
+  const maySplit = (stored.shard.level ?? 0) >= shardsSince.largeWrites
+  const overflow = maySplit ? new LargeWrite(store, group, batch) : undefined
+  const to = { batch, overflow, group, format, due, terms, dead }
   const freshCount = Math.max(1, changes.length - options.deferredCount)
   const turnsMax = flushTurnsMax * (1 + options.deferredCount / freshCount)
   const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / turnsMax))
-  for (let from = 0; from < changes.length; from += perTurn) {
+  for (let from = 0; from < changes.length; ) {
     if (from > 0) await nextSlice()
-    encodeSlice(to, changes.slice(from, from + perTurn))
+    from += encodeSlice(to, changes.slice(from, from + perTurn))
+    if (overflow !== undefined && overflow.partBytes > 0) await overflow.writePart()
   }
   for (const writer of [due, terms, to.dead.index]) {
     const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / turnsMax))
@@ -121,11 +138,17 @@ export async function encodeChanges(
   }
 }
 
-function encodeSlice(to: Flush, changes: readonly RecordChange[]): void {
+/** Encodes the first changes, up to `sliceBytesMax`, and returns how many they were. */
+function encodeSlice(to: Flush, changes: readonly RecordChange[]): number {
+  const untilBytes = to.batch.bytes + sliceBytesMax
+  let count = 0
   for (const change of changes) {
     encodeTimer(to, change)
     encodeRecord(to, change)
+    count += 1
+    if (to.batch.bytes + (to.overflow?.partBytes ?? 0) >= untilBytes) break
   }
+  return count
 }
 
 function encodeTimer({ batch, group, due }: Flush, { removeDue, putDue }: RecordChange): void {
@@ -141,23 +164,33 @@ function encodeTimer({ batch, group, due }: Flush, { removeDue, putDue }: Record
   }
 }
 
-function encodeRecord({ batch, group, format, terms, dead }: Flush, change: RecordChange): void {
+function encodeRecord(to: Flush, change: RecordChange): void {
+  const { group, format, terms, dead } = to
   const { key } = change
   if (change.type === 'task') {
     const { record } = change
     indexChange(terms, change, format)
     dead.change(change)
     const value = record && (format === 1 ? encodeTask(record) : packTask(record))
-    writeRow(batch, keys.lendTaskKey(group, key), value)
+    writeRow(to, keys.lendTaskKey(group, key), value)
   } else if (change.type === 'schedule') {
-    writeRow(batch, keys.scheduleKey(group, key), change.record && encodeSchedule(change.record))
+    writeRow(to, keys.scheduleKey(group, key), change.record && encodeSchedule(change.record))
   } else {
     const value = change.record && encodeReservation(change.record)
-    writeRow(batch, keys.reservationKey(group, key), value)
+    writeRow(to, keys.reservationKey(group, key), value)
   }
 }
 
-function writeRow(batch: StateBatch, key: Uint8Array, value: Uint8Array | undefined): void {
+/**
+ * Only records are written ahead, and never their removals, so every index entry still has its
+ * record. The machine keeps reading the changed records from memory until the flush is complete.
+ */
+function writeRow(
+  { batch, overflow }: Flush,
+  key: Uint8Array,
+  value: Uint8Array | undefined,
+): void {
   if (value === undefined) batch.del(key)
-  else batch.put(key, value)
+  else if (overflow === undefined || batch.bytes < flushBatchBytesMax) batch.put(key, value)
+  else overflow.putAhead(key, value)
 }

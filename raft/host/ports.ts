@@ -189,7 +189,7 @@ export interface StateMachine {
   readonly appliedIndex: LogIndex
   /**
    * Applies entries in order, pushes one result for each it took and returns how many it took.
-   * It takes fewer if it must load records first, and then calls `resume` (see `attach`).
+   * It takes fewer if it must load or flush records first, and then calls `resume` (see `attach`).
    */
   apply(entries: readonly Entry[], results: unknown[]): number
   /** The host calls this first. The machine calls `resume` when a partial `apply` can continue. */

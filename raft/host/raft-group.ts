@@ -238,7 +238,7 @@ export class RaftGroup {
 
   /**
    * Applies a slice of the queue. Returns false if at most `keptBytes` are left, or if the machine
-   * has to load records before it can go on.
+   * has to load or flush records before it can go on.
    */
   applySlice(keptBytes = 0, shareMin: number = applyShareMin): boolean {
     const queue = this.applyQueue

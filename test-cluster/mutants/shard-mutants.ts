@@ -23,9 +23,9 @@ export const shardMutants: readonly Mutant[] = [
     id: 'meta-with-every-record',
     rule: 'cost',
     file: 'engine/shard/state-rows.ts',
-    find: '    encodeSlice(to, changes.slice(from, from + perTurn))\n',
+    find: '    from += encodeSlice(to, changes.slice(from, from + perTurn))\n',
     replace: `    for (const change of changes.slice(from, from + perTurn)) {
-      encodeSlice(to, [change])
+      from += encodeSlice(to, [change])
       batch.put(keys.metaKey(group), encodeMeta(stored))
     }
 `,

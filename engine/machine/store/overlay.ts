@@ -46,6 +46,11 @@ export interface CleanBounds {
 interface Unwritten<R, P, T extends string> extends Change<R, P, T> {
   /** Whether the store holds a record under this key, counting the current flush. */
   readonly isStored: boolean
+  /**
+   * The size of the stored record. `stored` keeps its payload in memory, so the change counts as at
+   * least this large even if it shrinks or removes the record.
+   */
+  readonly storedBytes: number
   bytes: number
 }
 
@@ -201,6 +206,7 @@ export class Overlay<
       removeDue: isStored ? due : undefined,
       putDue: due,
       isStored,
+      storedBytes: isStored ? bytes : 0,
       bytes,
     }
     this.#dirty.push(slot)
@@ -215,7 +221,7 @@ export class Overlay<
   afterChange(record: R): D {
     const change = this.#slots.get(record.key)?.dirty
     assert(change !== undefined, 'a changed record is dirty', () => record.key)
-    const bytes = this.#kind.bytesOf(record)
+    const bytes = Math.max(this.#kind.bytesOf(record), change.storedBytes)
     this.#dirtyBytes += bytes - change.bytes
     change.bytes = bytes
     const due = this.#kind.timerOf(record)
@@ -228,8 +234,8 @@ export class Overlay<
     const slot = this.#slots.get(record.key)
     const change = slot?.dirty
     assert(slot !== undefined && change !== undefined, 'beforeChange marked it')
-    this.#dirtyBytes -= change.bytes
-    change.bytes = 0
+    this.#dirtyBytes -= change.bytes - change.storedBytes
+    change.bytes = change.storedBytes
     change.record = undefined
     change.putDue = undefined
     slot.record = undefined
@@ -302,7 +308,7 @@ export class Overlay<
       if (isCached) cleanBytes += bytes
       if (round > 0) pinnedBytes += slot.heldBytes
       if (dirty === undefined) continue
-      dirtyBytes += bytes
+      dirtyBytes += Math.max(bytes, dirty.storedBytes)
       assert(dirty.record === record, 'OVERLAY-1: the newest wins', () => key)
       const due = record === undefined ? undefined : this.#kind.timerOf(record)
       assert(isSameRow(dirty.putDue, due), 'a change knows the timer of its record', () => key)

@@ -1,0 +1,184 @@
+// Makes every batch, bulk, group and backfill call with its largest count and the largest payload
+// together. Each must succeed or be refused beforehand, and no node may stop or outgrow its memory.
+// All tasks are in one shard, and the calls go to a node that has to forward them.
+// `PAYLOAD_KIB=1024` tries the largest payload that an operator can allow.
+// Run: slow, alone
+// Covers: engine/shard/flush engine/shard/state-rows engine/cluster/shard-answers
+
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import test, { type TestContext } from 'node:test'
+import { apiLimits } from '#proto'
+import { eventually, startFixture } from '../rig/cluster-fixture.ts'
+
+const count = apiLimits.batchCountMax
+const payloadBytes = Number(process.env['PAYLOAD_KIB'] ?? 256) << 10
+/** The cap is what the manual asks for: a node's own needs, and room for the tasks of one entry. */
+const memoryBytesMax = 1.5 * 2 ** 30 + 2 * count * payloadBytes
+const payload = Buffer.alloc(payloadBytes, 'report ').toString('base64')
+const target = { worker: { handler: 'report' } }
+const large = { target, payload, retryPolicy: { maxAttempts: 1 } }
+const ids = Array.from({ length: count }, (_, at) => `t${at}`)
+/** How many large payloads fit into one request. */
+const perRequest = Math.floor((apiLimits.requestBytesMax - 10_000) / payload.length)
+const inRequests = [...Map.groupBy(ids, (_, at) => Math.floor(at / perRequest)).values()]
+
+interface Answer {
+  readonly error?: { readonly message: string }
+  readonly results?: readonly Answer[]
+  readonly operation?: Record<string, string>
+  readonly [field: string]: unknown
+}
+
+async function startCluster(t: TestContext) {
+  const env = { SCHEDD_TASKS_PAYLOAD_BYTES_MAX: String(payloadBytes) }
+  const { cluster, receiver } = await startFixture(t, {
+    receiver: { respond: () => ({ status: 400 }) },
+    cluster: {
+      nodes: 2,
+      shards: 1,
+      replicationFactor: 1,
+      env,
+      execArguments: ['--max-old-space-size=768'],
+    },
+  })
+  const holder = cluster.processes.find((node) =>
+    node.count('leader', (line) => line['group'] === 1),
+  )
+  const front = cluster.nodes.find(({ id }) => id !== holder?.id)
+  assert.ok(holder !== undefined && front !== undefined)
+  const call = async (path: string, body?: object): Promise<Answer> => {
+    const headers = { 'content-type': 'application/json' }
+    const url = new URL(path.replace(/^\b/, './'), `http://${front.admin}/v1/namespaces/default/`)
+    const response = await fetch(
+      url,
+      body && { method: 'POST', headers, body: JSON.stringify(body) },
+    )
+    const answer = (await response.json()) as Answer
+    const error = answer.error ?? answer.results?.find((result) => result.error)?.error
+    if (error) throw new Error(`${path}: ${error.message}`)
+    return answer
+  }
+  const operate = async (path: string, body: object, expected: number = count): Promise<void> => {
+    let { operation = {} } = await call(path, body)
+    while (!operation['endTime']) {
+      operation = (await call(`/v1/operations/${operation['operationId']}:wait`)).operation ?? {}
+    }
+    assert.equal(Number(operation['succeededCount']), expected, JSON.stringify(operation))
+  }
+  const step = (title: string, act: () => Promise<unknown>) =>
+    t.test(title, async (own) => {
+      await act()
+      for (const node of cluster.processes) {
+        assert.ok(node.running, node.lastLines())
+        const status = readFileSync(`/proc/${node.pid}/status`, 'utf8')
+        const peakKiB = Number(/VmHWM:\s*(\d+)/.exec(status)?.[1])
+        own.diagnostic(`node ${node.id} has used up to ${peakKiB >> 10} MiB`)
+        assert.ok(peakKiB * 1024 < memoryBytesMax, `node ${node.id} used ${peakKiB >> 10} MiB`)
+      }
+    })
+  const awaitCount = (filter: string, expected: number) =>
+    eventually(
+      filter,
+      async () => {
+        const found = Number((await call(`tasks:count?filter.${filter}`))['count'] ?? 0)
+        return found === expected || `${found} tasks`
+      },
+      { everyMs: 500, timeoutMs: 120_000 },
+    )
+  return { cluster, receiver, holder, call, operate, step, awaitCount }
+}
+
+test('the largest calls succeed or are refused, within a cap on memory', async (t) => {
+  const { cluster, receiver, holder, call, operate, step, awaitCount } = await startCluster(t)
+  const options = { maxPerSecond: 1_000 }
+  const select = (taskIdPrefix: string) => ({ filter: { taskIdPrefix }, options })
+
+  await step('batches create, find, read and cancel tasks', async () => {
+    for (const some of inRequests) {
+      const tasks = some.map((taskId) => ({ ...large, taskId, delay: '86400s' }))
+      await call('tasks:batchCreate', { tasks })
+    }
+    const again = ids.map((taskId) => ({ taskId, target, ifExists: 'IF_EXISTS_KEEP' }))
+    const { results } = await call('tasks:batchCreate', { tasks: again, returnTasks: true })
+    const found = results?.map((one) => [
+      one['deleted'] === true,
+      (one['task'] as Answer)['taskId'],
+    ])
+    assert.deepEqual(
+      found,
+      ids.map((id) => [false, id]),
+    )
+    await call('tasks:batchGet', { taskIds: ids })
+    await assert.rejects(call('tasks:batchGet', { taskIds: ids, view: 'VIEW_FULL' }), /is full/)
+    await call(`events?pageSize=${count}`)
+    await operate('tasks:bulkUpdateLabels', { ...select('t'), setLabels: { team: 'ops' } })
+    await operate('tasks:bulkRun', select('t'))
+    await call('tasks:batchCancel', { taskIds: ids, returnTasks: true })
+    await operate('tasks:bulkDelete', select('t'))
+  })
+
+  await step('a group is filled and cancelled, and each child has a callback', async () => {
+    const callbacks = [{ events: ['CALLBACK_EVENT_CANCELLED'], target, includePayload: true }]
+    await call('tasks:createGroup', { task: { ...large, taskId: 'group' }, leaveOpen: true })
+    for (const some of inRequests) {
+      const children = some.map((name) => ({ name, task: { ...large, callbacks } }))
+      await call('tasks/group:addChildren', { children })
+    }
+    await call('tasks/group:cancel', {})
+    // The node dies while it writes the entry's changes, and has to apply the entry again.
+    await holder.kill()
+    await cluster.restart(holder.id)
+    await awaitCount('states=TASK_STATE_CANCELLED', count + 1)
+    await operate('queues/default:purge', { options })
+  })
+
+  const backfill = async (scheduleId: string, taskTemplate: object, hours: number) => {
+    const spec = { cron: ['0 * * * *'] }
+    const overlapPolicy = 'OVERLAP_POLICY_ALLOW_ALL'
+    await call('schedules', { schedule: { scheduleId, spec, overlapPolicy, taskTemplate } })
+    await call(`schedules/${scheduleId}:pause`, {})
+    const startTime = new Date('2020-01-01T00:30:00Z')
+    const endTime = new Date(startTime.getTime() + hours * 3_600_000)
+    await operate(`schedules/${scheduleId}:backfill`, { startTime, endTime, ...options }, hours)
+  }
+
+  await step('a backfill at full speed is read by the monitors, and cancelled', async () => {
+    await backfill('hourly', large, 4 * count)
+    for (const path of ['queues/default/stats', 'problems', 'forecast', 'tasks']) await call(path)
+    await operate('tasks:bulkCancel', select('hourly'), 4 * count)
+  })
+
+  await step('dead letters are redriven with a new payload, and purged', async () => {
+    const { url } = receiver
+    await backfill('failing', { ...large, target: { webhook: { url } } }, count)
+    await awaitCount('states=TASK_STATE_FAILED', count)
+    await operate('deadLetters:redrive', { queueId: 'default', overrides: { payload }, options })
+    await awaitCount('states=TASK_STATE_FAILED', count)
+    await operate('deadLetters:purge', { queueId: 'default', options })
+  })
+
+  await step('schedules are created, paused, resumed and deleted', async () => {
+    const spec = { cron: ['0 0 29 2 *'] }
+    for (const some of inRequests) {
+      const schedules = some.map((scheduleId) => ({ scheduleId, spec, taskTemplate: large }))
+      await call('schedules:batchCreate', { schedules })
+    }
+    for (const verb of ['Pause', 'Resume', 'Delete']) {
+      await operate(`schedules:bulk${verb}`, { filter: { scheduleIdPrefix: 't' }, options })
+    }
+  })
+
+  await step('small tasks inherit large callbacks from their job', async () => {
+    const headers = Object.fromEntries(ids.slice(0, 30).map((id) => [id, 'x'.repeat(4_000)]))
+    const webhook = { url: receiver.url, headers }
+    const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: { webhook } }]
+    const jobs = [{ jobId: 'report', taskTemplate: { callbacks } }]
+    await call('applications/shop:declare', { revision: '1', jobs })
+    await call('tasks:batchCreate', { tasks: ids.map(() => ({ target })) })
+    const children = ids.map((name) => ({ name, task: { target } }))
+    const group = { task: { taskId: 'refused', target }, children }
+    await assert.rejects(call('tasks:createGroup', group), /larger than 60 MiB.*AddChildren/)
+    await assert.rejects(call('tasks/refused'), /there is no task/)
+  })
+})
