@@ -92,6 +92,8 @@ export const rulesSince = {
   excludedTimesAreNotLast: 11,
   /** A task that fails because of awaited tasks names the innermost counts and the first error. */
   groupsNameFirstError: 11,
+  /** A late success completes its task even if a later attempt was granted (LEASE-9). */
+  lateSuccessesPrevail: 12,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

@@ -3,6 +3,7 @@
 // all.
 
 import { assert } from '#base/assert'
+import { hasSucceeded } from './attempts/late-success.ts'
 import { awaitsSlot } from './records/family-records.ts'
 import { noSession } from './attempts/leases.ts'
 import type { DueRow } from './machine.ts'
@@ -42,8 +43,11 @@ function checkTask(state: State, task: TaskRecord): void {
   assert(isWaiting(task) || task.nextAttemptAtMs === 0, 'only a waiting task is due', () => key)
   assert(!awaitsSlot(task) || task.nextAttemptAtMs === 0, 'SCHEDULE-13: it is not due', () => key)
   assert(hasEnded(task) === (task.endReason !== 'NONE'), 'TASK-1: an end has a reason', () => key)
-  const hasSucceeded = task.attempts.at(-1)?.outcome === 'SUCCEEDED'
-  assert(task.state !== 'COMPLETED' || hasSucceeded, 'only a success completes a task', () => key)
+  assert(
+    task.state !== 'COMPLETED' || hasSucceeded(task),
+    'only a success completes a task',
+    () => key,
+  )
   assert(task.number < state.nextNumber, 'numbers are given once', () => key)
   if (lease !== undefined) {
     assert(lease.token <= state.appliedIndex, 'LEASE-2: a token is an applied index', () => key)

@@ -127,19 +127,19 @@ function checkFate(
         (command.type === 'CreateTask' && command.replaces === true)
       return removes && command.key === before.key && isOk(entry, position)
     })
+    // One entry can both end and remove a task, so its last record may be only in a transition.
+    const last =
+      entry.transitions.findLast((one) => one.task.number === before.number)?.task ?? before
     // A backfill may replace an occurrence that never ran.
     const neverRan =
-      before.state === 'SKIPPED' ||
-      ((before.state === 'EXPIRED' || before.endReason === 'REPLACED') && before.attemptCount === 0)
+      last.state === 'SKIPPED' ||
+      ((last.state === 'EXPIRED' || last.endReason === 'REPLACED') && last.attemptCount === 0)
     const isBackfill = neverRan && task?.origin?.run?.source === 'BACKFILL'
     if (deleted || isBackfill) return
-    // With a very short retention, one entry can both end and delete a task.
-    if (!hasEnded(before)) assert.ok(machine.clockMs > 0)
-    else {
-      const { retentionMs, extra } = before.definition
-      const byState = extra?.retentions?.filter(({ state }) => state === before.state) ?? []
-      assert.ok(before.endedAtMs + (byState[0]?.ms ?? retentionMs) <= machine.clockMs)
-    }
+    assert.ok(hasEnded(last), `TASK-1: ${last.key} has vanished while it was ${last.state}`)
+    const { retentionMs, extra } = last.definition
+    const byState = extra?.retentions?.find(({ state }) => state === last.state)
+    assert.ok(last.endedAtMs + (byState?.ms ?? retentionMs) <= machine.clockMs)
     return
   }
   const redriven = (task.extra?.redriveCount ?? 0) > (before.extra?.redriveCount ?? 0)

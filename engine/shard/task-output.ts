@@ -8,6 +8,7 @@ import {
   dueAtMs,
   type EndReason,
   type FailureKind,
+  findDecidingAttempt,
   hasEnded,
   hasFailedWaiting,
   idOf,
@@ -59,6 +60,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
   const spec = specToWire(definition.spec)
   const last = task.attempts.at(-1)
   const first = task.attempts[0]
+  const success = task.state === 'COMPLETED' ? findDecidingAttempt(task) : undefined
   const showsHeaders = view.full && view.isForReceiver !== true
   return {
     ...spec,
@@ -99,7 +101,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     missedCount: origin?.run?.missedCount ?? 0,
     firstMissedTime: toTimestamp(origin?.run?.firstMissedMs ?? 0),
     deadLetterReason: deadLetterReasons[task.endReason] ?? 'DEAD_LETTER_REASON_UNSPECIFIED',
-    result: last && task.state === 'COMPLETED' ? resultToWire(last, view.full) : null,
+    result: success ? resultToWire(success, view.full) : null,
     expireTime: task.endedAtMs > 0 ? toTimestamp(retainedUntilMs(task)) : null,
     shard: view.shard,
     snoozeCount: extra?.snoozeCount ?? 0,
@@ -121,8 +123,8 @@ function endReasonToWire(reason: EndReason): Task['endReason'] {
  * Builds the task's last error. If the task ended while waiting, the error says what it waited for.
  */
 function lastErrorToWire(task: TaskRecord): Output<'AttemptError'> | null {
-  const { attempts, extra, state, endedAtMs } = task
-  const last = attempts.at(-1)
+  const { extra, state, endedAtMs } = task
+  const last = findDecidingAttempt(task)
   const message = extra?.endNote ?? ''
   if (message !== '' && (state === 'FAILED' || state === 'EXPIRED')) {
     const nothing = { httpStatus: 0, errorType: '', attemptNumber: 0, stack: '' }
@@ -304,7 +306,7 @@ export function executorName(nodeId: number, worker?: string): string {
 function buildEventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number): Uint8Array {
   const { task, includesPayload, atMs } = cause
   const { namespace, id } = splitKey(task.key)
-  const last = task.attempts.at(-1)
+  const last = findDecidingAttempt(task)
   // At clock 0 no task is READY, so the state shown is the one that the event led to.
   const view = { shard, clockMs: 0, full: includesPayload, isForReceiver: true }
   const event = {

@@ -4,6 +4,7 @@ import {
   type AttemptRecord,
   type FailureKind,
   type Machine,
+  findDecidingAttempt,
   readTaskOrBufferedRun,
   type RunSource,
   type TaskRecord,
@@ -27,7 +28,7 @@ export function triggerSourceOf(task: TaskRecord): RunSource | 'API' | 'CALLBACK
 }
 
 export function lastFailure(task: Pick<TaskRecord, 'attempts'>): AttemptRecord | undefined {
-  const last = task.attempts.at(-1)
+  const last = findDecidingAttempt(task)
   return last?.outcome === 'SUCCEEDED' ? undefined : last
 }
 

@@ -61,6 +61,8 @@ export class Task {
   /** Whether a handler is running. This stays true after a cancel until the handler reports. */
   isHeld = false
   hasSucceeded = false
+  /** Whether a late success has arrived during the attempt in flight. */
+  hasEarlierSuccess = false
   /** Whether the last attempt timed out, so that a late success can still arrive. */
   hasTimedOut = false
   /** Whether "run now" has overridden the task's wait. */
@@ -200,6 +202,7 @@ export class Model {
     if (!task.isIdle || this.isOutOfTurn(task)) return false
     task.state = 'RUNNING'
     task.isHeld = true
+    task.hasEarlierSuccess = false
     task.attempts += 1
     return true
   }
@@ -208,8 +211,8 @@ export class Model {
     task.isHeld = false
     if (task.state !== 'RUNNING') return
     if (report === 'TIMED_OUT') task.failures += 1
-    task.hasTimedOut = report === 'TIMED_OUT'
-    if (report === 'SUCCEEDED') this.succeed(task)
+    task.hasTimedOut = report === 'TIMED_OUT' && !task.hasEarlierSuccess
+    if (report === 'SUCCEEDED' || task.hasEarlierSuccess) this.succeed(task)
     else if (report === 'FAILED_PERMANENT' || task.failures === 3)
       this.end(task, 'FAILED', 'ATTEMPT')
     else {
@@ -222,6 +225,7 @@ export class Model {
   reportLate(task: Task): void {
     task.hasTimedOut = false
     if (task.isIdle) this.succeed(task)
+    else task.hasEarlierSuccess = true
   }
 
   cancel(task: Task): void {

@@ -122,7 +122,7 @@ const report = createTaskStep(
 const reportLate = createTaskStep(
   (task) => task.hasTimedOut,
   (run, task) => {
-    if (!task.hasTimedOut || !task.isIdle) return
+    if (!task.hasTimedOut || !(task.isIdle || task.state === 'RUNNING')) return
     const { key, number, attempts } = defined(run.read(task.key), 'the machine has the task')
     const result = toResult(number, attempts.at(-1)?.token ?? 1, 'SUCCEEDED')
     run.model.reportLate(task)

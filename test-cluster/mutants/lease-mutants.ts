@@ -55,9 +55,9 @@ export const leaseMutants: readonly Mutant[] = [
     id: 'late-success-overtakes',
     rule: 'LEASE-9',
     file: 'engine/machine/attempts/late-success.ts',
-    find: 'attempt.token === task.attempts.at(-1)?.token && ',
-    replace: '',
-    effect: 'an old attempt overwrites the record of a later one',
+    find: 'attempt.token === task.attempts.at(-1)?.token',
+    replace: 'true',
+    effect: 'replicas of two versions disagree on a success that a later attempt has overtaken',
   },
   {
     id: 'late-success-drops-edit',

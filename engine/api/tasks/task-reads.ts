@@ -7,7 +7,7 @@ import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import { countThatFits } from '#engine/shard/query/record-bytes'
 import { attemptToWire, resultToWire, taskToWire, visibleState } from '#engine/shard/task-output'
-import { countedStates, terminalStates, type VisibleTaskState } from '#machine'
+import { countedStates, findDecidingAttempt, terminalStates, type VisibleTaskState } from '#machine'
 import { apiLimits } from '#proto'
 import type { ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -93,7 +93,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
 
   async GetTaskResult(context, request, call) {
     const { task, key } = await readTask(context, request, call)
-    const last = task.attempts.at(-1)
+    const last = findDecidingAttempt(task)
     const { state } = task
     if (state === 'COMPLETED' && last !== undefined) return { result: resultToWire(last, true) }
     const error = last?.error ? `; its last attempt said: ${last.error}` : ''

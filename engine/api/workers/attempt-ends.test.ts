@@ -15,6 +15,7 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import { limits, type TaskRecord } from '#machine'
 import { type Handler, serve } from '../request/methods.ts'
 import { explain } from '../tasks/task-explain.ts'
+import { taskToWire } from '#engine/shard/task-output'
 import { redriveCommand } from '../tasks/task-steps.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import { WorkerGateway } from './gateway.ts'
@@ -332,7 +333,7 @@ test('LEADER-11: a result that a stall has held up wins against its timeout', as
   assert.equal(shard.task('a').state, 'COMPLETED')
 })
 
-test('LEASE-9: a later attempt overtakes a success even if it was snoozed', async (t) => {
+test('LEASE-9: at level 11, a later attempt overtakes a success even if it was snoozed', async (t) => {
   const shard = await start(t)
   const { ask, lease, task } = shard
   await propose(shard, { type: 'RaiseLevel', level: 11 })
@@ -345,3 +346,41 @@ test('LEASE-9: a later attempt overtakes a success even if it was snoozed', asyn
   await assert.rejects(late, /its success is recorded on the attempt/)
   assert.equal(task('a').state, 'RETRYING')
 })
+
+for (const end of ['fails', 'snoozes', 'times out', 'is lost', 'succeeds'] as const) {
+  for (const when of end === 'succeeds' ? ['before'] : ['before', 'after']) {
+    test(`LEASE-9: no retry follows a success that comes ${when} a later attempt ${end}`, async (t) => {
+      const shard = await start(t)
+      const { ask, lease, task } = shard
+      await propose(shard, { type: 'RaiseLevel', level: 12 })
+      const retry = { ...anyDefinition.retry, maxAttempts: 20, minBackoffMs: 0, maxBackoffMs: 0 }
+      await createWork(shard, 'a', { retry, attemptTimeoutMs: 5_000 })
+      const data = Buffer.alloc(2_000, 'first')
+      const late = { report: await lease(), completed: { acceptLate: true, data } }
+      await shard.pass(5_000)
+      // The attempt in flight will push the first one out of the task's history of ten.
+      const failures = end === 'fails' && when === 'before' ? 9 : 0
+      const failed = { message: 'the order is locked' }
+      for (let n = 0; n < failures; n++) await ask('FailTask', { report: await lease(), failed })
+      const report = await lease()
+      if (when === 'before') await assert.rejects(ask('CompleteTask', late), /success is recorded/)
+      const { sessionId } = task('a').lease ?? assert.fail('the later attempt continues')
+      if (end === 'fails') await ask('FailTask', { report, failed })
+      if (end === 'snoozes') await ask('SnoozeTask', { report, snoozed: { delay: seconds(60) } })
+      if (end === 'times out') await shard.pass(5_000)
+      if (end === 'is lost') await propose(shard, { type: 'CloseSession', sessionId })
+      if (end === 'succeeds') await ask('CompleteTask', { report })
+      if (when === 'after') await ask('CompleteTask', late)
+      const { state, result, lastError } = taskToWire(task('a'), {
+        shard: 1,
+        clockMs: 0,
+        full: true,
+      })
+      const bytes = end === 'succeeds' ? 0 : data.length
+      assert.deepEqual(
+        [state, result?.data?.length, lastError],
+        ['TASK_STATE_COMPLETED', bytes, null],
+      )
+    })
+  }
+}

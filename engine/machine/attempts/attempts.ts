@@ -125,6 +125,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
   if (details !== undefined) attempt.details = details
   if (lease.worker !== undefined) attempt.worker = lease.worker
   if (lease.progress || lease.output) Object.assign(attempt, pickHandlerOutput(state, lease))
+  if (outcome !== 'SUCCEEDED' && succeedByEarlierAttempt(state, task, attempt)) return
   switch (outcome) {
     case 'SUCCEEDED':
       succeed(state, task, attempt)
@@ -169,13 +170,15 @@ function completeLate(state: State, result: AttemptResult): void {
   // If the key now belongs to a new task, nothing matches: tokens are never reused (LEASE-2).
   const attempt = task?.attempts.find(({ token }) => token === result.token)
   if (task === undefined || attempt === undefined || !maySucceedLate(attempt)) return
-  if (!isCompletedBy(task, attempt) || cancelIfAncestorCancelled(state, task)) {
+  const { lease } = task
+  const counts = isCompletedBy(state, task, attempt)
+  if (!counts || (lease === undefined && cancelIfAncestorCancelled(state, task))) {
     recordLateSuccess(state, task, attempt)
     return
   }
   const { details: before, ...kept } = attempt
   const details = buildAttemptDetails(before ?? { grantedAtMs: attempt.startedAtMs }, result)
-  succeed(state, task, {
+  const success: AttemptRecord = {
     ...kept,
     ...(details && { details }),
     outcome: 'SUCCEEDED',
@@ -184,24 +187,44 @@ function completeLate(state: State, result: AttemptResult): void {
     error: '',
     response: cutBytes(result.response, limits.responseBytesMax),
     lateSuccessAtMs: state.atMs,
-  })
-}
-
-function succeed(state: State, task: TaskRecord, attempt: AttemptRecord): void {
-  if (task.extra?.family?.started !== undefined) waitForStartedChildren(state, task, attempt)
-  else endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
+  }
+  if (lease === undefined) return succeed(state, task, success)
+  // Completing the task now would free its ordering key and its limits while an attempt still runs.
+  recordLateSuccess(state, task, attempt)
+  extendLease(state, task, { ...lease, earlierSuccess: success })
 }
 
 /**
- * Records the success of an attempt that started children. The task does not complete until those
- * children have finished.
+ * Ends the attempt in flight, which has not succeeded, with the late success that its lease keeps.
+ * Returns false and changes nothing if there is no such success (LEASE-9).
  */
-function waitForStartedChildren(state: State, task: TaskRecord, attempt: AttemptRecord): void {
-  changeTask(state, task, 'PENDING', (t) => {
-    appendAttempt(t, attempt)
+function succeedByEarlierAttempt(state: State, task: LeasedRecord, failed: AttemptRecord): boolean {
+  const success = task.lease.earlierSuccess
+  if (success === undefined || !isCompletedBy(state, task, success)) return false
+  succeed(state, task, success, failed)
+  return true
+}
+
+/**
+ * Records a success, and the later attempt that has `failed` if there is one. A task that has
+ * started children does not complete until they have finished.
+ */
+function succeed(
+  state: State,
+  task: TaskRecord,
+  attempt: AttemptRecord,
+  failed?: AttemptRecord,
+): void {
+  const hasChildren = task.extra?.family?.started !== undefined
+  changeTask(state, task, hasChildren ? 'PENDING' : 'COMPLETED', (t) => {
+    if (failed !== undefined) appendAttempt(t, failed)
+    if (attempt.lateSuccessAtMs === undefined) appendAttempt(t, attempt)
+    else replaceAttempt(t, attempt)
     t.lease = undefined
-    editBarrier(t, 'started', { state: 'SEALED', sinceMs: nowMs(state) })
+    if (hasChildren) editBarrier(t, 'started', { state: 'SEALED', sinceMs: nowMs(state) })
+    else markEnded(state, t, 'SUCCEEDED')
   })
+  if (!hasChildren) return
   failAbandonedGroups(state, task, attempt.token)
   endWaitIfComplete(state, task)
   // A later run of the task's schedule is replacing it, so it must not keep waiting.
@@ -348,12 +371,8 @@ export function loseLease(state: State, key: string): void {
   else {
     const decision = decideAfterUnknownOutcome(task, state.clockMs + waitAfterLossMs(state, task))
     const error = isRuleActive(state, 'lossesAreExplained') ? describeLostLease(lease) : ''
-    retryOrFail(
-      state,
-      task,
-      { ...buildUnreportedAttempt(state, lease, 'LEASE_EXPIRED'), error },
-      decision,
-    )
+    const lost = { ...buildUnreportedAttempt(state, lease, 'LEASE_EXPIRED'), error }
+    if (!succeedByEarlierAttempt(state, task, lost)) retryOrFail(state, task, lost, decision)
   }
 }
 
@@ -431,7 +450,7 @@ function scheduleRetry(task: TaskRecord, attempt: AttemptRecord, atMs: number): 
 }
 
 interface AttemptEnd {
-  readonly to: 'COMPLETED' | 'FAILED' | 'CANCELLED'
+  readonly to: 'FAILED' | 'CANCELLED'
   readonly reason: EndReason
 }
 
@@ -447,7 +466,7 @@ function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end:
     markEnded(state, t, end.reason)
   })
   const counts = attempt.outcome !== 'NOT_SENT' && attempt.outcome !== 'SNOOZED'
-  if (end.to !== 'COMPLETED' && counts) notifyFailure(state, task)
+  if (counts) notifyFailure(state, task)
 }
 
 /** Builds the record of an attempt that ended without a reported result. */
@@ -484,13 +503,19 @@ export function appendAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   const { attempts } = task
   const last = attempts.at(-1)
   if (last === undefined) task.attempts = [attempt]
-  // A late success replaces the record that was written when the same attempt was given up.
-  else if (attempt.lateSuccessAtMs !== undefined)
-    task.attempts = [...attempts.slice(0, -1), attempt]
   else {
     const all = [...attempts.slice(0, -1), trimOlderAttempt(last), attempt]
     task.attempts = all.slice(-limits.attemptsKeptMax)
   }
+}
+
+/**
+ * Replaces the record that was written when the attempt was given up. If that record has just left
+ * the bounded history, the attempt takes the place of the oldest one.
+ */
+function replaceAttempt(task: TaskRecord, attempt: AttemptRecord): void {
+  const position = task.attempts.findIndex(({ token }) => token === attempt.token)
+  task.attempts = task.attempts.with(Math.max(position, 0), attempt)
 }
 
 /** Truncates an attempt's response and log. Only the last attempt keeps them in full. */

@@ -8,7 +8,7 @@
 //   LEASE-3. Only a command ends a lease: a result, a cancel, the close of its session, or an
 //       AdvanceClock that passes its expiry.
 //   LEASE-4. A result counts only under the lease in force: same task, session and token. The
-//       one exception is a success that no later attempt has overtaken (LEASE-9).
+//       one exception is a late success (LEASE-9).
 //   LEASE-5. The index can be rebuilt from the records at any moment.
 //   LEASE-6. A webhook's receiver can take a lease over, to report the result later. Such a lease
 //       has no session. It outlives the node that sent the attempt, and ends with a report under

@@ -72,7 +72,8 @@ export function emitChanged(
   was: { readonly state: TaskState; readonly attempts: TaskRecord['attempts'] },
 ): void {
   const { state } = task
-  const last = task.attempts === was.attempts ? undefined : task.attempts.at(-1)
+  // A late success can change an earlier attempt, and the last one has had its events then.
+  const last = task.attempts.at(-1) === was.attempts.at(-1) ? undefined : task.attempts.at(-1)
   if (last?.outcome === 'LEASE_EXPIRED') emit(sink, task, 'LEASE_LOST')
   if (was.state === state) emit(sink, task, 'TASK_UPDATED')
   else if (was.state === 'FAILED') emit(sink, task, 'TASK_REDRIVEN')

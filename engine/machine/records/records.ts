@@ -217,6 +217,8 @@ export interface Lease {
   readonly expiresAtMs?: number | undefined
   /** Whether the lease may outlast the attempt's timeout, or does so already (LEASE-10). */
   readonly overrun?: (typeof overrunStages)[number] | undefined
+  /** A late success, which completes the task if this attempt does not succeed (LEASE-9). */
+  readonly earlierSuccess?: AttemptRecord | undefined
 }
 
 export const overrunStages = ['ALLOWED', 'BEGUN'] as const

@@ -6,6 +6,7 @@
 //   CALLBACK-2. A callback's id is derived from its task and event. If the same event happens again
 //       after a restore from a backup, the callback has the same idempotency key.
 
+import { findDecidingAttempt } from '../attempts/late-success.ts'
 import { mix } from '../state-hash.ts'
 import { isRuleActive } from '../level.ts'
 import {
@@ -94,9 +95,10 @@ function snapshotTask(task: TaskRecord, includesPayload: boolean): TaskRecord {
   const { extra, ...rest } = task
   const { extra: options, ...definition } = task.definition
   const spec = includesPayload ? definition.spec : (options?.basicSpec ?? definition.spec)
-  const last = task.attempts.length - 1
-  const attempts = task.attempts.map((attempt, at): AttemptRecord => {
-    const kept = includesPayload && at === last ? attempt : { ...attempt, response: noBytes }
+  const deciding = findDecidingAttempt(task)
+  const attempts = task.attempts.map((attempt): AttemptRecord => {
+    const kept =
+      includesPayload && attempt === deciding ? attempt : { ...attempt, response: noBytes }
     // Callback messages never include the attempt's log.
     return kept.output === undefined ? kept : { ...kept, output: { ...kept.output, log: [] } }
   })

@@ -5,6 +5,7 @@
 import { assert } from '#base/assert'
 import type { Prng } from '#base/prng'
 import type { CommandBatch, Outcome } from '../command.ts'
+import type { TaskTransition } from '../effects/transitions.ts'
 import { createMachine } from '../create-machine.ts'
 import type { ChangeSet, DueRow, Machine } from '../machine.ts'
 import type { Bounds } from '../state.ts'
@@ -28,14 +29,14 @@ export class ModelShell {
     this.machine = this.#open()
   }
 
-  apply(index: number, batch: CommandBatch): Outcome[] {
+  apply(index: number, batch: CommandBatch, transitions?: TaskTransition[]): Outcome[] {
     for (;;) {
       const needed = this.machine.loadNeeded(batch)
       if (needed === undefined) break
       if (this.#load === undefined) this.#beginLoad(needed)
       this.endLoad()
     }
-    return this.machine.apply({ index, term: 1 }, batch)
+    return this.machine.apply({ index, term: 1 }, batch, transitions)
   }
 
   /** Performs one random action of those that a replica may take between two log entries. */

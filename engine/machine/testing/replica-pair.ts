@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { createPrng, type Prng } from '#base/prng'
 import type { CommandBatch, Outcome } from '../command.ts'
+import type { TaskTransition } from '../effects/transitions.ts'
 import { TaskCounts } from '../records/counts.ts'
 import type { Machine } from '../machine.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -37,6 +38,7 @@ const entriesPerSeed = 160
 export interface Entry {
   readonly batch: CommandBatch
   readonly outcomes: readonly Outcome[]
+  readonly transitions: readonly TaskTransition[]
   readonly stateHash: string
 }
 
@@ -81,8 +83,9 @@ function stateHashOf(machine: Machine): string {
 
 function propose(world: World, batch: CommandBatch): readonly Outcome[] {
   const { leader, log } = world
-  const outcomes = leader.apply(log.length + 1, batch)
-  log.push({ batch, outcomes, stateHash: stateHashOf(leader.machine) })
+  const transitions: TaskTransition[] = []
+  const outcomes = leader.apply(log.length + 1, batch, transitions)
+  log.push({ batch, outcomes, transitions, stateHash: stateHashOf(leader.machine) })
   return outcomes
 }
 

@@ -69,7 +69,7 @@ export const attempt = recordLayout<AttemptRecord>(15, {
   lateSuccessAtMs: optional(number, { since: 11 }),
 })
 
-const lease = recordLayout<Lease>(12, {
+const lease = recordLayout<Lease>(13, {
   sessionId: number,
   nodeId: number,
   token: number,
@@ -82,6 +82,7 @@ const lease = recordLayout<Lease>(12, {
   expiresAtMs: optional(number, { since: 0, none: 0 }),
   output: optional(attemptOutput, { since: 10 }),
   overrun: optional(oneOf(overrunStages, 'overrun stage'), { since: 11 }),
+  earlierSuccess: optional(attempt, { since: 12 }),
 })
 
 export const request = recordLayout<IdempotencyRecord>(3, {

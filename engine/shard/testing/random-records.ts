@@ -291,6 +291,7 @@ const lease = complete<Lease>({
   expiresAtMs: maybe(positive),
   output: maybe(output),
   overrun: maybe(fc.constantFrom(...overrunStages)),
+  earlierSuccess: maybe(attempt),
 })
 
 const requests = list(

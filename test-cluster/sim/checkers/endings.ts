@@ -137,7 +137,8 @@ export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Vi
       violated(`${key}: attempt ${arrival.attempt} arrived, and is on record as never sent`)
     }
     const isLater = arrivals.some((other) => other.token > arrival.token)
-    if (isLater && attempt?.outcome === 'SUCCEEDED') {
+    // A late success may follow later grants (LEASE-9). repeats.ts checks why it was late.
+    if (isLater && attempt?.outcome === 'SUCCEEDED' && attempt.lateSuccessAtMs === undefined) {
       violated(`${key}: attempt ${arrival.attempt} is a success on record and was repeated`)
     }
     if (isLater && sim.isCalm) violated(`${key} was repeated, and nothing was wrong`)

@@ -111,10 +111,11 @@ export function checkWorkerSuccess(
   violated: Violated,
 ): void {
   const { key, token, tries, trustedMs, answeredMs } = success
-  const attempt = recordOf(key)?.attempts.find((each) => each.token === token)
+  const attempts = recordOf(key)?.attempts ?? []
+  const attempt = attempts.find((each) => each.token === token)
   if (attempt === undefined) return
   if (attempt.lateSuccessAtMs !== undefined) saw('late success of a worker')
-  if (attempt.outcome === 'SUCCEEDED') return
+  if (attempt.outcome === 'SUCCEEDED' && attempt === attempts.at(-1)) return
   const subject = `${key}: the success of a worker under token ${token}`
   if (attempt.lateSuccessAtMs === undefined) violated(`${subject} was not recorded`)
   let leftMs = trustedMs - (tries[0]?.sentMs ?? answeredMs)

@@ -86,8 +86,8 @@ export class Takeovers implements ExtraWorkload {
       const token = this.taken.get(body)
       if (token === undefined) continue
       const record = recordOf(key)
-      const last = record?.attempts.at(-1)
-      const said = Buffer.from(last?.response ?? '').toString()
+      const success = record?.attempts.find(({ outcome }) => outcome === 'SUCCEEDED')
+      const said = Buffer.from(success?.response ?? '').toString()
       if (record?.state === 'COMPLETED' && said === `reported under ${token}`) continue
       violated(`${body} was reported done under ${token}, and is ${record?.state} with "${said}"`)
     }
