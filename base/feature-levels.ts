@@ -94,6 +94,8 @@ export const rulesSince = {
   groupsNameFirstError: 11,
   /** A late success completes its task even if a later attempt was granted (LEASE-9). */
   lateSuccessesPrevail: 12,
+  /** Pausing a schedule does not shorten somebody else's pause (pause-rule.ts). */
+  longerPausesStay: 12,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

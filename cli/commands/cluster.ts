@@ -37,7 +37,7 @@ export const clusterCommands = [
       const { until, suffix } = parsePauseEnd(options)
       const response = await write('PauseCluster', { reason: options.reason ?? '', until })
       if (await out.printDocument(await toProtoJson('PauseClusterResponse', response))) return
-      out.line(`cluster paused${suffix}; attempts in flight continue`)
+      out.line(`cluster paused${suffix(response.warnings)}; attempts in flight continue`)
       if (response.unheardNodeIds.length === 0) return
       out.note(
         `node ${response.unheardNodeIds.join(', ')} did not confirm the pause: if it is running, ` +

@@ -22,7 +22,11 @@ export const queueKeyCommands = [
       async run({ write, done, namespace }, { reason = '', ...options }, queueId, key) {
         const { until, suffix } = parsePauseEnd(options)
         const response = await write('PauseKey', { namespace, queueId, key, reason, until })
-        await done(keyKind, response.key, `key ${key} of queue/${queueId} paused${suffix}`)
+        await done(
+          keyKind,
+          response.key,
+          `key ${key} of queue/${queueId} paused${suffix(response.warnings)}`,
+        )
       },
     }),
     command({

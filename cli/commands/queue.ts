@@ -71,8 +71,12 @@ export const queueCommands = [
     examples: ['queue pause mail --reason "down" --for 10m'],
     async run({ write, done, namespace }, { reason = '', ...options }, queueId) {
       const { until, suffix } = parsePauseEnd(options)
-      const { queue } = await write('PauseQueue', { namespace, queueId, reason, until })
-      await done(queueKind, queue, `queue/${queueId} paused${suffix}; attempts in flight continue`)
+      const { queue, warnings } = await write('PauseQueue', { namespace, queueId, reason, until })
+      await done(
+        queueKind,
+        queue,
+        `queue/${queueId} paused${suffix(warnings)}; attempts in flight continue`,
+      )
     },
   }),
   command({

@@ -69,8 +69,8 @@ export const scheduleControlCommands = [
       const { reason = '', etag = '' } = options
       for (const scheduleId of ids) {
         const request = { namespace, scheduleId, reason, until, etag }
-        const { schedule } = await write('PauseSchedule', request)
-        const summary = `schedule/${scheduleId} paused${suffix}; runs in progress continue`
+        const { schedule, warnings } = await write('PauseSchedule', request)
+        const summary = `schedule/${scheduleId} paused${suffix(warnings)}; runs in progress continue`
         await done(scheduleKind, schedule, summary)
       }
     },

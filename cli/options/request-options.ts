@@ -60,7 +60,8 @@ export const flags = {
  */
 export function parsePauseEnd(options: Options<typeof flags.pauseEnd>): {
   until: Span | null
-  suffix: string
+  /** Describes the end, unless the response says that an earlier pause has stayed. */
+  suffix: (warnings: readonly { readonly code: string }[]) => string
 } {
   if (options.until !== undefined && options.for !== undefined) {
     throw new UsageError('give --until or --for, not both', 'both set the end', 'drop one')
@@ -71,8 +72,14 @@ export function parsePauseEnd(options: Options<typeof flags.pauseEnd>): {
   }
   const end =
     forMs === undefined ? parseOptionalTime(options.until, '--until') : new Date(Date.now() + forMs)
-  if (end === undefined) return { until: null, suffix: '' }
-  return { until: msToSpan(end.getTime()), suffix: ` until ${end.toISOString()}` }
+  if (end === undefined) return { until: null, suffix: () => '' }
+  return {
+    until: msToSpan(end.getTime()),
+    suffix: (warnings) =>
+      warnings.some(({ code }) => code === 'PAUSE_KEPT')
+        ? ' as before'
+        : ` until ${end.toISOString()}`,
+  }
 }
 
 export function parseDue({ at, in: delay }: Options<typeof flags.due>): Moment | undefined {

@@ -91,7 +91,11 @@ async function undeleteSchedule(
   const endsPause = wasPaused && untilMs !== 0 && !pauses
   if (endsPause && !isDryRun) {
     const name = { namespace: session.namespace, scheduleId: id }
-    await session.call('PauseSchedule', { ...name, reason, until: msToSpan(untilMs) })
+    await session.call('PauseSchedule', {
+      ...name,
+      reason: initialPauseReason,
+      until: msToSpan(untilMs),
+    })
   }
   remarks.add('Runs that were missed meanwhile are not made up; "schedctl schedule backfill" can.')
   const until = endsPause ? ` until ${new Date(untilMs).toISOString()}` : ''

@@ -57,3 +57,4 @@ export {
 export * from './qualified-name.ts'
 export * from './records/states.ts'
 export * from './dispatch/wait-list.ts'
+export { keepsPause, type PauseTerms } from './pause-rule.ts'

@@ -54,10 +54,10 @@ function start() {
 
 test('every node is asked twice; nodes that are down or do not confirm the pause are named', async () => {
   const { asked, deaf, pause } = start()
-  assert.deepEqual(await pause({}), { unheardNodeIds: [3] })
+  assert.deepEqual(await pause({}), { unheardNodeIds: [3], warnings: [] })
   assert.deepEqual(asked, [1, 2, 1, 2])
   deaf.add(2)
-  assert.deepEqual(await pause({}), { unheardNodeIds: [2, 3] })
+  assert.deepEqual(await pause({}), { unheardNodeIds: [2, 3], warnings: [] })
 })
 
 test('the newest pause counts, a repeated request changes nothing', async () => {
@@ -92,4 +92,13 @@ test('what is wrong is named with its field, a lost majority with what to do', a
   store.refresh = () => Promise.reject(new SchedulerError('NO_LEADER', 'none'))
   await assert.rejects(pause({}), /can not be paused now: .* has no leader with a majority; bring/)
   assert.equal(inForce(), null)
+})
+
+test("a timed pause does not end somebody else's longer one", async () => {
+  const { clock, pause, inForce } = start()
+  await pause({ reason: 'incident' })
+  const until = { seconds: String(clock.wallMs() / 1_000 + 5), nanos: 0 }
+  assert.partialDeepStrictEqual(await pause({ until }), { warnings: [{ code: 'PAUSE_KEPT' }] })
+  clock.pass(5_000)
+  assert.equal(inForce()?.reason, 'incident')
 })

@@ -17,6 +17,7 @@ import type { Methods } from '../request/methods.ts'
 import { commitChanges, type WriteCall } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { checkPause, runValidation } from '../service/checks.ts'
+import { choosePause, warnIfPauseKept } from '../service/repeated-pause.ts'
 import type { ApiNode } from './api-node.ts'
 
 /** The response names the nodes that do not confirm a pause within this time. */
@@ -30,12 +31,14 @@ export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: P
     const pause = { ...checkPause(v, request, context.clock.wallMs()), pausedBy: call.actor ?? '' }
     const requestId = checkRequestId(v, request.requestId)
     v.check()
+    const readPause = () => clusterPauseInForce(context.store.table, context.clock.wallMs())
     await writePause(context, { call, requestId, method: 'PauseCluster' }, () => ({
-      pause,
+      pause: choosePause(readPause(), pause),
       resumedMs: 0,
     }))
+    const warnings = warnIfPauseKept(readPause(), pause)
     const timeoutMs = Math.min(barrierTimeoutMs, call.timeoutMs / 4)
-    return { unheardNodeIds: await confirmPauseOnNodes(context.node, timeoutMs) }
+    return { unheardNodeIds: await confirmPauseOnNodes(context.node, timeoutMs), warnings }
   },
 
   async ResumeCluster(context, { requestId }, call) {

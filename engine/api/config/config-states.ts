@@ -161,7 +161,9 @@ function planKeySteps(
   if (change.oldValue === change.newValue) return steps
   const method = wanted === undefined ? 'ResumeKey' : 'PauseKey'
   const request =
-    wanted === undefined ? { key } : { key, reason: wanted.reason, until: wanted.until }
+    wanted === undefined
+      ? { key }
+      : { key, reason: wanted.reason, until: wanted.until, replace: true }
   return [...steps, { method, request, change, takesEtag: false }]
 }
 

@@ -30,6 +30,7 @@ import { onEveryShard } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { checkPause } from '../service/checks.ts'
 import { checkName, resourceName } from '../service/crud.ts'
+import { choosePause, warnIfPauseKept } from '../service/repeated-pause.ts'
 import { checkConcurrencyKey } from '../tasks/task-extras.ts'
 import { findQueue } from './queue-service.ts'
 
@@ -88,7 +89,9 @@ function patchKey<M extends 'SetKeyLimit' | 'PauseKey' | 'ResumeKey'>(
     await commitChanges(context, { call, requestId, method }, () => {
       findQueue(context, queue)
       const { message, version } = readKeyRecord(context.store.table, name)
-      const { limit, weight, pause } = { ...message, ...patch }
+      const { limit, weight, pause: wanted } = { ...message, ...patch }
+      const mayKeep = 'replace' in request && !request.replace
+      const pause = mayKeep && wanted ? choosePause(message.pause, wanted) : wanted
       const hasSettings = limit !== null || weight !== 0 || pause !== null
       if (!hasSettings && version === undefined) return []
       const value = hasSettings ? keyCodec.encode({ ...name, limit, weight, pause }) : undefined
@@ -98,7 +101,9 @@ function patchKey<M extends 'SetKeyLimit' | 'PauseKey' | 'ResumeKey'>(
     const query = { namespace: queue.namespace, queue: queue.id, after: '', prefix: key, limit: 1 }
     const { found } = await afterWrite(countKeys(context, query, call))
     const counts = found.find((each) => each.key === key)
-    return { key: toWire(context, name, counts) }
+    const changed = toWire(context, name, counts)
+    const warnings = patch.pause ? warnIfPauseKept(changed.pause, patch.pause) : []
+    return { key: changed, warnings }
   }
 }
 

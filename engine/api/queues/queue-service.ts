@@ -40,6 +40,7 @@ import {
   updateResource,
   withRecordFields,
 } from '../service/crud.ts'
+import { choosePause, warnIfPauseKept } from '../service/repeated-pause.ts'
 import { checkQueueCount } from '../tasks/task-quotas.ts'
 import { findActiveDeletion, deleteQueue, findSchedulesUsingQueue } from './queue-deletion.ts'
 import { checkQueue } from './queue-input.ts'
@@ -144,22 +145,31 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
 
   async PauseQueue(context, request, call) {
     const pause = runValidation((v) => checkPause(v, request, context.clock.wallMs()))
-    const patch = { state: 'QUEUE_STATE_PAUSED', pause } as const
-    return await setState(context, request, { call, method: 'PauseQueue' }, patch)
+    const { queue } = await setState(context, request, { call, method: 'PauseQueue' }, (now) => ({
+      state: 'QUEUE_STATE_PAUSED',
+      // A caller who gives the etag has seen the current pause.
+      pause: request.etag === '' ? choosePause(now.pause, pause) : pause,
+    }))
+    return { queue, warnings: warnIfPauseKept(queue.pause, pause) }
   },
 
   ResumeQueue: (context, request, call) =>
-    setState(context, request, { call, method: 'ResumeQueue' }, { state: running, pause: null }),
+    setState(context, request, { call, method: 'ResumeQueue' }, () => ({
+      state: running,
+      pause: null,
+    })),
 
   async DrainQueue(context, request, call) {
     const drain = runValidation((v) => checkPause(v, request, context.clock.wallMs()))
-    const { queue } = await setState(context, request, { call, method: 'DrainQueue' }, { drain })
+    const { queue } = await setState(context, request, { call, method: 'DrainQueue' }, () => ({
+      drain,
+    }))
     const name = { namespace: queue.namespace, id: queue.queueId }
     return { queue, scheduleIds: await findSchedulesUsingQueue(context, name, call) }
   },
 
   UndrainQueue: (context, request, call) =>
-    setState(context, request, { call, method: 'UndrainQueue' }, { drain: null }),
+    setState(context, request, { call, method: 'UndrainQueue' }, () => ({ drain: null })),
 
   async PurgeQueue(context, request, call) {
     const { namespace, queueId } = await getResource(queues, context, request, call)
@@ -174,7 +184,7 @@ async function setState(
   context: ResourceContext,
   request: { readonly etag: string; readonly requestId: string },
   write: Omit<WriteCall, 'requestId'>,
-  patch: Partial<Queue>,
+  patch: (current: Queue) => Partial<Queue>,
 ): Promise<{ readonly queue: Queue }> {
   const v = new Violations()
   const requestId = checkRequestId(v, request.requestId)
@@ -186,7 +196,7 @@ async function setState(
     if (findActiveDeletion(context, name) !== undefined) {
       throw new SchedulerError('RESOURCE_BUSY', `queue ${name.key} is being deleted`)
     }
-    return [buildQueuePut(name, found, { ...found.message, ...patch })]
+    return [buildQueuePut(name, found, { ...found.message, ...patch(found.message) })]
   })
   return { queue: readResource(queues, context, name) }
 }

@@ -4,7 +4,7 @@
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/schedule-times'
-import { idOf, lifeOf, type ScheduleRecord } from '#machine'
+import { idOf, keepsPause, lifeOf, type ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
 import {
   type BulkKind,
@@ -122,6 +122,7 @@ const pauseCommand: CommandFor<ScheduleRecord> = (schedule, request) => {
   const untilMs = Number(request.details['untilMs'] ?? 0)
   // A schedule that has ended has nothing to pause.
   if (isExhausted || (pause?.reason === reason && pause.untilMs === untilMs)) return undefined
+  if (keepsPause(pause, { reason, untilMs })) return undefined
   return { type: 'PauseSchedule', key: schedule.key, ...unconditional, reason, by: '', untilMs }
 }
 

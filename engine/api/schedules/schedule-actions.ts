@@ -20,6 +20,7 @@ import { apiLimits, type MessageOutputs } from '#proto'
 import type { ShardContext } from '../request/context.ts'
 import { checkText } from '../request/policy-input.ts'
 import { buildCommandGuards } from '../request/shard-calls.ts'
+import { warnIfPauseKept } from '../service/repeated-pause.ts'
 import { admitOverrides, withOverrides } from '../tasks/task-overrides.ts'
 import {
   requireWrittenSchedule,
@@ -57,7 +58,8 @@ export const scheduleActionMethods: ScheduleMethods = {
     v.check()
     const command = { type: 'PauseSchedule', key: name.key, ...guards, ...pause } as const
     const paused = requireWrittenSchedule(await writeSchedule(context, name, command, call))
-    return { schedule: await afterWrite(buildScheduleReply(context, paused, false, call)) }
+    const schedule = await afterWrite(buildScheduleReply(context, paused, false, call))
+    return { schedule, warnings: warnIfPauseKept(lifeOf(paused.schedule).pause, pause) }
   },
 
   async ResumeSchedule(context, request, call) {

@@ -31,6 +31,7 @@ import {
 } from '../tasks/idempotency.ts'
 import { putBackSchedule } from '../dispatch/leader-view.ts'
 import { isRuleActive } from '../level.ts'
+import { keepsPause } from '../pause-rule.ts'
 import { limits } from '../limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { ReservationRecord, TaskDefinition, TaskRecord } from '../records/records.ts'
@@ -307,6 +308,8 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
   if (schedule === undefined) return notFound
   const refused = checkWritePreconditions(schedule, command)
   if (refused !== undefined) return refused
+  const isKept = command.expectedVersion === 0 && keepsPause(lifeOf(schedule).pause, command)
+  if (isKept && isRuleActive(state, 'longerPausesStay')) return ok(schedule.version, true)
   const { reason, by, untilMs, requestHash: hash } = command
   reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
