@@ -132,6 +132,8 @@ export const shardsSince = {
   jobs: 11,
   /** Replicas may write a flush in several batches, with undo rows (STORAGE-30). */
   largeWrites: 12,
+  /** A purge or a bulk cancel reaches buffered occurrences without naming their schedule. */
+  cancelAllBufferedRuns: 12,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

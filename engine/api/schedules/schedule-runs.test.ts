@@ -252,3 +252,20 @@ test('with catch-up ALL, runs that a pause held back cause no skip until they ha
   await pass(1)
   assert.equal(await states(), 'COMPLETED, COMPLETED, READY, SKIPPED OVERLAP')
 })
+
+test("a purge counts and cancels the buffers of its queue's schedules, and no others", async (t) => {
+  const catchup = { mode: 'CATCHUP_MODE_ALL', maxCatchupRuns: 1_000 }
+  const { fixture } = await setUp(t, 'BUFFER_ALL', { catchup })
+  await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'purged' } })
+  const taskTemplate = { target: { worker: {} }, queue: 'purged' }
+  const settings = { overlapPolicy: 'OVERLAP_POLICY_BUFFER_ALL', catchup, taskTemplate }
+  for (const id of ['a', 'b', 'z'])
+    await createTestSchedule(fixture, { ...settings, scheduleId: id })
+  await fixture.pass(300 * minuteMs)
+  for (const dryRun of [true, false]) {
+    const request = { queueId: 'purged', options: { dryRun } }
+    const done = await runOperation(fixture, 'QueueService/PurgeQueue', request)
+    assert.equal(Number(dryRun ? done.totalCount : done.succeededCount), 900)
+  }
+  assert.equal((await get(fixture)).stats.bufferedCount, 299)
+})
