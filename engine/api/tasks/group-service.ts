@@ -1,7 +1,7 @@
 // Implements CreateGroup and AddChildren of TaskService. A group is a parent task that waits for
 // its children. They share a shard, so each call is one atomic command.
 
-import { SchedulerError } from '#engine/kernel/errors'
+import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { hashContent } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -16,7 +16,7 @@ import {
   readShard,
 } from '../request/shard-calls.ts'
 import { checkRequestId, required } from '../request/validate.ts'
-import { dedupeWarnings } from '../request/warnings.ts'
+import { dedupeWarnings, type Warning } from '../request/warnings.ts'
 import {
   checkMember,
   childReferences,
@@ -110,13 +110,50 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
       seals,
     } as const
     const written = await writeTask(context, parent, command, call)
+    const addedCount = requireAccepted(written.outcome, parent.key).changedCount ?? 0
+    if (token !== 0 && addedCount < children.length) {
+      const starter = { task: written.task, shard: parent.shard }
+      warnings.push(...(await afterWrite(warnOfReusedGroups(context, starter, children, call))))
+    }
     return {
-      addedCount: requireAccepted(written.outcome, parent.key).changedCount ?? 0,
+      addedCount,
       task: parentToWire(written),
       childIds: children.map((child) => idOf(child.key)),
       warnings: dedupeWarnings(warnings),
     }
   },
+}
+
+/**
+ * Warns when an attempt starts a nested group that it has itself filled and sealed. Clients take a
+ * sealed group for the work of an earlier attempt, and do not send its children. A call that is
+ * merely resent finds its group still open.
+ */
+async function warnOfReusedGroups(
+  context: TaskContext,
+  { task: parent, shard }: Pick<WrittenTask, 'task'> & Pick<Located, 'shard'>,
+  children: readonly NewChild[],
+  call: CallContext,
+): Promise<Warning[]> {
+  const groups = children
+    .filter(({ group, keepsExisting }) => group !== undefined && !keepsExisting)
+    .slice(-readPerCallMax)
+  if (groups.length === 0 || parent?.lease === undefined) return []
+  // An attempt can be granted in the very millisecond in which the previous one ended.
+  const sinceMs = Math.max(parent.lease.grantedAtMs, (parent.attempts.at(-1)?.endedAtMs ?? 0) + 1)
+  const { tasks } = await readShard(context, shard, { tasks: groups.map(({ key }) => key) }, call)
+  return groups.flatMap((group, at) => {
+    const { createdAtMs = 0, extra } = tasks[at] ?? {}
+    if (createdAtMs < sinceMs || extra?.family?.before?.state === 'OPEN') return []
+    const message =
+      `is ${JSON.stringify(group.name)}, a group that this attempt has already started and ` +
+      'sealed, so no children are added to it; give each group its own name'
+    return {
+      code: 'GROUP_NAME_REUSED',
+      field: `children[${children.indexOf(group)}].name`,
+      message,
+    }
+  })
 }
 
 /**
