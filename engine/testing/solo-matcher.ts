@@ -42,7 +42,11 @@ export interface SoloMatcher extends SoloShard {
  */
 export async function startSoloMatcher(
   t: TestContext,
-  { room = 10, stepGapMsMax }: { readonly room?: number; readonly stepGapMsMax?: number } = {},
+  {
+    room = 10,
+    stepGapMsMax,
+    level = Infinity,
+  }: { readonly level?: number; readonly room?: number; readonly stepGapMsMax?: number } = {},
 ): Promise<SoloMatcher> {
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
@@ -95,7 +99,7 @@ export async function startSoloMatcher(
     currentSession: () => 5,
     schedules: new ScheduleCache(plainSources),
     warn: () => {},
-    clusterLevel: () => Number.POSITIVE_INFINITY,
+    clusterLevel: () => level,
     agingMsOf: () => 60_000,
     // No timers are set. The scheduler runs only after a test's call or an applied entry.
     wakeAt: () => {},

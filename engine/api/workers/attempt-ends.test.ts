@@ -34,7 +34,7 @@ interface Answer {
   readonly leaseTtl: object | null
 }
 
-async function start(t: TestContext, options: { readonly stepGapMsMax?: number } = {}) {
+async function start(t: TestContext, options: Parameters<typeof startSoloMatcher>[1] = {}) {
   const solo = await startSoloMatcher(t, options)
   const { clock, local, replica, scheduler } = solo
   const router = new Router({
@@ -334,7 +334,7 @@ test('LEADER-11: a result that a stall has held up wins against its timeout', as
 })
 
 test('LEASE-9: at level 11, a later attempt overtakes a success even if it was snoozed', async (t) => {
-  const shard = await start(t)
+  const shard = await start(t, { level: 11 })
   const { ask, lease, task } = shard
   await propose(shard, { type: 'RaiseLevel', level: 11 })
   const retry = { ...anyDefinition.retry, minBackoffMs: 0, maxBackoffMs: 0 }
