@@ -70,7 +70,8 @@ export const scheduleControlCommands = [
       for (const scheduleId of ids) {
         const request = { namespace, scheduleId, reason, until, etag }
         const { schedule, warnings } = await write('PauseSchedule', request)
-        const summary = `schedule/${scheduleId} paused${suffix(warnings)}; runs in progress continue`
+        const end = suffix(warnings)
+        const summary = `schedule/${scheduleId} paused${end}; runs in progress continue`
         await done(scheduleKind, schedule, summary)
       }
     },

@@ -47,8 +47,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'attempts-by-own-clock',
     rule: 'CLOCK-3',
     file: 'engine/node/node.ts',
-    find: 'const { config, environment, connections, quorumBoundedClock: clock } = this',
-    replace: 'const { config, environment, connections, clock } = this',
+    find: 'const { config, environment, quorumBoundedClock: clock } = this',
+    replace: 'const { config, environment, clock } = this',
     effect: 'receivers refuse what a node with a wrong clock has signed',
   },
   {

@@ -25,6 +25,6 @@ export function warnIfPauseKept(inForce: Pause | null | undefined, requested: Pa
     reason === ''
       ? 'give that pause a reason, and pause again with the same reason'
       : `pause with its reason, ${JSON.stringify(reason)}`
-  const message = `has no effect, because an earlier pause lasts until ${end}; to shorten it, ${advice}`
+  const message = `has no effect: an earlier pause lasts until ${end}; to shorten it, ${advice}`
   return [{ code: 'PAUSE_KEPT', field: 'until', message }]
 }

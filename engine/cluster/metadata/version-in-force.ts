@@ -2,13 +2,13 @@
 // last finalized upgrade, or else the one that created the cluster. Merely running a newer version
 // changes nothing, so a rollback needs no preparation.
 
+import { latestLevel, oldestLevel } from '#base/feature-levels'
 import { type ClusterVersion, readClusterVersion } from '#engine/catalog/cluster-version'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { isOlder, version } from '#engine/kernel/version'
-import { commandLevel, oldestLevel } from './feature-levels.ts'
 import type { Topology } from './topology.ts'
 
-export const ownVersion: ClusterVersion = { version, level: commandLevel }
+export const ownVersion: ClusterVersion = { version, level: latestLevel }
 
 /**
  * The default, because 0.1.0 is the only release that did not record its version in the topology.
