@@ -134,6 +134,8 @@ export const shardsSince = {
   largeWrites: 12,
   /** A purge or a bulk cancel reaches buffered occurrences without naming their schedule. */
   cancelAllBufferedRuns: 12,
+  /** Bulk cancels and deletes name their operation, and can be undone (UNDO-1). */
+  undo: 12,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -230,6 +230,8 @@ export const apiLimits = {
   pageSizeMax: 1_000,
   /** A page ends at about this size, so that a last item with a 1 MiB payload fits into 4 MiB. */
   pageBytesMax: 2_560 * 1024,
+  /** The number of records in one UndeleteTasks, and of groups in one UncancelTasks. */
+  undoItemsMax: 200,
   filterValueCountMax: 100,
   labelSelectorCharsMax: 4_096,
   errorContainsCharsMax: 256,

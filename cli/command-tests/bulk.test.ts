@@ -30,6 +30,13 @@ test('the number of matches is printed before the operation begins', async () =>
   })
 })
 
+test('a bulk delete says that --force does not apply, and how to undo it', async () => {
+  const started = { ...operation, kind: 'OPERATION_KIND_DELETE_TASKS' }
+  node.answers = { CountTasks: {}, BulkDeleteTasks: { operation: started } }
+  const { stderr } = await run(['task', 'delete', '--all', '--force'])
+  assert.match(stderr, /^warning: --force applies only to ids[^]*"schedctl op undo op-1" undoes/)
+})
+
 test("a schedule's runs are counted by a dry run, which includes the buffered ones", async () => {
   const counted = { ...operation, state: 'OPERATION_STATE_SUCCEEDED', totalCount: 4 }
   const byState = [{ state: 'TASK_STATE_RUNNING', count: 1 }]

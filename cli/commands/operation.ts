@@ -1,9 +1,10 @@
-// `schedctl op …`: list, get, wait for and cancel long-running operations.
+// `schedctl op …`: list, get, wait for, cancel and undo long-running operations.
 
 import { command } from '../session/command.ts'
 import { flags } from '../options/request-options.ts'
-import { followOperation, describeCancellation } from '../session/operation-wait.ts'
+import { followOperation, describeCancellation, noteUndo } from '../session/operation-wait.ts'
 import { operationKind } from '../views/resource-kinds.ts'
+import { undoCommand } from './operation-undo.ts'
 
 export const operationCommands = [
   command({
@@ -34,13 +35,15 @@ export const operationCommands = [
   command({
     usage: 'cancel <id>',
     summary: 'stop an operation; its changes so far are not undone',
-    async run({ call, done }, _, operationId) {
+    async run({ call, done, out }, _, operationId) {
       const { operation } = await call('CancelOperation', { operationId })
       await done(
         operationKind,
         operation,
         `operation/${operationId} ${describeCancellation(operation)}`,
       )
+      if (operation !== null) noteUndo(out, operation)
     },
   }),
+  undoCommand,
 ]

@@ -42,6 +42,7 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, done, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
+        warnOfEtag(session, options)
         const filter = await parseTaskFilter(options)
         const count = () => countCancellable(session, filter)
         await announce(session, { verb: 'cancels', noun: 'task' }, count)
@@ -73,6 +74,7 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, done, namespace } = session
       if (isByFilter(ids, options, selection)) {
+        warnOfEtag(session, options)
         const request = await prepareBulk(session, options, 'runs', waitingStates)
         return await followOperation(session, await call('BulkRunTasks', request), options)
       }
@@ -97,6 +99,14 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
+        warnOfEtag(session, options)
+        // Scripts that pass --force have never lost unfinished tasks by it, and must not start to.
+        if (options.force) {
+          out.note(
+            'warning: --force applies only to ids, so unfinished tasks stay; to delete them too, ' +
+              'first run "task cancel --wait" with the same filter',
+          )
+        }
         const request = await prepareBulk(session, options, 'deletes', endedStates)
         return await followOperation(session, await call('BulkDeleteTasks', request), options)
       }
@@ -128,6 +138,10 @@ export const taskBulkCommands = [
     },
   }),
 ]
+
+function warnOfEtag({ out }: Session, { etag }: { readonly etag?: string }): void {
+  if (etag !== undefined) out.note('warning: --etag applies only to ids, and is not checked')
+}
 
 /** Prints the number of matches and returns the request. */
 async function prepareBulk(

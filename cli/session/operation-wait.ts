@@ -8,6 +8,26 @@ import type { Session } from './session.ts'
 /** The timeout of one long poll, and so the interval between progress lines. */
 const timeout = { seconds: '1' }
 
+/** The operations that `op undo` takes back, and what each of them does to its records. */
+export const undoableKinds: Partial<Record<Operation__Output['kind'], 'cancel' | 'delete'>> = {
+  OPERATION_KIND_CANCEL_TASKS: 'cancel',
+  OPERATION_KIND_PURGE_QUEUE: 'cancel',
+  OPERATION_KIND_DELETE_QUEUE: 'cancel',
+  OPERATION_KIND_DELETE_TASKS: 'delete',
+  OPERATION_KIND_PURGE_DEAD_LETTERS: 'delete',
+  OPERATION_KIND_DELETE_SCHEDULES: 'delete',
+}
+
+/** Tells the user how to undo the operation, if it removes anything. */
+export function noteUndo(out: Session['out'], operation: Operation__Output): void {
+  const { operationId, kind, dryRun, succeededCount } = operation
+  const effect = undoableKinds[kind]
+  if (effect === undefined || dryRun || (isOver(operation) && succeededCount === '0')) return
+  const condition = effect === 'delete' ? 'with continuous backup, ' : ''
+  const first = kind === 'OPERATION_KIND_DELETE_QUEUE' ? 'once the queue exists again, ' : ''
+  out.note(`${condition}${first}"schedctl op undo ${operationId}" undoes this`)
+}
+
 /** Reports the start of an operation or, with `wait` or once it has ended, its outcome. */
 export async function followOperation(
   { call, done, out, checkNamespace }: Session,
@@ -25,7 +45,10 @@ export async function followOperation(
   }
   if (!isOver(operation)) {
     const summary = `${name} started: ${detail}; follow it with "op wait"`
-    if (!wait) return await done(operationKind, operation, summary)
+    if (!wait) {
+      await done(operationKind, operation, summary)
+      return noteUndo(out, operation)
+    }
     out.note(`${name}: ${detail}`)
   }
   let shown = ''
@@ -47,6 +70,7 @@ export async function followOperation(
     const why = `${first.resourceId}: ${first.error?.message ?? ''}`
     out.note(`first failure: ${why}; "op get" shows more`)
   }
+  noteUndo(out, operation)
   if (operation.dryRun && !hasBegun(operation)) await checkNamespace()
   // An operation is SUCCEEDED once it has processed all its items, even if some of them failed. The
   // exit code must still report those failures.
@@ -65,7 +89,7 @@ export function describeCancellation(operation: Operation__Output | null): strin
   return `cancelled; its changes so far are not undone (${progress})`
 }
 
-function isOver({ state }: Operation__Output): boolean {
+export function isOver({ state }: Operation__Output): boolean {
   return state !== 'OPERATION_STATE_PENDING' && state !== 'OPERATION_STATE_RUNNING'
 }
 

@@ -3,14 +3,13 @@
 // that name the same ones share one call.
 
 import type { Task } from '#proto'
-import type { Session } from '../session/session.ts'
-import { catchRefusal, Refusal } from './undelete-run.ts'
+import { catchRefusal, type NamespaceCalls, Refusal } from './undelete-run.ts'
 
 export class TaskValidator {
-  private readonly session: Session
+  private readonly session: NamespaceCalls
   private readonly known = new Map<string, Refusal | undefined>()
 
-  constructor(session: Session) {
+  constructor(session: NamespaceCalls) {
     this.session = session
   }
 
@@ -38,7 +37,10 @@ export class TaskValidator {
  * Where a namespace creates queues on use, even a validation creates a missing one. A dry run must
  * change nothing, so it validates against the default queue then.
  */
-export async function chooseQueueToValidate(session: Session, queueId: string): Promise<string> {
+export async function chooseQueueToValidate(
+  session: NamespaceCalls,
+  queueId: string,
+): Promise<string> {
   const { call, namespace } = session
   if (queueId === '') return ''
   const queue = await catchRefusal(call('GetQueue', { namespace, queueId }))

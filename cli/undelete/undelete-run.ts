@@ -12,8 +12,11 @@ const batchBytesMax = 2 << 20
 
 type ArchivedMoment = Awaited<ReturnType<typeof backupTools.ArchivedMoment.open>>
 
+/** An undo works in the namespace of its operation, which need not be that of the session. */
+export type NamespaceCalls = Pick<Session, 'call' | 'namespace'>
+
 export interface UndeleteRun {
-  readonly session: Session
+  readonly session: NamespaceCalls
   readonly moment: ArchivedMoment
   readonly atMs: number
   readonly isDryRun: boolean
@@ -30,7 +33,7 @@ export type Verdict = {
 }
 
 /** Reads the cluster's time and each shard's commit index, which the archive must then reach. */
-export async function readPresent({ call }: Session) {
+export async function readPresent({ call }: NamespaceCalls) {
   const { shards, answerTime } = await call('GetClusterStatus', {})
   const led = shards.filter(({ available }) => available)
   const commitIndexes = new Map(led.map((shard) => [shard.shardId, Number(shard.commitIndex)]))

@@ -1,9 +1,8 @@
 // Puts the missing schedules of a past moment back into the running cluster. A schedule keeps its
 // pause, and continues with the runs that its `max_runs` had left.
 
-import type { LaterHistory, ScheduleCandidate } from '#engine'
+import type { ScheduleCandidate } from '#engine'
 import { msToSpan } from '../input/times.ts'
-import type { ScheduleFilter } from '../options/schedule-filter.ts'
 import { chooseQueueToValidate } from './task-validator.ts'
 import {
   catchRefusal,
@@ -17,27 +16,24 @@ import {
 const concurrentCallsMax = 16
 
 export interface ScheduleChoices {
-  readonly filter: ScheduleFilter
   /** If true, all schedules come back paused. */
   readonly pauses: boolean
 }
 
 interface Circumstances extends ScheduleChoices {
   readonly nowMs: number
-  /** It is read only if a missing schedule has `max_runs`. */
-  readonly history: LaterHistory | undefined
 }
 
 /** Yields the results in batches, as they become known. */
 export async function* undeleteSchedules(
   run: UndeleteRun,
+  candidates: readonly ScheduleCandidate[],
   choices: ScheduleChoices,
 ): AsyncGenerator<readonly Verdict[]> {
-  const { session, moment } = run
+  const { session } = run
   const { call, namespace } = session
   const missing: ScheduleCandidate[] = []
   const existing: Verdict[] = []
-  const candidates = await moment.schedules.select(namespace, choices.filter)
   for (const batch of splitIntoBatches(candidates, concurrentCallsMax)) {
     const answers = await Promise.all(
       batch.map(({ id }) => catchRefusal(call('GetSchedule', { namespace, scheduleId: id }))),
@@ -48,13 +44,7 @@ export async function* undeleteSchedules(
     }
   }
   yield existing
-  const present = await readPresent(session)
-  const schedules = missing.filter(({ runsLeft }) => runsLeft !== undefined)
-  const history =
-    schedules.length > 0
-      ? await moment.readLaterHistory({ tasks: [], schedules }, present)
-      : undefined
-  const circumstances = { ...choices, nowMs: present.nowMs, history }
+  const circumstances = { ...choices, nowMs: (await readPresent(session)).nowMs }
   for (const batch of splitIntoBatches(missing, concurrentCallsMax)) {
     yield await Promise.all(batch.map((one) => undeleteSchedule(run, one, circumstances)))
   }
@@ -63,16 +53,16 @@ export async function* undeleteSchedules(
 async function undeleteSchedule(
   { session, moment, isDryRun, remarks }: UndeleteRun,
   candidate: ScheduleCandidate,
-  { history, pauses, nowMs }: Circumstances,
+  { pauses, nowMs }: Circumstances,
 ): Promise<Verdict> {
-  const { id, key, shard, runsLeft, hasEnded } = candidate
+  const { id, isKnown, runsLeft, hasEnded } = candidate
   const skip = (detail: string): Verdict => ({ id, result: 'skipped', detail })
+  if (runsLeft === 0) return skip('it has used up its max_runs')
   if (hasEnded) return skip('it had no runs left')
-  if (runsLeft !== undefined && history?.unknownShards.has(shard)) {
+  if (runsLeft !== undefined && !isKnown) {
     return skip('the archive is incomplete, so it may have used up its max_runs since')
   }
-  const maxRuns = runsLeft === undefined ? 0 : runsLeft - (history?.runs.get(key)?.size ?? 0)
-  if (runsLeft !== undefined && maxRuns <= 0) return skip('it has used up its max_runs since')
+  const maxRuns = runsLeft ?? 0
   const { untilMs = 0, reason = '' } = candidate.pause ?? {}
   const wasPaused = candidate.pause !== undefined && (untilMs === 0 || untilMs > nowMs)
   const initialPauseReason = wasPaused || pauses ? reason || 'undeleted' : ''

@@ -1,10 +1,10 @@
-// Puts the missing tasks of a past moment back into the running cluster. The order of the steps
-// matters (UNDELETE-1): first find which tasks are missing, and only then read the archive up to
-// the present. A task that was missing by then cannot have run later than the archive shows.
+// Puts back the tasks that `backup undelete` has found missing. Tasks that are to run from the
+// start are created through the ordinary API, and the others come back as records.
 
-import type { LaterHistory, TaskCandidate } from '#engine'
+import type { TaskCandidate } from '#engine'
 import { apiCodec, type Task, type TaskFilter } from '#proto'
 import { spanToMs } from '../input/times.ts'
+import { restoreCandidates } from './restore-candidates.ts'
 import { TaskValidator } from './task-validator.ts'
 import { undeleteGroup } from './undelete-group.ts'
 import {
@@ -24,6 +24,8 @@ export interface TaskChoices {
   /** If true, tasks are put back even if that repeats work. */
   readonly reruns: boolean
   readonly skipsOverdue: boolean
+  /** If true, tasks are put back even if they were cancelled on purpose (UNDELETE-4). */
+  readonly includesCancelled: boolean
 }
 
 interface Comparison {
@@ -39,31 +41,43 @@ export async function* undeleteTasks(
   choices: TaskChoices,
 ): AsyncGenerator<readonly Verdict[]> {
   const { session, moment, remarks } = run
-  const { candidates, endedCount } = await moment.tasks.select(session.namespace, choices.filter)
-  if (endedCount > 0) remarks.add(`Tasks that had already ended are not put back: ${endedCount}.`)
+  const present = await readPresent(session)
+  const { candidates, endedCount } = await moment.findTasks(
+    session.namespace,
+    choices.filter,
+    present,
+  )
+  if (endedCount > 0)
+    remarks.add(`Tasks that had already ended are put back only with their groups: ${endedCount}.`)
   const { missing, open, existing } = await compareWithCluster(run, candidates)
   yield existing
   const validator = new TaskValidator(session)
   for (const group of open) yield [await undeleteGroup(run, group, validator, { isResumed: true })]
   if (missing.length === 0) return
-  const present = await readPresent(session)
-  const history = await moment.readLaterHistory({ tasks: missing, schedules: [] }, present)
+  const { nowMs } = await readPresent(session)
   const skipped: Verdict[] = []
   const wanted: TaskCandidate[] = []
+  const restored: TaskCandidate[] = []
   for (const candidate of missing) {
-    const repeat = choices.reruns ? undefined : describeRepeat(candidate, history)
-    const isLate = choices.skipsOverdue && candidate.dueMs <= present.nowMs
-    const detail = candidate.obstacle ?? repeat ?? (isLate ? 'it is overdue' : undefined)
-    if (detail === undefined) wanted.push(candidate)
-    else skipped.push({ id: candidate.id, result: 'skipped', detail })
-    if (repeat !== undefined && detail === repeat) {
-      remarks.add('--rerun also puts back the tasks that have run, or may have.')
+    const { id, cancelledBy, intent, repeat } = candidate
+    const way = chooseWay(candidate, choices, nowMs)
+    if (way === 'create') wanted.push(candidate)
+    else if (way === 'restore') restored.push(candidate)
+    else {
+      skipped.push({ id, result: 'skipped', detail: way.skip })
+      if (way.skip === repeat)
+        remarks.add('--rerun also puts back the tasks that have run, or may have.')
+      if (way.skip === intent)
+        remarks.add('--include-cancelled also puts back what was cancelled on purpose.')
     }
+    if (cancelledBy !== undefined)
+      remarks.add(`Operation ${cancelledBy} had cancelled some of these tasks.`)
   }
   yield skipped
+  yield* restoreCandidates(run, restored)
   const describe = (candidate: TaskCandidate): string => {
-    const repeat = describeRepeat(candidate, history)
-    const isOverdue = candidate.dueMs <= present.nowMs
+    const { repeat } = candidate
+    const isOverdue = candidate.dueMs <= nowMs
     if (isOverdue) remarks.add('Overdue tasks run at once, unless you give --skip-overdue.')
     const time = new Date(candidate.dueMs).toISOString()
     const due = `${isOverdue ? 'overdue since' : 'due at'} ${time}`
@@ -88,6 +102,15 @@ async function compareWithCluster(
     for (const [at, candidate] of batch.entries()) {
       const { task, error } = results[at] ?? {}
       if (!task && toRefusal(error).code !== 'TASK_NOT_FOUND') throw new Error(error?.message)
+      if (!task && candidate.isKept) {
+        // A task that the archive still shows has only just gone, and may have run (UNDELETE-1).
+        found.existing.push({
+          id: candidate.id,
+          result: 'skipped',
+          detail: 'it has only just gone',
+        })
+        continue
+      }
       if (!task) {
         found.missing.push(candidate)
         continue
@@ -98,22 +121,31 @@ async function compareWithCluster(
         continue
       }
       const state = task.state.replace('TASK_STATE_', '')
-      if (state === 'CANCELLED') {
-        remarks.add('To bring back a task that was cancelled, delete it and run this again.')
-      }
+      if (state === 'CANCELLED') remarks.add(adviseOnCancelled(candidate))
       found.existing.push({ id: candidate.id, result: 'exists', detail: state })
     }
   }
   return found
 }
 
-/** Says why putting a task back could repeat work, or returns undefined if it cannot. */
-function describeRepeat({ key, shard, progress, members }: TaskCandidate, history: LaterHistory) {
-  if (progress !== undefined) return progress
-  if (history.started.has(key)) return `${members ? 'part of the group' : 'it'} has run since`
-  if (history.superseded.has(key)) return 'another task with its dedupe key has run since'
-  if (!history.unknownShards.has(shard)) return undefined
-  return 'the archive is incomplete, so it may have run since'
+function adviseOnCancelled({ cancelledBy: id }: TaskCandidate): string {
+  if (id !== undefined) return `"schedctl op undo ${id}" brings back the tasks that it cancelled.`
+  return 'To bring back a task that was cancelled, delete it and run this with --include-cancelled.'
+}
+
+function chooseWay(
+  { intent, obstacle, repeat, hasRecord, hasCancelledMember, cancelledBy, dueMs }: TaskCandidate,
+  { reruns, includesCancelled, skipsOverdue }: TaskChoices,
+  nowMs: number,
+): 'create' | 'restore' | { readonly skip: string } {
+  if (intent !== undefined && !includesCancelled) return { skip: intent }
+  const ofMember =
+    hasCancelledMember && !includesCancelled ? 'one of its members was cancelled' : undefined
+  const hindrance = obstacle ?? ofMember ?? (reruns ? undefined : repeat)
+  if (hindrance !== undefined && !hasRecord) return { skip: hindrance }
+  const staysDead = hindrance !== undefined && cancelledBy === undefined
+  if (skipsOverdue && dueMs <= nowMs && !staysDead) return { skip: 'it is overdue' }
+  return hindrance === undefined ? 'create' : 'restore'
 }
 
 /** Returns the refusal of each task, or undefined where it was created. */

@@ -12,6 +12,7 @@ import type { ServiceContext } from './request/context.ts'
 import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
 import { backfillStep } from './schedules/schedule-backfill.ts'
 import { taskSteps } from './tasks/task-steps.ts'
+import { uncancelStep } from './tasks/uncancel-step.ts'
 
 export function operationSteps(
   context: ServiceContext & BackupStepContext & DrainContext,
@@ -21,6 +22,7 @@ export function operationSteps(
     ...taskSteps(context),
     ...bulkScheduleSteps({ ...context, calendars }),
     OPERATION_KIND_DELETE_QUEUE: deleteQueueStep(context),
+    OPERATION_KIND_UNCANCEL_TASKS: uncancelStep(context),
     OPERATION_KIND_BACKUP: createBackupStep(context),
     OPERATION_KIND_SCRUB: scrubStep(context),
     OPERATION_KIND_DRAIN_NODE: drainNodeStep(context),

@@ -32,6 +32,8 @@ import {
   runTask,
   updateTask,
 } from './tasks/task-commands.ts'
+import { finishUncancel, uncancelTask } from './undo/uncancel.ts'
+import { undeleteTask } from './undo/undelete.ts'
 
 export function applyEntry(state: State, entry: EntryPosition, batch: CommandBatch): Outcome[] {
   const expected = state.appliedIndex + 1
@@ -53,6 +55,7 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   state.successes.reset(batch.commands)
   mix(state.stateHash, entry.index)
   const outcomes = batch.commands.map((command) => {
+    state.observer?.beforeCommand(command)
     const outcome = applyCommand(state, command)
     processEndedTasks(state)
     return outcome
@@ -114,6 +117,12 @@ function applyCommand(state: State, command: Command): Outcome {
       return retryTask(state, command)
     case 'DeleteTask':
       return deleteTask(state, command)
+    case 'UncancelTask':
+      return uncancelTask(state, command)
+    case 'FinishUncancel':
+      return finishUncancel(state, command)
+    case 'UndeleteTask':
+      return undeleteTask(state, command)
     case 'OpenSession':
       return openSession(state, command)
     case 'RenewSession':

@@ -13,6 +13,7 @@ import type {
   RunSource,
   SkipReason,
   TaskDefinition,
+  TaskRecord,
 } from './records/records.ts'
 import type {
   Backlog,
@@ -47,6 +48,8 @@ interface Removal extends ConditionalWrite {
   readonly memoryMs: number
   /** For this long after the creation, a late retry of the create request is ignored (TASK-4). */
   readonly creationMemoryMs?: number | undefined
+  /** The id of the bulk operation, by which an undo finds the removal in the archive. */
+  readonly operation?: string | undefined
 }
 
 /**
@@ -170,6 +173,30 @@ export interface CancelTask extends ConditionalWrite {
   readonly type: 'CancelTask'
   /** A free-text explanation, which is stored with the task. */
   readonly reason?: string | undefined
+  /** The id of the bulk operation. The task is marked with it, so that it can be undone. */
+  readonly operation?: string | undefined
+}
+
+/** Makes a task wait again if this bulk operation has cancelled it. */
+export interface UncancelTask {
+  readonly type: 'UncancelTask'
+  readonly key: string
+  readonly operation: string
+}
+
+/** Declares that the tasks for which an uncancelled task waits are back too (UNDO-2). */
+export interface FinishUncancel extends Omit<UncancelTask, 'type'> {
+  readonly type: 'FinishUncancel'
+}
+
+/** Stores the record of an ended task again, as it was when this shard removed it. */
+export interface UndeleteTask {
+  readonly type: 'UndeleteTask'
+  readonly task: TaskRecord
+  /** Identifies the removal, so that it is undone only once. */
+  readonly requestHash: number
+  /** How long repetitions are recognised. */
+  readonly memoryMs: number
 }
 
 /** Makes a waiting task due at `atMs` unless it is due earlier. */
@@ -467,6 +494,9 @@ export type Command =
   | RescheduleTask
   | RetryTask
   | DeleteTask
+  | UncancelTask
+  | FinishUncancel
+  | UndeleteTask
   | OpenSession
   | RenewSession
   | CloseSession
@@ -528,6 +558,7 @@ export type GroupFault =
   | 'AFTER_DEADLINE'
   | 'STILL_FAILING'
   | 'STILL_NEEDED'
+  | 'INCOMPLETE'
 
 /**
  * The result of one command. `version` is the record's version after it (0 if there is no record);

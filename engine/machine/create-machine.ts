@@ -13,6 +13,7 @@ import type {
   EntryPosition,
   LeasedTask,
   Machine,
+  MachineObserver,
   ReadAhead,
   RecordReader,
   RevokedLease,
@@ -112,6 +113,10 @@ class ShardMachine implements Machine {
   apply(entry: EntryPosition, batch: CommandBatch, transitions?: TaskTransition[]): Outcome[] {
     this.#state.transitions = transitions
     return applyEntry(this.#state, entry, batch)
+  }
+
+  observe(observer: MachineObserver): void {
+    this.#state.observer = observer
   }
 
   takeEvents(): readonly MachineEvent[] {

@@ -85,6 +85,10 @@ export const limits = {
   waitTimeoutMsDefault: 30 * 24 * 60 * 60 * 1_000,
   /** How long the removal of an expired record is postponed if a related task still needs it. */
   retentionRenewalMs: 24 * 60 * 60 * 1_000,
+  /**
+   * How long an undeleted record stays even if its retention has passed, so the undo can finish.
+   */
+  undeletedKeptMsMin: 60 * 60 * 1_000,
   /** The number of events that one digest task collects. The next event begins a new digest. */
   collectedEventsMax: 1_000,
   /** The size of a digest's payload. A digest with a single event may be larger. */

@@ -7,7 +7,7 @@
 // time window of that index into the timing wheel. Due tasks are queued in the ready lanes, one per
 // priority, or on a wait list while a pause, a limit or a missing worker holds them back.
 
-import type { CommandBatch, Outcome } from './command.ts'
+import type { Command, CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './effects/events.ts'
 import type { Measurement } from './effects/measurements.ts'
 import type { DueSample, LongestWaiting } from './dispatch/ready.ts'
@@ -191,6 +191,8 @@ export interface Machine {
    * is appended to `transitions`.
    */
   apply(entry: EntryPosition, batch: CommandBatch, transitions?: TaskTransition[]): Outcome[]
+  /** Reports the commands and removals of all later entries to the observer. */
+  observe(observer: MachineObserver): void
 
   /** The events of the last entry, in order. Applying the next entry discards them. */
   takeEvents(): readonly MachineEvent[]
@@ -314,4 +316,11 @@ export interface Machine {
   meta(): ShardMeta
   /** Compares the derived indexes with the records, and throws if they differ. Tests call this. */
   checkInvariants(): void
+}
+
+/** Watches a replay of the log, to keep the records that it removes. It must change nothing. */
+export interface MachineObserver {
+  beforeCommand(command: Command): void
+  beforeTaskRemoval(task: TaskRecord): void
+  beforeScheduleRemoval(schedule: ScheduleRecord): void
 }

@@ -20,7 +20,13 @@ import { type Family, isBlocked, noFamily, reviseBarrier } from './records/famil
 import { LeaseIndex } from './attempts/leases.ts'
 import { isRuleActive } from './level.ts'
 import type { limits } from './limits.ts'
-import type { DueRow, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
+import type {
+  DueRow,
+  MachineObserver,
+  RecordReader,
+  RevokedLease,
+  StoredTaskPart,
+} from './machine.ts'
 import { measureChanged, measureCreated, type Measurement } from './effects/measurements.ts'
 import { type QueueState, registerOrder, wakeNext } from './dispatch/ordering-waits.ts'
 import { Order } from './dispatch/ordering-keys.ts'
@@ -29,6 +35,7 @@ import { enqueueTask } from './dispatch/queue-assignment.ts'
 import { ReadyLanes } from './dispatch/ready.ts'
 import type {
   AttemptRecord,
+  CancelMark,
   Lease,
   ReservationRecord,
   SessionRecord,
@@ -83,6 +90,7 @@ export interface State extends QueueState {
   measurements: Measurement[]
   /** The list that receives the task transitions of the current entry, if the caller wants them. */
   transitions: TaskTransition[] | undefined
+  observer: MachineObserver | undefined
   /**
    * The proposer's wall clock in the entry being applied. The next two fields are the entry's
    * remaining work budget.
@@ -162,6 +170,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     events: [],
     measurements: [],
     transitions: undefined,
+    observer: undefined,
     atMs: 0,
     expiriesLeft: 0,
     leasesLostLeft: 0,
@@ -211,11 +220,11 @@ export function changeTask(
   to: TaskState,
   change: (task: TaskRecord) => void,
 ): void {
-  assert(tasks.isLegalTransition(task.state, to), 'a legal transition', () => [
-    task.key,
-    task.state,
-    to,
-  ])
+  assert(
+    tasks.isLegalTransition(task.state, to) || tasks.isUncancel(task, to),
+    'a legal transition',
+    () => [task.key, task.state, to],
+  )
   const was = state.tasks.beforeChange(task)
   const { lease: wasLease, state: wasState, attempts, nextAttemptAtMs, extra } = task
   const wasQueue = task.definition.queue
@@ -325,6 +334,18 @@ export function amendFamily(state: State, task: TaskRecord, change: Partial<Fami
   if (timer !== was || change.sweep !== undefined) setTimer(state, timer)
 }
 
+/** Changes only what an undo knows about the task, so it emits no event and keeps the etag. */
+export function amendCancelMark(
+  state: State,
+  task: TaskRecord,
+  mark: CancelMark | undefined,
+): void {
+  state.tasks.beforeChange(task)
+  setCancelMark(task, mark)
+  state.tasks.afterChange(task)
+  mixTask(state, task)
+}
+
 function setTimer(state: State, timer: DueRow): void {
   state.timers.set(timer)
   registerOrder(state, timer)
@@ -361,20 +382,26 @@ export function insertSkipped(
 }
 
 function addTask(state: State, task: TaskRecord): void {
+  storeTask(state, task)
+  emitCreated(state, task)
+  measureCreated(state, task)
+  state.transitions?.push({ was: undefined, task: { ...task } })
+}
+
+/** Stores a record without reporting it as a new task. This is the inverse of `removeTask`. */
+export function storeTask(state: State, task: TaskRecord): void {
   const timer = state.tasks.insert(task)
   state.taskCount += 1
   state.counts.add(task, task.definition.queue, task.state)
   mixTask(state, task)
   noteWatchedChange(state, task.key)
-  emitCreated(state, task)
-  measureCreated(state, task)
-  state.transitions?.push({ was: undefined, task: { ...task } })
   setTimer(state, timer)
 }
 
 export function removeTask(state: State, task: TaskRecord): void {
   assert(tasks.hasEnded(task), 'only an ended task is removed', () => task.key)
   if (task.lease !== undefined) dropLease(state, task)
+  state.observer?.beforeTaskRemoval(task)
   // On a Raft follower, a stale timer may have enqueued the task after it ended.
   state.ready.forget(task.key)
   state.tasks.remove(task)
@@ -404,6 +431,17 @@ export function markEnded(state: State, task: TaskRecord, reason: TaskRecord['en
   task.nextAttemptAtMs = 0
   task.endedAtMs = nowMs(state)
   task.endReason = reason
+  // A task can end while it still has the mark of an earlier cancel (UNDO-2).
+  setCancelMark(task, undefined)
+}
+
+/** Sets or removes the task's mark. Call it inside `changeTask`. */
+export function setCancelMark(task: TaskRecord, cancelMark: CancelMark | undefined): void {
+  if (cancelMark !== undefined) addExtra(task, { cancelMark })
+  else if (task.extra?.cancelMark !== undefined) {
+    const { cancelMark: _, ...extra } = task.extra
+    task.extra = extra
+  }
 }
 
 /**
@@ -465,6 +503,7 @@ export function insertSchedule(state: State, schedule: ScheduleRecord): void {
 }
 
 export function removeSchedule(state: State, schedule: ScheduleRecord): void {
+  state.observer?.beforeScheduleRemoval(schedule)
   emitSchedule(state, schedule, 'SCHEDULE_DELETED')
   state.schedules.remove(schedule)
   state.dueSchedules.forget(schedule.key)

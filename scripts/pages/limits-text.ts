@@ -233,7 +233,8 @@ When a task's retention ends, all its request ids are forgotten.
 | log that a node keeps for continuous backup | {cluster/backup/archiver#nodeBytesMax} |
 | part of that log that one shard can use | {cluster/backup/archiver#groupBytesMax} |
 | an at-most-once task's wait for that backup | {scheduler/limits/archive-wait#archiveWaitMsMax} |
-| tasks that one \`backup undelete\` selects | {node/undelete/past-tasks#undeleteTasksMax} |
+| archived tasks in one undelete or undo | {node/undelete/task-selection#undeleteTasksMax} |
+| records in one UndeleteTasks, or groups in one UncancelTasks | {undoItemsMax} |
 `
 
 /**

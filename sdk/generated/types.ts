@@ -4016,6 +4016,8 @@ export type OperationKind =
   | 'SCRUB'
   /** RemoveNode. */
   | 'REMOVE_NODE'
+  /** UncancelTasks. */
+  | 'UNCANCEL_TASKS'
 
 /** The state of an operation. */
 export type OperationState =

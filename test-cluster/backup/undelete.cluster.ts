@@ -1,6 +1,7 @@
-// Tests `schedctl backup undelete`. A failure means that a deleted task does not come back as it
-// was, that one which has run is run again, or that a second undelete creates something twice
-// (UNDELETE-1 to UNDELETE-3).
+// Tests `schedctl backup undelete` and `op undo`. A failure means that a deleted task does not come
+// back as it was, that one which has run or was cancelled is run, or that a second undelete creates
+// something twice (UNDELETE-1 to UNDELETE-4).
+// Covers: cli/commands/operation-undo cli/commands/archive-access engine/api/tasks/undo-service
 // Covers: engine/node/undelete/ cli/undelete/ cli/commands/backup-undelete
 // Covers: engine/node/restore/replay-archive engine/api/tasks/new-task.ts
 
@@ -49,6 +50,23 @@ async function startArchiving(t: TestContext) {
       const atMs = Date.now() + 1
       await eventually('the time has passed', async () => Date.now() > atMs || 'no', patiently)
       return new Date(atMs).toISOString()
+    },
+    /** Runs a bulk command, and returns the id in its hint on how to undo it. */
+    bulk: async (line: string): Promise<string> => {
+      const { text } = await run(...line.split(' '), '--wait')
+      return /"schedctl op undo (\S+)" undoes this/.exec(text)?.[1] ?? assert.fail(text)
+    },
+    undo: async (...args: string[]) => (await run('op', 'undo', ...args, ...key.flag)).text,
+    fail: async (taskId: string) => {
+      const wanted = { workerId: 'w', queues: ['default'], handlers: [taskId] }
+      const leaseAndFail = async () => {
+        const [{ attempt } = {}] = (await client.call('LeaseTasks', wanted)).assignments
+        if (!attempt) return 'not yet'
+        const report = { taskId, leaseToken: attempt.leaseToken }
+        return Boolean(await client.call('FailTask', { report, failed: { permanent: true } }))
+      }
+      await client.call('CreateTask', { task: { taskId, target: { worker: { handler: taskId } } } })
+      await eventually('the task has failed', leaseAndFail, patiently)
     },
     /** Returns `result: detail` by id. */
     undelete: async (...args: string[]): Promise<Record<string, string>> => {
@@ -202,8 +220,8 @@ test('a group comes back whole, or not at all', { timeout: 400_000 }, async (t) 
   await runNow(partly[1] ?? '')
   for (const ids of [whole, partly]) await removeGroup(ids)
 
-  const skipped = { partly: /^skipped: part of the group has run since/ }
-  const selection = ['tasks', '--at', at, '--all']
+  const skipped = { partly: /^skipped: part of the group has run/ }
+  const selection = ['tasks', '--at', at, '--all', '--include-cancelled']
   assertResults(await undelete(...selection), { ...skipped, whole: /^undeleted: a group of 4/ })
   const after = await Promise.all(whole.map(read))
   assert.deepEqual(after.map(withoutHistory), before.map(withoutHistory))
@@ -233,11 +251,12 @@ test('a group that a refusal has left open is finished later', { timeout: 400_00
       namespace: { namespace: 'default', quotas: { maxLiveTasks: String(count) } },
       updateMask: { paths: ['quotas'] },
     })
+  const selection = ['tasks', '--at', at, '--all', '--include-cancelled']
   await setLimit(2)
-  await assert.rejects(undelete('tasks', '--at', at, '--all', '--timeout', '3s'), /max_live_tasks/)
+  await assert.rejects(undelete(...selection, '--timeout', '3s'), /max_live_tasks/)
   assert.equal((await read('g'))?.awaited?.sealed, false)
   await setLimit(0)
-  assertResults(await undelete('tasks', '--at', at, '--all'), { g: /^undeleted: .*left it open/ })
+  assertResults(await undelete(...selection), { g: /^undeleted: .*left it open/ })
   assert.partialDeepStrictEqual((await read('g'))?.awaited, { sealed: true, totalCount: 2 })
 })
 
@@ -289,4 +308,98 @@ test('schedules keep their times, pauses and limits', { timeout: 400_000 }, asyn
   assertResults(await undelete('schedules', '--at', at, '--all'), results)
   assert.deepEqual(await Promise.all(kept.map(describe)), before)
   assertResults(await undelete('schedules', '--at', at, '--all'), { spent })
+})
+
+test('bulk mistakes are undone, and nothing else is', { timeout: 400_000 }, async (t) => {
+  const rig = await startArchiving(t)
+  const { client, later, read, create, remove, runNow, markMoment, undelete, bulk, undo } = rig
+  const readAll = (ids: string[]) =>
+    Promise.all(
+      ids.map(async (id) => ({ ...(await read(id)), etag: '', version: '', updateTime: 0 })),
+    )
+  const createHalfDone = async (taskId: string): Promise<string[]> => {
+    const children = [
+      { name: 'a', task: later },
+      { name: 'b', task: later, after: ['a'] },
+    ]
+    const { childIds } = await client.call('CreateGroup', { task: { ...later, taskId }, children })
+    await runNow(childIds[0] ?? '')
+    return [taskId, ...childIds]
+  }
+
+  await t.test(
+    '--at takes each task as it was last, and leaves out what was cancelled',
+    async () => {
+      for (const taskId of ['a-cancelled', 'a-forced', 'a-edited']) await create({ taskId })
+      await rig.fail('a-dead')
+      const kept = ['a-dead', ...(await createHalfDone('a-group'))]
+      const at = await markMoment()
+      await create({ taskId: 'a-newer' })
+      const task = { taskId: 'a-edited', priority: 9 }
+      await client.call('UpdateTask', { task, updateMask: { paths: ['priority'] } })
+      await client.cancelTask('a-cancelled')
+      await remove('a-forced')
+      const before = await readAll(kept)
+      for (const verb of ['cancel', 'delete']) await bulk(`task ${verb} --prefix a-`)
+      assertResults(await undelete('tasks', '--at', at, '--prefix', 'a-'), {
+        'a-cancelled': /^skipped: it was cancelled by its id/,
+        'a-forced': /^skipped: it was deleted by its id/,
+        'a-edited': /^undeleted/,
+        'a-newer': /^undeleted/,
+        'a-dead': /^undeleted: as a dead letter/,
+        'a-group': /^undeleted: a group that continues/,
+      })
+      assert.equal((await read('a-edited'))?.priority, 9)
+      assert.deepEqual(await readAll(kept), before)
+    },
+  )
+
+  await t.test('--at does not guess which of two bulk cancels was the mistake', async () => {
+    const at = await markMoment()
+    for (const taskId of ['b-1', 'b-2'])
+      await bulk(`task cancel --prefix ${await create({ taskId })}`)
+    await bulk('task delete --prefix b-')
+    const skipped = /^skipped: one of several operations/
+    assertResults(await undelete('tasks', '--at', at, '--prefix', 'b-'), {
+      'b-1': skipped,
+      'b-2': skipped,
+    })
+  })
+
+  await t.test('purged dead letters come back once', async () => {
+    const before = await readAll(['a-dead'])
+    const id = await bulk('dlq purge --queue default')
+    assert.match(await undo(id, '--dry-run'), /dry run: 1 would be put back/)
+    assert.match(await undo(id), /1 put back, 0 exist/)
+    assert.deepEqual(await readAll(['a-dead']), before)
+    await remove('a-dead')
+    assert.match(await undo(id), /0 put back/)
+  })
+
+  await t.test(
+    'a purge is undone after its records are gone, with more than fits a call',
+    async () => {
+      const ids = await createHalfDone('c-group')
+      const payload = Buffer.alloc(250_000, 1)
+      for (let n = 0; n < 20; n += 1) ids.push(await create({ taskId: `c-${n}`, payload }))
+      await create({ taskId: 'c-unwanted' })
+      const before = await readAll(ids)
+      const id = await bulk('queue purge default')
+      await bulk('task delete --prefix c-')
+      await assert.rejects(client.cancelTask('c-unwanted'), /there is no task/)
+      assert.match(await undo(id), /24 removed records put back[^]*succeeded/)
+      assert.deepEqual(await readAll(ids), before)
+      assert.equal((await read('c-unwanted'))?.state, 'TASK_STATE_CANCELLED')
+      assert.match(await undo(id), /succeeded \(0 changed/)
+    },
+  )
+
+  await t.test('schedules come back as they were last', async () => {
+    const fields = { spec: { cron: ['0 3 * * *'] }, taskTemplate: { target: rig.target } }
+    for (const scheduleId of ['s', 'old'])
+      await client.call('CreateSchedule', { schedule: { ...fields, scheduleId } })
+    await client.call('DeleteSchedule', { scheduleId: 'old' })
+    await client.call('PauseSchedule', { scheduleId: 's' })
+    assert.match(await undo(await bulk('schedule delete --all')), /^s +put back +paused\n(?!old)/m)
+  })
 })

@@ -15,6 +15,8 @@ import { plural } from '../wording.ts'
 import { type BulkKind, cancel, fixFields, retry } from './bulk-kinds.ts'
 import { watchOperation } from './progress.ts'
 
+const undoNote = ' Undoing it needs "schedctl op undo" and, for a delete, continuous backup.'
+
 interface BulkProps extends ButtonLook {
   readonly route: Route
   readonly kind: BulkKind
@@ -139,7 +141,7 @@ function buildConfirmationForm(
     button: `${verb} ${many.toLowerCase()}`,
     intro: [
       subject && [h('strong', null, subject), h('br', null)],
-      `${many} will be ${done}.${isDangerous ? ' This cannot be undone.' : ''}`,
+      `${many} will be ${done}.${isDangerous ? undoNote : ''}`,
       kind.groupNote && ` ${kind.groupNote}`,
       kind.all.note && ` ${kind.all.note}`,
     ],

@@ -12,6 +12,7 @@ export type Operation = Message<'Operation'>
  */
 const queuing: Readonly<Record<string, string>> = {
   OPERATION_KIND_REDRIVE: 'queued again',
+  OPERATION_KIND_UNCANCEL_TASKS: 'queued again',
   OPERATION_KIND_RUN_TASKS: 'made due',
   OPERATION_KIND_BACKFILL: 'queued',
 }

@@ -14,6 +14,7 @@ export { type Operation, progressText }
 const titles: Readonly<Record<string, string>> = {
   redrive: 'Retry dead letters',
   'purge dead letters': 'Delete dead letters',
+  'uncancel tasks': 'Undo a cancel',
   'run tasks': 'Run tasks now',
   'update task labels': 'Label tasks',
   backfill: 'Backfill a schedule',
@@ -41,6 +42,7 @@ export function progressBar(operation: Operation): ComponentChildren {
 /** Stopping an operation requires the same role as starting it. */
 function mayStop(session: Session, operation: Operation): boolean {
   const [kind, namespace] = [operation.kind ?? '', operation.namespace]
+  if (kind.includes('UNCANCEL')) return session.may('ADMIN', namespace)
   if (/_TASKS?|_SCHEDULES|BACKFILL/.test(kind)) return session.may('EDITOR', namespace)
   if (/REDRIVE|DEAD_LETTERS|_QUEUE/.test(kind)) return session.may('ADMIN', namespace)
   return session.may('OPERATOR', namespace)

@@ -117,7 +117,7 @@ export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChil
     // Stop here, because the server would interpret `maxAffected: 0` as "no limit".
     if (agreed.current === 0) throw new Error(`No task waits in ${queue.queueId}.`)
     const waiting = `${tasks(agreed.current)} waiting in ${queue.queueId}`
-    return `This cancels the ${waiting}, due or not. It cannot be undone.`
+    return `This cancels the ${waiting}, due or not. Undoing it needs "schedctl op undo".`
   }
   const act = async (): Promise<string> => {
     const options = { maxAffected: agreed.current, requestId: newRequestId() }

@@ -28,7 +28,10 @@ const changes: readonly Change[] = [
     effect: 'Their runs are skipped until they are resumed.',
   },
   { verb: 'Resume', state: 'SCHEDULE_STATE_PAUSED', effect: 'The runs of the pause stay skipped.' },
-  { verb: 'Delete', effect: 'Runs that are not over will go on. This cannot be undone.' },
+  {
+    verb: 'Delete',
+    effect: 'Runs that are not over will go on. Undoing it needs continuous backup.',
+  },
 ]
 
 interface Matching {

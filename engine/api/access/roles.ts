@@ -72,6 +72,10 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'SecretService/ResealSecrets': { role: 'ROLE_OPERATOR', of: 'cluster' }, // released name
   'EventService/ListAuditEvents': { role: 'ROLE_ADMIN', of: 'namespace', emptyIsAll: true },
   'OperationService/ListOperations': { role: 'ROLE_VIEWER', of: 'namespace', emptyIsAll: true },
+  // Only an admin may purge a queue, so an editor must not be able to take that back.
+  'OperationService/UncancelTasks': { role: 'ROLE_ADMIN', of: 'namespace' },
+  // The records are stored as they are, so the caller is trusted like one who restores a backup.
+  'OperationService/UndeleteTasks': { role: 'ROLE_OPERATOR', of: 'cluster' },
   'NamespaceService/GetNamespace': { role: 'ROLE_VIEWER', of: 'namespace' },
   'NamespaceService/GetNamespaceUsage': { role: 'ROLE_VIEWER', of: 'namespace' },
   'ClusterService/GetNamespaceActivity': { role: 'ROLE_VIEWER', of: 'namespace' },
@@ -96,7 +100,7 @@ const editorOperations: ReadonlySet<string> = new Set([
   ...['PAUSE_SCHEDULES', 'RESUME_SCHEDULES', 'DELETE_SCHEDULES', 'BACKFILL'],
 ])
 const adminOperations: ReadonlySet<string> = new Set([
-  ...['REDRIVE', 'PURGE_DEAD_LETTERS', 'PURGE_QUEUE', 'DELETE_QUEUE'],
+  ...['REDRIVE', 'PURGE_DEAD_LETTERS', 'PURGE_QUEUE', 'DELETE_QUEUE', 'UNCANCEL_TASKS'],
 ])
 
 /** Cancelling an operation needs the same role as starting it. */

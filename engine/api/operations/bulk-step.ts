@@ -176,7 +176,7 @@ export const isDeleted = (record: Versioned | undefined): boolean => record === 
  */
 export async function changeRecords<R>(
   { router, clock }: ShardContext,
-  { tally, request, shard, deadlineMs }: BulkPage,
+  { tally, request, shard, deadlineMs, operationId }: BulkPage,
   records: readonly R[],
   commandFor: CommandFor<R>,
 ): Promise<string[]> {
@@ -184,7 +184,8 @@ export async function changeRecords<R>(
   const commands = records.flatMap((record) => commandFor(record, request, nowMs) ?? [])
   tally.unchanged += records.length - commands.length
   if (commands.length === 0) return []
-  const write = buildWriteRequest(commands, commands.length * bulkCommandBytes)
+  const named = commands.map((command) => withOperation(command, operationId))
+  const write = buildWriteRequest(named, commands.length * bulkCommandBytes)
   const { outcomes, isResent } = await router.call(shard, 'write', write, deadlineMs)
   // The outcomes of a resent write do not show what the first write changed.
   if (isResent) throw new SchedulerError('OUTCOME_UNKNOWN', 'the first reply to a page was lost')
@@ -201,6 +202,12 @@ export async function changeRecords<R>(
       )
   }
   return conflicts
+}
+
+function withOperation(command: Command, operation: string | undefined): Command {
+  const { type } = command
+  const isUndoable = type === 'CancelTask' || type === 'DeleteTask' || type === 'RemoveSchedule'
+  return isUndoable && operation !== undefined ? { ...command, operation } : command
 }
 
 export function buildFailure(resourceId: string, message: string): PageResult['failures'][number] {

@@ -60,6 +60,8 @@ export interface PageResult {
 }
 
 export interface PageOptions {
+  /** The id that the page's cancels and deletes carry, so that they can be undone. */
+  readonly operationId?: string
   /** If true, the step only counts the resources that it would change. */
   readonly onlyCounts: boolean
   /** The maximum number of resources to change. */
@@ -198,7 +200,9 @@ export class OperationRunner {
         throw new PageRefused()
       }
     }
-    const page = await step(request, cursor, { onlyCounts, limit, timeoutMs, begun, begin })
+    const { operationId } = record.operation
+    const options = { operationId, onlyCounts, limit, timeoutMs, begun, begin }
+    const page = await step(request, cursor, options)
     return applyPageResult({ ...record, begun: undefined }, page, this.options.clock.wallMs())
   }
 

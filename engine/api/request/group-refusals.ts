@@ -22,6 +22,7 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
       'automatically, or use RunTask to run it despite failed or cancelled tasks',
   ],
   STILL_NEEDED: ['is still needed'],
+  INCOMPLETE: ['needs records of its group that have been removed; only the archive has them'],
   TOO_MANY_EDGES: [
     `makes more than ${limits.edgesPerParentMax} dependencies among these siblings; ` +
       'let a handler start the tasks that follow it',

@@ -48,6 +48,17 @@ export async function explainWait(
   call: CallContext,
 ): Promise<Explanation[]> {
   const findings = explainStartedChildren(first)
+  const undone = first.endedAtMs === 0 ? first.extra?.cancelMark?.operation : undefined
+  if (undone !== undefined) {
+    const remedy = `if that was stopped, "schedctl op undo ${undone}" finishes it`
+    findings.push(
+      buildExplanation(
+        'AWAITED_HELD',
+        `an undo is bringing back its group; ${remedy}`,
+        first.updatedAtMs,
+      ),
+    )
+  }
   let task = isAtBarrier(first) ? first : undefined
   for (let hop = 0; task !== undefined && hop < hopsMax; hop += 1) {
     const stage = defined(stageOf(task), 'it is at a barrier')

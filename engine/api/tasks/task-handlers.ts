@@ -12,6 +12,7 @@ import { TaskQuotas } from './task-quotas.ts'
 import { type TaskReadContext, taskReadMethods } from './task-reads.ts'
 import { taskWriteMethods } from './task-service.ts'
 import { bulkDeadLetterMethods, bulkTaskMethods } from './task-steps.ts'
+import { undoMethods } from './undo-service.ts'
 import { usageReader } from './usage-reader.ts'
 
 export function taskService(node: TaskReadContext, nodeCount?: () => number): Handlers {
@@ -21,6 +22,6 @@ export function taskService(node: TaskReadContext, nodeCount?: () => number): Ha
     ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods, groupMethods),
     ...serve('QueueService', context, deadLetterMethods, bulkDeadLetterMethods),
     ...serve('TargetService', context, receiverMethods),
-    ...serve('OperationService', context, bulkTaskMethods),
+    ...serve('OperationService', context, bulkTaskMethods, undoMethods),
   }
 }

@@ -76,7 +76,7 @@ export function emitChanged(
   const last = task.attempts.at(-1) === was.attempts.at(-1) ? undefined : task.attempts.at(-1)
   if (last?.outcome === 'LEASE_EXPIRED') emit(sink, task, 'LEASE_LOST')
   if (was.state === state) emit(sink, task, 'TASK_UPDATED')
-  else if (was.state === 'FAILED') emit(sink, task, 'TASK_REDRIVEN')
+  else if (was.state === 'FAILED' || was.state === 'CANCELLED') emit(sink, task, 'TASK_REDRIVEN')
   else emit(sink, task, byState[state])
   if (disablesTarget(last)) emit(sink, task, 'TARGET_DISABLED')
 }

@@ -38,8 +38,10 @@ import {
   changeTask,
   markEnded,
   nowMs,
+  setCancelMark,
   type State,
 } from '../state.ts'
+import { buildCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 
 export function countEnd(state: State, task: TaskRecord): void {
   const to = toTallyColumn(task.state)
@@ -52,12 +54,18 @@ export function countEnd(state: State, task: TaskRecord): void {
 /**
  * Undoes the effect of a task's failure when it is redriven. Tasks that tolerated the failure wait
  * for it again. Tasks that failed because of it go back to waiting, and so do their own dependents.
+ * `was` is the column in which the task has been counted, which differs if a cancel is undone.
  */
-export function countRedrive(state: State, redriven: TaskRecord): void {
+export function countRedrive(
+  state: State,
+  redriven: TaskRecord,
+  was: keyof Tally = 'failed',
+): void {
   const revived = [redriven]
   for (const task of revived) {
+    const from = task === redriven ? was : 'failed'
     forEachWaiter(state, task, (waiter, stage) => {
-      const barrier = recount(state, waiter, stage, { task, from: 'failed', to: 'unfinished' })
+      const barrier = recount(state, waiter, stage, { task, from, to: 'unfinished' })
       if (stage === 'before') waitAgain(state, waiter)
       // Revive the waiter only once its failures are tolerable again. Otherwise it would fail, and
       // alert, once for every child that is redriven.
@@ -122,6 +130,8 @@ function recount(
 export function endWaitIfComplete(state: State, task: TaskRecord): void {
   const barrier = barrierOf(task)
   if (!isBlocked(task) || barrier?.state !== 'SEALED' || barrier.unfinished > 0) return
+  // An undo is still bringing back the tasks that this one waits for (UNDO-2).
+  if (task.extra?.cancelMark !== undefined) return
   if (cancelIfAncestorCancelled(state, task)) return
   if (isTolerable(barrier)) passBarrier(state, task, 'PASSED')
   else failWaiter(state, task, 'DEPENDENCY_FAILED', describeFailedWait(state, task, barrier))
@@ -143,7 +153,11 @@ export function timeOutWait(state: State, task: TaskRecord): void {
  */
 export function cancelIfAncestorCancelled(state: State, task: TaskRecord): boolean {
   if (!hasCancelledAncestor(state.tasks, task)) return false
-  changeTask(state, task, 'CANCELLED', (t) => markEnded(state, t, 'PARENT_CANCELLED'))
+  const mark = buildCancelMark(task, findOperationAbove(state.tasks, task))
+  changeTask(state, task, 'CANCELLED', (t) => {
+    markEnded(state, t, 'PARENT_CANCELLED')
+    setCancelMark(t, mark)
+  })
   return true
 }
 

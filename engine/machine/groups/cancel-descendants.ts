@@ -12,6 +12,7 @@ import type { ReservationRecord, TaskRecord } from '../records/records.ts'
 import { amendFamily, type State } from '../state.ts'
 import { cancelNow } from '../tasks/task-commands.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
+import { clearCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 
 const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
 /** The key suffix of a reservation record that serves as a sweep's timer. */
@@ -29,6 +30,10 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
     state.expiriesLeft -= 1
     const child = readChild(state.tasks, next, parent.number)
     next = child?.extra?.family?.link?.previous ?? ''
+    // The client's cancel also covers a child that a bulk operation has cancelled before (UNDO-1).
+    if (child?.extra?.cancelMark && findOperationAbove(state.tasks, child) === undefined) {
+      clearCancelMark(state, child)
+    }
     if (child === undefined || child.state === 'CANCELLED') continue
     // A child that has failed, or was forced to run early, may have unfinished children of its own.
     if (hasEnded(child)) sweepChildren(state, child)

@@ -8,6 +8,7 @@ import type { Link } from '../records/family-records.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { amendFamily, type State } from '../state.ts'
+import { countRemoval } from '../undo/cancel-marks.ts'
 
 /** Makes the sibling before a new child point to it. */
 export function linkChild(state: State, key: string, { previous, parentNumber }: Link): void {
@@ -22,6 +23,7 @@ export function linkChild(state: State, key: string, { previous, parentNumber }:
 export function unlinkChild(state: State, task: TaskRecord): void {
   const link = task.extra?.family?.link
   if (link === undefined || !isRuleActive(state, 'siblingsStayLinked')) return
+  countRemoval(state, task, 1)
   const parent = parentOf(state.tasks, task)
   if (parent === undefined) return
   const { previous, next } = link
@@ -29,6 +31,30 @@ export function unlinkChild(state: State, task: TaskRecord): void {
   if (next !== undefined) amendLink(state, next, parent.number, { previous })
   if (parent.extra?.family?.lastChild === task.key)
     amendFamily(state, parent, { lastChild: previous })
+}
+
+/** Returns whether the gap that a removed child has left in its parent's list is still there. */
+export function canRelinkChild(state: State, task: TaskRecord): boolean {
+  const link = task.extra?.family?.link
+  const parent = parentOf(state.tasks, task)
+  // A child without a rank was added before children were linked in both directions.
+  if (link?.rank === undefined || parent === undefined) return true
+  if (link.next === undefined) return parent.extra?.family?.lastChild === link.previous
+  const next = readChild(state.tasks, link.next, parent.number)
+  return next?.extra?.family?.link?.previous === link.previous
+}
+
+/** Reverses `unlinkChild`. The removed record still names the neighbours that it had (UNDO-3). */
+export function relinkChild(state: State, task: TaskRecord): void {
+  countRemoval(state, task, -1)
+  const link = task.extra?.family?.link
+  const parent = parentOf(state.tasks, task)
+  if (link === undefined || parent === undefined) return
+  const { key } = task
+  amendLink(state, link.previous, parent.number, { next: key })
+  if (link.next !== undefined) amendLink(state, link.next, parent.number, { previous: key })
+  if (parent.extra?.family?.lastChild === link.previous)
+    amendFamily(state, parent, { lastChild: key })
 }
 
 function amendLink(state: State, key: string, parentNumber: number, change: Partial<Link>): void {

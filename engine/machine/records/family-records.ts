@@ -146,6 +146,11 @@ export function stageOf({ extra }: Member): Stage | undefined {
   return family.started?.state === 'SEALED' ? 'started' : undefined
 }
 
+/** Returns whether the task waits for other tasks, has done so, or has begun to start some. */
+export function hasBarrier({ extra }: Member): boolean {
+  return (extra?.family?.before ?? extra?.family?.started) !== undefined
+}
+
 export function barrierOf(task: Member): Barrier | undefined {
   const stage = stageOf(task)
   return stage && task.extra?.family?.[stage]

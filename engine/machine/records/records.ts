@@ -361,6 +361,18 @@ export interface TaskExtra {
    * for one (SCHEDULE-13).
    */
   readonly slot?: (typeof slotStates)[number] | undefined
+  readonly cancelMark?: CancelMark | undefined
+}
+
+/** What an undo needs to know about a task that a bulk operation has cancelled (UNDO-1). */
+export interface CancelMark {
+  /** The id of the operation. */
+  readonly operation: string
+  /** The task's state just before the cancel. */
+  readonly state: TaskState
+  readonly nextAttemptAtMs: number
+  /** How many records of its descendants and predecessors have been removed since the cancel. */
+  readonly removedCount: number
 }
 
 export interface Collected {

@@ -66,7 +66,7 @@ export function rejoinSchedule(state: State, task: TaskRecord): void {
   const { nominalMs } = task.origin
   if (!mustWait(life, task)) {
     addExtra(task, { slot: 'TAKEN' })
-    occupySlot(state, schedule, nominalMs)
+    occupySlot(state, schedule, task, nominalMs)
     return
   }
   // A restore from a backup uses this time to decide whether the run may already have started.
@@ -89,7 +89,7 @@ export function rejoinSchedule(state: State, task: TaskRecord): void {
  * Returns whether a redriven run has to wait for a slot. A run that only goes back to waiting for
  * its children does not, since it has no attempt to hold back.
  */
-function mustWait(life: ScheduleLife, task: TaskRecord): boolean {
+export function mustWait(life: ScheduleLife, task: TaskRecord): boolean {
   return life.policy.overlap !== 'ALLOW_ALL' && !hasFreeSlot(life) && stageOf(task) === undefined
 }
 
@@ -98,7 +98,7 @@ export function startRedrivenRun(state: State, task: TaskRecord): void {
   const schedule = scheduleOf(state, task)
   if (schedule !== undefined && task.origin !== undefined) {
     removeFromBuffer(state, schedule, task.origin.nominalMs)
-    occupySlot(state, schedule, task.origin.nominalMs)
+    occupySlot(state, schedule, task, task.origin.nominalMs)
   }
   markIfMayHaveRunBeforeRestore(state, task)
   changeTask(state, task, 'PENDING', (t) => {
@@ -109,9 +109,17 @@ export function startRedrivenRun(state: State, task: TaskRecord): void {
   })
 }
 
-function occupySlot(state: State, schedule: ScheduleRecord, nominalMs: number): void {
-  const { runs, runningCount } = lifeOf(schedule)
+function occupySlot(
+  state: State,
+  schedule: ScheduleRecord,
+  task: TaskRecord,
+  nominalMs: number,
+): void {
+  const { runs, runningCount, counts } = lifeOf(schedule)
+  // A run that rejoins without a redrive has had its cancel undone, and is counted when it ends.
+  const isUncancelled = (task.extra?.redriveCount ?? 0) === 0
   updateScheduleLife(state, schedule, {
+    counts: isUncancelled ? { ...counts, cancelled: counts.cancelled - 1 } : counts,
     runs: [...runs, nominalMs].slice(-limits.runsListedMax),
     runningCount: runningCount + 1,
     endedAtMs: 0,

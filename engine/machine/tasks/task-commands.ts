@@ -66,10 +66,12 @@ import {
   nowMs,
   ok,
   removeTask,
+  setCancelMark,
   type State,
 } from '../state.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { dueAtMs, hasEnded, isWaiting, plainTask } from './task-rules.ts'
+import { buildCancelMark, clearCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 
 export function createTask(state: State, command: CreateTask): Outcome {
   const { key, requestHash, reservation } = command
@@ -367,6 +369,7 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
   let task = readCancellable(state, command.key)
   if (task === undefined) return notFound
   if (task.state === 'CANCELLED') {
+    if (command.operation === undefined) clearCancelMark(state, task)
     const previous = findRequest(task, command.requestHash)
     return withInFlightAttempt(
       ok(previous?.version ?? task.version, true),
@@ -379,8 +382,11 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
   const refused = checkWritePreconditions(task, command)
   if (refused !== undefined) return refused
   task = storeIfBuffered(state, task)
-  const { requestHash: hash, reason = '' } = command
-  return withInFlightAttempt(ok(task.version + 1), cancelNow(state, task, { hash, reason }))
+  const { requestHash: hash, reason = '', operation } = command
+  return withInFlightAttempt(
+    ok(task.version + 1),
+    cancelNow(state, task, { hash, reason, operation }),
+  )
 }
 
 /**
@@ -399,11 +405,21 @@ function cancelDescendants(state: State, task: TaskRecord): void {
 export function cancelNow(
   state: State,
   task: TaskRecord,
-  by: { readonly hash: number; readonly reason: string; readonly end?: EndReason },
+  by: {
+    readonly hash: number
+    readonly reason: string
+    readonly end?: EndReason
+    readonly operation?: string | undefined
+  },
 ): number {
   const { lease } = task
   const attempt = lease?.attempt ?? 0
   const isKept = lease?.worker !== undefined && isRuleActive(state, 'leasesOutlastCancels')
+  const isByParent = by.end === 'PARENT_CANCELLED'
+  const mark = buildCancelMark(
+    task,
+    isByParent ? findOperationAbove(state.tasks, task) : by.operation,
+  )
   changeTask(state, task, 'CANCELLED', (t) => {
     if (lease !== undefined) {
       appendAttempt(t, buildUnreportedAttempt(state, lease, 'CANCELLED'))
@@ -412,6 +428,7 @@ export function cancelNow(
     if (by.reason !== '') addExtra(t, { endNote: by.reason })
     t.requests = withRequest(t.requests, { hash: by.hash, version: t.version + 1, attempt })
     markEnded(state, t, by.end ?? 'CANCELLED_BY_CLIENT')
+    setCancelMark(t, mark)
   })
   if (lease !== undefined) {
     const { sessionId, token } = lease
@@ -426,10 +443,7 @@ function findCancelledAttempt(task: TaskRecord): number {
   return last?.outcome === 'CANCELLED' ? last.attempt : 0
 }
 
-/**
- * Redrives a task from FAILED to PENDING, which is the only way out of a final state (TASK-1). Its
- * earlier attempts stay in the record.
- */
+/** Redrives a task from FAILED to PENDING (TASK-1). Its earlier attempts stay in the record. */
 export function retryTask(state: State, command: RetryTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
@@ -470,7 +484,7 @@ function chooseRedriveTime(state: State, task: TaskRecord, command: RetryTask): 
   return Math.max(command.fireAtMs, task.definition.fireAtMs)
 }
 
-function refuseIfAncestorCancelled(state: State, task: TaskRecord): Outcome | undefined {
+export function refuseIfAncestorCancelled(state: State, task: TaskRecord): Outcome | undefined {
   // The task's own children may still be being cancelled after the cancelled ancestor's record is
   // gone.
   const isSwept = task.extra?.family?.sweep !== undefined
@@ -494,7 +508,7 @@ function refuseIfStillNeeded(state: State, task: TaskRecord): Outcome | undefine
 }
 
 /** Refuses a redrive if another task has taken the dedupe key since this task ended. */
-function refuseIfDedupeKeyTaken(state: State, task: TaskRecord): Outcome | undefined {
+export function refuseIfDedupeKeyTaken(state: State, task: TaskRecord): Outcome | undefined {
   const reservation = exclusiveKeyOf(task)
   const holder = reservation === undefined ? undefined : findLiveReservation(state, reservation.key)
   if (holder === undefined || holder.task === task.key) return undefined

@@ -1,8 +1,8 @@
 // Pure functions of a single record: a task's legal transitions, its visible state, and its timer.
 // A timer (`DueRow`) says when the record next needs attention, and for what.
-//   TASK-1. A task has one terminal result, which never changes. The only exception is the redrive
-//       of a FAILED task, which is counted (`redriveCount`) and continues with higher attempt
-//       numbers and tokens.
+//   TASK-1. A task has one terminal result, which never changes. The exceptions are the redrive of
+//       a FAILED task, which is counted (`redriveCount`), and the undo of a bulk cancel. Both
+//       continue with higher attempt numbers and tokens.
 //   TASK-2. A record has exactly one timer, a pure function of the record.
 
 import { awaitsSlot, type Barrier, barrierOf, isBlocked } from '../records/family-records.ts'
@@ -71,6 +71,12 @@ export function buildInitialTask(
 
 export function isLegalTransition(from: TaskState, to: TaskState): boolean {
   return transitions[from].includes(to)
+}
+
+/** Returns whether the transition is the undo of a bulk cancel, which needs a mark (UNDO-1). */
+export function isUncancel({ state, extra }: TaskRecord, to: TaskState): boolean {
+  const isMarked = state === 'CANCELLED' && extra?.cancelMark !== undefined
+  return isMarked && (to === 'PENDING' || to === 'RETRYING')
 }
 
 export function hasEnded(task: { readonly state: TaskState }): boolean {

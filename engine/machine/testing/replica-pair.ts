@@ -178,7 +178,7 @@ function assertRunsAreCounted(records: MemoryRecords): void {
     const life = lifeOf(schedule)
     const running = tasks
       .filter(({ origin }) => origin?.run?.scheduleNumber === schedule.number)
-      .filter((task) => !hasEnded(task))
+      .filter((task) => !hasEnded(task) && !awaitsSlot(task))
       .filter(({ extra }) => !extra?.redriveCount || extra.slot === 'TAKEN')
     assert.equal(life.runningCount, running.length, `SCHEDULE-3: runs of ${schedule.key}`)
     assert.deepEqual(new Set(life.runs), timesOf(running), `SCHEDULE-3: runs of ${schedule.key}`)

@@ -21,6 +21,7 @@ import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import { flushBytesMax, flushRecordsMax } from '#engine/shard/flush-policy'
 import { ShardReplica } from '#engine/shard/replica'
+import type { Machine } from '#machine'
 import type { Entry, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
@@ -28,6 +29,8 @@ import { EarlyStarts, type LostTimes } from './early-starts.ts'
 import type { LostTasks } from './lost-tasks.ts'
 
 export interface OfflineRaftGroup {
+  /** The state machine, if the Raft group is a shard. */
+  readonly machine?: Machine
   appliedIndex(): LogIndex
   apply(entry: Entry): Promise<void>
   /** Returns the time at which the entry was proposed, or 0 if the entry does not record it. */
@@ -120,6 +123,7 @@ async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<Off
   }
   const early = new EarlyStarts(machine)
   return {
+    machine,
     appliedIndex: () => replica.appliedIndex,
     apply,
     timeOf: (entry) => coder.decode(entry).atMs,

@@ -27,6 +27,8 @@ export interface ReplayOptions {
   readonly completeMs: number
   /** Collects the tasks that were created after the restored point. */
   readonly lostTasks?: LostTasks
+  /** Opens each Raft group. A caller that wants to watch the replay wraps the default. */
+  readonly open?: typeof openOfflineRaftGroup
 }
 
 interface Replay {
@@ -39,14 +41,14 @@ interface Replay {
 
 /** Returns how many entries it applied. */
 export async function replayArchive(order: ReplayOptions): Promise<number> {
-  const { store, reader, groups, toMs, completeMs, lostTasks } = order
+  const { store, reader, groups, toMs, completeMs, lostTasks, open = openOfflineRaftGroup } = order
   const replays = new Map<number, Replay>()
   const replayOf = (id: number): Replay => defined(replays.get(id), 'only own groups are read')
   const countApplied = (): number =>
     [...replays.values()].reduce((sum, { checksums }) => sum + checksums.length, 0)
   try {
     for (const id of groups) {
-      const raftGroup = await openOfflineRaftGroup(store, id)
+      const raftGroup = await open(store, id)
       replays.set(id, {
         group: raftGroup,
         from: raftGroup.appliedIndex(),

@@ -1,13 +1,13 @@
-// Rebuilds the shards as they were at a past moment, in a scratch store, from a backup and its
-// archive. `schedctl backup undelete` takes the tasks and schedules to put back from it.
+// Rebuilds the shards in a scratch store from a backup before a past moment, and replays the
+// archive up to the present. `schedctl op undo` and `backup undelete` take the removed records from
+// it.
 //
-//   backup ──replay──▶ the moment ──read only──▶ the present
-//                      candidates                did they run?
+//   backup ──replay──▶ the moment ──replay──▶ the present
+//                      what matched?          what was removed, by whom, and in which state?
 //
-//   UNDELETE-1. A task that is missing is put back without `--rerun` only if the archive has no
-//       attempt of it after the moment. The archive must reach, without a gap, a commit index that
-//       was read after the task was found missing. A copy from an earlier undelete has the same
-//       key, so its attempts count too.
+//   UNDELETE-1. A task is put back to run without `--rerun` only if its last record was waiting.
+//       The archive must reach, without a gap, a commit index that was read after the command
+//       began. A copy from an earlier undelete has the same key, so its record counts too.
 
 import { join } from 'node:path'
 import { defined } from '#base/assert'
@@ -24,19 +24,29 @@ import {
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
-import { decodeMeta } from '#engine/shard/codec/record-codec'
-import { keys, openStateStore, type Row, type StateStore } from '#storage'
+import type { ScheduleFilter, TaskFilter } from '#proto'
+import { keys, openStateStore, type Row } from '#storage'
+import { openOfflineRaftGroup } from '../restore/offline-raft-group.ts'
 import { replayArchive } from '../restore/replay-archive.ts'
-import type { LaterHistory } from './candidates.ts'
-import { HistoryScan, type Watched } from './history-scan.ts'
-import { PastSchedules } from './past-schedules.ts'
+import type { RemovedRecord, ScheduleCandidate, TaskCandidate } from './candidates.ts'
+import { PastSchedules, selectSchedules } from './past-schedules.ts'
 import { PastTasks } from './past-tasks.ts'
+import { RemovalLog, type RemovalWatch } from './removal-log.ts'
+import { listRemovedRecords } from './removed-records.ts'
+import { ReplayedShard, type ScratchStores } from './replayed-shard.ts'
+import { listTaskCandidates } from './task-candidates.ts'
+import { assertFewEnough, TaskSelection } from './task-selection.ts'
 
 /** How long to wait for the archive to reach a time or an index. It normally takes five seconds. */
 const archiveWaitMs = 30_000
 const pollMs = 500
 /** An archive that ends this long before the present is not that of the running cluster. */
 const archiveAgeMsMax = 60_000
+/** Removed records are written to the scratch store once they have this size. */
+const unsavedBytesMax = 4 << 20
+
+/** Says that no archive covers the moment, as opposed to one that cannot be read. */
+export class NoArchiveError extends Error {}
 
 export interface MomentRequest {
   readonly source: BackupStore
@@ -48,115 +58,206 @@ export interface MomentRequest {
   readonly say: (message: string) => void
 }
 
-/** The state of the running cluster, read after the candidates were found missing. */
+/** The state of the running cluster, which the archive must reach. */
 export interface Present {
   readonly nowMs: number
   readonly commitIndexes: ReadonlyMap<number, number>
 }
 
+interface RemovedByOperation {
+  readonly taskKeys: ReadonlySet<string>
+  readonly schedules: readonly ScheduleCandidate[]
+  /** The operations that had cancelled some of the tasks. */
+  readonly cancellingOperations: ReadonlySet<string>
+}
+
+/** The archive is replayed only once, so call one of the three `find` methods, and that first. */
 export class ArchivedMoment {
   readonly tasks: PastTasks
   readonly schedules: PastSchedules
   private readonly request: MomentRequest
   private readonly surveyor: ArchiveSurveyor
-  private readonly store: StateStore
+  private readonly stores: ScratchStores
   private readonly shards: readonly RaftGroupId[]
+  private readonly replayed = new Map<number, ReplayedShard>()
 
-  private constructor(request: MomentRequest, manifest: Manifest, store: StateStore) {
+  private constructor(request: MomentRequest, manifest: Manifest, stores: ScratchStores) {
     this.request = request
-    this.store = store
+    this.stores = stores
     this.surveyor = new ArchiveSurveyor(manifest)
     this.shards = manifest.parts.slice(1).map(({ group }) => group as RaftGroupId)
-    this.tasks = new PastTasks(store, this.shards, request.atMs)
-    this.schedules = new PastSchedules(store, this.shards)
+    this.tasks = new PastTasks(this.replayed, request.atMs)
+    this.schedules = new PastSchedules(this.replayed)
   }
 
   static async open(request: MomentRequest): Promise<ArchivedMoment> {
     const manifest = await chooseBackup(request)
-    const store = await openStateStore(join(request.scratch, 'state'))
-    const moment = new ArchivedMoment(request, manifest, store)
+    const state = await openStateStore(join(request.scratch, 'state'))
+    const removed = await openStateStore(join(request.scratch, 'removed'))
+    const moment = new ArchivedMoment(request, manifest, { state, removed })
     try {
-      await moment.rebuild(manifest)
+      await moment.unpack(manifest)
       return moment
     } catch (error) {
-      await store.close()
+      await moment.close()
       throw error
     }
   }
 
-  private async rebuild(manifest: Manifest): Promise<void> {
-    const { store, shards } = this
-    const { source, identities, atMs, say } = this.request
-    const { backupId, recipients } = manifest
+  async findTasks(
+    namespace: string,
+    filter: TaskFilter,
+    present: Present,
+  ): Promise<{ readonly candidates: readonly TaskCandidate[]; readonly endedCount: number }> {
+    const selection = new TaskSelection(namespace, filter, this.request.atMs)
+    await this.replayToMoment()
+    for (const shard of this.shards) await selection.scan(this.stores.state, shard)
+    await this.replayToPresent(selection, present)
+    const candidates = await listTaskCandidates([...this.replayed.values()], selection)
+    return { candidates, endedCount: selection.endedCount }
+  }
+
+  async findSchedules(
+    namespace: string,
+    filter: ScheduleFilter,
+    present: Present,
+  ): Promise<ScheduleCandidate[]> {
+    await this.replayToMoment()
+    const source = { store: this.stores.state, shards: this.shards }
+    const selection = await selectSchedules(source, namespace, filter)
+    await this.replayToPresent(selection, present)
+    return this.schedules.listCandidates(selection.atMoment)
+  }
+
+  /** Finds what the operation has deleted, or has cancelled before it was removed. */
+  async findRemovedBy(
+    id: string,
+    namespace: string,
+    present: Present,
+  ): Promise<RemovedByOperation> {
+    const watch: RemovalWatch = {
+      namespace,
+      wantsTask: ({ extra }, { operation }) =>
+        operation === id || extra?.cancelMark?.operation === id,
+      wantsSchedule: (_, { operation }) => operation === id,
+    }
+    await this.replayToPresent(watch, present)
+    const logs = [...this.replayed.values()].map(({ log }) => log)
+    const removals = logs.flatMap(({ tasks }) => [...tasks.values()])
+    const wanted = removals.filter(({ isWanted, by }) => isWanted && by !== 'client')
+    return {
+      taskKeys: new Set(wanted.map(({ key }) => key)),
+      schedules: this.schedules.listCandidates(),
+      cancellingOperations: new Set(logs.flatMap((log) => [...log.cancellingOperations])),
+    }
+  }
+
+  /** Yields the records of these removed tasks, and those that their families need. */
+  async *listRecords(wanted: ReadonlySet<string>, reruns: boolean): AsyncGenerator<RemovedRecord> {
+    for (const shard of this.replayed.values()) yield* listRemovedRecords(shard, wanted, reruns)
+  }
+
+  async close(): Promise<void> {
+    await this.stores.state.close()
+    await this.stores.removed.close()
+  }
+
+  private async unpack(manifest: Manifest): Promise<void> {
+    const { state } = this.stores
+    const { source, identities, say } = this.request
+    const { backupId, recipients, completedMs } = manifest
+    // An archive begins soon after its backup, so it is worth waiting only for a new backup's.
+    const waitMs = Math.min(archiveWaitMs, completedMs + archiveWaitMs - systemClock.wallMs())
+    if ((await this.awaitSurvey(() => true, waitMs)) === undefined) {
+      throw new NoArchiveError(
+        `no archive continues backup ${backupId}; that needs backup.continuous`,
+      )
+    }
     if (recipients !== undefined && identities === undefined) {
       throw new Error(`backup ${backupId} is encrypted: give --identity with its private key`)
     }
-    say(`reading backup/${backupId} and its archive up to ${formatTime(atMs)}`)
+    say(`reading backup/${backupId} and its archive`)
+    for (const part of manifest.parts.slice(1)) {
+      const take = async (rows: readonly Row[]): Promise<void> => {
+        const batch = state.batch()
+        for (const { key, value } of rows) {
+          batch.put(keys.liveKey(part.group as RaftGroupId, key), value)
+        }
+        await state.write(batch)
+      }
+      await verifyPart(source, manifest, part, { identities, take })
+    }
+  }
+
+  private async replayToMoment(): Promise<void> {
+    const { atMs } = this.request
     const findReachMs = ({ groups }: ArchiveSurvey): number =>
       Math.min(...groups.slice(1).map(({ completeMs }) => completeMs))
-    const survey = await this.awaitSurvey((found) => findReachMs(found) >= atMs)
-    if (survey === undefined) {
-      throw new Error(`no archive continues backup ${backupId}; that needs backup.continuous`)
-    }
+    const reader = await this.openReader((found) => findReachMs(found) >= atMs)
+    const { survey } = reader
     if (findReachMs(survey) < atMs) {
       const reach = `the archive is complete only until ${formatTime(findReachMs(survey))}`
       throw new Error([reach, ...survey.problems, 'give an earlier time'].join('; '))
     }
-    const reader = new ArchiveReader(source, survey, identities)
-    await reader.assertReadable()
-    for (const part of manifest.parts.slice(1)) {
-      const take = async (rows: readonly Row[]): Promise<void> => {
-        const batch = store.batch()
-        for (const { key, value } of rows) {
-          batch.put(keys.liveKey(part.group as RaftGroupId, key), value)
-        }
-        await store.write(batch)
-      }
-      await verifyPart(source, manifest, part, { identities, take })
-    }
-    const times = { toMs: atMs, completeMs: atMs }
-    await replayArchive({ store, reader, groups: shards, ...times, isExact: true })
+    const times = { toMs: atMs, completeMs: atMs, isExact: true }
+    await replayArchive({ store: this.stores.state, reader, groups: this.shards, ...times })
   }
 
-  /** Finds out what has happened to the watched candidates since the moment (UNDELETE-1). */
-  async readLaterHistory(watched: Watched, present: Present): Promise<LaterHistory> {
-    const { source, identities, say } = this.request
+  private async replayToPresent(watch: RemovalWatch, present: Present): Promise<void> {
+    const { stores, shards } = this
+    const { say } = this.request
     const reaches = ({ groups }: ArchiveSurvey, shard: number): boolean => {
       const { last = 0, completeMs = 0 } = groups[shard] ?? {}
       const isCurrent = completeMs >= present.nowMs - archiveAgeMsMax
       return isCurrent && last >= (present.commitIndexes.get(shard) ?? Infinity)
     }
-    const all = [...watched.tasks, ...watched.schedules]
-    const shards = [...new Set(all.map(({ shard }) => shard as RaftGroupId))]
-    say('reading the rest of the archive, to see what has run since')
-    const survey = await this.awaitSurvey((found) => shards.every((one) => reaches(found, one)))
-    if (survey === undefined) throw new Error(`the archive at ${source.location} has disappeared`)
-    for (const problem of survey.problems) say(`warning: ${problem}`)
-    const scan = new HistoryScan(watched)
-    const from = new Map<number, number>(shards.map((one) => [one, this.readAppliedIndex(one)]))
-    for await (const run of new ArchiveReader(source, survey, identities).readRunsAfter(from)) {
-      const appliedIndex = from.get(run.group) ?? 0
-      for (const entry of run.entries) if (entry.index > appliedIndex) scan.inspect(entry)
+    const reader = await this.openReader((found) => shards.every((one) => reaches(found, one)))
+    for (const problem of reader.survey.problems) say(`warning: ${problem}`)
+    const unsaved: Row[] = []
+    let unsavedBytes = 0
+    const save = async (): Promise<void> => {
+      assertFewEnough([...this.replayed.values()].reduce((sum, { log }) => sum + log.tasks.size, 0))
+      const batch = stores.removed.batch()
+      for (const { key, value } of unsaved.splice(0)) batch.put(key, value)
+      unsavedBytes = 0
+      await stores.removed.write(batch)
     }
-    const { started, superseded, runs } = scan
-    const unknownShards = new Set(shards.filter((shard) => !reaches(survey, shard)))
-    return { started, superseded, runs, unknownShards }
+    const open: typeof openOfflineRaftGroup = async (store, shard) => {
+      const group = await openOfflineRaftGroup(store, shard)
+      const machine = defined(group.machine, 'a shard has a state machine')
+      const log = new RemovalLog(shard, machine, watch, (row) => {
+        unsaved.push(row)
+        unsavedBytes += row.value.length
+      })
+      machine.observe(log)
+      const isComplete = reaches(reader.survey, shard)
+      if (!isComplete) say(`warning: the archive of shard ${shard} does not reach the present`)
+      this.replayed.set(shard, new ReplayedShard(shard, stores, log, isComplete))
+      const apply: typeof group.apply = async (entry) => {
+        await group.apply(entry)
+        if (unsavedBytes >= unsavedBytesMax) await save()
+      }
+      return { ...group, apply }
+    }
+    const times = { toMs: undefined, completeMs: present.nowMs, isExact: true }
+    await replayArchive({ store: stores.state, reader, groups: shards, ...times, open })
+    await save()
   }
 
-  close(): Promise<void> {
-    return this.store.close()
-  }
-
-  private readAppliedIndex(shard: RaftGroupId): number {
-    const head = defined(this.store.get(keys.metaKey(shard)), 'a copied shard has a head')
-    return decodeMeta(head).shard.appliedIndex
+  private async openReader(isEnough: (survey: ArchiveSurvey) => boolean): Promise<ArchiveReader> {
+    const { source, identities } = this.request
+    const survey = await this.awaitSurvey(isEnough, archiveWaitMs)
+    if (survey === undefined) throw new Error(`the archive at ${source.location} has disappeared`)
+    const reader = new ArchiveReader(source, survey, identities)
+    await reader.assertReadable()
+    return reader
   }
 
   /** Surveys the growing archive until it is far enough, and else returns the last survey. */
-  private async awaitSurvey(isEnough: (survey: ArchiveSurvey) => boolean) {
+  private async awaitSurvey(isEnough: (survey: ArchiveSurvey) => boolean, waitMs: number) {
     const { source } = this.request
     let survey = await this.surveyor.survey(source, { skipsUnreadable: true })
-    const untilMs = systemClock.monotonicMs() + archiveWaitMs
+    const untilMs = systemClock.monotonicMs() + waitMs
     while (!(survey && isEnough(survey)) && systemClock.monotonicMs() < untilMs) {
       await pause(systemClock, pollMs)
       survey = await this.surveyor.survey(source, { skipsUnreadable: true, trustsOldFolders: true })
@@ -179,7 +280,7 @@ async function chooseBackup({ source, clusterName, atMs }: MomentRequest): Promi
     if (manifest?.clusterName !== clusterName || manifest.scheduleId === undefined) continue
     if (manifest.completedMs <= atMs) return manifest
   }
-  throw new Error(
+  throw new NoArchiveError(
     `${source.location} has no scheduled backup of cluster ${clusterName} from before ` +
       `${formatTime(atMs)}; "schedctl backup list -o wide" shows what there is`,
   )

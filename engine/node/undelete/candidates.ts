@@ -12,19 +12,34 @@ export interface TaskCandidate {
   readonly dueMs: number
   /** The keys of its descendants if it is a group, parents and predecessors first. */
   readonly members: readonly string[] | undefined
-  /** The qualified dedupe key that it held. */
-  readonly dedupeKey: string | undefined
+  /** True if the archive reaches the present, and shows that the task has not been removed. */
+  readonly isKept: boolean
+  /** True for a dead letter or a half-finished group, whose records can come back as they were. */
+  readonly hasRecord: boolean
+  /** The id of the bulk operation that cancelled it. */
+  readonly cancelledBy: string | undefined
+  /** Why it counts as cancelled on purpose (UNDELETE-4). */
+  readonly intent: string | undefined
+  /** True if it is a group with a member that was cancelled on its own. */
+  readonly hasCancelledMember: boolean
   /** Why it cannot be created through the API at all. */
   readonly obstacle: string | undefined
-  /** What it had already done at the moment, which creating it again would repeat. */
-  readonly progress: string | undefined
+  /** Why creating it again could repeat work. */
+  readonly repeat: string | undefined
 }
 
-export interface TaskSelection {
-  /** The candidates in the order in which they must be created to keep their ordering keys. */
-  readonly candidates: readonly TaskCandidate[]
-  /** The number of matching tasks that had ended at the moment, other than dead letters. */
-  readonly endedCount: number
+/** The record of an ended task, as it was when it was removed. */
+export interface RemovedRecord {
+  readonly id: string
+  readonly state: string
+  /** The id of the bulk operation that cancelled it, if that can still be undone. */
+  readonly cancelledBy: string | undefined
+  /** True if the cluster has a task with this id again. */
+  readonly exists: boolean
+  /** Why it must not be put back. */
+  readonly obstacle: string | undefined
+  /** The record in the form that UndeleteTasks takes. */
+  readonly bytes: Uint8Array
 }
 
 /** One task of a group, with the id of the parent that it is added to. */
@@ -32,7 +47,7 @@ export interface GroupMember {
   readonly id: string
   readonly parentId: string
   readonly child: Child
-  /** True if it is itself a group, and was sealed at the moment. */
+  /** True if it is itself a group, and was sealed. */
   readonly isSealed: boolean
 }
 
@@ -41,19 +56,9 @@ export interface ScheduleCandidate {
   readonly id: string
   readonly shard: number
   readonly hasEnded: boolean
-  /** The runs that `max_runs` still allowed at the moment, or undefined if it had no limit. */
+  /** False if the archive has a gap or does not reach the present, so it may have run since. */
+  readonly isKnown: boolean
+  /** The runs that `max_runs` still allowed, or undefined if it had no limit. */
   readonly runsLeft: number | undefined
   readonly pause: { readonly reason: string; readonly untilMs: number } | undefined
-}
-
-/** What the archive shows between the moment and the present. */
-export interface LaterHistory {
-  /** The keys of the candidates for which an attempt was granted, to them or to a member. */
-  readonly started: ReadonlySet<string>
-  /** The keys of the candidates whose dedupe key was taken by another task that has started. */
-  readonly superseded: ReadonlySet<string>
-  /** For each candidate schedule, the times that it has offered a run for. */
-  readonly runs: ReadonlyMap<string, ReadonlySet<number>>
-  /** The shards whose archive has a gap or does not reach the present. Anything may have run. */
-  readonly unknownShards: ReadonlySet<number>
 }

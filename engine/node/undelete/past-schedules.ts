@@ -17,41 +17,61 @@ import { idOf, keyPrefix, lifeOf, type ScheduleRecord, splitKey } from '#machine
 import { apiCodec, type Schedule, type ScheduleFilter } from '#proto'
 import { keys, type StateStore } from '#storage'
 import type { ScheduleCandidate } from './candidates.ts'
+import type { RemovalWatch } from './removal-log.ts'
+import type { ReplayedShard } from './replayed-shard.ts'
 
 const dayMs = 86_400_000
 
-export class PastSchedules {
-  private readonly store: StateStore
-  private readonly shards: readonly RaftGroupId[]
+/** Selects the schedules that matched at the moment, and those that match when they are removed. */
+export async function selectSchedules(
+  { store, shards }: { readonly store: StateStore; readonly shards: readonly RaftGroupId[] },
+  namespace: string,
+  given: ScheduleFilter,
+): Promise<RemovalWatch & { readonly atMoment: ReadonlyMap<string, number> }> {
+  const v = new Violations()
+  const codec = apiCodec('ScheduleFilter')
+  const wire = codec.decode(codec.encode(given))
+  if (asksForNextRun(wire)) v.add('filter', 'can not use the next run here; use other fields')
+  const filter = buildRowFilter(v, wire)
+  v.check()
+  const matches = (one: ScheduleRecord): boolean => rowMatches(filter, buildScheduleRow(one))
+  const atMoment = new Map<string, number>()
+  for (const shard of shards) {
+    const range = keys.scheduleRange(shard, { prefix: keyPrefix(namespace) })
+    for await (const page of store.scan(range)) {
+      const schedules = page.map(({ value }) => decodeSchedule(value))
+      for (const { key } of schedules.filter(matches)) atMoment.set(key, shard)
+    }
+  }
+  return { namespace, atMoment, wantsSchedule: (one) => atMoment.has(one.key) || matches(one) }
+}
 
-  constructor(store: StateStore, shards: readonly RaftGroupId[]) {
-    this.store = store
+export class PastSchedules {
+  private readonly shards: ReadonlyMap<number, ReplayedShard>
+
+  constructor(shards: ReadonlyMap<number, ReplayedShard>) {
     this.shards = shards
   }
 
-  async select(namespace: string, given: ScheduleFilter): Promise<ScheduleCandidate[]> {
-    const v = new Violations()
-    const codec = apiCodec('ScheduleFilter')
-    const wire = codec.decode(codec.encode(given))
-    if (asksForNextRun(wire)) v.add('filter', 'can not use the next run here; use other fields')
-    const filter = buildRowFilter(v, wire)
-    v.check()
-    const found: ScheduleCandidate[] = []
-    for (const shard of this.shards) {
-      const range = keys.scheduleRange(shard, { prefix: keyPrefix(namespace) })
-      for await (const page of this.store.scan(range)) {
-        const schedules = page.map(({ value }) => decodeSchedule(value))
-        const matching = schedules.filter((one) => rowMatches(filter, buildScheduleRow(one)))
-        found.push(...matching.map((schedule) => describe(shard, schedule)))
-      }
+  /** Describes the wanted removals, and the given schedules, each by its last record. */
+  listCandidates(atMoment: ReadonlyMap<string, number> = new Map()): ScheduleCandidate[] {
+    const selected = new Map(atMoment)
+    for (const { id, log } of this.shards.values()) {
+      for (const [key, isWanted] of log.schedules) if (isWanted) selected.set(key, id)
     }
-    return found
+    return [...selected].map(([key, shard]) => ({
+      ...describe(shard, this.require(shard, key)),
+      isKnown: this.shards.get(shard)?.isComplete === true,
+    }))
+  }
+
+  private require(shard: number, key: string): ScheduleRecord {
+    return defined(this.shards.get(shard)?.readSchedule(key), 'a selected schedule is in the store')
   }
 
   /** Builds the schedule to create, as active and with its original `max_runs`. */
   buildSchedule({ shard, key }: ScheduleCandidate): Schedule {
-    const stored = this.store.get(keys.scheduleKey(shard as RaftGroupId, key))
-    const record = decodeSchedule(defined(stored, 'a selected schedule is in the store'))
+    const record = this.require(shard, key)
     const { namespace, id: scheduleId } = splitKey(key)
     const message = toSubmittedSchedule(record)
     const { spec } = message
@@ -63,7 +83,7 @@ export class PastSchedules {
   }
 }
 
-function describe(shard: number, schedule: ScheduleRecord): ScheduleCandidate {
+function describe(shard: number, schedule: ScheduleRecord): Omit<ScheduleCandidate, 'isKnown'> {
   const { key, paused } = schedule
   const life = lifeOf(schedule)
   const { reason = '', untilMs = 0 } = life.pause ?? {}

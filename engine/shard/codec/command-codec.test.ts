@@ -46,11 +46,11 @@ test('fields that a newer build added at the end are ignored', () => {
       // A field that was added in a later version is stored as the placeholder 0 when it is absent.
       const least: Partial<Record<Command['type'], number>> = {
         CreateTask: 8,
-        CancelTask: 5,
+        CancelTask: 6,
         GrantLeases: 6,
         RetryTask: 7,
-        DeleteTask: 7,
-        RemoveSchedule: 7,
+        DeleteTask: 8,
+        RemoveSchedule: 8,
       }
       // In these fields 0 is a real value, so the placeholder is null.
       if (drawn.type === 'AdvanceClock') while (whole.length < 5) whole.push(null)

@@ -28,6 +28,7 @@ import {
   text,
 } from './layout.ts'
 import { lastOccurrence, overlap, policy, source, step } from './schedule-codec.ts'
+import { task } from './task-layout.ts'
 
 /** A command as it is stored in a log entry: `[code, ...fields]`. */
 export type CommandFields = readonly [number, ...unknown[]]
@@ -63,10 +64,13 @@ type Declarations = {
 const target = { key: text, expectedVersion: number }
 const creation = { key: text, definition, requestHash: number }
 const additions = { children: listOf(newChild), seals: flag }
+/** If this is dropped, the command does the same, but its operation cannot be undone. */
+const operation = optional(text, { since: 12, isDroppable: true, none: 0 })
 const removal = {
   requestHash: number,
   memoryMs: number,
   creationMemoryMs: optional(number, { since: 6, none: 0 }),
+  operation,
 }
 
 /** Each command is stored as its code, followed by its fields in this order. */
@@ -100,6 +104,7 @@ const declared: Declarations = {
     ...target,
     requestHash: number,
     reason: optional(text, { since: 0, none: 0 }),
+    operation,
   },
   OpenSession: { code: 5, since: 0, sessionId: number, nodeId: number, ttlMs: number },
   RenewSession: { code: 6, since: 0, sessionId: number },
@@ -213,6 +218,9 @@ const declared: Declarations = {
     requestHash: number,
   },
   RemoveSchedule: { code: 35, since: 0, ...target, cancelsRuns: flag, ...removal },
+  UncancelTask: { code: 36, since: 12, key: text, operation: text },
+  FinishUncancel: { code: 37, since: 12, key: text, operation: text },
+  UndeleteTask: { code: 38, since: 12, task, requestHash: number, memoryMs: number },
 }
 
 /** The codes of schedule commands from builds before 0.1.0. No release proposes them. */

@@ -22,6 +22,7 @@ import {
   redriveCommands,
 } from '../testing/golden-groups.ts'
 import { metas } from '../testing/golden-metas.ts'
+import { undoCommands } from '../testing/golden-undo.ts'
 import {
   withFullLife,
   runOrigins,
@@ -136,6 +137,7 @@ const removal = {
 } as const
 const commands: { readonly [T in Command['type']]: readonly Extract<Command, { type: T }>[] } = {
   ...groupCommands(definition),
+  ...undoCommands(definition, hash),
   AdvanceClock: [
     { type: 'AdvanceClock', clockMs: 1_800_000_000_000, sparesSessions: false },
     { type: 'AdvanceClock', clockMs: 0, sparesSessions: true },
@@ -191,10 +193,6 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
   ],
   UpdateTask: [
     { type: 'UpdateTask', key: 'x/ü', expectedVersion: 3, definition: once, requestHash: 0 },
-  ],
-  CancelTask: [
-    { type: 'CancelTask', key: 'default/a', expectedVersion: 0, requestHash: hash },
-    { type: 'CancelTask', key: 'default/a', expectedVersion: 2, requestHash: 0, reason: 'no more' },
   ],
   RunTask: [
     {

@@ -7,6 +7,7 @@ import {
   attemptOutcomes,
   type AttemptRecord,
   type CallbackCause,
+  type CancelMark,
   type DefinitionExtra,
   endReasons,
   type IdempotencyRecord,
@@ -104,7 +105,14 @@ const released = recordLayout<ReleasedAttempt>(2, {
   outcome: oneOf(namesByCode(attemptOutcomes, 'released'), 'released outcome'),
 })
 
-const extra = recordLayout<TaskExtra>(12, {
+const cancelMark = recordLayout<CancelMark>(4, {
+  operation: text,
+  state: taskState,
+  nextAttemptAtMs: number,
+  removedCount: number,
+})
+
+const extra = recordLayout<TaskExtra>(13, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -122,6 +130,7 @@ const extra = recordLayout<TaskExtra>(12, {
   family: optional(family, { since: 10 }),
   collected: optional(recordLayout(2, { events: listOf(bytes), countMax: number }), { since: 10 }),
   slot: optional(oneOf(slotStates, 'slot state'), { since: 11 }),
+  cancelMark: optional(cancelMark, { since: 12 }),
 })
 
 /**

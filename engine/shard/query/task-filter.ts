@@ -78,6 +78,8 @@ export interface TaskFilter {
   readonly skipReasons?: readonly string[]
   readonly attemptCountMin?: number
   readonly overdueByMs?: number
+  /** Tasks that have the cancel mark of the operation with this id (UNDO-1). */
+  readonly markedBy?: string
 }
 
 /** The visible state of a task, and the shard time at which it holds. */
@@ -113,6 +115,7 @@ function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: M
     isAmong(filter.queues, definition.queue) &&
     isEqual(filter.concurrencyKey, definition.extra?.concurrencyKey) &&
     isEqual(filter.orderingKey, definition.extra?.orderingKey) &&
+    isEqual(filter.markedBy, task.extra?.cancelMark?.operation) &&
     (idPrefix === undefined || idOf(task.key).startsWith(idPrefix)) &&
     (scheduleId === undefined || scheduleId === (origin && idOf(origin.scheduleKey))) &&
     isAmong(filter.triggerSources, triggerSourceOf(task)) &&

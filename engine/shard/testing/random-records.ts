@@ -193,7 +193,21 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     countMax: natural,
   }),
   UpdateTask: complete({ type: typed('UpdateTask'), ...write, definition }),
-  CancelTask: complete({ type: typed('CancelTask'), ...write, reason: maybe(text) }),
+  CancelTask: complete({
+    type: typed('CancelTask'),
+    ...write,
+    reason: maybe(text),
+    operation: maybe(text),
+  }),
+  UncancelTask: complete({ type: typed('UncancelTask'), key: text, operation: text }),
+  FinishUncancel: complete({ type: typed('FinishUncancel'), key: text, operation: text }),
+  // Records are declared further down.
+  UndeleteTask: complete({
+    type: typed('UndeleteTask'),
+    task: fc.constant(0).chain(() => task),
+    requestHash: natural,
+    memoryMs: natural,
+  }),
   RunTask: complete({ type: typed('RunTask'), ...write, atMs: natural }),
   RescheduleTask: complete({ type: typed('RescheduleTask'), ...write, fireAtMs: natural }),
   RetryTask: complete({
@@ -209,6 +223,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     force: fc.boolean(),
     memoryMs: natural,
     creationMemoryMs: maybe(positive),
+    operation: maybe(text),
   }),
   OpenSession: complete({
     type: typed('OpenSession'),
@@ -337,6 +352,9 @@ const taskExtra = complete<TaskExtra>({
   family: maybe(family),
   collected: maybe(complete({ events: list(bytes), countMax: natural })),
   slot: maybe(fc.constantFrom('AWAITED', 'TAKEN')),
+  cancelMark: maybe(
+    complete({ operation: text, state, nextAttemptAtMs: natural, removedCount: natural }),
+  ),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })

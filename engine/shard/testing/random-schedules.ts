@@ -219,6 +219,7 @@ export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinitio
       cancelsRuns: flag,
       memoryMs: natural,
       creationMemoryMs: maybe(positive),
+      operation: maybe(text),
     }),
   }
 }

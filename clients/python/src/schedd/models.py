@@ -1380,6 +1380,7 @@ OperationKind = Annotated[Literal[
     "MOVE_REPLICAS",
     "SCRUB",
     "REMOVE_NODE",
+    "UNCANCEL_TASKS",
 ], "OPERATION_KIND_"]
 
 
