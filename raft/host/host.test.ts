@@ -494,3 +494,32 @@ test('nothing takes the place of a snapshot that is staged and announced', limit
   assert.deepEqual(machine.texts, ['one'])
   await until(() => handler?.onSnapshotAsked(route, other) === 0)
 })
+
+test(
+  'a snapshot that waits for a failing write does not hold the event loop',
+  limits,
+  async (t) => {
+    const trio = startTrio(t)
+    const leader = await applied(trio, 'first')
+    await applyEverywhere(trio, 1)
+    const { id, core, disk, machine, fatal } = defined(
+      trio.nodes.find((one) => one !== leader),
+      'a follower',
+    )
+    disk.hold()
+    await applied(trio, 'second')
+    await until(() => core.lastIndex > disk.lastIndex)
+    trio.network.cutOff.add(id)
+    const meta = { index: (core.lastIndex + 5) as never, term: core.term, membership }
+    const chunks = Readable.from([Buffer.from('state')])
+    const stream = { meta, term: core.term, name: 'one', first: 0, chunks }
+    await trio.network.handlers
+      .get(id)
+      ?.onSnapshot({ group: group1, from: leader.id, to: id }, stream)
+    await until(() => core.lastIndex === meta.index)
+    disk.failure = new Error('the disk is full')
+    disk.release()
+    await until(() => fatal.length === 1)
+    assert.equal(machine.installs, 0)
+  },
+)

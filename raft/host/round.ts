@@ -294,6 +294,9 @@ export class RoundRunner {
     // Wait for this replica's writes in flight, which belong to the log that the snapshot replaces.
     // Other Raft groups continue to write meanwhile.
     while (group.writesInFlight > 0) {
+      // After a failed write or a stop, the count never drops and `writing` stays settled. Waiting
+      // for it again would hold the event loop, so that the node could not even exit.
+      if (this.stopped) return
       await (this.writing ?? nextTurn(this.clock))
     }
     if (output.snapshot !== undefined) await group.machine.installSnapshot(output.snapshot)
