@@ -64,6 +64,8 @@ export class ConnectedWorker {
   readonly stream: WorkerStream
   credits = 0
   isDraining = false
+  /** True once the stream has ended. Calls to shards may still be in flight (WORKER-10). */
+  isClosed = false
   /** The number of handlers that are ignoring a request to stop, as of the last keepalive. */
   overdueCount = 0
   /** The monotonic time of the worker's last message. */

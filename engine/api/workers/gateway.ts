@@ -7,6 +7,9 @@
 //       the TTL (see session-life.ts and LEADER-3).
 //   WORKER-4. A worker that is silent for its TTL is disconnected, and its sessions are not
 //       renewed.
+//   WORKER-9. A lease is revoked as lost only on the word of a leader that has applied its grant.
+//   WORKER-10. Only a worker's open stream may end the leases that it does not know. Once it has
+//       closed, the worker may have got them through another node.
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
@@ -14,6 +17,7 @@ import type { RandomInt } from '#base/prng'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
+import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import type {
@@ -74,6 +78,7 @@ export class WorkerGateway {
   private readonly links = new Map<RaftGroupId, ShardLink>()
   private timer: Timer | undefined
   private turn = 0
+  private stopGraceMs = 0
   isStopping = false
 
   constructor(options: GatewayOptions) {
@@ -94,14 +99,14 @@ export class WorkerGateway {
     const known = this.links.get(raftGroup)
     if (known !== undefined) return known
     const { router, clock } = this.options
-    const link = new ShardLink({
+    const link: ShardLink = new ShardLink({
       group: raftGroup,
       router,
       clock,
       interests: () => this.interests(),
       leases: () => this.leasesAt(raftGroup),
       onWork: (one) => this.dispatch(one),
-      onGone: (gone) => this.revokeGone(gone),
+      onGone: (gone) => this.revokeGone(link, gone),
     })
     this.links.set(raftGroup, link)
     return link
@@ -124,17 +129,33 @@ export class WorkerGateway {
   }
 
   remove(worker: ConnectedWorker): void {
+    worker.isClosed = true
     if (this.workers.get(worker.name) === worker) this.workers.delete(worker.name)
   }
 
   /** Asks workers to reconnect to another node. They keep their leases. */
   stop(graceMs: number): void {
     this.isStopping = true
-    for (const worker of this.workers.values()) {
-      worker.isDraining = true
-      const grace = { seconds: String(Math.floor(graceMs / 1_000)), nanos: 0 }
-      worker.stream.send({ goAway: { reason: 'the node stops', grace } })
-    }
+    this.stopGraceMs = graceMs
+    for (const worker of this.workers.values()) this.sendAwayIfSettled(worker)
+  }
+
+  /**
+   * A worker is sent away only after the grants that are on their way to it. Otherwise its next node
+   * would find leases that the worker does not hold, and would have to assume that they had run.
+   * That costs each task an attempt, and an at-most-once task would never run.
+   */
+  private sendAwayIfSettled(worker: ConnectedWorker): void {
+    if (worker.reservedCredits > 0) return
+    worker.isDraining = true
+    worker.stream.send({
+      goAway: { reason: 'the node stops', grace: toDuration(this.stopGraceMs) },
+    })
+  }
+
+  /** Throws the error that makes a worker try another node, if this one is stopping. */
+  refuseIfStopping(): void {
+    if (this.isStopping) throw new SchedulerError('STOPPING', 'the node stops')
   }
 
   close(): void {
@@ -157,7 +178,7 @@ export class WorkerGateway {
     for (const { leases } of this.workers.values()) {
       for (const lease of leases.values()) {
         // `revokeGone` ignores a lease whose result is being reported. If a poll asked about it,
-        // the shard would answer "gone" at once, again and again.
+        // the shard would answer "gone" at once, again and again (WORKER-11).
         if (lease.shard === raftGroup && !lease.isReporting) found.push(lease)
       }
     }
@@ -181,7 +202,7 @@ export class WorkerGateway {
   }
 
   private async leaseAll(link: ShardLink): Promise<void> {
-    for (;;) {
+    while (!this.isStopping) {
       const orders = this.buildOrders(link)
       if (orders.length === 0) return
       this.links.delete(link.group)
@@ -238,6 +259,7 @@ export class WorkerGateway {
       throw error
     } finally {
       for (const { worker, order } of orders) worker.reservedCredits -= order.count
+      if (this.isStopping) for (const { worker } of orders) this.sendAwayIfSettled(worker)
     }
   }
 
@@ -303,6 +325,7 @@ export class WorkerGateway {
   private async renewAt(worker: ConnectedWorker, link: ShardLink): Promise<void> {
     const before = [...worker.leases.values()].filter(({ shard }) => shard === link.group)
     const { isGood, leases } = await link.touch(this.buildRenewal(worker))
+    if (worker.isClosed) return
     if (!isGood) {
       for (const lease of before) this.revoke(worker, lease, { reason: 'LEASE_LOST' })
       worker.shardsWithUnknownLeases.delete(link.group)
@@ -360,6 +383,8 @@ export class WorkerGateway {
       if (held.size === 0) return []
       throw error
     }
+    // The worker has given up on this hello, so its list of leases is out of date (WORKER-10).
+    if (worker.isClosed) return []
     const standing = session.isGood ? session.leases : []
     const byKey = new Map(standing.map((lease) => [lease.key, lease]))
     for (const { key, token } of standing) {
@@ -376,12 +401,38 @@ export class WorkerGateway {
 
   // ---- revocations
 
-  private revokeGone(gone: AwaitWorkAnswer['gone']): void {
-    for (const { key, token, ...stop } of gone) {
-      for (const worker of this.workers.values()) {
-        const lease = worker.leases.get(key)
-        if (lease?.token === token && !lease.isReporting) this.revoke(worker, lease, stop)
+  private async revokeGone(link: ShardLink, gone: AwaitWorkAnswer['gone']): Promise<void> {
+    const checks: Promise<void>[] = []
+    for (const worker of this.workers.values()) {
+      const lost: WorkerLease[] = []
+      for (const stop of gone) {
+        const lease = worker.leases.get(stop.key)
+        if (lease?.token !== stop.token || lease.isReporting) continue
+        if (stop.reason === 'LEASE_LOST') lost.push(lease)
+        else this.revoke(worker, lease, stop)
       }
+      if (lost.length > 0) checks.push(this.revokeIfLost(worker, link, lost))
+    }
+    await Promise.all(checks)
+  }
+
+  /**
+   * Confirms through the log that the leases are lost (WORKER-9). Right after a handover, a leader
+   * before 0.8.0 calls every lease lost whose grant it has not applied yet. If we believed it, the
+   * handler would be aborted, and a later renewal would release the lease as never begun. The job
+   * would then run twice and list one attempt.
+   */
+  private async revokeIfLost(
+    worker: ConnectedWorker,
+    link: ShardLink,
+    suspects: readonly WorkerLease[],
+  ): Promise<void> {
+    const { leases } = await link.touch(this.buildRenewal(worker))
+    const tokens = new Map(leases.map(({ key, token }) => [key, token]))
+    for (const lease of suspects) {
+      const isRunning = worker.leases.get(lease.key) === lease && !lease.isReporting
+      if (isRunning && tokens.get(lease.key) !== lease.token)
+        this.revoke(worker, lease, { reason: 'LEASE_LOST' })
     }
   }
 

@@ -12,7 +12,7 @@ import { pause } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
-import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
+import type { HeldTask, Interest, WorkMark } from '#engine/scheduler/work-calls'
 import { itemBytes } from '#engine/scheduler/work-plan'
 import { contentBytes, joinKey, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
@@ -51,6 +51,13 @@ interface LeaseQuery {
   readonly hasHungUp: () => boolean
 }
 
+/**
+ * For each shard, the arrivals that a call has already tried to lease. A task may wait without being
+ * available to this worker, for example because it is kept for another version. Without a mark, the
+ * shard would announce it at once in every round, and the call would be a busy loop (WORKER-11).
+ */
+type Marks = Map<RaftGroupId, WorkMark>
+
 interface Leased extends HeldTask {
   readonly assignment: Output<'WorkerAssignment'>
 }
@@ -61,6 +68,8 @@ export async function leaseTasks(
   call: CallContext,
 ): Promise<Output<'WorkerAssignment'>[]> {
   const wanted = parseLeaseRequest(gateway, request, call)
+  // The answer could be cut off by the node's exit, so the worker should poll another node.
+  gateway.refuseIfStopping()
   const { worker, ttlMs } = wanted
   const leased = await gateway.pollers.trackPoll(worker, ttlMs, () => poll(gateway, wanted, call))
   // If the caller has disconnected, release the leases, unless the call has a request id. In that
@@ -80,15 +89,17 @@ async function poll(
   const found = wanted.isRepeatable ? await findEarlierLeases(gateway, wanted) : []
   if (found.length > 0) return found
   const { clock } = gateway.options
-  for (;;) {
+  const marks: Marks = new Map()
+  while (!gateway.isStopping) {
     const leased = await gateway.options.router.trackLeaseRequest(async () => {
       call.assertStillMay?.()
-      return await leaseNow(gateway, wanted)
+      return await leaseNow(gateway, wanted, marks)
     })
     const leftMs = wanted.untilMs - clock.monotonicMs()
     if (leased.length > 0 || leftMs <= 0 || gateway.isStopping || wanted.hasHungUp()) return leased
-    await waitForWork(gateway, wanted, leftMs)
+    await waitForWork(gateway, wanted, leftMs, marks)
   }
+  return []
 }
 
 function parseLeaseRequest(
@@ -147,7 +158,11 @@ const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 /**
  * Leases tasks from one shard after another, starting at a random shard, until there are enough.
  */
-async function leaseNow(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {
+async function leaseNow(
+  gateway: WorkerGateway,
+  wanted: LeaseQuery,
+  marks: Marks,
+): Promise<Leased[]> {
   const { router, random, nodeId } = gateway.options
   const shards = gateway.allShards()
   const first = random(0, shards.length)
@@ -175,12 +190,14 @@ async function leaseNow(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Lea
     }))
     if (orders.length === 0 || bytesMax <= 0 || wanted.hasHungUp()) break
     try {
-      const { tasks, clockMs } = await router.call(
+      const { tasks, clockMs, isCut } = await router.call(
         raftGroup,
         'leaseWork',
         { orders, bytesMax },
         deadlineMs,
       )
+      // The shard has not looked at all waiting tasks, and will not announce them again.
+      if (isCut) marks.delete(raftGroup)
       for (const task of tasks) {
         spend(task.lease?.sessionId ?? 0)
         assignments.push(toLeased(gateway, task, raftGroup, clockMs))
@@ -246,23 +263,28 @@ async function waitForWork(
   gateway: WorkerGateway,
   wanted: LeaseQuery,
   leftMs: number,
+  marks: Marks,
 ): Promise<void> {
   const { router, clock } = gateway.options
   const waitMs = Math.max(1, Math.min(leftMs, linkLimits.pollMs))
   const { interests } = wanted
-  const request = { interests, leases: [], after: undefined, waitMs }
-  await Promise.race(
+  const first = await Promise.race(
     gateway.allShards().map(async (raftGroup) => {
+      const request = { interests, leases: [], after: marks.get(raftGroup), waitMs }
       try {
-        await router.call(
+        const { mark } = await router.call(
           raftGroup,
           'awaitWork',
           request,
           clock.monotonicMs() + waitMs + linkLimits.retryDelayMs,
         )
+        return { raftGroup, mark }
       } catch {
         await pause(clock, waitMs)
+        return undefined
       }
     }),
   )
+  // Only the first answer is sure to be followed by a lease request to its shard.
+  if (first !== undefined) marks.set(first.raftGroup, first.mark)
 }

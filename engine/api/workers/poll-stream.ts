@@ -119,10 +119,12 @@ export class PollStream {
     const isBacklogged = (): boolean => this.call.writableNeedDrain
     const worker = new ConnectedWorker(info, { send: this.send, end, isBacklogged, nowMs })
     this.call.on('drain', () => this.gateway.dispatchAll())
+    this.worker = worker
     const lost = await this.gateway.resume(worker, held)
     if (this.isOver) return
+    // A stop that began meanwhile has not seen this worker, and would never send it away.
+    this.gateway.refuseIfStopping()
     worker.lastMessageAtMs = clock.monotonicMs()
-    this.worker = worker
     this.gateway.add(worker)
     const { ttlMs, sessionId } = info
     this.send({

@@ -6,6 +6,8 @@
 // - A "touch" is a session renewal, a progress report or the result of an attempt.
 //   WORKER-2. A lease request is never retried after a lost response: the worker could get more
 //       tasks than it has credits. The next renewal finds such leases and releases them.
+//   WORKER-11. A poll never asks again about what the last one was told. A leader on this node
+//       answers without a turn of the event loop, so the same question would hang the node.
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -72,7 +74,7 @@ export interface ShardLinkOptions {
   /** The leases of this shard that connected workers hold. */
   readonly leases: () => readonly HeldTask[]
   readonly onWork: (link: ShardLink) => void
-  readonly onGone: (gone: AwaitWorkAnswer['gone']) => void
+  readonly onGone: (gone: AwaitWorkAnswer['gone']) => Promise<void>
 }
 
 export class ShardLink {
@@ -142,7 +144,7 @@ export class ShardLink {
         )
         if (run !== this.run) return
         after = answer.mark
-        this.onPolled(answer, names)
+        await this.onPolled(answer, names)
       } catch {
         after = undefined
         await pause(clock, linkLimits.retryDelayMs)
@@ -150,13 +152,16 @@ export class ShardLink {
     }
   }
 
-  private onPolled({ waiting, gone }: AwaitWorkAnswer, names: readonly string[]): void {
-    if (gone.length > 0) this.options.onGone(gone)
+  private async onPolled(
+    { waiting, gone }: AwaitWorkAnswer,
+    names: readonly string[],
+  ): Promise<void> {
     for (const at of waiting) {
       this.noticeCount += 1
       this.waiting.set(names[at] ?? '', this.noticeCount)
     }
     if (waiting.length > 0) this.options.onWork(this)
+    if (gone.length > 0) await this.options.onGone(gone)
   }
 
   /**
