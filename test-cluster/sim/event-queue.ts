@@ -3,9 +3,15 @@
 
 import type { Timer } from '#base/clock'
 
+/** An event with a shorter delay is just the next turn of an event loop. */
+const waitMsMin = 0.1
+/** A chain of this many events, each scheduled by the last one without a wait, is a busy loop. */
+const chainLengthMax = 10_000
+
 interface QueuedEvent {
   readonly atMs: number
   readonly sequence: number
+  readonly chainLength: number
   act: (() => void) | undefined
 }
 
@@ -14,13 +20,23 @@ export class EventQueue {
   nowMs = 0
   /** The number of events that have run. */
   count = 0
+  /** The stack of a busy loop, once one has been detected. */
+  spinStack: string | undefined
+  private chainLength = 0
   private readonly heap: QueuedEvent[] = []
   private sequence = 0
 
   /** Schedules `act` for `atMs`, or for now if that time has passed. */
   at(atMs: number, act: () => void): Timer {
     this.sequence += 1
-    const event: QueuedEvent = { atMs: Math.max(atMs, this.nowMs), sequence: this.sequence, act }
+    const chainLength = atMs - this.nowMs < waitMsMin ? this.chainLength + 1 : 0
+    if (chainLength > chainLengthMax) this.spinStack ??= new Error('here').stack
+    const event: QueuedEvent = {
+      atMs: Math.max(atMs, this.nowMs),
+      sequence: this.sequence,
+      chainLength,
+      act,
+    }
     this.push(event)
     return {
       cancel: () => {
@@ -42,6 +58,7 @@ export class EventQueue {
       const { act } = event
       if (act === undefined) continue
       this.count += 1
+      this.chainLength = event.chainLength
       act()
       return true
     }

@@ -124,7 +124,7 @@ const peakRuns = 5
 const workerRuns = 7
 /** Another one in seven runs has one of these workloads, in rotation. */
 export const extraKinds = ['lines', 'takeovers', 'tenants'] as const
-/** Of this many runs, one has queues with limits, and three have groups or digests. */
+/** Of this many runs, one has queues with limits, three have groups or digests, and two jobs. */
 const limitRuns = 21
 /** `large groups` is not drawn: it takes thousands of tasks and over a minute. */
 export type ExtraKind =
@@ -133,11 +133,13 @@ export type ExtraKind =
   | 'groups'
   | 'large groups'
   | 'digests'
+  | 'jobs'
 
 function chooseExtraWorkload(seed: number): ExtraKind | '' {
   if (seed % limitRuns === 2) return 'limits'
   if (seed % limitRuns === 16 || seed % limitRuns === 19) return 'groups'
   if (seed % limitRuns === 20) return 'digests'
+  if (seed % limitRuns === 12 || seed % limitRuns === 15) return 'jobs'
   if (seed % workerRuns !== 4) return ''
   return extraKinds[Math.floor(seed / workerRuns) % extraKinds.length] ?? ''
 }
@@ -154,7 +156,7 @@ export function drawPlan(seed: number): SimulationPlan {
   const extra = chooseExtraWorkload(seed)
   const isDrawnCalm = prng.range(0, 8) === 0
   // Fairness and timing can be checked only when no faults interfere.
-  const judgesTimes = extra !== '' && extra !== 'groups' && extra !== 'digests'
+  const judgesTimes = !['', 'groups', 'digests', 'jobs'].includes(extra)
   const isCalm = isDrawnCalm || extra === 'tenants' || (judgesTimes && seed % 2 === 0)
   const cutsLinks = nodes === 3 && !isCalm && seed % maskRuns === 1
   const hasSpares = nodes > replicationFactor

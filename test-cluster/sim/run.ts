@@ -11,6 +11,7 @@ import { drawPlan, type SimulationPlan } from './plan.ts'
 import { isRebuilt } from './rebuilt.ts'
 import { nameOfRun } from './schedule-story.ts'
 import { callSlackMs, Simulation } from './simulation.ts'
+import { SpinGuard } from './spin-guard.ts'
 import { setTrap } from './trap.ts'
 import type { VirtualLocation } from './virtual-location.ts'
 
@@ -136,13 +137,20 @@ async function runPhases(sim: Simulation): Promise<void> {
 
 /** The part of a simulation that the event loop needs. */
 export type Steppable = Pick<Simulation, 'observe' | 'violations' | 'violated'> & {
-  readonly queue: Pick<Simulation['queue'], 'step'>
+  readonly queue: Pick<Simulation['queue'], 'step' | 'spinStack'>
 }
 
-/** Runs events one at a time, and lets all promise callbacks run before the next event. */
+/**
+ * Runs events one at a time, and lets all promise callbacks run before the next event. A loop that
+ * spins is a violation.
+ */
 export function runEvents(sim: Steppable, isOver: () => boolean): Promise<void> {
-  return new Promise((resolve) => {
+  const guard = new SpinGuard((what) => sim.violated(what))
+  return new Promise<void>((resolve) => {
     const turn = (): void => {
+      guard.beginTurn()
+      const { spinStack } = sim.queue
+      if (spinStack !== undefined) sim.violated(`a loop spins without waiting: ${spinStack}`)
       try {
         sim.observe()
         if (sim.violations.length > 0 || isOver() || !sim.queue.step()) resolve()
@@ -153,7 +161,7 @@ export function runEvents(sim: Steppable, isOver: () => boolean): Promise<void> 
       }
     }
     turn()
-  })
+  }).finally(() => guard.close())
 }
 
 function isReady(sim: Simulation): boolean {

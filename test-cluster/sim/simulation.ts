@@ -38,6 +38,7 @@ import { VirtualDisk } from './virtual-disk.ts'
 import type { VirtualLocation } from './virtual-location.ts'
 import { type MachineContext, VirtualMachine, type VirtualProcess } from './virtual-machine.ts'
 import { VirtualNetwork } from './virtual-network.ts'
+import { VirtualStream } from './virtual-stream.ts'
 import { createExtraWorkload, type RunningWorkload } from './workload/extra-workloads.ts'
 import { isExtra } from './workload/extra-workload.ts'
 import {
@@ -163,6 +164,8 @@ export class Simulation {
       recordOf,
       isCalm: plan.faults.length === 0,
       violated,
+      openStream: (listener) =>
+        new VirtualStream(this.queue, this.prng, this.prng.pick(this.machines).process, listener),
       shardOf: (key) => this.shardOfKey(key),
       underWay: (place) => this.underWay(place),
       beganMs: (key, token) => granted(key, token).fromMs,

@@ -6,7 +6,7 @@ import type { NodeId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { Handler } from '#engine/api/request/status'
-import { buildApiHandlers } from '#engine/api/server'
+import { type Api, buildApiHandlers } from '#engine/api/server'
 import type { Executor, WebhookLimits } from '#engine/delivery/attempt'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/environment'
@@ -57,6 +57,8 @@ const stumbleMsMax = 80
 const shareOfStarved = 0.1
 /** The minimum delay before a restart. */
 const restartMsMin = 200
+/** A stopping node waits this long for its streams to end, as its gRPC server does. */
+const streamsGraceMs = 2_000
 
 export class VirtualMachine {
   readonly id: NodeId
@@ -229,6 +231,9 @@ export class VirtualProcess {
   handlers: Readonly<Record<string, Handler>> | undefined
   private readonly sim: MachineContext
   private readonly machine: VirtualMachine
+  private api: Api | undefined
+  /** For each open stream, the function that tells its worker that it has ended. */
+  private readonly streamEnds = new Set<() => void>()
   private peers: VirtualPeers | undefined
   private readonly troublesBefore: number
   private isStopping = false
@@ -266,6 +271,19 @@ export class VirtualProcess {
 
   die(): void {
     this.peers?.die()
+    if (!this.machine.isOff) for (const end of this.streamEnds) end()
+  }
+
+  /** Serves a worker's stream, and calls `end` when it is over. */
+  acceptStream(call: object, end: () => void): void {
+    const serve = this.api?.streams['WorkerService/PollTasks']
+    if (serve === undefined) return end()
+    this.streamEnds.add(end)
+    const finish = (): void => {
+      this.streamEnds.delete(end)
+      end()
+    }
+    serve(call as never, () => {}).then(finish, finish)
   }
 
   open(): void {
@@ -278,7 +296,8 @@ export class VirtualProcess {
       }).then(
         (node) => {
           this.node = node
-          this.handlers = buildApiHandlers(node).unary
+          this.api = buildApiHandlers(node)
+          this.handlers = this.api.unary
           this.machine.hasTakenPart = true
         },
         (error: unknown) => this.handleFailedStart(error),
@@ -292,6 +311,9 @@ export class VirtualProcess {
     this.isStopping = true
     this.sim.trace.say(this.machine.name, 'stops in good order')
     try {
+      this.api?.gateway.stop(streamsGraceMs)
+      for (let ms = 0; ms < streamsGraceMs && this.streamEnds.size > 0; ms += 1) await this.delay(1)
+      this.api?.gateway.close()
       await this.node.stop()
     } finally {
       // The process exits even if the graceful stop failed.

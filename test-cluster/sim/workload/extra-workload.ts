@@ -4,6 +4,7 @@
 
 import type { TaskRecord } from '#machine'
 import type { Arrival } from '../receivers.ts'
+import type { StreamListener, VirtualStream } from '../virtual-stream.ts'
 import type { RecordingClient, WriteResult } from './recording-client.ts'
 import { duration, timestamp } from './wire.ts'
 
@@ -34,6 +35,8 @@ export interface WorkloadContext {
 }
 
 export interface ShardAwareContext extends WorkloadContext {
+  /** Opens a worker's stream to a random node. */
+  readonly openStream: (listener: StreamListener) => VirtualStream
   readonly shardOf: (key: string) => number
   /** Counts the running attempts of a queue, such as `default/mail`, across all shards. */
   readonly underWay: (place: string) => number

@@ -3,6 +3,7 @@
 import type { ExtraKind, SimulationPlan } from '../plan.ts'
 import { Digests } from './digests.ts'
 import { Groups, type Script } from './groups.ts'
+import { Jobs } from './jobs.ts'
 import { Limited } from './limited.ts'
 import { Lines } from './lines.ts'
 import type { ExtraTasks, ExtraWorkload, ShardAwareContext } from './extra-workload.ts'
@@ -26,6 +27,7 @@ const factories: Readonly<
   limits: (_, sight) => new Limited(sight, sight),
   groups: (_, sight) => new Groups(sight, [...scripts, ...scripts, ...scripts]),
   'large groups': (_, sight) => new Groups(sight, ['retained', 'swept', 'swept']),
+  jobs: (_, sight) => new Jobs(sight),
   digests: (_, sight) => new Digests(sight),
 }
 

@@ -1,0 +1,126 @@
+// A simulated worker with a stream. It follows the protocol as sdk/worker.ts does, which cannot run
+// here because it uses real sockets and timers.
+
+import type { MessageOutputs } from '#proto'
+import type { StreamListener, VirtualStream } from '../virtual-stream.ts'
+import type { RecordingClient } from './recording-client.ts'
+import { duration } from './wire.ts'
+
+const capacity = 8
+const ttlMs = 15_000
+/** The worker tries another node if its own has been silent for this long. */
+const silentMsMax = 0.6 * ttlMs
+
+export interface HeldLease {
+  readonly taskId: string
+  readonly leaseToken: string
+}
+
+interface Attempt {
+  readonly lease: HeldLease
+  isDone: boolean
+}
+
+interface Options {
+  readonly api: RecordingClient
+  readonly workerId: string
+  readonly queue: string
+  readonly openStream: (listener: StreamListener) => VirtualStream
+  readonly handler: (lease: HeldLease) => Promise<void>
+}
+
+export class StreamingWorker {
+  readonly #options: Options
+  /** The attempts whose results no node has answered, by the sequence number of their report. */
+  readonly #attempts = new Map<string, Attempt>()
+  #stream: VirtualStream | undefined
+  #heardMs = 0
+  #sequence = 0
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Works until the simulation ends. */
+  async run(): Promise<void> {
+    const { api } = this.#options
+    await this.#reconnect()
+    for (;;) {
+      await api.sim.pause(ttlMs / 4)
+      this.#stream?.write({ keepalive: {} })
+      if (this.#stream && api.nowMs - this.#heardMs > silentMsMax) await this.#reconnect()
+    }
+  }
+
+  async #reconnect(): Promise<void> {
+    const { api, workerId, queue, openStream } = this.#options
+    this.#stream?.close()
+    this.#stream = undefined
+    await api.sim.pause(api.prng.pick([0, 10, 50]))
+    this.#heardMs = api.nowMs
+    this.#stream = openStream({
+      onMessage: (message) => this.#receive(message),
+      onEnd: () => void this.#reconnect(),
+    })
+    this.#stream.write({
+      hello: {
+        workerId,
+        queues: [queue],
+        capacity,
+        leaseTtl: duration(ttlMs),
+        reportsTimeouts: true,
+        heldLeases: [...this.#attempts.values()].map(({ lease }) => lease),
+      },
+    })
+  }
+
+  #receive(message: MessageOutputs['PollTasksResponse']): void {
+    const { welcome, assignment, revocation, reportResult } = message
+    if (welcome || message.keepaliveResult) this.#heardMs = this.#options.api.nowMs
+    if (welcome) {
+      const count = capacity - this.#attempts.size
+      if (count > 0) this.#stream?.write({ credit: { count } })
+      for (const lease of welcome.lostLeases) this.#abort(lease)
+      for (const sequence of this.#attempts.keys()) this.#report(sequence)
+    } else if (assignment) void this.#work(assignment)
+    else if (revocation && revocation.reason !== 'REVOCATION_REASON_CANCELLED')
+      this.#abort(revocation)
+    else if (reportResult) void this.#settle(reportResult)
+    else if (message.goAway) void this.#reconnect()
+  }
+
+  async #work({ task, attempt }: MessageOutputs['WorkerAssignment']): Promise<void> {
+    const lease = { taskId: task?.taskId ?? '', leaseToken: attempt?.leaseToken ?? '' }
+    const running = { lease, isDone: false }
+    this.#sequence += 1
+    const sequence = String(this.#sequence)
+    this.#attempts.set(sequence, running)
+    await this.#options.handler(lease)
+    running.isDone = true
+    this.#report(sequence)
+  }
+
+  /** The handler obeys its abort signal, so an attempt that has lost its lease reports nothing. */
+  #abort({ taskId, leaseToken }: HeldLease): void {
+    for (const [sequence, { lease, isDone }] of this.#attempts) {
+      if (lease.taskId === taskId && lease.leaseToken === leaseToken && !isDone)
+        this.#forget(sequence)
+    }
+  }
+
+  #report(sequence: string): void {
+    const attempt = this.#attempts.get(sequence)
+    if (attempt?.isDone !== true) return
+    this.#stream?.write({ report: { sequence, report: attempt.lease, completed: {} } })
+  }
+
+  async #settle({ sequence, error }: MessageOutputs['WorkerReportResult']): Promise<void> {
+    if (error === null || error.message.includes('is not in force')) return this.#forget(sequence)
+    await this.#options.api.sim.pause(200)
+    this.#report(sequence)
+  }
+
+  #forget(sequence: string): void {
+    if (this.#attempts.delete(sequence)) this.#stream?.write({ credit: { count: 1 } })
+  }
+}
