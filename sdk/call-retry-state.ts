@@ -88,7 +88,9 @@ export async function retryThroughOutages<T>(
     try {
       return await call()
     } catch (error) {
-      const mayHelp = error instanceof SchedulerError && error.tryAgain !== 'no'
+      // Another client could repeat a call that failed with CLOSED, but this one never can.
+      const mayHelp =
+        error instanceof SchedulerError && error.tryAgain !== 'no' && error.code !== 'CLOSED'
       if (!mayHelp || signal?.aborted || monotonicMs() >= endsMs) throw error
       onFailure?.(error)
       await pause(repeatAfterMs, { endsMs, signal, requestId: '' }, false)

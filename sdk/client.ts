@@ -457,7 +457,7 @@ export class SchedulerClient {
     return this.calls.call(method, request, options)
   }
 
-  /** Closes the connections. Calls in flight still complete or time out. */
+  /** Closes the connections, and ends watches. Calls in flight still complete or time out. */
   close(): void {
     this.cluster.close()
   }

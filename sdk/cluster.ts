@@ -101,6 +101,10 @@ export class Cluster {
     return this.refreshing
   }
 
+  get isClosed(): boolean {
+    return this.closed
+  }
+
   close(): void {
     this.closed = true
     for (const connection of this.connections.values()) connection.close()

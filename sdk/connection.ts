@@ -4,12 +4,12 @@
 
 import {
   type ChannelOptions,
-  Client,
   type ClientDuplexStream,
   connectivityState,
   type Metadata,
 } from '@grpc/grpc-js'
 import { monotonicMs, wallMs } from './base/clock.ts'
+import { Channel } from './channel.ts'
 import { describeChannel, isUrl } from './endpoints.ts'
 import { type CallInfo, createCancelledError, convertCallError, SchedulerError } from './errors.ts'
 import type { Method } from './methods.ts'
@@ -21,7 +21,6 @@ const channelOptions: ChannelOptions = {
   'grpc.enable_retries': 0,
   // The SDK serves no channelz, whose bookkeeping would cost time in every call.
   'grpc.enable_channelz': 0,
-  'grpc.use_local_subchannel_pool': 1,
   'grpc.keepalive_time_ms': 20_000,
   'grpc.keepalive_timeout_ms': 5_000,
   'grpc.initial_reconnect_backoff_ms': 100,
@@ -58,8 +57,10 @@ export interface ConnectionOptions {
 
 export class Connection {
   readonly address: string
-  private readonly newClient: () => Client
-  private client: Client
+  private readonly newChannel: () => Channel
+  private channel: Channel
+  /** The open server streams. They have no deadline, so `close` cancels them. */
+  private readonly streams = new Set<{ cancel(): void }>()
   /** When a call first found the channel without a connection. */
   private connectingSinceMs: number | undefined
   private readonly metadata: () => Metadata
@@ -78,28 +79,28 @@ export class Connection {
     this.batchSlots = new Slots(options.batchesInFlightMax)
     const direct = loopback.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}
     const all = { ...channelOptions, ...own, ...direct }
-    this.newClient = () => new Client(target, credentials, all)
-    this.client = this.newClient()
+    this.newChannel = () => new Channel(target, credentials, all)
+    this.channel = this.newChannel()
   }
 
-  private clientForCall(): Client {
-    if (this.client.getChannel().getConnectivityState(false) === connectivityState.READY) {
+  private channelForCall(): Channel {
+    if (this.channel.client.getChannel().getConnectivityState(false) === connectivityState.READY) {
       this.connectingSinceMs = undefined
-      return this.client
+      return this.channel
     }
     const nowMs = monotonicMs()
     this.connectingSinceMs ??= nowMs
     if (nowMs - this.connectingSinceMs >= connectMsMax && !this.isClosed) {
-      this.client.close()
-      this.client = this.newClient()
+      this.channel.close()
+      this.channel = this.newChannel()
       this.connectingSinceMs = nowMs
     }
-    return this.client
+    return this.channel
   }
 
   toSchedulerError(failure: { code: number; details: string }, callInfo: CallInfo): SchedulerError {
     // With a proxy, the channel's target is the proxy's address.
-    const target = this.client.getChannel().getTarget().replace(/^dns:/, '')
+    const target = this.channel.client.getChannel().getTarget().replace(/^dns:/, '')
     const isDirect = isUrl(this.address) || target.endsWith(this.address)
     const mayNeedTls = !this.usesTls && !this.contact.hasAnswered
     return convertCallError(failure, callInfo, { proxy: isDirect ? undefined : target, mayNeedTls })
@@ -116,19 +117,22 @@ export class Connection {
       if (this.isClosed) {
         throw new SchedulerError('CLOSED', 'the connection is closed', { tryAgain: 'yes' })
       }
-      const call = this.clientForCall().makeUnaryRequest(
-        method.path,
-        method.serialize,
-        method.deserialize,
-        request,
-        this.metadata(),
-        { deadline: wallMs() + Math.max(1, options.timeoutMs) },
-        (error, answer) => {
-          signal?.removeEventListener('abort', abort)
-          if (error === null && answer !== undefined) resolve(answer)
-          else if (signal?.aborted === true) reject(createCancelledError(signal, callInfo))
-          else reject(this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo))
-        },
+      const call = this.channelForCall().start((client) =>
+        client.makeUnaryRequest(
+          method.path,
+          method.serialize,
+          method.deserialize,
+          request,
+          this.metadata(),
+          { deadline: wallMs() + Math.max(1, options.timeoutMs) },
+          (error, answer) => {
+            signal?.removeEventListener('abort', abort)
+            if (error === null && answer !== undefined) resolve(answer)
+            else if (signal?.aborted === true) reject(createCancelledError(signal, callInfo))
+            else
+              reject(this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo))
+          },
+        ),
       )
       const abort = (): void => call.cancel()
       signal?.addEventListener('abort', abort, { once: true })
@@ -146,19 +150,16 @@ export class Connection {
     if (signal.aborted) throw createCancelledError(signal, callInfo)
     const { path, serialize, deserialize } = method
     const metadata = this.metadata()
-    const call = this.clientForCall().makeServerStreamRequest(
-      path,
-      serialize,
-      deserialize,
-      request,
-      metadata,
+    const call = this.channelForCall().start((client) =>
+      client.makeServerStreamRequest(path, serialize, deserialize, request, metadata),
     )
+    this.streams.add(call)
     const abort = (): void => call.cancel()
     let wasSilent = false
     const silence = setTimeout(() => {
       wasSilent = true
       call.cancel()
-    }, silentMs)
+    }, silentMs).unref()
     signal.addEventListener('abort', abort, { once: true })
     try {
       for await (const answer of call as AsyncIterable<object>) {
@@ -169,10 +170,12 @@ export class Connection {
       }
     } catch (error) {
       if (signal.aborted) throw createCancelledError(signal, callInfo)
+      if (this.isClosed) return
       if (wasSilent)
         throw this.toSchedulerError({ code: 14, details: 'the stream went silent' }, callInfo)
       throw this.toSchedulerError(error as { code: number; details: string }, callInfo)
     } finally {
+      this.streams.delete(call)
       clearTimeout(silence)
       signal.removeEventListener('abort', abort)
       call.cancel()
@@ -182,7 +185,9 @@ export class Connection {
   /** Opens a bidirectional stream. The caller handles its errors and ends it. */
   duplex(method: Method): ClientDuplexStream<object, object> {
     const { path, serialize, deserialize } = method
-    return this.clientForCall().makeBidiStreamRequest(path, serialize, deserialize, this.metadata())
+    return this.channelForCall().start((client) =>
+      client.makeBidiStreamRequest(path, serialize, deserialize, this.metadata()),
+    )
   }
 
   /** Records that the node did not respond, so that other nodes are preferred for a while. */
@@ -203,6 +208,7 @@ export class Connection {
 
   close(): void {
     this.isClosed = true
-    this.client.close()
+    for (const stream of this.streams) stream.cancel()
+    this.channel.close()
   }
 }

@@ -50,7 +50,11 @@ export async function* watchEvents(
         yield { events: events.map(toSchedulerEvent), resumeToken }
         request.resumeToken = resumeToken
       }
+      // A watch has no end. Count this as a failure, so that the next try waits like any other.
+      const ended = { code: 14, details: 'the stream ended' }
+      throw connection.toSchedulerError(ended, { endpoint: connection.address })
     } catch (error) {
+      if (cluster.isClosed && !signal.aborted) return
       const isNew =
         error instanceof SchedulerError && cluster.learnFromFailure(error, connection, 0)
       const after = retries.recordFailure(error, budget, isNew)
