@@ -23,6 +23,7 @@ import { type NodeSecurity, openSecurity } from '#engine/node/port-security'
 import { reload } from '#engine/node/reload'
 import { exitCodeOf, isFullDisk, removedExit } from '#engine/node/start-failure'
 import { openTracer } from '#engine/node/tracing/open-tracer'
+import { startWatchdog } from '#engine/node/watchdog'
 
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
 export * as backupTools from '#engine/node/backup-tools'
@@ -183,6 +184,12 @@ export async function startNode(
     throw error
   }
   const { calls, health } = served
+  // The watchdog starts only now, because opening a large directory may compute for long. The
+  // replay of the logs that follows is done in slices, between which the event loop turns.
+  const stopWatchdog = startWatchdog(
+    { stuckAfterMs: config.timing.stuckAfterMs, node: config.node.id },
+    (error) => logger.warn({ event: 'warning', error: String(error) }, 'the watchdog has failed'),
+  )
   if (node.isReady) calls.setServing(true)
   const stop = async (code: number): Promise<void> => {
     health.stop()
@@ -194,6 +201,7 @@ export async function startNode(
     await node.stop()
     await Promise.all([adminPort.close(), tracer?.close()])
     security.close()
+    stopWatchdog()
     logger.info({ event: 'stopped' }, 'stopped')
     finish(code)
   }

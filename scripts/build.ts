@@ -73,6 +73,7 @@ const entries = [
   'engine/cluster/backup/age-thread-main.js',
   'engine/delivery/brokers/driver-thread-main.js',
   'engine/delivery/webhook/webhook-thread-main.js',
+  'engine/node/watchdog-thread-main.js',
   ...libraries.flatMap(listEntryPoints),
 ]
 

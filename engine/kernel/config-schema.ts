@@ -156,6 +156,16 @@ const timing = z.strictObject({
     .max(600_000)
     .default(6_000)
     .describe('A node that is silent this long loses its leases, and its attempts are repeated.'),
+  stuckAfterMs: z
+    .int()
+    .min(0)
+    .max(3_600_000)
+    .refine((ms) => ms === 0 || ms >= 5_000, 'must be 0 or at least 5000')
+    .default(30_000)
+    .describe(
+      'A node whose main thread uses this much CPU time without handling any input logs a stack ' +
+        'and ends, so that it is restarted. It must be at least 5000, or 0 to turn this off.',
+    ),
   stopTimeoutMs: z
     .int()
     .min(0)

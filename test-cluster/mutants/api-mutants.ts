@@ -82,6 +82,14 @@ export const apiMutants: readonly Mutant[] = [
     effect: 'an at-most-once task goes to nobody, and ends without having run',
   },
   {
+    id: 'poll-repeats-its-question',
+    rule: 'WORKER-11',
+    file: 'engine/api/workers/gateway.ts',
+    find: 'lease.shard === raftGroup && !lease.isReporting',
+    replace: 'lease.shard === raftGroup',
+    effect: 'a node hangs when a task is cancelled just as its handler returns',
+  },
+  {
     id: 'old-worker-keeps-place',
     rule: 'LEASE-7',
     file: 'engine/api/workers/gateway.ts',

@@ -1,6 +1,8 @@
 // Runs the simulation of one seed in two phases. In the safety phase, clients work while faults are
 // injected. Then all faults are healed, and all acknowledged work must finish within a time limit.
 
+import { isMainThread } from 'node:worker_threads'
+import { startWatchdog } from '#engine/node/watchdog'
 import type { TaskRecord } from '#machine'
 import { checkEndings, checkRecord, endStates } from './checkers/endings.ts'
 import { checkRepeats } from './checkers/repeats.ts'
@@ -49,10 +51,15 @@ export interface RunOptions {
   readonly onEnd?: (sim: Simulation) => void
 }
 
+/** Only the node's watchdog can end a loop that awaits nothing. One serves the whole process. */
+let isWatched = false
+
 const realSoon = setImmediate
 const realNow = performance.now.bind(performance)
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<RunResult> {
+  if (isMainThread && !isWatched) startWatchdog({ stuckAfterMs: 60_000 }, console.error)
+  isWatched = true
   const sim = new Simulation({ ...drawPlan(seed), ...options.plan }, options.location)
   options.onBegin?.(sim)
   sim.trace.onLine = options.onLine

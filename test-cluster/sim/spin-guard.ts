@@ -56,5 +56,6 @@ function freezePromises(): () => void {
   const pending = new Promise(() => {})
   Reflect.set(Promise.prototype, 'constructor', undefined)
   Reflect.set(Promise.prototype, 'then', () => pending)
+  // oxlint-disable-next-line no-extend-native -- This restores the original properties.
   return () => void Object.defineProperties(Promise.prototype, original)
 }

@@ -311,6 +311,7 @@ export class VirtualProcess {
     this.isStopping = true
     this.sim.trace.say(this.machine.name, 'stops in good order')
     try {
+      await this.node.finishAttempts()
       this.api?.gateway.stop(streamsGraceMs)
       for (let ms = 0; ms < streamsGraceMs && this.streamEnds.size > 0; ms += 1) await this.delay(1)
       this.api?.gateway.close()
