@@ -15,6 +15,8 @@ async function simulate(delayMs: number | undefined): Promise<string> {
   async function retryForEver(): Promise<void> {
     for (;;) await new Promise<void>(wait).catch(() => {})
   }
+  // The first event shares its turn with the test runner, whose promises must not be frozen.
+  queue.after(0, () => {})
   queue.after(0, () => void retryForEver())
   const violated = (what: string): void => void violations.push(what)
   await runEvents({ queue, violations, violated, observe: () => {} }, () => queue.count > 20_000)
