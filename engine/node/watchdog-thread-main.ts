@@ -12,7 +12,7 @@ import type { WatchdogSettings } from './watchdog.ts'
 
 const { stuckAfterMs, node } = workerData as WatchdogSettings
 const checkIntervalMs = Math.min(1_000, stuckAfterMs / 10)
-/** Neither a main thread in native code nor a full log pipe delays the exit for longer than this. */
+/** Neither a main thread in native code nor a full log pipe delays the exit beyond this. */
 const stepMsMax = 10_000
 /** One stack shows only a part of an asynchronous loop, so several are logged. */
 const sampleCount = 5
@@ -80,14 +80,20 @@ async function connectInspector(): Promise<Session> {
 async function sampleStacks(session: Session, stacks: Set<string>): Promise<void> {
   const urls = new Map<string, string>()
   const formatFrame = ({ functionName, location }: Debugger.CallFrame): string =>
-    `at ${functionName || '<anonymous>'} (${urls.get(location.scriptId)}:${location.lineNumber + 1})`
+    `at ${functionName || 'anonymous'} (${urls.get(location.scriptId)}:${location.lineNumber + 1})`
   session.on('Debugger.scriptParsed', ({ params }) => urls.set(params.scriptId, params.url))
   session.post('Debugger.enable')
-  for (let sample = 0; sample < sampleCount; sample += 1) {
-    session.post('Debugger.pause')
+  const readStackAfter = async (command: string): Promise<string> => {
+    session.post(command)
     const [paused] = await once(session, 'Debugger.paused')
     const { callFrames } = (paused as { params: Debugger.PausedEventDataType }).params
-    stacks.add(callFrames.slice(0, framesMax).map(formatFrame).join('\n'))
+    return callFrames.slice(0, framesMax).map(formatFrame).join('\n')
+  }
+  for (let sample = 0; sample < sampleCount; sample += 1) {
+    const stack = await readStackAfter('Debugger.pause')
+    // Between two promise callbacks, the stack shows none of our code.
+    const isBetween = stack === '' || stack.startsWith('at processTicksAndRejections')
+    stacks.add(isBetween ? await readStackAfter('Debugger.stepInto') : stack)
     session.post('Debugger.resume')
     await once(session, 'Debugger.resumed')
     await pause(systemClock, 5)

@@ -33,7 +33,8 @@ for (const loop of ['for (;;) {}', 'for (;;) await Promise.resolve()']) {
 
 test('WATCHDOG-1: a blocking call, a suspension and long work in slices are tolerated', async (t) => {
   const code = `
-    require('node:child_process').execSync('sleep 0.5; kill -STOP $PPID; sleep 0.3; kill -CONT $PPID')
+    require('node:child_process')
+      .execSync('sleep 0.5; kill -STOP $PPID; sleep 0.3; kill -CONT $PPID')
     for (let slice = 0; slice < 20; slice += 1) {
       for (const untilMs = performance.now() + 20; performance.now() < untilMs; );
       await new Promise(setImmediate)

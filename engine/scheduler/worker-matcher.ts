@@ -267,7 +267,7 @@ export class WorkerMatcher {
     const machine = this.options.machine()
     const waitLists = new WorkerWaitLists(machine.waitLists())
     const gone = request.leases.flatMap(({ key, token, isAsked }) => {
-      // A token is the log index of its grant. A new leader may not have applied that entry yet, and
+      // A token is the log index of its grant. A new leader may not have applied it yet, and
       // a deposed one may never have seen it. Neither knows anything about the lease (WORKER-9).
       if (token > machine.appliedIndex) return []
       const stop = findStopReason(machine.readTask(key), token)

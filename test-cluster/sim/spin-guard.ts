@@ -49,7 +49,7 @@ function captureStack(): string {
 /**
  * Ends the spinning loop, so that the run can report its seed. An exception would not do, because
  * retry loops catch it. Instead, no promise that is awaited from now on ever resumes its caller:
- * `await` calls `then` if it does not recognize the constructor. Returns a function that undoes this.
+ * `await` calls `then` if it does not recognize the constructor. The result undoes this.
  */
 function freezePromises(): () => void {
   const original = Object.getOwnPropertyDescriptors(Promise.prototype)

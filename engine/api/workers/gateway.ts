@@ -141,7 +141,7 @@ export class WorkerGateway {
   }
 
   /**
-   * A worker is sent away only after the grants that are on their way to it. Otherwise its next node
+   * A worker is sent away only after the grants on their way to it. Otherwise its next node
    * would find leases that the worker does not hold, and would have to assume that they had run.
    * That costs each task an attempt, and an at-most-once task would never run.
    */

@@ -52,7 +52,7 @@ interface LeaseQuery {
 }
 
 /**
- * For each shard, the arrivals that a call has already tried to lease. A task may wait without being
+ * For each shard, the arrivals that a call has tried to lease. A task may wait without being
  * available to this worker, for example because it is kept for another version. Without a mark, the
  * shard would announce it at once in every round, and the call would be a busy loop (WORKER-11).
  */
