@@ -125,3 +125,32 @@ test('the tasks of a deleted queue come back once it exists again', async (t) =>
     await assert.rejects(client.call('UndeleteTasks', { records }), /is damaged/)
   }
 })
+
+test('a success that arrives after the purge keeps its task from coming back', async (t) => {
+  const { client, clock, create, lease, purge, undo } = await undoRig(t)
+  await create('slow', { attemptTimeout: { seconds: 1 } })
+  const report = await lease('slow')
+  await clock.advance('15s')
+  const id = await purge()
+  await client.call('CompleteTask', { report, completed: { acceptLate: true } }).catch(String)
+  assert.match(await undo(id), /^0\n.*has reported a success/)
+})
+
+test('buffered runs do not come back past the pause of their schedule', async (t) => {
+  const { client, clock, lease, purge, undo } = await undoRig(t)
+  const [scheduleId, spec] = ['s', { intervals: [{ every: { seconds: 10 } }] }]
+  const schedule = {
+    scheduleId,
+    spec,
+    taskTemplate: work('run'),
+    overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',
+  } as const
+  await client.call('CreateSchedule', { schedule })
+  await clock.advance('25s')
+  await client.call('PauseSchedule', { scheduleId })
+  const id = await purge()
+  assert.match(await undo(id), /^1\nits schedule is paused/)
+  await lease('run')
+  await client.call('ResumeSchedule', { scheduleId })
+  assert.equal(await undo(id), '1')
+})

@@ -7,7 +7,7 @@
 
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { exclusiveKeyOf, hasBarrier, type TaskRecord, taskStates } from '#machine'
+import { exclusiveKeyOf, hasBarrier, isKnownDone, type TaskRecord, taskStates } from '#machine'
 import { familyPrefix } from './child-id.ts'
 
 export interface PlannedCommand {
@@ -22,10 +22,12 @@ export interface PlannedCommand {
 interface MarkedTask extends Pick<TaskRecord, 'key' | 'number' | 'endedAtMs'> {
   readonly bytes: number
   readonly queue: string
-  readonly fireAtMs: number
+  /** The time by which it is sorted. */
+  readonly turnMs: number
   readonly isWaiter: boolean
   readonly isMember: boolean
   readonly wasRunning: boolean
+  readonly isDone: boolean
   readonly dedupeKey: string | undefined
 }
 
@@ -35,7 +37,7 @@ export class UncancelPlanner {
   private readonly lastUseMs = new Map<string, number>()
 
   addMarked(task: TaskRecord): void {
-    const { key, number, endedAtMs, definition, extra } = task
+    const { key, number, endedAtMs, definition, origin, extra } = task
     const dedupeKey = exclusiveKeyOf(task)?.key
     if (dedupeKey !== undefined) this.lastUseMs.set(dedupeKey, 0)
     this.marked.push({
@@ -44,10 +46,12 @@ export class UncancelPlanner {
       endedAtMs,
       bytes: recordBytes(task),
       queue: definition.queue,
-      fireAtMs: definition.fireAtMs,
+      // A run that has waited in its schedule's buffer is due later than the runs still there.
+      turnMs: origin && !definition.extra?.orderingKey ? origin.nominalMs : definition.fireAtMs,
       isWaiter: hasBarrier(task),
       isMember: hasBarrier(task) || extra?.family?.link !== undefined,
       wasRunning: taskStates[extra?.cancelMark?.state ?? 'PENDING'].isLeased,
+      isDone: isKnownDone(task),
       dedupeKey,
     })
   }
@@ -73,7 +77,7 @@ export class UncancelPlanner {
   plan(reruns: boolean, hasQueue: (queue: string) => boolean): PlannedCommand[] {
     const waiters = this.marked.filter((task) => task.isWaiter).sort((a, b) => a.number - b.number)
     const others = this.marked.filter((task) => !task.isWaiter)
-    others.sort((a, b) => a.fireAtMs - b.fireAtMs || a.number - b.number)
+    others.sort((a, b) => a.turnMs - b.turnMs || a.number - b.number)
     // A missing queue holds back the whole family. Its parent could run without children otherwise.
     const unitOf = ({ key, isMember }: MarkedTask): string => (isMember ? familyPrefix(key) : key)
     const homeless = this.marked.filter(({ queue }) => !hasQueue(queue))
@@ -100,9 +104,11 @@ export class UncancelPlanner {
 
   private describeRepeat({
     wasRunning,
+    isDone,
     dedupeKey = '',
     endedAtMs,
   }: MarkedTask): string | undefined {
+    if (isDone) return 'one of its attempts has reported a success since'
     if (wasRunning) return 'it was running, and may have done its work'
     const isSuperseded = (this.lastUseMs.get(dedupeKey) ?? 0) >= endedAtMs
     return isSuperseded ? 'another task with its dedupe key has run since' : undefined

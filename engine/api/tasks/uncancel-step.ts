@@ -146,7 +146,7 @@ function describeRefusal(outcome: Outcome | undefined, key: string): string | un
     case 'DEDUPE_KEY_HELD':
       return `task ${idOf(outcome.heldBy ?? key)} holds its dedupe key now`
     case 'RESOURCE_BUSY':
-      return 'too many runs of its schedule are waiting; undo again later'
+      return 'its schedule is paused, or too many of its runs are waiting; undo again later'
     default:
       if (outcome.fault === 'CANCELLED_ABOVE') return 'its group is still cancelled'
       return toGroupError(outcome, key)?.message ?? `it was refused: ${outcome.code}`

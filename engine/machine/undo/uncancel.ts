@@ -36,6 +36,7 @@ export function uncancelTask(state: State, { key, operation }: UncancelTask): Ou
   const refused =
     refuseIfIncomplete(state, task, mark) ??
     refuseIfAncestorCancelled(state, task) ??
+    refuseIfHeldByPause(state, task) ??
     refuseIfTooManyWait(state, task) ??
     (reservation && refuseIfDedupeKeyTaken(state, task))
   if (refused !== undefined) return refused
@@ -80,6 +81,16 @@ function refuseIfIncomplete(state: State, task: TaskRecord, mark: CancelMark): O
   const top = ancestorsOf(state.tasks, task).at(-1) ?? task
   if (mark.removedCount === 0 && top.extra?.family?.link === undefined) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'INCOMPLETE' }
+}
+
+/**
+ * Refuses an occurrence that was cancelled in the buffer of a schedule that is paused now. It would
+ * come back like a redriven run, which a pause does not hold.
+ */
+function refuseIfHeldByPause(state: State, task: TaskRecord): Outcome | undefined {
+  const wasBuffered = task.extra?.slot === 'AWAITED' && task.extra.redriveCount === 0
+  if (!wasBuffered || scheduleOf(state, task)?.paused !== true) return undefined
+  return { ok: false, code: 'RESOURCE_BUSY', version: task.version }
 }
 
 /** Returns the reservation that the task would still have if it had not been cancelled. */

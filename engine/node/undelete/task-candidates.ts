@@ -5,7 +5,15 @@
 //       intended, a forced delete by id does if a bulk operation has removed other selected tasks,
 //       and a bulk cancel does if there were several.
 
-import { ancestorsOf, hasEnded, idOf, sumTally, type TaskRecord, taskStates } from '#machine'
+import {
+  ancestorsOf,
+  hasEnded,
+  idOf,
+  isKnownDone,
+  sumTally,
+  type TaskRecord,
+  taskStates,
+} from '#machine'
 import type { TaskCandidate } from './candidates.ts'
 import { chooseDueMs, findGroupBarrier } from './past-tasks.ts'
 import type { ReplayedShard } from './replayed-shard.ts'
@@ -143,8 +151,9 @@ function findObstacle(task: TaskRecord, root: TaskRecord | undefined): string | 
   return parentKey && `it comes back only with its whole group, ${idOf(parentKey)}`
 }
 
-function describeProgress({ state, extra }: TaskRecord): string | undefined {
-  if (state === 'COMPLETED') return 'it has run since'
+function describeProgress(task: TaskRecord): string | undefined {
+  const { state, extra } = task
+  if (state === 'COMPLETED' || isKnownDone(task)) return 'it has run since'
   if (state === 'FAILED') return 'it was a dead letter'
   if (taskStates[state].isLeased) return 'it was running'
   if (extra?.family?.started !== undefined) return 'its handler had started children'
