@@ -86,6 +86,10 @@ export function adoptS3Variables({ backup, files }: BackupPlan, env: Environment
 }
 
 export interface FoundBackup {
+  readonly backupId: string
+  /** This is absent if the backup was taken by hand. */
+  readonly scheduleId?: string | undefined
+  readonly keyFingerprints?: Readonly<Record<string, string>> | undefined
   readonly clusterName: string
   readonly completedMs: number
 }
@@ -98,8 +102,7 @@ export async function findBackups({ location = '', s3 }: BackupConfig): Promise<
     for (const id of await backupTools.listBackups(store)) {
       // A restore reports a damaged manifest if it needs that backup.
       const manifest = await backupTools.readManifest(store, id).catch(() => undefined)
-      if (manifest)
-        found.push({ clusterName: manifest.clusterName, completedMs: manifest.completedMs })
+      if (manifest) found.push(manifest)
     }
     return found
   } catch (error) {

@@ -19,7 +19,12 @@ import {
   parsePositiveInteger,
   findOnlyAddress,
 } from './own-node.ts'
-import { buildRecovery, recoveryFileName, writeRecoveryFile } from './recovery-file.ts'
+import {
+  buildRecovery,
+  recoveryFileName,
+  stampRecoveryFile,
+  writeRecoveryFile,
+} from './recovery-file.ts'
 import { printJoinCommands } from './tokens.ts'
 
 const { keyFileNames, newKey, openDataDirectory, toPem, readAuthority, signAuthority } = setupTools
@@ -116,6 +121,7 @@ async function createCluster(
   const node = { written: settings(), config: parseSettings() }
   const recovery = buildRecovery(files, node, backupKey ? [backupKey.identity] : [])
   writeRecoveryFile(out, files.pathOf(recoveryFileName), recovery)
+  stampRecoveryFile(node.config)
   files.writeConfig(1, node.written)
 }
 

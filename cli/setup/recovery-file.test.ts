@@ -12,6 +12,7 @@ import type { Output } from '../output/output.ts'
 import { planBackups } from './backup-location.ts'
 import { MachineFiles } from './machine-files.ts'
 import { attachFiles, fileSettings } from './named-files.ts'
+import { explainIfOutdated } from './outdated-recovery.ts'
 import {
   buildRecovery,
   readBackupIdentities,
@@ -48,7 +49,7 @@ function setUp(t: TestContext) {
   }
   const build = (...identities: string[]) =>
     buildRecovery(machine, { written, config: parseConfig(written, 'test') }, identities)
-  return { machine, build, path: machine.pathOf('recovery.yaml') }
+  return { machine, written, build, path: machine.pathOf('recovery.yaml') }
 }
 
 test('every setting that names a file travels with that file', () => {
@@ -125,4 +126,16 @@ test('a restored cluster gets a name that none before it had', () => {
   assert.equal(chooseName(['eu-9'], undefined), 'eu-10')
   assert.equal(chooseName(['x'.repeat(63)], undefined), `${'x'.repeat(62)}2`)
   assert.throws(() => chooseName(['prod2', 'prod'], 'prod'), /--name: prod is taken/)
+})
+
+test('a location that gets no more backups makes the file outdated', async (t) => {
+  const { machine, written } = setUp(t)
+  const config = parseConfig(
+    { ...written, backup: { location: machine.directory, every: '1h' } },
+    'test',
+  )
+  const newest = { backupId: 'b', clusterName: 'prod', completedMs: 0 }
+  const explainAfter = (hours: number) => explainIfOutdated(config, newest, hours * 3_600_000)
+  assert.equal(await explainAfter(3), undefined)
+  assert.match((await explainAfter(4)) ?? '', /a backup is due every 1h/)
 })

@@ -4,11 +4,12 @@
 //   SETUP-3. Writing a recovery file loses no key. An earlier file at that path is kept under
 //       another name, unless the new one is of the same cluster and has all of its keys.
 
-import { existsSync, renameSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { chmodSync, existsSync, renameSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { Document, parse } from 'yaml'
 import { z } from 'zod'
+import { defined } from '#base/assert'
 import { backupTools, type NodeConfig, setupTools } from '#engine'
 import type { Output } from '../output/output.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
@@ -18,7 +19,7 @@ import { detachFiles, isClusterKey, type Settings } from './named-files.ts'
 
 const { keyFileNames } = setupTools
 
-export const recoveryFileName = 'recovery.yaml'
+export const { recoveryFileName } = setupTools
 
 const heading = [
   ' The recovery file of a schedd cluster: "schedd restore FILE" rebuilds it from its backups.',
@@ -111,6 +112,14 @@ export function writeRecoveryFile(out: Output, path: string, recovery: Recovery)
   writeWholeFile(path, document.toString({ lineWidth: 0 }))
 }
 
+/** Tells this machine's nodes which settings and keys the new recovery file has. */
+export function stampRecoveryFile(config: NodeConfig): void {
+  const stamp = setupTools.buildRecoveryStamp(config, Date.now())
+  const rootKeyFile = defined(config.access?.rootKeyFile, 'a recovery file has the root key')
+  const path = resolve(dirname(rootKeyFile), setupTools.recoveryStampName)
+  writeWholeFile(path, `${JSON.stringify(stamp)}\n`, (temporary) => chmodSync(temporary, 0o644))
+}
+
 function supersedes(recovery: Recovery, earlier: Recovery): boolean {
   const listKeys = ({ files, backupIdentities }: Recovery): string[] => [
     ...Object.entries(files).flatMap(([name, text]) => (isClusterKey(name) ? [text.trim()] : [])),
@@ -146,6 +155,7 @@ export async function rewriteRecoveryFile(
   const written = setupTools.readConfigFile(machine.configFile(1)) as object
   const recovery = buildRecovery(machine, { written, config }, identities)
   writeRecoveryFile(out, path, recovery)
+  stampRecoveryFile(config)
   out.line(`Copy ${path} to a safe place, away from the machines and the backups.`)
   const { location } = config.backup
   if (location === undefined) {

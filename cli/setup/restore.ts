@@ -14,6 +14,7 @@ import { bringUp } from './bring-up.ts'
 import { MachineFiles, runWithUsageErrors } from './machine-files.ts'
 import { attachFiles, type Settings, storeFiles } from './named-files.ts'
 import type { ClusterRestoreOptions } from './options.ts'
+import { explainIfOutdated } from './outdated-recovery.ts'
 import {
   assertCanListen,
   buildFirstLocation,
@@ -27,6 +28,7 @@ import {
   readRecoveryFile,
   type Recovery,
   recoveryFileName,
+  stampRecoveryFile,
   writeRecoveryFile,
 } from './recovery-file.ts'
 import { parseRestoreOptions } from './restore-options.ts'
@@ -67,6 +69,7 @@ export async function restoreCluster(
   const config = parseSettings(written)
   const recoveryFile = machine.pathOf(recoveryFileName)
   writeRecoveryFile(out, recoveryFile, buildRecovery(machine, { written, config }, identities))
+  stampRecoveryFile(config)
   machine.writeConfig(1, written)
   out.line(`This machine has restored the cluster as ${config.cluster.name}. It is paused.`)
   prepareBackupDirectory(out, machine, config.backup)
@@ -82,12 +85,17 @@ export async function rehearseRestore(
   options: ClusterRestoreOptions,
   { file, scratch }: { readonly file: string; readonly scratch: string },
 ): Promise<void> {
-  await restoreData(out, options, readRecoveryFile(file), {
+  const { outdated } = await restoreData(out, options, readRecoveryFile(file), {
     machine: new MachineFiles(scratch),
     dataDirectory: join(scratch, 'data'),
     place: buildFirstLocation(options, '127.0.0.1'),
   })
   out.line('dry run: nothing was restored')
+  if (outdated === undefined) return
+  const remedy =
+    'run "schedd recovery-file" on a machine of the cluster, and save that file; ' +
+    'if the cluster is lost, give --stopped-at'
+  throw new UsageError('the recovery file or its backups are outdated', outdated, remedy)
 }
 
 function assertUnused(machine: MachineFiles, dataDirectory: string): void {
@@ -114,11 +122,16 @@ async function restoreData(
   options: ClusterRestoreOptions,
   recovery: Recovery,
   site: Site,
-): Promise<{ readonly settings: Settings; readonly identities: readonly string[] }> {
+): Promise<{
+  readonly settings: Settings
+  readonly identities: readonly string[]
+  readonly outdated: string | undefined
+}> {
   const asked = parseRestoreOptions(options)
   const identities = [...recovery.backupIdentities, ...readBackupIdentities(options.identity)]
   const oldName = recovery.settings.cluster.name
-  const { backup } = parseSettings(buildSettings(recovery, site, { ...options, name: oldName }))
+  const saved = parseSettings(buildSettings(recovery, site, { ...options, name: oldName }))
+  const { backup } = saved
   const { location } = backup
   if (location === undefined) {
     throw new UsageError(
@@ -131,6 +144,15 @@ async function restoreData(
   const found = await findBackups(backup)
   const isChosen = (options.fromCluster ?? options.backupId) !== undefined
   if (!isChosen) assertNoSuccessor(oldName, found, asked.toMs)
+  const name = options.fromCluster ?? oldName
+  const newest = found.find((one) => one.clusterName === name && one.scheduleId !== undefined)
+  const wantsNewest = (options.backupId ?? asked.toMs) === undefined
+  const outdated =
+    newest && wantsNewest
+      ? await explainIfOutdated(saved, newest, asked.stoppedMs ?? Date.now())
+      : undefined
+  // In a disaster, old backups are better than none, so only a drill fails for this.
+  if (outdated !== undefined && options.dryRun !== true) out.note(`warning: ${outdated}`)
   const usedNames = [oldName, ...found.map(({ clusterName }) => clusterName)]
   const settings = buildSettings(recovery, site, {
     ...options,
@@ -149,7 +171,7 @@ async function restoreData(
   await restoreBackup(request).catch((error: unknown) => {
     throw new UsageError('the backup was not restored', errorMessage(error), 'run this again')
   })
-  return { settings, identities }
+  return { settings, identities, outdated }
 }
 
 function buildSettings(

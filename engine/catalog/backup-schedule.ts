@@ -3,6 +3,7 @@
 
 import { Packr } from 'msgpackr'
 import { hash53 } from '#engine/kernel/hash'
+import type { RecoveryStamp } from '#engine/kernel/recovery-stamp'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'
 
@@ -29,10 +30,14 @@ export interface BackupSchedule {
   readonly lastError?: string | undefined
   /** Where the last successful backup went, as `describeDestination` puts it. */
   readonly destination?: string | undefined
+  /** The location of the last successful backup. Version 0.7.0 does not update it. */
+  readonly location?: string | undefined
   /** True if an operator may have fixed a failure, so the next backup skips its backoff. */
   readonly isRetryAsked?: boolean | undefined
   /** The last time that a check found a backup or its archive unusable (BACKUP-21). */
   readonly lastBreak?: ChainBreak | undefined
+  /** Describes the newest recovery file that any machine of the cluster has written. */
+  readonly recoveryStamp?: RecoveryStamp | undefined
 }
 
 interface RunningBackup {

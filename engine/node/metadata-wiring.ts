@@ -6,6 +6,7 @@ import { withAudit } from '#engine/api/audit/audit-trail'
 import { createBundlingJob } from '#engine/api/backup/archive-bundler'
 import { BackupChecker } from '#engine/api/backup/backup-checker'
 import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
+import { createRecoveryStampJob } from '#engine/api/backup/recovery-stamp-job'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarRefresher } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
@@ -29,6 +30,7 @@ import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topolog
 import { callPeer } from '#engine/cluster/transport/peer-call'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LoggedEvent } from '#engine/shard/event-log'
+import { fingerprintKeys } from '#engine/kernel/recovery-stamp'
 import { createStoreOpener } from './backup-wiring.ts'
 import type { RunningMember } from './replica-manager.ts'
 import type { NodeParts } from './shard-set.ts'
@@ -96,7 +98,8 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
   }
   const ofBackups = { ...context, clock: node.quorumBoundedClock }
   const backupConfig = () => node.config.backup
-  const backups = new BackupScheduler(ofBackups, backupConfig)
+  const keyFingerprints = () => fingerprintKeys(node.config)
+  const backups = new BackupScheduler({ ...ofBackups, keyFingerprints }, backupConfig)
   const checker = new BackupChecker(ofBackups, backupConfig)
   const mayBundle = () => isKnown(raftGroup.levels, 'archiveBundles')
   const steps = operationSteps({
@@ -125,6 +128,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     { name: 'start operations', run: () => operations.startOperations() },
     ...backups.backgroundJobs(),
     ...checker.backgroundJobs(),
+    createRecoveryStampJob(context, () => node.config),
     createBundlingJob({ ...ofBackups, mayBundle }, backupConfig),
     createRebalanceJob({
       ...context,

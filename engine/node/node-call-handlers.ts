@@ -24,6 +24,7 @@ import { ScrubJobs } from '#engine/cluster/scrub-jobs'
 import { SchedulerError } from '#engine/kernel/errors'
 import { findExposures } from '#engine/kernel/exposures'
 import type { StateHashRing, IndexedStateHash } from '#engine/shard/state-hash-ring'
+import { fingerprintSettings } from '#engine/kernel/recovery-stamp'
 import { keyPrefix } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
@@ -120,6 +121,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
       isScheduled: node.config.backup.every !== undefined,
       ...(node.config.backup.continuous && { archivedMs: node.archiver.completeMs }),
       destination: describeDestination(node.config.backup),
+      fingerprints: fingerprintSettings(node.config),
       proof: node.leaderWork?.backups.proof,
     },
     warnings,

@@ -20,5 +20,12 @@ export { parseCertificates, readAuthority } from '#engine/cluster/tls/own-issuer
 export { newKey, toPem, signAuthority } from '#engine/cluster/tls/x509'
 export { hostAndPort } from '#engine/kernel/addresses'
 export { readConfigFile } from '#engine/kernel/config'
+export {
+  buildRecoveryStamp,
+  fingerprintKeys,
+  listChangedSettings,
+  recoveryFileName,
+  recoveryStampName,
+} from '#engine/kernel/recovery-stamp'
 export { openDataDirectory } from '#storage'
 export { memberFilePath } from './member-file.ts'

@@ -3,6 +3,7 @@
 // backups, or that work is repeated without a warning.
 // Covers: cli/setup/ cli/commands/setup.ts engine/api/cluster/join-bundle.ts
 // Covers: engine/node/restore/lost-tasks.ts engine/node/restore/restore-point.ts
+// Covers: engine/kernel/recovery-stamp.ts engine/api/backup/recovery-stamp-job.ts
 
 import assert from 'node:assert/strict'
 import * as fs from 'node:fs'
@@ -147,4 +148,34 @@ test('a restore to a time lists the later tasks, and which had run', {
   )
   await b.start().event('ready')
   assert.equal((await b.run('task list -o name')).trim(), 'task/before')
+})
+
+test('an outdated file is a problem, and fails the drill', { timeout: 300_000 }, async (t) => {
+  const a = await machineFor(t, 'a')
+  const [first, second] = [temporaryDirectory(t), temporaryDirectory(t)]
+  await a.setUp(`init ${here} --shards 1 --backup ${first}`)
+  const node = a.start()
+  await node.event('backupCompleted')
+  const old = saveRecoveryFile(t, a)
+  const replaceIn = (path: string, from: string, to: string): void =>
+    fs.writeFileSync(path, fs.readFileSync(path, 'utf8').replace(from, to))
+  const until = (line: string, pattern: RegExp): Promise<unknown> => {
+    const ask = async (): Promise<true | string> => {
+      const text = await a.run(line).catch((error) => `${error}${error.stdout}`)
+      return pattern.test(text) || text
+    }
+    return eventually(`${line} says ${pattern}`, ask, { timeoutMs: 90_000, everyMs: 1_000 })
+  }
+  for (const path of [join(a.etc, 'schedd.yaml'), node.configPath]) replaceIn(path, first, second)
+  node.signal('SIGHUP')
+  await until('problems', /recovery file is outdated[^]*backup\.location/)
+  await until(`restore ${old} --dry-run`, /Command failed[^]*has moved its backups/)
+
+  await a.run(`recovery-file --directory ${a.etc}`)
+  await until('problems', /^(?![^]*recovery file)[^]*1 problem in/)
+  const current = saveRecoveryFile(t, a)
+  await a.run(`restore ${current} --dry-run`)
+  const rootKey = fs.readFileSync(join(a.etc, 'root.key'), 'utf8').trim()
+  replaceIn(current, rootKey, `${rootKey}0`)
+  await assert.rejects(a.run(`restore ${current} --dry-run`), /another access.rootKeyFile/)
 })

@@ -12,8 +12,9 @@ import { findJoinTokens, type Machine, machineFor, untilPlaced } from '../rig/ma
 
 const keyFiles = Object.values(setupTools.keyFileNames)
 
-/** Leaves out the recovery file, which only the first machine has, and which holds a time. */
-const filesOf = (machine: Machine) => machine.files().filter(([name]) => name !== 'recovery.yaml')
+/** Leaves out the recovery file and its stamp, which hold a time and stay on the first machine. */
+const filesOf = (machine: Machine) =>
+  machine.files().filter(([name]) => !name?.startsWith('recovery'))
 
 async function founds(a: Machine): Promise<string[]> {
   // A dedicated disk has a lost+found folder.

@@ -67,7 +67,11 @@ test('a backup under a clock that was years ahead does not suspend the schedule'
 test('two nodes that both think they lead start one backup (BACKUP-15)', async () => {
   const store = new SoloTable()
   const config = backupSchema.parse({ location: '/unused', every: '1d' })
-  const backups = { openStore: () => new DirectoryStore('/unused'), isChainEnded: () => false }
+  const backups = {
+    openStore: () => new DirectoryStore('/unused'),
+    isChainEnded: () => false,
+    keyFingerprints: () => ({}),
+  }
   const warnings: string[] = []
   for (const seed of [1, 2]) {
     const random = createPrng(seed).range
@@ -95,7 +99,11 @@ test('an archive whose chain has ended gets a backup before the next due time', 
   await commitChanges(context, { call: { timeoutMs: 5_000 }, requestId: '', method: '' }, () => [
     put,
   ])
-  const backups = { openStore: () => new DirectoryStore('/unused'), isChainEnded: () => true }
+  const backups = {
+    openStore: () => new DirectoryStore('/unused'),
+    isChainEnded: () => true,
+    keyFingerprints: () => ({}),
+  }
   const options = { ...context, ...backups, leads: () => true, warn: () => {} }
   const scheduler = new BackupScheduler(options, () => config)
   createTicker(systemClock, scheduler.backgroundJobs())()

@@ -17,11 +17,12 @@ import {
 } from '#engine/catalog/backup-schedule'
 import { decodeOperation, hasEnded } from '#engine/catalog/operation-record'
 import { buildRemovals } from '#engine/catalog/resource-table'
-import { formatBackupId } from '#engine/cluster/backup/backup-folder'
+import { formatBackupId, noteMoved } from '#engine/cluster/backup/backup-folder'
 import type { OpenStore } from '#engine/cluster/backup/open-store'
 import { pruneBackups } from '#engine/cluster/backup/retention'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import { type BackupConfig, parseConfiguredMs } from '#engine/kernel/backup-config'
+import type { Fingerprints } from '#engine/kernel/recovery-stamp'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ResourceContext } from '../request/context.ts'
 import { messageOf } from '../service/errors.ts'
@@ -57,6 +58,7 @@ interface Context extends ResourceContext, LeaderJobContext {
    * new backup is needed as its base (ARCHIVE-5).
    */
   readonly isChainEnded: () => boolean
+  readonly keyFingerprints: () => Fingerprints
 }
 
 export interface BackupTimes {
@@ -231,6 +233,7 @@ export class BackupScheduler {
       createdMs,
       scheduleId,
       recipients,
+      keyFingerprints: context.keyFingerprints(),
       verifies: false,
       namesStandIns: true,
     } satisfies BackupDetails
@@ -259,15 +262,18 @@ export class BackupScheduler {
     const ended = { ...schedule, running: undefined, endedId: backupId, endedMs }
     switch (found?.operation.state) {
       case 'OPERATION_STATE_SUCCEEDED': {
+        const location = String(found.request.details['location'])
         const success = {
           succeededId: backupId,
           succeededMs: endedMs,
           destination,
+          location,
           consecutiveFailures: 0,
           lastError: undefined,
           isRetryAsked: undefined,
         }
-        return void (await this.writeSchedule({ ...ended, ...success, doneDueMs: dueMs }))
+        if (!(await this.writeSchedule({ ...ended, ...success, doneDueMs: dueMs }))) return
+        return await this.noteIfMoved(schedule, location)
       }
       case 'OPERATION_STATE_CANCELLED':
         return void (await this.writeSchedule({ ...ended, doneDueMs: dueMs }))
@@ -279,6 +285,18 @@ export class BackupScheduler {
         if (!(await this.writeSchedule({ ...ended, ...failure }))) return
         this.context.warn('a scheduled backup failed', { backupId, error, consecutiveFailures })
       }
+    }
+  }
+
+  /** Leaves a note at the previous location, where an outdated recovery file still points. */
+  private async noteIfMoved(previous: BackupScheduleRecord, movedTo: string): Promise<void> {
+    const { location = movedTo, succeededId } = previous
+    if (location === movedTo) return
+    try {
+      await noteMoved(this.context.openStore(location), succeededId, movedTo)
+    } catch (error) {
+      const fields = { location, error: messageOf(error) }
+      this.context.warn('the previous backup location got no note of the move', fields)
     }
   }
 

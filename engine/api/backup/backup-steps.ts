@@ -23,6 +23,7 @@ import { partName, type PartSummary } from '#engine/cluster/backup/part-file'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { version } from '#engine/kernel/version'
+import type { Fingerprints } from '#engine/kernel/recovery-stamp'
 import { chunkBytesMax } from '#storage'
 import type { OperationStep } from '../operations/operation-runner.ts'
 import { type ClusterStepContext, pollIntervalMs, progress } from '../service/admin-operation.ts'
@@ -56,6 +57,7 @@ export interface BackupDetails {
   readonly verifies: boolean
   readonly scheduleId?: string
   readonly recipients?: readonly string[]
+  readonly keyFingerprints?: Fingerprints
   /**
    * Whether stand-ins use their own file names (BACKUP-12). Version 0.1.0 cannot restore a part
    * with such a name.
@@ -182,9 +184,18 @@ async function askForPart(
 }
 
 function buildBackupHeader(order: BackupRun, { clusterName, shards }: Topology): StartMarker {
-  const { backupId, createdMs, scheduleId, recipients = [] } = order
+  const { backupId, createdMs, scheduleId, recipients = [], keyFingerprints } = order
   const encryption = recipients.length > 0 ? { recipients } : {}
-  return { backupId, clusterName, shards, version, createdMs, scheduleId, ...encryption }
+  return {
+    backupId,
+    clusterName,
+    shards,
+    version,
+    createdMs,
+    scheduleId,
+    keyFingerprints,
+    ...encryption,
+  }
 }
 
 /** Returns how long the rate limit pauses the writer after one chunk. */

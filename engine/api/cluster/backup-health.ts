@@ -3,6 +3,7 @@
 
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
 import type { NodeReport } from '#engine/cluster/metadata/node-status'
+import { listRecoveryFileWarnings } from './recovery-file-health.ts'
 
 /**
  * How far the continuous backup may fall behind. The alert ScheddArchiveBehind uses the same
@@ -36,7 +37,12 @@ export const noBackupsWarning: BackupWarning = {
 
 type Schedule = Pick<
   BackupSchedule,
-  'consecutiveFailures' | 'succeededId' | 'succeededMs' | 'lastError' | 'lastBreak'
+  | 'consecutiveFailures'
+  | 'succeededId'
+  | 'succeededMs'
+  | 'lastError'
+  | 'lastBreak'
+  | 'recoveryStamp'
 >
 type NodeBackup = NonNullable<NodeReport['backup']> & { readonly id: number }
 
@@ -68,6 +74,7 @@ export function listBackupWarnings(
     const title = `the continuous backup is ${Math.floor(ageMs / 60_000)} min behind`
     warnings.push({ id: 'behind', title, detail: 'the logs of the nodes say why' })
   }
+  warnings.push(...listRecoveryFileWarnings(nodes, schedule?.recoveryStamp))
   return [...warnings, ...listSettingWarnings(nodes)]
 }
 

@@ -5,6 +5,7 @@
 //   BACKUP-3. Marker and manifest are checksummed; the manifest has each part's size and checksum.
 
 import { crc32 } from 'node:zlib'
+import type { Fingerprints } from '#engine/kernel/recovery-stamp'
 import {
   type BackupStore,
   isRefusedFile,
@@ -27,6 +28,7 @@ const format = 1
 const begunName = 'begun.json'
 const manifestName = 'manifest.json'
 const verifiedName = 'verified.json'
+const movedName = 'moved.json'
 /** The size limit for reading a manifest. It is ten times what 1,024 shards need. */
 const manifestBytesMax = 4 << 20
 
@@ -42,6 +44,8 @@ export interface StartMarker {
    * The public age keys that the parts are encrypted to. It is absent if they are not encrypted.
    */
   readonly recipients?: readonly string[] | undefined
+  /** Identifies the cluster's keys, so that a drill can tell whether a recovery file has them. */
+  readonly keyFingerprints?: Fingerprints | undefined
 }
 
 export interface Manifest extends StartMarker {
@@ -101,6 +105,16 @@ export function noteVerified(store: BackupStore, id: string, verifiedMs: number)
 export async function readVerified(store: BackupStore, id: string): Promise<number | undefined> {
   const read = await readChecked(store, id, verifiedName).catch(() => undefined)
   return (read as { readonly verifiedMs: number } | undefined)?.verifiedMs
+}
+
+/** Notes that the scheduled backups after this one have gone to another location. */
+export function noteMoved(store: BackupStore, id: string, movedTo: string): Promise<void> {
+  return writeChecked(store, id, movedName, { movedTo })
+}
+
+export async function readMoved(store: BackupStore, id: string): Promise<string | undefined> {
+  const read = await readChecked(store, id, movedName).catch(ignoreDamage)
+  return (read as { readonly movedTo: string } | undefined)?.movedTo
 }
 
 /** Lists the folders at a location that are named like backups, newest first. */
@@ -165,7 +179,7 @@ export async function verifyPart(
  */
 export async function removeBackup(store: BackupStore, backupId: string): Promise<void> {
   const present = (await store.files(backupId)).map(({ name }) => name)
-  for (const name of [manifestName, verifiedName, ...present.filter(isPartOrProbe)]) {
+  for (const name of [manifestName, verifiedName, movedName, ...present.filter(isPartOrProbe)]) {
     if (present.includes(name)) await store.remove(backupId, name)
   }
   await store.discardUnfinished(backupId)

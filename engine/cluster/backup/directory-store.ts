@@ -28,7 +28,7 @@ const callTimeoutMs = 120_000
 
 const temporaryNames = [
   /^(shard-\d{5}\.|probe|(bundle-)?\d{8}T\d{6}\.)[\w.-]+\.tmp$/,
-  /^(begun|manifest|verified)\.json(\.[\w-]+)?\.tmp$/,
+  /^(begun|manifest|verified|moved)\.json(\.[\w-]+)?\.tmp$/,
 ]
 
 /** For each directory, a promise that resolves when its last queued call ends (BACKUP-10). */

@@ -7,6 +7,7 @@ import { type NodeId, nodeOf, memberNumberOf } from '#base/brand'
 import type { Exposure } from '#engine/kernel/exposures'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
+import type { Fingerprints } from '#engine/kernel/recovery-stamp'
 import { liveStates, taskStates } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import { isQuarantined } from '#storage'
@@ -45,6 +46,8 @@ interface BackupReport {
   readonly archivedMs?: number
   /** Identifies the node's backup location and encryption keys. Version 0.6.0 omits it. */
   readonly destination?: string
+  /** Identifies the settings and keys that a recovery file needs. Version 0.7.0 omits it. */
+  readonly fingerprints?: Fingerprints
   /** Only the leader of the metadata group reports this. */
   readonly proof?: BackupProof | undefined
 }
