@@ -65,10 +65,8 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'cancelled-attempt-not-named',
     rule: 'I7',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: 'withInFlightAttempt(ok(task.version + 1), cancelNow(state, task, { hash, reason }))',
-    replace:
-      'withInFlightAttempt(ok(task.version + 1), cancelNow(state, task, { hash, reason }) ' +
-      '* 0)',
+    find: 'cancelNow(state, task, { hash, reason, operation })',
+    replace: 'cancelNow(state, task, { hash, reason, operation }) * 0',
     effect: 'a cancel says that nothing runs, and something does',
   },
   {
@@ -168,9 +166,9 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'cancel-of-running-ignored',
     rule: 'TASK-1',
     file: 'engine/machine/tasks/task-commands.ts',
-    find: "  const { requestHash: hash, reason = '' } = command\n  return withInFlightAttempt",
+    find: "reason = '', operation } = command\n  return withInFlightAttempt",
     replace:
-      "  const { requestHash: hash, reason = '' } = command\n" +
+      "reason = '', operation } = command\n" +
       '  if (task.lease !== undefined) return withInFlightAttempt(ok(task.version), ' +
       'task.lease.attempt)\n' +
       '  return withInFlightAttempt',
