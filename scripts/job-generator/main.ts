@@ -31,7 +31,7 @@ type Syntax = readonly [type: string, codec: string]
 
 /** The options whose type does not follow from the type of their field. */
 const specialSyntax: Readonly<Record<string, Syntax>> = {
-  attempts: ['number', 'codecs.attempts'],
+  attempts: ['number', 'codecs.unchanged(whole)'],
   atMostOnce: ['boolean', 'codecs.atMostOnce'],
   every: ['Duration', 'codecs.interval'],
   rrule: ['string', 'codecs.unchanged(text)'],

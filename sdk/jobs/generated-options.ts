@@ -81,7 +81,7 @@ export interface JobRetry {
 }
 
 export const retryOptions: codecs.OptionTable<JobRetry, RetryInput> = {
-  attempts: { field: 'maxAttempts', codec: codecs.attempts },
+  attempts: { field: 'maxAttempts', codec: codecs.unchanged(whole) },
   maxAge: { field: 'maxAgeMs', codec: codecs.duration },
   minBackoff: { field: 'minBackoffMs', codec: codecs.duration },
   maxBackoff: { field: 'maxBackoffMs', codec: codecs.duration },

@@ -60,7 +60,7 @@ const retryOn: Check = (value, field) => {
 }
 
 const { concurrencyKey: _, ...taskFields } = codecs.collectChecks(taskOptions)
-const defaultFields = { ...taskFields, retryOn }
+const defaultFields = { ...taskFields, retryOn, strict: flag }
 
 export const checkDefaults: Check = explainBullmqOptions(shape<JobDefaults>(defaultFields))
 

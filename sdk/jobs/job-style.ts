@@ -95,7 +95,7 @@ function convertField(name: string, value: unknown, check: Check, field: string)
 /** Apart from `attempts`, a renamed field is a duration, a list of them, or one for each state. */
 function convertRenamed(name: string, value: unknown, field: string): unknown {
   if (name === 'attempts') {
-    refuseZeroAttempts(value, field)
+    if (value === 0) throw invalidArgument(field, zeroAttemptsAdvice)
     return value
   }
   if (Array.isArray(value)) {
@@ -110,10 +110,5 @@ function convertRenamed(name: string, value: unknown, field: string): unknown {
 }
 
 /** To the server, 0 means "not set", and so three days of retries. In BullMQ it means no retry. */
-export function refuseZeroAttempts(attempts: unknown, field: string): void {
-  if (attempts !== 0) return
-  throw invalidArgument(
-    field,
-    '0 is ambiguous: give 1 for no retries, or -1 with maxAge for no limit',
-  )
-}
+export const zeroAttemptsAdvice =
+  '0 is ambiguous, as it means "not set": give 1 for no retries, or -1 with maxAge for no limit'

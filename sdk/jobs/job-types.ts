@@ -81,6 +81,11 @@ export interface JobDefaults extends Omit<TaskOptions, 'concurrencyKey'> {
    * all errors are.
    */
   readonly retryOn?: RetryOn | undefined
+  /**
+   * Refuses what the job otherwise warns of once: an input that would arrive changed, and
+   * `attempts: 0`. The default is false, unless the environment variable SCHEDD_STRICT is 1.
+   */
+  readonly strict?: boolean | undefined
 }
 
 /**

@@ -4,7 +4,7 @@
 
 import { type MessageInputs, namePatterns, quoteInput } from '../../proto/index.ts'
 import type { SchedulerClient } from '../client.ts'
-import { invalidArgument, SchedulerError } from '../errors.ts'
+import { type FieldViolation, invalidArgument, SchedulerError } from '../errors.ts'
 import { taskTemplateToWire } from '../generated/to-wire.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
 import { withoutUnset } from '../wire-values.ts'
@@ -21,6 +21,7 @@ import {
   toScheduleSettings,
   convertEnqueueOptions,
 } from './job-options.ts'
+import { zeroAttemptsAdvice } from './job-style.ts'
 import { createJobTasks, type JobTasks } from './job-tasks.ts'
 import type {
   EnqueueOptions,
@@ -35,6 +36,7 @@ import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './
 import { serializeInput, violationsText } from './json-values.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 import { toJsonSchema } from './standard-schema.ts'
+import { Strictness } from './strictness.ts'
 
 /** The part of an application that its jobs use. */
 export interface JobOwner {
@@ -72,6 +74,7 @@ export class Job<
   /** The callback that runs the job's failure handler, if the job has one. */
   private readonly failureCallback: CallbackInput | undefined
   private readonly handles: HandleOwner
+  private readonly strictness: Strictness
   private owner: JobOwner | undefined
 
   constructor(name: Name, declaration: Declaration) {
@@ -88,6 +91,8 @@ export class Job<
     this.failureCallback = onFailure || hasFailureHandler ? callback : undefined
     this.template = buildTemplate(name, declaration)
     this.handles = { name, output, client: () => this.client() }
+    this.strictness = new Strictness(name)
+    this.checkAttempts(this.template, `${name}.`)
   }
 
   get queue(): string {
@@ -224,6 +229,7 @@ export class Job<
     checkJob(this.name, declaration)
     this.declaration = declaration
     this.template = buildTemplate(this.name, declaration)
+    this.checkAttempts(this.template, `${this.name}.`)
     this.owner = owner
   }
 
@@ -256,15 +262,19 @@ export class Job<
   ): Promise<TaskInput> {
     const own = options && convertEnqueueOptions(options)
     const checked = await serializeInput(input, this.declaration.input)
+    const addRoot = ({ field, description }: FieldViolation): FieldViolation => ({
+      field: `${root}${/^[^[]/.test(field) ? '.' : ''}${field}`,
+      description,
+    })
     if (!checked.ok) {
-      const violations = checked.violations.map(({ field, description }) => ({
-        field: `${root}${/^[^[]/.test(field) ? '.' : ''}${field}`,
-        description,
-      }))
+      const violations = checked.violations.map(addRoot)
       const message = `the input does not fit the job ${this.name}: ${violationsText(violations)}`
       throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
     }
-    const { concurrencyKey: key } = this.declaration
+    const { concurrencyKey: key, strict } = this.declaration
+    if (checked.change) {
+      this.strictness.warnOrRefuse('INPUT_CHANGES', addRoot(checked.change), strict)
+    }
     const content = {
       payload: checked.json,
       contentType: checked.json === '' ? '' : 'application/json',
@@ -276,10 +286,17 @@ export class Job<
 
   /** Combines a task's content with the job's options, and with the options of one call. */
   private addOptions(content: TaskInput, own: TaskInput | undefined): TaskInput {
+    if (own) this.checkAttempts(own, '')
     const task = { ...this.template, ...content, ...own }
     if (own?.labels) task.labels = { ...this.template.labels, ...own.labels }
     if (this.failureCallback) task.callbacks = [...(task.callbacks ?? []), this.failureCallback]
     return task
+  }
+
+  private checkAttempts({ retry }: TaskInput, prefix: string): void {
+    if (retry?.maxAttempts !== 0) return
+    const violation = { field: `${prefix}retry.attempts`, description: zeroAttemptsAdvice }
+    this.strictness.warnOrRefuse('ZERO_ATTEMPTS', violation, this.declaration.strict)
   }
 
   private buildDigestFields(

@@ -131,10 +131,10 @@ async function parse(value: unknown, schema: StandardSchema | undefined): Promis
   return normalize(result.value)
 }
 
-/** Returns whether the input was accepted, and asserts that it then arrives equal. */
+/** Returns whether the input passed without a remark, and asserts that it then arrives equal. */
 async function sendInput(value: unknown, input: StandardSchema | undefined): Promise<boolean> {
   const sent = await serializeInput(value, input)
-  if (!sent.ok) return false
+  if (!sent.ok || sent.change) return false
   const job = { name: 'a', declaration: input === undefined ? {} : { input } }
   const arrived = await decodeInput(job, Buffer.from(sent.json))
   assert.deepEqual(normalize(arrived), await parse(value, input))

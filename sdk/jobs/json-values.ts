@@ -8,11 +8,18 @@
 import { isDeepStrictEqual, types } from 'node:util'
 import type { FieldViolation } from '../errors.ts'
 import { depthMax, type Holder, isHolder, keysOf, validateWithDates } from './json-dates.ts'
-import { type Issue, type StandardSchema, unchecked } from './standard-schema.ts'
+import type { Issue, StandardSchema } from './standard-schema.ts'
 
 export type Checked =
-  /** `value` is the schema's output. `json` is the serialized form, or '' if there is no value. */
-  | { readonly ok: true; readonly value: unknown; readonly json: string }
+  | {
+      readonly ok: true
+      /** The schema's output. */
+      readonly value: unknown
+      /** The serialized form, or '' if there is no value. */
+      readonly json: string
+      /** The first part that fits, but that arrives as something else, such as a Date as text. */
+      readonly change?: FieldViolation
+    }
   /** A violation with an empty `field` refers to the value as a whole. */
   | { readonly ok: false; readonly violations: readonly FieldViolation[] }
 
@@ -24,8 +31,8 @@ const refused = (field: string, description: string): Checked => ({
 })
 
 /**
- * Serializes a job's input, and refuses it unless the handler will get what the schema makes of the
- * original value. Without a schema, the handler has to get the value itself.
+ * Serializes a job's input, and reports a `change` unless the handler will get what the schema
+ * makes of the original value. Without a schema, the handler should get the value itself.
  */
 export function serializeInput(
   given: unknown,
@@ -34,8 +41,10 @@ export function serializeInput(
   const survey = { isAltered: false, hasDate: false }
   const sent = serialize(given, survey)
   if (!sent.ok) return sent
-  if (survey.isAltered) return validateAltered(given, sent.json, schema ?? unchecked())
-  return schema === undefined ? sent : parseAndValidate(sent.json, schema)
+  if (!survey.isAltered) return schema === undefined ? sent : parseAndValidate(sent.json, schema)
+  if (schema !== undefined) return validateAltered(given, sent.json, schema, survey)
+  const path = findChange([given, given, JSON.parse(sent.json || 'null')])
+  return path === undefined ? sent : { ...sent, change: describeChange(path) }
 }
 
 /**
@@ -49,7 +58,7 @@ export function serializeResult(
   const survey = { isAltered: false, hasDate: false }
   const sent = serialize(returned, survey)
   if (!sent.ok || schema === undefined) return sent
-  if (survey.hasDate) return validateAltered(returned, sent.json, schema)
+  if (survey.hasDate) return validateAltered(returned, sent.json, schema, survey)
   return parseAndValidate(sent.json, schema)
 }
 
@@ -70,14 +79,18 @@ const howToKeep =
 /**
  * Validates a value that JSON alters, such as one with a Date. A schema that also accepts the
  * altered form, or that replaces invalid values, reports no issue. So this compares the schema's
- * output for the original value with its output for the JSON.
+ * output for the original value with its output for the JSON. A Date that the schema would lose is
+ * refused, and any other difference is reported as a `change`.
  */
 async function validateAltered(
   given: unknown,
   json: string,
   schema: StandardSchema,
+  { hasDate }: Survey,
 ): Promise<Checked> {
-  const meant = await schema['~standard'].validate(given)
+  // A schema that was written for the JSON form may throw on the original value.
+  const validateGiven = async () => await schema['~standard'].validate(given)
+  const meant = await validateGiven().catch(() => ({ issues: [] }))
   const arrives = await parseAndValidate(json, schema)
   // The schema asks for the JSON form, for example a time as text, and the handler expects that.
   if (meant.issues !== undefined) return arrives
@@ -88,32 +101,44 @@ async function validateAltered(
     }))
     return { ok: false, violations }
   }
-  if (findChange([meant.value, meant.value, arrives.value], new Set()) === undefined) return arrives
+  if (findChange([meant.value, meant.value, arrives.value]) === undefined) return arrives
   // A default such as "now" differs between any two validations, which is not JSON's doing.
-  const again = await schema['~standard'].validate(given)
+  const again = await validateGiven()
   const repeated = again.issues === undefined ? again.value : meant.value
-  const path = findChange([meant.value, repeated, arrives.value], new Set())
-  if (path === undefined) return arrives
-  return refused(
-    formatPath(path),
-    `would change in transit, since it is sent as JSON: ${howToKeep}`,
-  )
+  const versions = [meant.value, repeated, arrives.value] as const
+  const lostDate = hasDate ? findChange(versions, types.isDate) : undefined
+  if (lostDate !== undefined) return { ok: false, violations: [describeChange(lostDate)] }
+  const path = findChange(versions)
+  return path === undefined ? arrives : { ...arrives, change: describeChange(path) }
 }
 
-/** Returns the first path at which `arrives` differs from `meant`, although `again` does not. */
+const describeChange = (path: readonly PropertyKey[]): FieldViolation => ({
+  field: formatPath(path),
+  description: `would change in transit, since it is sent as JSON: ${howToKeep}`,
+})
+
+/**
+ * Returns the first path at which `arrives` differs from `meant`, although `again` does not. It
+ * looks only at the parts of `meant` for which `matters` is true.
+ */
 function findChange(
   [meant, again, arrives]: readonly [unknown, unknown, unknown],
-  ancestors: Set<unknown>,
+  matters: (part: unknown) => boolean = () => true,
+  ancestors = new Set<unknown>(),
 ): PropertyKey[] | undefined {
-  if (!isFieldsOnly(meant)) return isSame(meant, arrives) || !isSame(meant, again) ? undefined : []
-  if (!isHolder(arrives)) return []
+  if (!isFieldsOnly(meant)) {
+    return matters(meant) && !isSame(meant, arrives) && isSame(meant, again) ? [] : undefined
+  }
+  if (!isHolder(arrives)) {
+    return matters(meant) ? [] : findChange([meant, again, {}], matters, ancestors)
+  }
   // A schema's transform may have built a circular value.
   if (ancestors.has(meant)) return undefined
   ancestors.add(meant)
   const keys = Array.isArray(meant) ? meant.keys() : Object.keys({ ...meant, ...arrives })
   for (const key of keys) {
     const repeated = isHolder(again) ? again[key] : undefined
-    const path = findChange([meant[key], repeated, arrives[key]], ancestors)
+    const path = findChange([meant[key], repeated, arrives[key]], matters, ancestors)
     if (path !== undefined) return [key, ...path]
   }
   ancestors.delete(meant)

@@ -3,10 +3,10 @@
 // assign one of these codecs to each option.
 
 import type { Catchup, RetryInput } from '../generated/types.ts'
-import { type Check, type Fields, flag, listOf, oneOf, shape, whole } from '../shape.ts'
+import { type Check, type Fields, flag, listOf, oneOf, shape } from '../shape.ts'
 import { explainBullmqOptions } from './bullmq-names.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
-import { refuseZeroAttempts, toPlainStyle, toUpperCaseChoice } from './job-style.ts'
+import { toPlainStyle, toUpperCaseChoice } from './job-style.ts'
 
 export interface Codec {
   readonly check: Check
@@ -54,11 +54,6 @@ export function jitter(plain: Check): Codec {
     convert: (value, name) => convert(expand(value) as never, name),
   }
 }
-
-export const attempts: Codec = unchanged((value, name) => {
-  whole(value, name)
-  refuseZeroAttempts(value, name)
-})
 
 export const duration: Codec = {
   check: (value, name) => void parseDurationOption(value as Duration, name),

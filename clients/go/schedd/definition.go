@@ -22,7 +22,7 @@ type None struct{}
 // Inputs and results are JSON, and are checked at both ends. A field is required unless it is a
 // pointer or has the option omitempty or omitzero; unknown fields are ignored. If the value or a
 // part of it has a method Validate() error, that is called too. An input that JSON would change, such
-// as one with a value in an unexported field, is refused.
+// as one with a value in an unexported field, is sent with a warning; see JobOptions.Strict.
 type Definition[In, Out any] struct {
 	name       string
 	options    JobOptions
@@ -167,12 +167,9 @@ const failureSuffix = ":failure"
 // buildTemplate builds the fields that the job's tasks and schedules share. field is the name of the
 // input in error messages.
 func (d *Definition[In, Out]) buildTemplate(input In, field string) (TaskTemplate, error) {
-	payload, mismatch := strictjson.MarshalExactly(input)
-	if mismatch != nil {
-		path := strings.Replace(strings.TrimSuffix(field+"."+mismatch.Field, "."), ".[", "[", 1)
-		refusal := invalid(path, mismatch.Err.Error())
-		refusal.cause = mismatch.Err
-		return TaskTemplate{}, refusal
+	payload, err := d.encodeInput(input, field)
+	if err != nil {
+		return TaskTemplate{}, err
 	}
 	t := d.buildPolicy()
 	t.Payload, t.ContentType = payload, detectContentType(payload, "")

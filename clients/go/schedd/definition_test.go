@@ -69,7 +69,7 @@ func TestBadInputIsRefusedByItsField(t *testing.T) {
 		"inputs[1]":           errorOf(job.EnqueueMany(ctx, nil, []refund{{1}, {2}})),
 		"ID":                  errorOf(job.EnqueueMany(ctx, nil, []refund{{1}}, EnqueueOptions{ID: "a"})),
 		"options":             errorOf(job.Task(refund{}, EnqueueOptions{ID: "a"}, EnqueueOptions{In: time.Hour})),
-		"input[0]":            errorOf(Define[[]string, None]("names").Task([]string{"\xff"})),
+		"input[0]":            errorOf(Define[[]string, None]("names", JobOptions{Strict: true}).Task([]string{"\xff"})),
 		"Chain":               errorOf(Chain(job.With("", refund{})).Enqueue(ctx, nil)),
 		"keyed":               errorOf(Chain(job.With("", refund{}), Define[string, None]("keyed").KeyedBy(strings.ToLower).Step()).Enqueue(ctx, nil)),
 		"When":                schedule(When{Cron: "@daily", Every: time.Hour}),

@@ -40,6 +40,9 @@ type JobOptions struct {
 	// dead letter at once. It is not asked about [RetryAfter], [Snooze], or an attempt that was told
 	// to stop. By default all errors are retried.
 	RetryOn func(error) bool
+	// Strict refuses an input that would arrive changed. By default such an input is sent, and the job
+	// warns once through log/slog. The environment variable SCHEDD_STRICT=1 makes all jobs strict.
+	Strict bool
 }
 
 // EnqueueOptions apply to a single call. An option that is not zero overrides the job's.

@@ -82,7 +82,7 @@ func anyArgument(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicat
 		Bytes  *[]byte
 		hidden [1]bool
 	}
-	describe := schedd.Define[input, string]("describe")
+	describe := schedd.Define[input, string]("describe", schedd.JobOptions{Strict: true})
 	describe.Handle(app, func(_ context.Context, _ *schedd.Job, in input) (string, error) {
 		return arbitrary.Dump(reflect.ValueOf(&in)), nil
 	})

@@ -95,13 +95,50 @@ def test_tests_share_a_server_and_fail_with_their_jobs(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     starts = count_starts(pytester, monkeypatch, "")
-    pytester.makepyfile(JOBS + TESTS)
+    strict = JOBS.replace('App("shop")', 'App("shop", defaults={"strict": True})')
+    pytester.makepyfile(strict + TESTS)
     result = run(pytester)
     result.assert_outcomes(passed=6, failed=3)
     for name, key in [("in_advance", "b"), ("in_result", "c"), ("at_its_end", "d")]:
         lines = [f"*_ test_fails_{name} _*", '>*return {"a": 1}*', f"E*KeyError: '{key}'"]
         result.stdout.fnmatch_lines([*lines, "E*The job look_up has raised this*"])
     assert starts.read_text() == "--stdin\n"
+
+
+LENIENT_TESTS = """
+@pytest.mark.filterwarnings("error::UserWarning")
+def test_passes_with_a_warning(schedd):
+    handle = look_up.enqueue("b")
+    schedd.advance(minutes=1)
+    with pytest.raises(SchedulerError, match="DEADLINE_EXCEEDED"):
+        handle.result("300ms")
+
+@pytest.mark.parametrize("timeout", [None, "2s"])
+def test_catches_it_from_result(schedd, timeout):
+    handle = look_up.enqueue("c")
+    schedd.advance()
+    with pytest.raises(KeyError):
+        handle.result(timeout)
+
+def test_catches_it_from_advance(schedd):
+    look_up.enqueue("d")
+    with pytest.raises(KeyError, match="d"):
+        schedd.advance()
+
+@pytest.mark.parametrize("key", ["a", "e"])
+def test_fails_without_the_expected_exception(schedd, key):
+    look_up.enqueue(key)
+    with pytest.raises(ValueError):
+        schedd.advance()
+"""
+
+
+def test_a_job_that_is_not_strict_only_warns(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(JOBS + LENIENT_TESTS)
+    result = run(pytester)
+    result.assert_outcomes(passed=4, failed=2, warnings=1)
+    result.stdout.fnmatch_lines(["*DID NOT RAISE*", "*the job look_up has raised KeyError('b')*"])
+    run(pytester, "-o", "schedd_allow_errors=false", "-k", "a_warning").assert_outcomes(failed=1)
 
 
 def test_an_older_suite_with_an_older_server(

@@ -216,7 +216,7 @@ def build_signature(hint: Any) -> Signature:
     def job(value: Any) -> None: ...
 
     job.__annotations__ = {"value": hint, "return": hint}
-    return Signature("job", job, is_batch=False)
+    return Signature("job", job, is_batch=False, strict=True)
 
 
 def read_back(signature: Signature, value: object) -> Any:

@@ -48,7 +48,7 @@ def job_taking(hint: Any) -> "Job[..., None]":
     def take(value: Any) -> None: ...
 
     take.__annotations__["value"] = hint
-    return App("test").job(take)
+    return App("test").job(strict=True)(take)
 
 
 def encode_payload(job: "Job[..., Any]", *args: object, **kwargs: object) -> Any:

@@ -1,21 +1,25 @@
 """Provides the pytest fixture `schedd`. pytest loads this module automatically."""
 
+import contextlib
 import sys
+import warnings
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
+from schedd._errors import SchedulerError
 from schedd._jobs.app import all_apps
+from schedd._testing.job_errors import JobErrors
 from schedd.testing import TestCluster, TestServer
 
-# The cluster of the running test, by the test's id, unless the test allows every exception.
+# The cluster of the running test, by the test's id, if a job's exception can fail that test.
 _clusters: dict[str, TestCluster] = {}
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    text = "let a test pass although one of its jobs has raised an exception"
-    parser.addini("schedd_allow_errors", text, type="bool", default=False)
+    text = "true ignores the exceptions of jobs, and false lets all of them fail their tests"
+    parser.addini("schedd_allow_errors", text, type="bool", default=None)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -58,7 +62,8 @@ def schedd_fixture(
     if _has_django_database(request.config):
         # Request this fixture first, so that the workers stop before it empties the database.
         request.getfixturevalue("transactional_db")
-    allowed = BaseException if request.config.getini("schedd_allow_errors") else ()
+    setting = request.config.getini("schedd_allow_errors")
+    allowed = BaseException if setting else () if setting is False else None
     options: dict[str, Any] = {"allow_errors": allowed}
     # The marker of a test overrides that of its class or module, option by option.
     for marker in reversed(list(request.node.iter_markers("schedd"))):
@@ -66,10 +71,53 @@ def schedd_fixture(
     with TestCluster(**options, server=_schedd_server) as cluster:
         for app in list(all_apps):
             cluster.run(app)
-        if options["allow_errors"] is not BaseException:
+        if cluster._errors.can_fail_test():
             _clusters[request.node.nodeid] = cluster
-        yield cluster
+        with _offer_to_raises(cluster._errors):
+            yield cluster
         _clusters.pop(request.node.nodeid, None)
+        _warn_of_unseen(cluster._errors)
+
+
+@contextlib.contextmanager
+def _offer_to_raises(errors: JobErrors) -> Iterator[None]:
+    """Lets a `pytest.raises` block that would otherwise fail catch the exception of a job.
+
+    Suites for 0.6.0 expect `advance` to pass over such an exception, while suites for 0.7.0 catch
+    it with `pytest.raises`. Only the block itself can tell the two apart.
+    """
+    block_class: Any = type(pytest.raises(Exception))
+    leave = block_class.__exit__
+
+    def leave_with_job_error(block: Any, kind: Any, error: Any, traceback: Any) -> Any:
+        __tracebackhide__ = True
+        if error is not None and leave(block, kind, error, traceback):
+            return True
+        # `result` times out if the job's retry waits for the clock.
+        has_timed_out = isinstance(error, SchedulerError) and error.code == "DEADLINE_EXCEEDED"
+        if error is not None and not has_timed_out:
+            return False
+        try:
+            errors.raise_unseen(from_any_job=True)
+        except Exception as raised:
+            if leave(block, type(raised), raised, raised.__traceback__):
+                return True
+            raise
+        return error is None and leave(block, None, None, None)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(block_class, "__exit__", leave_with_job_error)
+        yield
+
+
+def _warn_of_unseen(errors: JobErrors) -> None:
+    first_errors = {one.job: one.error for one in reversed(errors.take_unseen())}
+    with warnings.catch_warnings():
+        # A suite that turns warnings into errors has to keep passing too.
+        warnings.simplefilter("always")
+        for job, error in first_errors.items():
+            advice = "expect it with allow_errors, or make the job strict to fail the test"
+            warnings.warn(f"the job {job} has raised {error!r}: {advice}", stacklevel=1)
 
 
 def _has_django_database(config: pytest.Config) -> bool:

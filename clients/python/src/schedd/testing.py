@@ -29,7 +29,8 @@ class TestCluster:
         attempt_wait: How long, in real time, the clock waits for a running attempt before it moves
             on. The default is 10 seconds.
         allow_errors: The exceptions that jobs may raise. `advance` raises any other, with the job's
-            traceback. The default allows all, but the fixture `schedd` allows none.
+            traceback. The default allows all. With None, which is the default of the fixture
+            `schedd`, it raises the exceptions of `strict` jobs.
         server: The process to run in. By default the cluster starts one of its own.
     """
 
@@ -40,7 +41,7 @@ class TestCluster:
         *,
         start_time: Union[datetime, str, None] = None,
         attempt_wait: Optional[Duration] = None,
-        allow_errors: ErrorTypes = BaseException,
+        allow_errors: Optional[ErrorTypes] = BaseException,
         server: Optional[TestServer] = None,
     ) -> None:
         # The default is this process's time, so that it follows a clock that the test has frozen.
@@ -68,6 +69,9 @@ class TestCluster:
         self._stack.callback(app.client.close)
         for client in (app.client, app.async_client):
             client._calls.watch_result = self._errors.watch_result
+        for name, job in app._jobs.items():
+            if job._definition.signature.strictness.is_strict:
+                self._errors.strict_jobs.add(name)
         app.declare()
         if any(job._definition.run or job._definition.on_failure for job in app._jobs.values()):
             self._workers.append(app.worker(declare=False, on_handler_error=self._errors.record))

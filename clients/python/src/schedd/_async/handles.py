@@ -160,7 +160,7 @@ class AsyncHandle(Generic[R_co]):
                 if error.try_again == "no" or monotonic() >= ends:
                     raise
             if watch is not None:
-                watch(task)
+                watch(task, ends < math.inf)
             if task is not None:
                 return task
             await sleep(PAUSE_SECONDS)

@@ -336,6 +336,7 @@ class App(Producer):
             raise invalid_argument("name", f"{modules} each have a job {job.name}: {fix}")
         if is_implemented:
             job._definition.run, job._definition.is_declaration = function, False
+        job._definition.signature.sends_defaults = not is_implemented
         job._definition.default_on_failure = self._on_failure
         self._jobs[job.name] = job
         return job
@@ -415,5 +416,6 @@ def _check_defaults(defaults: JobDefaults, prefix: str) -> JobDefaults:
         raise invalid_argument(f"{prefix}concurrency_key", why)
     options = dict(defaults)
     build_retry_test(options.pop("retry_on", None))
+    encode(bool, options.pop("strict", None), f"{prefix}strict")
     encode_task(TaskFields, to_task_fields(options))
     return defaults.copy()

@@ -33,6 +33,7 @@ from schedd._jobs.options import (
     to_task_fields,
 )
 from schedd._jobs.producer import JobCall, NewJob, Producer, R_co
+from schedd._jobs.retry import ZERO_ATTEMPTS_ADVICE, has_zero_attempts
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
 from schedd._wire import Json, check_names, resolve_hints
@@ -113,7 +114,11 @@ class Job(Generic[P, R]):
         if batch is not None and options.get("once"):
             raise invalid_argument("once", "is for one task at a time, not for a batch")
         signature = Signature(
-            self.name, function, is_batch=batch is not None, is_digest=digest is not None
+            self.name,
+            function,
+            is_batch=batch is not None,
+            is_digest=digest is not None,
+            strict=options.get("strict"),
         )
         self._app = app
         may_retry = build_retry_test(options.get("retry_on"))
@@ -243,6 +248,9 @@ class Job(Generic[P, R]):
     def _merge_options(self, options: Mapping[str, Any]) -> None:
         for key in options.keys() & {"task_id", "delay", "at", "dedupe"}:
             self._refuse_digest(f"take the option {key}")
+        if has_zero_attempts(options.get("retry")):
+            strictness = self._definition.signature.strictness
+            strictness.warn_or_refuse("ZERO_ATTEMPTS", "retry.attempts", ZERO_ATTEMPTS_ADVICE)
         merged = {**self._options, **options}
         if "labels" in self._options and "labels" in options:
             merged["labels"] = {**self._options["labels"], **options["labels"]}

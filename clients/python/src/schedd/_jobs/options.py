@@ -17,6 +17,7 @@ from schedd._inputs import encode_queue
 from schedd._jobs.dialect import convert_fields
 from schedd._jobs.generated_options import DURATIONS, CallOnlyOptions, ScheduleOptions, TaskOptions
 from schedd._jobs.middleware import RetryOn
+from schedd._jobs.retry import ZERO_ATTEMPTS_ADVICE, has_zero_attempts
 from schedd._wire import encode
 
 
@@ -63,6 +64,11 @@ class JobDefaults(TaskOptions, total=False):
 
     retry_on: Optional[RetryOn]
     """The exceptions that are retried, or a function that decides. By default all are."""
+    strict: bool
+    """Refuses what the job otherwise warns of once, such as an argument that would arrive changed.
+
+    The default is False, unless the environment variable `SCHEDD_STRICT` is 1.
+    """
 
 
 class JobOptions(JobDefaults, When, total=False):
@@ -116,6 +122,8 @@ def to_task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
 def to_queue_fields(name: str, options: Mapping[str, Any]) -> QueueFields:
     """Converts the settings of one of an application's queues."""
     fields = dict(options)
+    if has_zero_attempts(fields.get("retry")):
+        raise invalid_argument(f"queues.{name}.retry.attempts", ZERO_ATTEMPTS_ADVICE)
     if "timeout" in fields:
         if "attempt_timeout" in fields:
             raise invalid_argument(f"queues.{name}.timeout", "is the same as attempt_timeout")

@@ -8,6 +8,10 @@ from schedd import models
 from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
 
+ZERO_ATTEMPTS_ADVICE = (
+    '0 is ambiguous, as it means "not set": give 1 for no retries, or -1 with max_age for no limit'
+)
+
 
 @dataclass(frozen=True)
 class Retry:
@@ -27,11 +31,13 @@ class Retry:
     """The server's rules for failures, as in `{"kinds": ["timeout"], "action": "fail"}`."""
 
 
+def has_zero_attempts(retry: object) -> bool:
+    fields = vars(retry) if isinstance(retry, Retry) else retry
+    return isinstance(fields, Mapping) and fields.get("attempts") == 0
+
+
 def to_retry_policy(retry: Retry) -> models.RetryPolicy:
     """Converts the options. The rules are left as they were written, for `dialect.py`."""
-    if retry.attempts == 0:
-        why = "0 is ambiguous: give 1 for no retries, or -1 with max_age for no limit"
-        raise invalid_argument("retry.attempts", why)
     if isinstance(retry.after, str):
         raise invalid_argument("retry.after", f'give a list, as in ["{retry.after}"]')
     spans: dict[str, Any] = {

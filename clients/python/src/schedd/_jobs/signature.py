@@ -1,7 +1,8 @@
 """Uses a job's signature to convert its arguments to a payload and its return value to a result.
 
-An argument arrives equal or is refused before it is sent. A return value that would not arrive
-equal is left out, because it must not turn finished work into a failure (CLIENT-13).
+An argument that does not fit is refused before it is sent. A return value that does not fit is left
+out, because it must not turn finished work into a failure (CLIENT-13). A value that fits, but would
+arrive changed, is treated in the same way only if the job is strict (CLIENT-26).
 """
 
 import contextlib
@@ -16,11 +17,14 @@ from schedd._content import OMITTED_PREFIX, RESULT_BYTES_MAX, Content, omitted_r
 from schedd._errors import invalid_argument
 from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import build_codec
+from schedd._jobs.strictness import Strictness
 from schedd._outcomes import NonRetryableError
+from schedd._values.changes import collect_changes
 from schedd._values.codec import Codec, TypeMismatch, add_tag, split_tag
 from schedd._values.containers import build_collection_codec, build_record_codec
 from schedd._values.json_text import check_json, parse_json, serialize_json
 from schedd._values.unions import build_union_codec
+from schedd._values.unset_fields import insert_defaults, remove_defaults
 from schedd._wire import Json
 from schedd.models import TaskResult
 
@@ -51,8 +55,17 @@ class Signature:
     """
 
     def __init__(
-        self, name: str, function: Callable[..., Any], *, is_batch: bool, is_digest: bool = False
+        self,
+        name: str,
+        function: Callable[..., Any],
+        *,
+        is_batch: bool,
+        is_digest: bool = False,
+        strict: Optional[bool] = None,
     ) -> None:
+        self.strictness = Strictness(name, strict)
+        self.sends_defaults = False
+        """Is set if the worker may be in another language. See `unset_fields.py`."""
         self._name = name
         self._function = function
         self._takes_list = is_batch or is_digest
@@ -145,16 +158,47 @@ class Signature:
         `missing` names a parameter that need not be given, because a chain supplies it later.
         """
         codec = self._codecs.input if missing is None else self._codecs.build_input(missing)
+        value = next(iter(named.values())) if self._takes_list else named
+        whole = "item" if self._takes_list else "arguments"
         try:
-            _, payload = _dump(codec, next(iter(named.values())) if self._takes_list else named)
+            data, payload = self._dump(codec, value, "INPUT_CHANGES", whole)
         except TypeMismatch as mismatch:
-            whole = "item" if self._takes_list else "arguments"
             raise invalid_argument(mismatch.path or whole, mismatch.why) from mismatch.__cause__
+        if self.sends_defaults:
+            insert_defaults(data)
+            payload = serialize_json(data)
         return payload if self._parameters else b""
+
+    def _dump(self, codec: Codec, value: object, code: str, whole: str) -> tuple[Any, bytes]:
+        """Returns a value's data and its JSON. Whatever goes wrong is raised as a `TypeMismatch`.
+
+        A warning about a change has the given `code`, and calls the value itself `whole`.
+        """
+        changes: list[TypeMismatch] = []
+        try:
+            with collect_changes(None if self.strictness.is_strict else changes):
+                data = codec.dump(value, "")
+                text = check_json(data)
+        except TypeMismatch:
+            raise
+        except RecursionError:
+            raise TypeMismatch("", "contains itself, or is nested too deeply") from None
+        except Exception as error:
+            # Reading a value runs the user's code: properties, validators and comparisons.
+            raise TypeMismatch("", f"reading it has raised {type(error).__name__}") from error
+        if changes:
+            self.strictness.warn_or_refuse(code, changes[0].path or whole, changes[0].why)
+        return data, text
+
+    def _parse_payload(self, payload: bytes) -> Any:
+        data = parse_json(payload)
+        if isinstance(data, dict) and not self._takes_list:
+            remove_defaults(data)
+        return data
 
     def change_payload(self, payload: bytes, changes: Mapping[str, object]) -> bytes:
         """Replaces some arguments in a payload that fits. Omitted ones stay omitted."""
-        named = self._codecs.input.load(parse_json(payload) or {}, "")
+        named = self._codecs.input.load(self._parse_payload(payload) or {}, "")
         return self.encode_payload({**named, **changes})
 
     def flatten(self, arguments: inspect.BoundArguments) -> dict[str, Any]:
@@ -166,7 +210,7 @@ class Signature:
     def decode_arguments(self, payload: bytes, what: str = "the payload") -> inspect.BoundArguments:
         """Decodes a payload to the job's arguments, or raises InvalidPayload."""
         try:
-            data = parse_json(payload)
+            data = self._parse_payload(payload)
             if self._takes_list:
                 named = dict.fromkeys(self._parameters, self._codecs.input.load(data, ""))
             else:
@@ -179,7 +223,7 @@ class Signature:
         """Returns the JSON values of a payload that does not fit, and None for missing ones."""
         data = None
         with contextlib.suppress(TypeMismatch):
-            data = parse_json(payload)
+            data = self._parse_payload(payload)
         if self._takes_list:
             return self._bind(dict.fromkeys(self._parameters, data))
         named = dict(data) if isinstance(data, dict) else {}
@@ -220,7 +264,7 @@ class Signature:
         so that the store of a job with `once` can keep it.
         """
         try:
-            data, text = _dump(self._codecs.result, value)
+            data, text = self._dump(self._codecs.result, value, "RESULT_CHANGES", "result")
         except TypeMismatch as mismatch:
             self._warn_once(str(mismatch))
             return add_tag("omitted", str(mismatch))
@@ -250,20 +294,6 @@ def to_content(data: object) -> Content:
     if tag == "omitted":
         return omitted_result(str(why))
     return Content(b"", "") if data is None else Content(serialize_json(data), JSON)
-
-
-def _dump(codec: Codec, value: object) -> tuple[object, bytes]:
-    """Returns a value's data and its JSON. Whatever goes wrong is raised as a `TypeMismatch`."""
-    try:
-        data = codec.dump(value, "")
-        return data, check_json(data)
-    except TypeMismatch:
-        raise
-    except RecursionError:
-        raise TypeMismatch("", "contains itself, or is nested too deeply") from None
-    except Exception as error:
-        # Reading a value runs the user's code: properties, validators and comparisons.
-        raise TypeMismatch("", f"reading it has raised {type(error).__name__}") from error
 
 
 def _read_signature(function: Callable[..., Any]) -> inspect.Signature:

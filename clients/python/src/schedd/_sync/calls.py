@@ -27,7 +27,7 @@ class Calls:
     def __init__(self, settings: Settings, transport: Transport) -> None:
         self.settings = settings
         self.transport = transport
-        self.watch_result: Optional[Callable[[Optional[Task]], None]] = None
+        self.watch_result: Optional[Callable[[Optional[Task], bool], None]] = None
         """A test cluster sets this, to raise a job's exception in a handle that waits for it."""
 
     def path(self, collection: str) -> str:

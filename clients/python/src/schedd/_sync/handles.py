@@ -161,7 +161,7 @@ class Handle(Generic[R_co]):
                 if error.try_again == "no" or monotonic() >= ends:
                     raise
             if watch is not None:
-                watch(task)
+                watch(task, ends < math.inf)
             if task is not None:
                 return task
             sleep(PAUSE_SECONDS)

@@ -9,6 +9,7 @@ from schedd._jobs.calls import build_job_failure
 from schedd._outcomes import RetryAfter
 from schedd._sync.client import Client
 from schedd._worker.handlers import handler_name_of, log_failure
+from schedd._worker.options import FAILURE_SUFFIX
 from schedd._worker.task import WorkerTask, running_tasks
 from schedd.models import Task
 
@@ -19,12 +20,18 @@ class JobError(NamedTuple):
     error: BaseException
     task_id: str
     job: str
+    fails_test: bool
+    """If this is False, the test gets a warning instead (CLIENT-26)."""
 
 
 class JobErrors:
     """The exceptions that the test has neither allowed nor seen. Each is raised at most once."""
 
-    def __init__(self, allowed: ErrorTypes, client: Client) -> None:
+    def __init__(self, allowed: Optional[ErrorTypes], client: Client) -> None:
+        """If `allowed` is None, only the exceptions of strict jobs fail the test."""
+        self._is_strict = allowed is not None
+        self.strict_jobs: set[str] = set()
+        allowed = () if allowed is None else allowed
         kinds = tuple(allowed) if isinstance(allowed, (list, tuple)) else (allowed,)
         if not all(isinstance(one, type) and issubclass(one, BaseException) for one in kinds):
             raise TypeError("allow_errors: give a class of exceptions, or a list of them")
@@ -37,16 +44,24 @@ class JobErrors:
     def record(self, error: BaseException, task: WorkerTask) -> None:
         log_failure(error, task)
         if not isinstance(error, self._allowed):
+            job = handler_name_of(task)
+            fails_test = self._is_strict or job.removesuffix(FAILURE_SUFFIX) in self.strict_jobs
             with self._lock:
-                self._unseen.append(JobError(error, task.task_id, handler_name_of(task)))
+                self._unseen.append(JobError(error, task.task_id, job, fails_test))
 
-    def raise_unseen(self) -> None:
+    def can_fail_test(self) -> bool:
+        return BaseException not in self._allowed and (self._is_strict or bool(self.strict_jobs))
+
+    def take_unseen(self) -> list[JobError]:
+        return self._take(lambda _: True)
+
+    def raise_unseen(self, *, from_any_job: bool = False) -> None:
         """Raises the first exception. The others have been logged, and count as seen with it."""
         __tracebackhide__ = True
-        unseen = self._take(lambda _: True)
+        unseen = self._take(lambda one: from_any_job or one.fails_test)
         if not unseen:
             return
-        error, task_id, job = unseen[0]
+        error, task_id, job, _ = unseen[0]
         more = f", and {len(unseen) - 1} more attempts have failed" if len(unseen) > 1 else ""
         note = (
             f"The job {job} has raised this in task {task_id}{more}. If the test expects that, "
@@ -58,7 +73,7 @@ class JobErrors:
         vars(error).setdefault("__notes__", []).append(note)
         raise error
 
-    def watch_result(self, ended: Optional[Task]) -> None:
+    def watch_result(self, ended: Optional[Task], has_timeout: bool) -> None:
         """Is called while a handle waits for a result, and with the task once that has ended."""
         __tracebackhide__ = True
         if running_tasks.get():
@@ -68,7 +83,7 @@ class JobErrors:
             with self._lock:
                 task_ids = {one.task_id for one in self._unseen}
             if any(map(self._is_retrying, task_ids)):
-                self.raise_unseen()
+                self.raise_unseen(from_any_job=not has_timeout)
         elif ended.state == "FAILED":
             is_for_others = ended.end_reason == "DEPENDENCY_FAILED"
             causes = self._take(lambda one: is_for_others or one.task_id == ended.task_id)

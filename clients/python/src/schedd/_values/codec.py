@@ -1,7 +1,7 @@
 """Defines Codec, and the tags that name a value's type where no annotation does.
 
 Every codec keeps one rule: if `dump` accepts a value, `load` turns its data into an equal value.
-`equality.py` says what counts as equal.
+`equality.py` says what counts as equal. The only exceptions are reported through `changes.py`.
 """
 
 from collections.abc import Callable

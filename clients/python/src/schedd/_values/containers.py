@@ -7,6 +7,7 @@ from collections import abc
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any, Optional
 
+from schedd._values.changes import tolerate_change
 from schedd._values.codec import Codec, TypeMismatch, add_tag, expect, join_path, split_tag
 from schedd._values.equality import arrives_equal, check_arrival, is_collection
 from schedd._wire import Json
@@ -177,7 +178,8 @@ def build_dataclass_codec(kind: type, names: Sequence[str], fields: Codec) -> Co
         data = fields.dump({name: getattr(value, name) for name in names}, path)
         # The worker calls the constructor again. That may change a field in `__post_init__`, or
         # give another value to a field that is not one of its arguments.
-        check_arrival(value, load(data, path), path)
+        with tolerate_change(path):
+            check_arrival(value, load(data, path), path)
         return data
 
     def load(data: Any, path: str) -> Any:

@@ -3,6 +3,7 @@
 import json
 from typing import Any
 
+from schedd._values.changes import report_change
 from schedd._values.codec import TypeMismatch
 
 # Codecs are recursive. Without a limit, a producer could accept a value for which the worker, whose
@@ -24,16 +25,16 @@ def parse_json(text: bytes) -> Any:
 
 
 def check_json(data: object) -> bytes:
-    """Serializes data, or raises `TypeMismatch` if parsing it would not give the same data."""
+    """Serializes data, and reports a change if a worker might not read the same data."""
     try:
         text = serialize_json(data)
     except ValueError as error:
         # Python refuses to write an integer of more than 4,300 digits.
         raise TypeMismatch("", f"cannot be written as JSON: {error}") from None
     if text.count(b"[") + text.count(b"{") > DEPTH_MAX and _measure_depth(data) > DEPTH_MAX:
-        raise TypeMismatch("", f"is nested more than {DEPTH_MAX} levels deep")
+        report_change("", TypeMismatch("", f"is nested more than {DEPTH_MAX} levels deep"))
     if b"\\ud" in text and parse_json(text) != data:
-        raise TypeMismatch("", "has two surrogates, which would arrive as one character")
+        report_change("", TypeMismatch("", "has two surrogates, which would become one character"))
     return text
 
 

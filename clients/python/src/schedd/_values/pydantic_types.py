@@ -1,11 +1,13 @@
 """The codec of Pydantic's models and constrained types. Pydantic is imported only if one occurs."""
 
+import contextlib
 import copy
 import dataclasses
 import json
 from collections.abc import Callable, Iterator, Mapping
 from typing import Annotated, Any, Literal, get_args, get_origin
 
+from schedd._values.changes import report_change
 from schedd._values.codec import Codec, TypeMismatch, join_path
 from schedd._values.equality import (
     arrives_equal,
@@ -14,6 +16,7 @@ from schedd._values.equality import (
     is_model,
     list_fields,
 )
+from schedd._values.unset_fields import attach_defaults
 from schedd._wire import Json
 
 _EMPTY_FACTORIES = (list, dict, set, frozenset, tuple)
@@ -40,23 +43,45 @@ def build_pydantic_codec(hint: Any, *, omits_unset: bool) -> Codec:
     def load(data: Any, path: str) -> Any:
         return _validate(lambda: adapter.validate_json(json.dumps(data)), path)
 
-    def dump(given: Any, path: str) -> Any:
-        value = _validate(lambda: adapter.validate_python(given), path)
+    def write(value: Any, path: str, exclude_unset: bool = False) -> Any:
         try:
-            data = adapter.dump_python(
-                _pin_computed_defaults(value) if omits_unset else value,
-                mode="json",
-                by_alias=True,
-                round_trip=True,
-                exclude_unset=omits_unset,
+            return adapter.dump_python(
+                value, mode="json", by_alias=True, round_trip=True, exclude_unset=exclude_unset
             )
         except ValueError as error:
             raise TypeMismatch(path, str(error)) from error
-        # Much can be lost on the way: a subclass's fields, an excluded field, a private attribute,
-        # or a SecretStr, which is serialized as asterisks. A value that is not yet a model, such as
-        # a dict, is meant to arrive as what the validation has made of it.
-        check_arrival(given if is_model(given) else value, load(data, path), path)
+
+    def write_set_fields(value: Any, path: str) -> Any:
+        pinned = _pin_computed_defaults(value)
+        return attach_defaults(write(pinned, path, exclude_unset=True), write(pinned, path))
+
+    def dump(given: Any, path: str) -> Any:
+        value = _validate(lambda: adapter.validate_python(given), path)
+        try:
+            data = write_set_fields(value, path) if omits_unset else write(value, path)
+            # A value that is not yet a model, such as a dict, is meant to arrive as what the
+            # validation has made of it.
+            check_arrival(given if is_model(given) else value, load(data, path), path)
+        except Exception as change:
+            report_change(path, change)
+            return dump_public_fields(value, path)
         return data
+
+    def dump_public_fields(value: Any, path: str) -> Any:
+        """Gives up a subclass's fields, excluded fields and private attributes, but nothing else.
+
+        A SecretStr is still refused, because it would arrive as asterisks.
+        """
+
+        def check(data: Any) -> Any:
+            check_arrival(adapter.dump_python(value), adapter.dump_python(load(data, path)), path)
+            return data
+
+        if omits_unset:
+            # This fails if a subclass has other defaults, or if the model cannot be copied.
+            with contextlib.suppress(Exception):
+                return check(write_set_fields(value, path))
+        return check(write(value, path))
 
     return Codec(dump, load, lambda defs: _describe(adapter, defs))
 

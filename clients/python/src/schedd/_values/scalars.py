@@ -12,6 +12,7 @@ from pathlib import Path, PurePath
 from typing import Any, NamedTuple, Optional
 from uuid import UUID
 
+from schedd._values.changes import tolerate_change
 from schedd._values.codec import Codec, TypeMismatch, add_tag, expect, split_tag
 from schedd._values.equality import check_arrival
 from schedd._wire import Json, decode, encode, parse_time
@@ -52,7 +53,9 @@ def build_text_codec(text_type: TextType) -> Codec:
         expect(isinstance(value, text_type.kind), name, value, path)
         text = text_type.write(value)
         if type(value) is not str:
-            check_arrival(value, load(text, path), path)
+            arrives = load(text, path)
+            with tolerate_change(path):
+                check_arrival(value, arrives, path)
         return text
 
     return Codec(dump, load, lambda _: {"type": "string", **text_type.schema})
@@ -87,7 +90,8 @@ def build_choice_codec(choices: Sequence[Any]) -> Codec:
     def dump(value: Any, path: str) -> Any:
         data = convert(pairs, value, path)
         # A Literal may list members of two enums that have the same value.
-        check_arrival(value, load(data, path), path)
+        with tolerate_change(path):
+            check_arrival(value, load(data, path), path)
         return data
 
     return Codec(dump, load, lambda _: {"enum": [data for _, data in pairs]})

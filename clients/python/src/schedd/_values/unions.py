@@ -1,8 +1,10 @@
 """The codec of a union, whose data is read as the first of its types that fits."""
 
+import contextlib
 from collections.abc import Sequence, Set
 from typing import Any
 
+from schedd._values.changes import collect_changes, report_change
 from schedd._values.codec import TAG_PREFIX, Codec, TypeMismatch
 from schedd._values.equality import arrives_equal, check_arrival
 from schedd._values.scalars import dump_tagged
@@ -36,7 +38,9 @@ def build_union_codec(members: Sequence[Codec], is_optional: bool) -> Codec:
         mismatches = []
         for member in members:
             try:
-                data = member.dump(value, path)
+                # A type that would change the value must leave it to a later one that keeps it.
+                with collect_changes(None) if len(members) > 1 else contextlib.nullcontext():
+                    data = member.dump(value, path)
             except TypeMismatch as mismatch:
                 mismatches.append(mismatch)
                 continue
@@ -50,7 +54,7 @@ def build_union_codec(members: Sequence[Codec], is_optional: bool) -> Codec:
             arrives = load(data, path)
             check_arrival(value, arrives, path)
             if isinstance(value, Sequence) and isinstance(arrives, Set):
-                raise TypeMismatch(path, "would arrive as a set, without its order")
+                report_change(path, TypeMismatch(path, "would arrive as a set, without its order"))
         except TypeMismatch as mismatch:
             # In `str | Path`, for example, a path is written as a string and needs its tag.
             tagged = dump_tagged(value, path)

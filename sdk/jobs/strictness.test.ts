@@ -1,0 +1,56 @@
+// Tests CLIENT-26. A failure means that a call which 0.6.0 accepted throws, that it changes a value
+// without a warning, or that the option `strict` lets it pass.
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { z } from 'zod'
+import { application, job } from '../index.ts'
+
+function recordWarnings(t: TestContext): unknown[] {
+  const messages: unknown[] = []
+  t.mock.method(process, 'emitWarning', (message: unknown) => messages.push(message))
+  return messages
+}
+
+const run = (_input: unknown): void => {}
+const at = new Date('2030-05-01')
+
+test('an input that JSON changes is sent with one warning, unless the job is strict', async (t) => {
+  const warnings = recordWarnings(t)
+  const cases = [
+    [job('a', { run }), at],
+    [job('a', { run }), [undefined]],
+    [job('a', { input: z.unknown() }), Buffer.from('x')],
+    [job('a', { input: z.unknown() }), new URL('https://example.com')],
+  ] as const
+  for (const [one, field] of cases) {
+    await one.toTask({ field })
+    assert.equal((await one.toTask({ field })).payload, JSON.stringify({ field }))
+    assert.match(warnings.splice(0).join('\n'), /^the job a: input\.field\S* would change.*$/)
+    application({ name: 'shop', jobs: [one], defaults: { strict: true } })
+    await assert.rejects(one.toTask({ field }), { code: 'INVALID_ARGUMENT' })
+  }
+})
+
+test('without a schema, the function for a key gets the value itself', async (t) => {
+  recordWarnings(t)
+  const concurrencyKey = (input: unknown): string => String((input as Date).getUTCFullYear())
+  assert.equal((await job('a', { run, concurrencyKey }).toTask(at)).concurrencyKey, '2030')
+})
+
+test('a schema for the JSON form may throw on the original value', async () => {
+  const input = z.preprocess((text) => (text as string).trim(), z.string())
+  const task = await job('a', { input }).toTask(new URL('https://example.com'))
+  assert.equal(task.payload, '"https://example.com/"')
+})
+
+test('zero attempts are left to the queue with one warning, unless the job is strict', async (t) => {
+  const warnings = recordWarnings(t)
+  const retry = { attempts: 0 }
+  const jobs = [job('a', { retry }), job('b')] as const
+  application({ name: 'shop', jobs })
+  assert.deepEqual((await jobs[1].toTask(undefined, { retry })).retry, { maxAttempts: 0 })
+  assert.match(warnings.join('\n'), /^the job a: a\.retry\.attempts: .*\nthe job b: retry\..*$/)
+  const defaults = { strict: true }
+  assert.throws(() => application({ name: 'shop', jobs, defaults }), /0 is ambiguous/)
+})

@@ -1,0 +1,27 @@
+// Decides what happens to a call that is probably a mistake, but that an earlier release accepted.
+//   CLIENT-26. Such a call keeps its released meaning. Each job warns once about each kind of
+//       mistake, and only a job with the option `strict` refuses it.
+
+import { type FieldViolation, SchedulerError } from '../errors.ts'
+
+export class Strictness {
+  private readonly job: string
+  /** Warnings are counted by code and not by field, because a path may hold the keys of a map. */
+  private readonly warnedCodes = new Set<string>()
+
+  constructor(job: string) {
+    this.job = job
+  }
+
+  /** `strict` is the job's option, which its application may set after the job was defined. */
+  warnOrRefuse(code: string, violation: FieldViolation, strict: boolean | undefined): void {
+    const message = `the job ${this.job}: ${violation.field}: ${violation.description}`
+    if (strict ?? process.env['SCHEDD_STRICT'] === '1') {
+      const violations = [violation]
+      throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
+    }
+    if (this.warnedCodes.has(code)) return
+    this.warnedCodes.add(code)
+    process.emitWarning(message, { type: 'SchedulerWarning', code })
+  }
+}
