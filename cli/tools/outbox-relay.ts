@@ -123,9 +123,12 @@ async function isReady(
 }
 
 function findRemedy(error: unknown): string | undefined {
-  if (lacksTls(error)) return 'turn on TLS in the server, or set sslmode=prefer'
+  if (lacksTls(error)) return 'turn on TLS in the server, or set sslmode=disable'
   if (isTlsError(error)) {
-    return 'name the CA in sslrootcert and the host as its certificate does, or check sslmode'
+    return (
+      'name the CA in sslrootcert and the host as its certificate does, ' +
+      'or skip the check with sslmode=no-verify'
+    )
   }
   if (isRefusedByRules(error)) return 'check the user, sslmode, and the rules in pg_hba.conf'
   // A missing password has no SQLSTATE, because `pg` detects it on the client side.

@@ -36,16 +36,27 @@ test('no way of asking for a checked certificate falls back to less', () => {
   const isChecked = (query: string, env?: Parameters): boolean =>
     plan(`postgres://a/shop?${query}`, env)
       .flat()
-      .every(({ ssl }) => typeof ssl === 'object' && ssl.rejectUnauthorized !== false)
+      .every(
+        ({ ssl }) =>
+          typeof ssl === 'object' && ssl.rejectUnauthorized !== false && !ssl.checkServerIdentity,
+      )
   for (const query of [
     'sslmode=verify-full',
     'sslmode=verify-ca',
+    `sslmode=verify-ca&sslrootcert=${import.meta.filename}`,
+    'sslmode=require',
+    'sslmode=prefer',
+    'sslmode=allow',
     'ssl=true',
     'sslrootcert=system',
   ]) {
     assert.equal(isChecked(query), true, query)
   }
-  assert.equal(isChecked('', { PGSSLMODE: 'verify-full' }), true)
-  assert.equal(isChecked(''), false)
+  for (const PGSSLMODE of ['prefer', 'require', 'verify-full']) {
+    assert.equal(isChecked('', { PGSSLMODE }), true, PGSSLMODE)
+  }
+  for (const query of ['', 'sslmode=no-verify', 'sslmode=require&uselibpqcompat=true']) {
+    assert.equal(isChecked(query), false, query)
+  }
   assert.throws(() => isChecked('sslmode=verify'), /sslmode: "verify" is not/)
 })

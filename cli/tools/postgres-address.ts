@@ -1,6 +1,6 @@
 // Turns a PostgreSQL connection string and libpq's environment variables into the connections to
-// try, as psql would. The driver `pg` knows only one host, does not try TLS unless told to, and
-// gives `sslmode` other meanings, so its own parser is not used.
+// try. The driver `pg` knows only one host, and does not try TLS unless told to, so its own parser
+// is not used.
 
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -87,17 +87,25 @@ export function planConnections(given: Parameters, env: Parameters): HostAttempt
   })
 }
 
+/** In libpq, these modes demand or prefer TLS, but may accept the certificate of any host. */
+const weakModes = ['prefer', 'require', 'verify-ca']
+
 /**
- * The default is libpq's. A URL that asks for TLS in one of `pg`'s own ways keeps the meaning that
- * it has there, which is the strictest.
+ * Returns the mode by its name in libpq, whose default applies. Whoever asks for TLS gets the full
+ * check, as from `pg`. Released relays rely on that to keep their password from an impostor.
+ * `uselibpqcompat` is `pg`'s own switch to libpq's meanings.
  */
 function chooseSslMode(given: Parameters, env: Parameters): string {
-  const { sslmode, ssl, sslrootcert, sslcert, sslnegotiation } = given
-  if (sslmode) return sslmode
+  const { sslmode, ssl, sslrootcert, sslcert, sslkey, sslnegotiation, uselibpqcompat } = given
+  const tighten = (mode: string, weak: readonly string[]): string =>
+    weak.includes(mode) && uselibpqcompat !== 'true' ? 'verify-full' : mode
+  // `pg` takes `allow` for a request of TLS in a URL, but not in the environment.
+  if (sslmode) return tighten(sslmode, ['allow', ...weakModes])
   if (ssl === 'no-verify') return ssl
   if (ssl === '0' || ssl === 'false') return 'disable'
-  if (ssl || sslrootcert || sslcert || sslnegotiation === 'direct') return 'verify-full'
-  return env['PGSSLMODE'] || (env['PGSSLROOTCERT'] === 'system' ? 'verify-full' : 'prefer')
+  if (ssl || sslrootcert || sslcert || sslkey || sslnegotiation === 'direct') return 'verify-full'
+  if (env['PGSSLMODE']) return tighten(env['PGSSLMODE'], weakModes)
+  return env['PGSSLROOTCERT'] === 'system' ? 'verify-full' : 'prefer'
 }
 
 function listTlsModes(mode: string, get: (name: string) => string): (ConnectionOptions | false)[] {
@@ -126,6 +134,6 @@ function listTlsModes(mode: string, get: (name: string) => string): (ConnectionO
     'no-verify': [unchecked],
   }
   if (Object.hasOwn(modes, mode)) return modes[mode] ?? []
-  const why = 'the modes are disable, allow, prefer, require, verify-ca and verify-full'
+  const why = 'the modes are disable, allow, prefer, require, verify-ca, verify-full and no-verify'
   throw new UsageError(`sslmode: "${mode}" is not a valid value`, why, 'choose one of them')
 }

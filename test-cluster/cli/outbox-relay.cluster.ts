@@ -106,7 +106,7 @@ test('the relay as a command', async (t) => {
     return (await relay.ended).log
   }
 
-  await t.test('sslmode means what it means to psql', async () => {
+  await t.test('an explicit sslmode checks the certificate, unless told otherwise', async () => {
     assert.match(await outcomeOf(url), /connected to \S+ without TLS/)
     assert.match(await outcomeOf(`${url}?sslmode=require`), /cannot start.*turn on TLS/s)
     const { uid, gid } = statSync(access)
@@ -122,11 +122,11 @@ test('the relay as a command', async (t) => {
     const authority = `sslrootcert=${join(testdata, 'certificate.pem')}`
     for (const [query, outcome] of [
       ['', /with TLS; its certificate is not checked/],
-      ['sslmode=allow', /with TLS;/],
-      ['sslmode=require', /with TLS;/],
+      ['sslmode=allow&uselibpqcompat=true', /with TLS;/],
+      ['sslmode=no-verify', /with TLS;/],
       ['sslmode=disable', /cannot start.*no encryption.*sslmode/s],
-      ['sslmode=verify-full', /cannot start.*self-signed.*sslrootcert/s],
-      [`sslmode=verify-ca&${authority}`, /with TLS\n/],
+      ['sslmode=require', /cannot start.*self-signed.*sslrootcert.*no-verify/s],
+      [`sslmode=verify-ca&uselibpqcompat=true&${authority}`, /with TLS\n/],
       [`sslmode=verify-full&${authority}`, /cannot start.*does not match/s],
       [`sslmode=verify-full&${authority}&host=receiver.example&hostaddr=127.0.0.1`, /with TLS\n/],
     ] as const) {
