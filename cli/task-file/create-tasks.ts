@@ -70,9 +70,8 @@ export async function sendFile<Item>(
   const columns = new Columns(options, to.ownColumns, (text) => tally.note(text))
   const defaults = await parseRowDefaults({ ...options })
   let hasHeader = false
-  const onHeader = (names: readonly string[], delimiter: string): void => {
+  const onHeader = (names: readonly string[]): void => {
     hasHeader = true
-    defaults.notation.delimiter = delimiter
     to.checkHeader?.(names)
     checkHeader(names, columns, defaults)
   }

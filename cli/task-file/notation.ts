@@ -1,8 +1,8 @@
 // Reads the dates and numbers in a file of tasks, whose notation depends on the country in which
 // the file was saved. A value with one meaning is read. For a value with two, the message names the
 // option that decides.
-//   TASKFILE-3. The meaning of a cell depends on the options and the file's separator, never on
-//       other rows. Otherwise sorting or splitting the file could change a task.
+//   TASKFILE-3. The meaning of a cell depends on the options, never on other rows. Otherwise
+//       sorting or splitting the file could change a task.
 
 import {
   type DateOrder,
@@ -26,8 +26,6 @@ const shortenedNumber = /^\d(?:[.,]\d+)?E\+(?:1[1-9]|[2-9]\d)$/
 const warningsMax = 100
 
 export class Notation {
-  /** The separator of the CSV file. JSON Lines are treated like a file with commas. */
-  delimiter = ','
   private readonly dateOrder: DateOrder | undefined
   private readonly decimal: DecimalMark | undefined
   private readonly warned = new Set<string>()
@@ -54,9 +52,8 @@ export class Notation {
     if (point === undefined || comma === undefined || point === comma) return point ?? comma
     const wrong = `${column}: ${quoteInput(text)} may be ${point} or ${comma}`
     const remedy = 'say which it is with --decimal point or --decimal comma'
-    // Programs write 1.250 for a fraction into files with commas, and those have always been read
-    // that way. Spreadsheets choose another separator where the comma is the decimal mark.
-    if (this.delimiter !== ',' || text.includes(',')) throw new UsageError(wrong, '', remedy)
+    // Programs write 1.250 for a fraction, and released versions have read it that way.
+    if (text.includes(',')) throw new UsageError(wrong, '', remedy)
     this.warnOnce(`mark ${column}`, `${wrong}, and is read as ${point}; ${remedy}`)
     return point
   }

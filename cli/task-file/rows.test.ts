@@ -111,9 +111,8 @@ test('bytes are judged, so a replacement character in a valid file is text', asy
   assert.match((await read(cut)).join(), /stop the file is not valid UTF-16/)
 })
 
-async function convert(row: Record<string, string>, options: object = {}, delimiter = ',') {
+async function convert(row: Record<string, string>, options: object = {}) {
   const base = await parseRowDefaults({ worker: 'a', ...options })
-  base.notation.delimiter = delimiter
   const columns = new Columns({ otherColumns: 'payload', ...options }, [], () => {})
   const built = await buildRowTask(Object.entries(row), columns, base)
   return { ...built, payload: String(built.task.payload), warnings: base.notation.takeWarnings() }
@@ -142,16 +141,15 @@ test('TASKFILE-1: both request ids of a row never change', async () => {
 })
 
 test('TASKFILE-3: a value with two meanings names the option that decides', async () => {
-  const total = (text: string, delimiter: string, more = {}) =>
-    convert({ total: text }, { payloadColumns: 'total:number', ...more }, delimiter)
-  assert.equal((await total('19,90', ';')).payload, '{"total":19.90}')
-  await assert.rejects(total('1.250', ';'), { message: /1.250 or 1250/, remedy: /--decimal/ })
-  await assert.rejects(total('1,250', ','), { remedy: /--decimal/ })
-  assert.equal((await total('1.250', ';', { decimal: 'comma' })).payload, '{"total":1250}')
-  await assert.rejects(total('19.90', ';', { decimal: 'comma' }), /not a number/)
-  const { payload, warnings } = await total('1.250', ',')
+  const total = (text: string, more = {}) =>
+    convert({ total: text }, { payloadColumns: 'total:number', ...more })
+  assert.equal((await total('19,90')).payload, '{"total":19.90}')
+  await assert.rejects(total('1,250'), { remedy: /--decimal/ })
+  assert.equal((await total('1.250', { decimal: 'comma' })).payload, '{"total":1250}')
+  await assert.rejects(total('19.90', { decimal: 'comma' }), /not a number/)
+  const { payload, warnings } = await total('1.250')
   assert.equal(payload, '{"total":1.250}')
-  assert.match(warnings.join(), /--decimal/)
+  assert.match(warnings.join(), /1.250 or 1250.*--decimal/)
   const { task } = await convert({ 'backoff-multiplier': '1,5' })
   assert.equal(task.retryPolicy?.backoffMultiplier, 1.5)
 

@@ -20,7 +20,7 @@ export type Row =
 const rowCharsMax = 2_000_000
 
 type Texts = AsyncIterable<string>
-type OnHeader = (columns: readonly string[], delimiter: string) => void
+type OnHeader = (columns: readonly string[]) => void
 
 /**
  * Yields the rows in one batch per input chunk. If the rest of the file cannot be parsed, it yields
@@ -193,10 +193,7 @@ async function* readCsvRows(
       if (fault)
         throw new UsageError(`line ${line} is not a valid header`, fault, 'correct the file')
       columns = values.map((name) => name.trim())
-      onHeader(
-        columns.filter((name) => name !== ''),
-        delimiter,
-      )
+      onHeader(columns.filter((name) => name !== ''))
       return []
     })
   }
